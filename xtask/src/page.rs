@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mirror_changes_only_what_differs() {
+    fn a_mirror_updates_only_changed_files() {
         let home = std::env::temp_dir().join(format!("wordraft-mirror-{}", std::process::id()));
         let (from, to) = (home.join("from"), home.join("to"));
         for (directory, files) in

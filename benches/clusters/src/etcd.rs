@@ -8,7 +8,7 @@ use anyhow::{Context as _, ensure};
 use std::net::Ipv4Addr;
 use std::process::Command;
 use tempfile::TempDir;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::network::Host;
 use testkit::{Process, until};
 
@@ -54,7 +54,7 @@ impl Etcd {
     pub async fn leader(&self) -> usize {
         let mut asked: Vec<Grpc> =
             self.members.iter().map(|member| Grpc::new(&member.addresses[0])).collect();
-        until("three members that agree", PATIENCE, async || {
+        until("three members that agree", TIMEOUT, async || {
             let mut statuses = Vec::new();
             for member in &mut asked {
                 statuses.push(member.status().await?);

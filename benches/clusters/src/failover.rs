@@ -7,7 +7,7 @@ use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use others::figures::{median, milliseconds, percentile};
 use std::time::{Duration, Instant};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::network::{CENTRE, Host};
 use testkit::{Browser, Machine, Network, Tab};
 use tokio::task::JoinSet;
@@ -159,7 +159,7 @@ impl Cluster {
         let (mut under_way, mut keys) = (JoinSet::new(), Vec::new());
         let (mut latest, mut longest) = (began, Duration::ZERO);
         while latest < began + watched {
-            assert!(latest.elapsed() < PATIENCE, "{} acknowledges nothing", self.servers.name());
+            assert!(latest.elapsed() < TIMEOUT, "{} acknowledges nothing", self.servers.name());
             tokio::select! {
                 _ = clock.tick() => {
                     self.written += 1;

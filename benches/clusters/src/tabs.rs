@@ -5,7 +5,7 @@ use crate::writes::Options;
 use anyhow::{Context as _, ensure};
 use others::figures::{median, percentile};
 use serde_json::{Value, json};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestRelay, until};
 
 const TABS: usize = 3;
@@ -83,7 +83,7 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
 
 /// Waits until all tabs vote and keep their logs on the disk; which of them leads.
 async fn leader(tabs: &[Tab]) -> usize {
-    until("three voting tabs", PATIENCE, async || {
+    until("three voting tabs", TIMEOUT, async || {
         let mut found = Vec::new();
         for tab in tabs {
             let seen = "const own = document.querySelector('#members tr.mine')?.dataset;

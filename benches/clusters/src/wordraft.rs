@@ -6,7 +6,7 @@ use anyhow::{Context, ensure};
 use http::Method;
 use serde_json::Value;
 use std::time::Duration;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Answer, Cluster, Process, TestNode, TestRelay, until};
 
 const NAMES: [&str; MEMBERS] = ["Ash", "Birch", "Cedar"];
@@ -153,7 +153,7 @@ impl Wordraft {
             self.member((member + 1) % MEMBERS),
             format!("cluster/members/{}", id.as_str().context("an id")?),
         );
-        until("the former member to be removed", PATIENCE, async || {
+        until("the former member to be removed", TIMEOUT, async || {
             let answer = Answer::of(other.room().request(Method::DELETE, &path)).await?;
             ensure!(answer.status < 300, "{answer:?}");
             Ok(())

@@ -36,7 +36,7 @@ impl Peer {
         }
     }
 
-    /// Prints the answer, and the seconds that it took without the start of Python: by the clock, and of processor time.
+    /// Prints the answer, and its wall-clock and CPU seconds, excluding Python's startup.
     pub fn command(self, python: &Python, question: Question, corpus: &Path, spill: &Path) -> Command {
         let mut command = python.script(match self {
             Peer::DuckDb => include_str!("../peers/duckdb_corpus.py"),

@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_is_heard_and_its_work_is_seen() {
+    fn the_output_and_the_work_of_a_process_are_captured() {
         let work = "i=0; while [ $i -lt 100000 ]; do i=$((i+1)); done; echo $i";
         let (cost, printed) = run(Command::new("sh").args(["-c", work])).unwrap();
         assert_eq!(printed, "100000\n");

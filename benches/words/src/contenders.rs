@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_both_tell_has_to_be_the_same() {
+    fn figures_that_both_contenders_report_must_match() {
         let ours = Answer { total: Some(7), unique: Some(5), lines: Some(1) };
         let check = |who: Who, corpus, printed, contradicts| {
             let answer = who.answer(corpus, printed).unwrap();
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_without_numbers_is_none() {
+    fn an_answer_without_numbers_is_rejected() {
         assert!(Who::Counter.answer(Corpus::Kjv, "").is_err());
         assert!(Who::WcLines.answer(Corpus::Kjv, "wc: no such file").is_err());
     }

@@ -3,12 +3,12 @@
 import { Connection } from "./connection.js";
 import { disk, inputs } from "./disk.js";
 import * as all from "./questions.js";
-import { table, withWasm } from "./wasm.js";
+import { table } from "./wasm.js";
 
 const { ask, STORED, ...questions } = all;
 
-export async function connect(link) {
-  const cluster = new Cluster(new Connection(JSON.parse(await withWasm((wasm) => wasm.address(String(link))))));
+export async function connect(link, { timeout } = {}) {
+  const cluster = new Cluster(new Connection(String(link), timeout));
   await cluster.status();
   return cluster;
 }
@@ -44,7 +44,7 @@ class Cluster {
   async add(source, options = {}) {
     const files = await disk();
     const sources = await inputs(source, files);
-    return table(options, (wasm, encoded) => wasm.add(this.#connection, files, sources, encoded));
+    return table(options, (wasm, encoded) => this.#connection.client(wasm).add(files, sources, encoded));
   }
 
   documents() {
@@ -63,8 +63,7 @@ class Cluster {
 
   async get(key) {
     try {
-      const { headers, body } = await this.#connection.fetch(keyPath(key));
-      return { value: body, version: Number(headers.get("ETag").match(/\d+/)[0]) };
+      return await this.#connection.fetch(keyPath(key));
     } catch (error) {
       if (error.code === "not_found") return undefined;
       throw error;
@@ -100,6 +99,14 @@ class Cluster {
     refuseUnknown(unknown);
     const query = new URLSearchParams({ watch: true, prefix, ...(after !== undefined && { after }) });
     return this.#connection.events(`kv?${query}`, signal);
+  }
+
+  async lock(name, options, work) {
+    if (typeof options === "function") return this.lock(name, {}, options);
+    const { ttl = 20, timeout, signal, ...unknown } = options;
+    refuseUnknown(unknown);
+    keyPath(name);
+    return this.#connection.lock(name, { ttl, timeout, signal }, work);
   }
 
   events({ signal } = {}) {

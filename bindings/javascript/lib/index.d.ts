@@ -221,8 +221,12 @@ export function compare(
   options?: ListOptions,
 ): Promise<Table<Keyword, { texts: { total: number; unique: number }[] }>>;
 
-/** Connects to the room of a link, such as `http://127.0.0.1:3000/r/lobby#SECRET`. */
-export function connect(link: string | URL): Promise<Cluster>;
+/**
+ * Connects to the room of a link, such as `http://127.0.0.1:3000/r/lobby#SECRET`. It may name several relays, as in
+ * `http://a:3000,b:3000/r/lobby`. `timeout` is the number of seconds that a relay may be silent, and that an upload
+ * waits for one to return.
+ */
+export function connect(link: string | URL, options?: { timeout?: number }): Promise<Cluster>;
 
 /** Loads the Wasm module. Other functions do this themselves; call it first to load it early, or from another place. */
 export function init(module?: string | URL | Response | BufferSource | WebAssembly.Module): Promise<void>;
@@ -278,8 +282,30 @@ export interface Cluster {
    * when the loop is left, or `signal` aborts.
    */
   watch(prefix?: string, options?: { after?: number; signal?: AbortSignal }): AsyncGenerator<KeyEvent>;
+  /**
+   * Waits for the lock with this key, and holds it until `work` has ended. If the lock is lost, the work's `signal`
+   * aborts, and the call fails with the code `conflict`.
+   */
+  lock<T>(name: string, work: (lock: Lock) => T | Promise<T>): Promise<T>;
+  lock<T>(name: string, options: LockOptions, work: (lock: Lock) => T | Promise<T>): Promise<T>;
   /** Yields what happens, starting with the state of the cluster. */
   events(options?: { signal?: AbortSignal }): AsyncGenerator<ClusterEvent>;
+}
+
+export interface LockOptions {
+  /** Seconds that the lock outlives a holder that has died; 20 by default. It survives an outage of half as long. */
+  ttl?: number;
+  /** Seconds to wait for the lock, before the call fails with the code `timeout`. */
+  timeout?: number;
+  /** Ends the wait. */
+  signal?: AbortSignal;
+}
+
+export interface Lock {
+  /** Larger for each later holder. Pass it to whatever the lock protects, so that it can refuse earlier ones. */
+  token: number;
+  /** Aborts when the lock is lost. Pass it to `fetch` or `spawn`. */
+  signal: AbortSignal;
 }
 
 /** The main properties. A relay describes all of them at `/api/openapi.json`. */

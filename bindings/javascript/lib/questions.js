@@ -14,7 +14,7 @@ export async function ask(name, sides, options = {}) {
       throw new TypeError("both sides must be files, or both be texts of the same connection");
     }
     const selections = JSON.stringify(stored.map((side) => side.selection));
-    return table(options, (wasm, encoded) => wasm.onCluster(connection, name, selections, encoded));
+    return table(options, (wasm, encoded) => connection.client(wasm).ask(name, selections, encoded));
   }
   const files = await disk();
   const [a, b] = await Promise.all(sides.map((side) => inputs(side, files)));

@@ -3,8 +3,10 @@
 
 #![cfg(target_family = "wasm")]
 
-use bindings::{Address, Call, Error, Http, Request, Response, Source};
-use js_sys::Uint8Array;
+mod cluster;
+mod transport;
+
+use bindings::{Address, Call, Error, Source};
 use local::{FileSystem, FolderEntry, Input};
 use serde_json::json;
 use std::io;
@@ -40,23 +42,6 @@ extern "C" {
     fn code(this: &SystemError) -> Option<String>;
     #[wasm_bindgen(method, getter)]
     fn message(this: &SystemError) -> String;
-
-    pub type Connection;
-    #[wasm_bindgen(method, catch, js_name = send)]
-    async fn request(
-        this: &Connection,
-        method: &str,
-        path: &str,
-        body: Option<Uint8Array>,
-        content_type: &str,
-        delay_milliseconds: u32,
-    ) -> Result<JsValue, JsValue>;
-
-    type JsResponse;
-    #[wasm_bindgen(method, getter)]
-    fn status(this: &JsResponse) -> u16;
-    #[wasm_bindgen(method, getter)]
-    fn body(this: &JsResponse) -> Vec<u8>;
 }
 
 /// `b` is the second side of `compare`.
@@ -74,37 +59,9 @@ pub fn on_files(
     Ok(json!(call.on_files(sides, &Arc::default()).map_err(exception)?.after(warnings.concat())).to_string())
 }
 
-/// `sides` is a JSON array of selections.
-#[wasm_bindgen(js_name = onCluster)]
-pub async fn on_cluster(
-    connection: Connection,
-    function: String,
-    sides: String,
-    options: String,
-) -> Result<String, JsValue> {
-    let sides: Vec<_> = serde_json::from_str(&sides).map_err(JsError::from)?;
-    Ok(json!(call(&function, &options)?.on_cluster(&connection, &sides).await?).to_string())
-}
-
-#[wasm_bindgen]
-pub async fn add(
-    connection: Connection,
-    disk: Disk,
-    sources: Vec<JsSource>,
-    options: String,
-) -> Result<String, JsValue> {
-    let (call, (inputs, warnings)) = (call("add", &options)?, inputs(&disk, &sources)?);
-    Ok(json!(call.add(&connection, inputs).await?.after(warnings)).to_string())
-}
-
 #[wasm_bindgen]
 pub fn address(link: &str) -> Result<String, JsValue> {
     Ok(json!(Address::parse(link).map_err(exception)?).to_string())
-}
-
-#[wasm_bindgen(js_name = responseError)]
-pub fn response_error(status: u16, body: Vec<u8>) -> JsValue {
-    exception(Response { status, body }.error())
 }
 
 fn call(function: &str, options: &str) -> Result<Call, JsValue> {
@@ -152,21 +109,5 @@ impl From<SystemError> for io::Error {
             _ => io::ErrorKind::Other,
         };
         io::Error::new(kind, error.message())
-    }
-}
-
-impl Http for Connection {
-    type Error = JsValue;
-
-    async fn send(&self, request: Request) -> Result<Response, JsValue> {
-        let Request { method, path, content_type, body, delay_milliseconds } = request;
-        let body = body.map(|body| Uint8Array::from(&body[..]));
-        let response: JsResponse =
-            self.request(method, &path, body, content_type, delay_milliseconds).await?.unchecked_into();
-        Ok(Response { status: response.status(), body: response.body() })
-    }
-
-    fn exception(&self, error: Error) -> JsValue {
-        exception(error)
     }
 }

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { test } from "node:test";
 import * as wordraft from "wordraft";
 import { letters, SECRET, startRelay } from "./fixtures.js";
@@ -84,6 +86,31 @@ test("events report new texts until they are aborted", options, async (t) => {
     controller.abort();
   }
   assert.deepEqual(names, ["log", "log"]);
+});
+
+test("a lock excludes others, has growing tokens, and aborts its work if it is lost", options, async (t) => {
+  const cluster = await wordraft.connect((await startRelay(t)).link);
+  const first = await cluster.lock("job", async ({ token }) => {
+    await assert.rejects(cluster.lock("job", { timeout: 0.2 }, assert.fail), { code: "timeout" });
+    await assert.rejects(cluster.lock("job", { signal: AbortSignal.timeout(200) }, assert.fail), {
+      name: "TimeoutError",
+    });
+    return token;
+  });
+  assert.equal(await cluster.get("job"), undefined);
+  const overwritten = async ({ token, signal }) => {
+    assert.ok(token > first);
+    await Promise.all([once(signal, "abort"), cluster.put("job", "taken")]);
+  };
+  await assert.rejects(cluster.lock("job", { ttl: 6 }, overwritten), { code: "conflict" });
+});
+
+test("a silent relay times out", options, async (t) => {
+  const silent = createServer(() => {}).listen(0, "127.0.0.1");
+  t.after(() => silent.close().closeAllConnections());
+  await once(silent, "listening");
+  const link = `http://127.0.0.1:${silent.address().port}`;
+  await assert.rejects(wordraft.connect(link, { timeout: 0.2 }), { code: "unreachable", message: /in time/ });
 });
 
 test("the README's examples run", options, async (t) => {

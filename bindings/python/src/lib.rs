@@ -3,26 +3,28 @@
 // A test program has no interpreter to link to. The tests are in Python.
 #![cfg(not(test))]
 
-use bindings::{Address, Call, Error, Http, Request, Response, Rows, Source, Table};
+mod cluster;
+mod transport;
+
+use bindings::{Address, Call, Error, Rows, Source, Table};
 use local::{Disk, Input};
 use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
-use pyo3::types::{PyBytes, PyDict, PyList, PyString};
+use pyo3::types::{PyDict, PyList, PyString};
 use serde_json::Value;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
-use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// How often a long call looks for Ctrl-C.
+/// How often a long call looks for Ctrl-C, and at its timers.
 const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[pymodule]
 mod _native {
     #[pymodule_export]
-    use super::{add, address, on_cluster, on_files, response_error};
+    use super::{address, cluster::Client, on_files};
 
     #[pymodule_export]
     const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -54,33 +56,8 @@ fn on_files<'py>(
 }
 
 #[pyfunction]
-fn on_cluster<'py>(
-    send: Bound<'py, PyAny>,
-    function: &str,
-    sides: Vec<Option<String>>,
-    options: &str,
-) -> PyResult<PyTable<'py>> {
-    let py = send.py();
-    let call = Call::new(function, options).map_err(|error| exception(py, error))?;
-    to_python(py, ready(call.on_cluster(&Client(send), &sides))?)
-}
-
-#[pyfunction]
-fn add<'py>(send: Bound<'py, PyAny>, sources: Vec<PySource>, options: &str) -> PyResult<PyTable<'py>> {
-    let py = send.py();
-    let call = Call::new("add", options).map_err(|error| exception(py, error))?;
-    let (inputs, warnings) = inputs(sources).map_err(|error| exception(py, error))?;
-    to_python(py, ready(call.add(&Client(send), inputs))?.after(warnings))
-}
-
-#[pyfunction]
 fn address<'py>(py: Python<'py>, link: &str) -> PyResult<Bound<'py, PyAny>> {
     value(py, &serde_json::json!(Address::parse(link).map_err(|error| exception(py, error))?))
-}
-
-#[pyfunction]
-fn response_error(py: Python<'_>, status: u16, body: Vec<u8>) -> PyErr {
-    exception(py, Response { status, body }.error())
 }
 
 fn inputs(sources: Vec<PySource>) -> Result<(Vec<Input>, Vec<String>), Error> {
@@ -120,35 +97,7 @@ fn interruptible<T: Send>(py: Python<'_>, work: impl FnOnce(&Arc<AtomicBool>) ->
     })
 }
 
-/// A Python function that sends a request and waits for the response.
-struct Client<'py>(Bound<'py, PyAny>);
-
-impl Http for Client<'_> {
-    type Error = PyErr;
-
-    async fn send(&self, request: Request) -> PyResult<Response> {
-        let (py, Request { method, path, content_type, body, delay_milliseconds }) = (self.0.py(), request);
-        py.detach(|| std::thread::sleep(Duration::from_millis(delay_milliseconds.into())));
-        let body = body.map(|body| PyBytes::new(py, &body));
-        let (status, body): (u16, PyBackedBytes) =
-            self.0.call1((method, path, body, content_type))?.extract()?;
-        Ok(Response { status, body: body.to_vec() })
-    }
-
-    fn exception(&self, error: Error) -> PyErr {
-        exception(self.0.py(), error)
-    }
-}
-
-/// [`Client`] blocks, so a call is complete when it is first polled.
-fn ready<T>(future: impl Future<Output = T>) -> T {
-    match std::pin::pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(result) => result,
-        Poll::Pending => unreachable!("the client never waits for a waker"),
-    }
-}
-
-fn exception(py: Python<'_>, Error { code, message, hint }: Error) -> PyErr {
+fn exception(py: Python<'_>, Error { code, message, hint, .. }: Error) -> PyErr {
     let made =
         py.import("wordraft._results").and_then(|module| module.call_method1("Error", (code, message, hint)));
     made.map_or_else(|error| error, PyErr::from_value)

@@ -1,4 +1,10 @@
 import json
+import os
+import pickle
+import subprocess
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from urllib.parse import urlsplit
 from urllib.request import urlopen
@@ -110,3 +116,36 @@ def test_the_link_has_the_secret_and_the_certificate_authority(start_relay, tmp_
         assert refused.value.code == "wrong_secret"
     with pytest.raises(wordraft.Error, match="relay is running"):
         wordraft.connect(link)
+
+
+def test_a_lock_excludes_others_is_renewed_and_has_growing_tokens(cluster):
+    with cluster.lock("job", ttl=30) as first:
+        with pytest.raises(wordraft.Error) as late, cluster.lock("job", timeout=0.2):
+            pass
+        assert late.value.code == "timeout"
+        with closing(cluster.watch("job", after=first.token)) as changes:
+            assert next(event for event in changes if event.name != "watching").name == "put"
+    assert cluster.get("job") is None
+    with cluster.lock("job") as second:
+        assert second.token > first.token
+
+
+def test_a_lost_lock_is_reported(cluster):
+    called = threading.Event()
+    with pytest.raises(wordraft.Error, match="lock was lost"), cluster.lock("job", ttl=6, on_lost=called.set) as lock:
+        cluster.put("job", "taken")
+        assert called.wait(120)
+        assert lock.lost.is_set()
+    assert cluster.get("job").value == b"taken"
+
+
+def test_a_cluster_can_be_pickled_and_used_by_several_threads(cluster):
+    with ThreadPoolExecutor(4) as pool:
+        assert len(set(pool.map(lambda number: cluster.put(f"k{number}", "v"), range(20)))) == 20
+    assert len(list(pickle.loads(pickle.dumps(cluster)).keys("k"))) == 20
+
+
+def test_no_proxy_is_used_for_this_machine(link):
+    script = f"import wordraft; wordraft.connect({link!r})"
+    environment = os.environ | {"http_proxy": "http://127.0.0.1:1", "no_proxy": "", "NO_PROXY": ""}
+    subprocess.run([sys.executable, "-c", script], env=environment, check=True)

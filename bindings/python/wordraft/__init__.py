@@ -25,6 +25,7 @@ threads
 """
 
 from ._cluster import Cluster, Entry, Event, connect
+from ._lock import Lock
 from ._native import VERSION as __version__
 from ._questions import collocates, compare, count, dispersion, find, frequencies, ngrams, read, texts, variety, words
 from ._results import Error, ReadWarning, Table
@@ -35,6 +36,7 @@ __all__ = [
     "Entry",
     "Error",
     "Event",
+    "Lock",
     "ReadWarning",
     "Table",
     "Text",

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 import copy
 import json
-import time
-from collections.abc import Generator, Iterator
+import os
+import socket
+from collections.abc import Callable, Generator, Iterator
+from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, Any, NamedTuple
 from urllib.parse import quote, urlencode
 
-from . import _native, _questions
-from ._connection import NETWORK_ERRORS, Connection
+from . import _questions
+from ._connection import Connection
+from ._lock import Lock, hold
 from ._results import Error, Table, table
 from ._sources import Options, Source, encode, inputs
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
-
-RECONNECT_SECONDS = 1
-RECONNECTS_MAX = 30
 
 
 class Entry(NamedTuple):
@@ -38,7 +38,8 @@ class Event(NamedTuple):
 def connect(link: str, *, timeout: float = 120) -> Cluster:
     """Connects to the room of a link, such as ``http://127.0.0.1:3000/r/lobby#SECRET``.
 
-    `timeout` is the number of seconds that a relay may be silent.
+    A link may name several relays, as in ``http://a:3000,b:3000/r/lobby``. `timeout` is the number of seconds that
+    a relay may be silent, and that an upload waits for one to return.
 
     >>> cluster = connect(LINK)
     >>> _ = cluster.add({"Birch 1901": "The sea, the open sea."}, fields="author year")
@@ -57,11 +58,11 @@ class Cluster(_questions.Stored):
     __module__ = "wordraft"
 
     def __init__(self, connection: Connection) -> None:
-        self._connection, self._send, self._selection = connection, connection.send, None
+        self._connection, self._selection = connection, None
 
     def __repr__(self) -> str:
         where = f" where {self._selection}" if self._selection else ""
-        return f"<wordraft.Cluster {self._connection.origins[0]}/r/{self._connection.room}{where}>"
+        return f"<wordraft.Cluster {self._connection.name}{where}>"
 
     collocates = _questions.collocates
     compare = _questions.compare
@@ -93,7 +94,7 @@ class Cluster(_questions.Stored):
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
         each copy. An edited text does not replace its earlier version: `remove` that.
         """
-        return table(_native.add(self._send, inputs(source), encode(options)), stacklevel=1)
+        return table(self._connection.client.add(inputs(source), encode(options)), stacklevel=1)
 
     def documents(self) -> Table:
         """Lists the stored texts with their fields."""
@@ -102,21 +103,21 @@ class Cluster(_questions.Stored):
     def remove(self, document: str, *, keep_results: bool = False) -> None:
         """Deletes the text with this id, and the results of its counts unless `keep_results` is set."""
         query = "?keep_results=true" if keep_results else ""
-        self._fetch("DELETE", f"documents/{quote(document, safe='')}{query}")
+        self._connection.fetch("DELETE", f"documents/{quote(document, safe='')}{query}")
 
     def status(self) -> Any:
         """Returns the members, the leader and the health of the cluster."""
-        return json.loads(self._fetch("GET", "cluster")[1])
+        return json.loads(self._connection.fetch("GET", "cluster")[1])
 
     def get(self, key: str) -> Entry | None:
         """Reads a key, linearizably. Returns None if it does not exist."""
         try:
-            headers, value = self._fetch("GET", _key_path(key))
+            version, value = self._connection.fetch("GET", _key_path(key))
         except Error as error:
             if error.code == "not_found":
                 return None
             raise
-        return Entry(value, int(headers["ETag"].removeprefix("W/").strip('"')))
+        return Entry(value, version or 0)
 
     def put(self, key: str, value: str | bytes, *, ttl: float | None = None, if_version: int | None = None) -> int:
         """Sets a key for `ttl` seconds or for good, and returns its version.
@@ -131,17 +132,17 @@ class Cluster(_questions.Stored):
             {} if if_version is None else {"If-Match": f'"{if_version}"'} if if_version else {"If-None-Match": "*"}
         )
         body = value.encode() if isinstance(value, str) else value
-        return int(json.loads(self._fetch("PUT", path, body, condition)[1])["version"])
+        return int(json.loads(self._connection.fetch("PUT", path, body, condition)[1])["version"])
 
     def delete(self, key: str) -> None:
         """Deletes a key. It fails with the code ``not_found`` if there is none."""
-        self._fetch("DELETE", _key_path(key))
+        self._connection.fetch("DELETE", _key_path(key))
 
     def keys(self, prefix: str = "") -> Iterator[str]:
         """Lists the keys in order."""
         query = {"prefix": prefix, "limit": 1000}
         while True:
-            page = json.loads(self._fetch("GET", f"kv?{urlencode(query)}")[1])
+            page = json.loads(self._connection.fetch("GET", f"kv?{urlencode(query)}")[1])
             yield from (entry["key"] for entry in page["keys"])
             if page["cursor"] is None:
                 return
@@ -159,49 +160,28 @@ class Cluster(_questions.Stored):
         """Yields what happens: ``cluster`` first, then ``job``, ``progress``, ``document`` and others."""
         return self._events("cluster/events")
 
-    def _fetch(
-        self, method: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None
-    ) -> tuple[Any, bytes]:
-        status, received, content = self._connection.fetch(method, path, body, headers or {})
-        if status >= 300:
-            raise _native.response_error(status, content)
-        return received, content
+    def lock(
+        self, name: str, *, ttl: float = 20, timeout: float | None = None, on_lost: Callable[[], object] | None = None
+    ) -> AbstractContextManager[Lock]:
+        """Waits for the lock with this key, and holds it during a ``with`` block.
+
+        The lock outlives a holder that has died by `ttl` seconds, and survives an outage of half that time. If it is
+        lost, `on_lost` is called on another thread, and leaving the block fails with the code ``conflict``. After
+        `timeout` seconds of waiting, it fails with the code ``timeout``.
+
+        >>> with connect(LINK).lock("report") as lock:
+        ...     lock.token > 0
+        True
+        """
+        holder = f"Python on {socket.gethostname()}, process {os.getpid()}"
+        return hold(self._connection.client.lease(name, holder, ttl), timeout, on_lost)
 
     def _events(self, path: str) -> Generator[Event, None, None]:
-        """Reads server-sent events. After a lost connection it resumes behind the last one."""
-        headers: dict[str, str] = {}
-        failures = 0
+        events = self._connection.client.events(path)
         while True:
-            try:
-                with self._connection.open("GET", path, None, headers) as response:
-                    if response.status >= 300:
-                        raise _native.response_error(response.status, response.read())
-                    for fields in _server_sent_events(response):
-                        failures = 0
-                        if "id" in fields:
-                            headers["Last-Event-ID"] = fields["id"]
-                        yield Event(fields["event"], json.loads(fields["data"]))
-            except Error as error:
-                if error.code not in ("unreachable", "no_quorum", "not_ready", "no_node") or failures >= RECONNECTS_MAX:
-                    raise
-            except NETWORK_ERRORS:
-                pass
-            failures += 1
-            time.sleep(RECONNECT_SECONDS)
+            name, data = events.next()
+            yield Event(name, json.loads(data))
 
 
 def _key_path(key: str) -> str:
     return f"kv/{quote(key, safe='')}"
-
-
-def _server_sent_events(lines: Iterator[bytes]) -> Iterator[dict[str, str]]:
-    """A relay sends each field on one line, and comments to keep the connection alive."""
-    fields: dict[str, str] = {}
-    for line in lines:
-        if line == b"\n":
-            if "data" in fields:
-                yield fields
-            fields = {}
-        elif line.endswith(b"\n"):
-            name, _, value = line[:-1].decode().partition(": ")
-            fields[name] = value

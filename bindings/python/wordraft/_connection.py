@@ -1,80 +1,95 @@
-"""HTTP requests to the relays of a link."""
+"""The IO of the native client, which decides where a request goes and whether it is repeated."""
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import http.client
+import json
 import ssl
+import threading
 import urllib.error
 import urllib.request
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from . import _native
-from ._results import Error
 
-NETWORK_ERRORS = (OSError, http.client.HTTPException)
 CERTIFICATE_BYTES_MAX = 1 << 16
+PIECE_BYTES_MAX = 1 << 20
 
 
 class Connection:
     def __init__(self, link: str, timeout: float) -> None:
         address = _native.address(link)
-        self.origins: list[str] = address["origins"]
-        self.room, self.authority, self.timeout = address["room"], address["authority"], timeout
-        self.headers = {"User-Agent": f"wordraft-python/{_native.VERSION}"}
-        if address["token"]:
-            self.headers["Authorization"] = f"Bearer {address['token']}"
+        self.link, self.timeout = link, timeout
+        self.name = f"{address['origins'][0]}/r/{address['room']}"
+        self.client = _native.Client(link, Http(address, timeout), timeout)
+
+    def __reduce__(self) -> tuple[type[Connection], tuple[str, float]]:
+        return Connection, (self.link, self.timeout)
+
+    def fetch(
+        self, method: str, path: str, body: bytes = b"", headers: Mapping[str, str] | None = None
+    ) -> tuple[int | None, bytes]:
+        """Returns a key's version, if the response has one, and the body."""
+        return self.client.fetch(json.dumps({"method": method, "path": path, "headers": headers or {}}), body)
+
+
+class Http:
+    def __init__(self, address: Mapping[str, Any], timeout: float) -> None:
+        self.authority, self.is_loopback, self.timeout = address["authority"], address["is_loopback"], timeout
         self.context: ssl.SSLContext | None = None
 
-    def send(self, method: str, path: str, body: bytes | None, content_type: str) -> tuple[int, bytes]:
-        status, _, content = self.fetch(method, path, body, {"Content-Type": content_type})
-        return status, content
+    def exchange(self, method: str, url: str, headers: list[tuple[str, str]], body: bytes) -> Iterator[object]:
+        """Yields the status and the headers, and then the pieces of the body. Dropping it closes the connection."""
+        request = urllib.request.Request(url, body or None, method=method)
+        defaults = {"user-agent": f"wordraft-python/{_native.VERSION}", "content-type": "application/octet-stream"}
+        for name, value in (defaults | dict(headers)).items():
+            request.add_unredirected_header(name, value)
+        try:
+            response = self.open(request, self.trust(url))
+        except urllib.error.HTTPError as refusal:
+            response = refusal
+        with response:
+            yield response.status, response.headers.items()
+            while piece := response.read1(PIECE_BYTES_MAX):
+                yield piece
+            if response.length:
+                raise http.client.IncompleteRead(b"", response.length)
 
-    def fetch(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> tuple[int, Any, bytes]:
-        """Returns status, headers and body."""
-        with self.open(method, path, body, headers) as response:
+    def step(self, exchange: Iterator[object], callback: _native.Callback) -> None:
+        """Takes the next item on a thread. If the client gives up, the thread ends with the socket's timeout."""
+
+        def run() -> None:
             try:
-                return response.status, response.headers, response.read()
-            except NETWORK_ERRORS as error:
-                # A relay that fails after sending the status describes the error, then breaks off.
-                partial = getattr(error, "partial", b"")
-                if partial.lstrip().startswith(b'{"error"'):
-                    raise _native.response_error(response.status, partial) from None
-                raise self.unreachable(method, error) from None
+                callback.succeed(next(exchange, None))
+            except urllib.error.URLError as error:
+                # urllib raises this until the whole request is sent.
+                was_connected = isinstance(error.reason, (BrokenPipeError, ConnectionResetError))
+                callback.fail("lost" if was_connected else "unsent", str(error.reason))
+            except Exception as error:
+                callback.fail("silent" if isinstance(error, TimeoutError) else "lost", str(error))
 
-    def open(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Any:
-        """Returns the response, with any status. Only reads are repeated at the next relay."""
-        attempts = len(self.origins) if method == "GET" else 1
-        while True:
-            origin = self.origins[0]
-            request = urllib.request.Request(f"{origin}/api/v1/rooms/{self.room}/{path}", body, method=method)
-            for name, value in {**self.headers, **headers}.items():
-                request.add_unredirected_header(name, value)
-            try:
-                return urllib.request.urlopen(request, timeout=self.timeout, context=self.trust(origin))
-            except urllib.error.HTTPError as response:
-                return response
-            except NETWORK_ERRORS as error:
-                failure = self.unreachable(method, error)
-            self.origins = [*self.origins[1:], origin]
-            attempts -= 1
-            if attempts == 0:
-                raise failure
+        threading.Thread(target=run, daemon=True).start()
 
-    def trust(self, origin: str) -> ssl.SSLContext | None:
+    def open(self, request: urllib.request.Request | str, context: ssl.SSLContext | None) -> Any:
+        if self.is_loopback:
+            return _direct_opener(context).open(request, timeout=self.timeout)
+        return urllib.request.urlopen(request, timeout=self.timeout, context=context)
+
+    def trust(self, url: str) -> ssl.SSLContext | None:
         """Downloads a relay's own certificate authority without TLS, and trusts it if the link has its fingerprint."""
-        if self.authority and not self.context and origin.startswith("https:"):
-            url = f"http{origin.removeprefix('https')}/wordraft.crt"
-            with urllib.request.urlopen(url, timeout=self.timeout) as response:
+        if self.authority and not self.context and url.startswith("https:"):
+            with self.open(f"http://{url.split('/')[2]}/wordraft.crt", None) as response:
                 certificate = response.read(CERTIFICATE_BYTES_MAX)
             if not hashlib.sha256(certificate).hexdigest().startswith(self.authority):
-                raise ssl.SSLError(1, "its certificate authority is not the one in the link")
+                raise urllib.error.URLError("its certificate authority is not the one in the link")
             self.context = ssl.create_default_context(cadata=certificate)
         return self.context
 
-    def unreachable(self, method: str, error: Exception) -> Error:
-        hint = "check the link, and that the relay is running"
-        if method != "GET":
-            hint += ". The change may or may not have been made"
-        return Error("unreachable", f"{self.origins[0]} cannot be reached: {getattr(error, 'reason', error)}", hint)
+
+@functools.lru_cache(maxsize=8)
+def _direct_opener(context: ssl.SSLContext | None) -> urllib.request.OpenerDirector:
+    """For this machine. A proxy would reach its own machine instead, and would see the token."""
+    return urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))

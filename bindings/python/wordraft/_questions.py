@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 from . import _native
+from ._connection import Connection
 from ._results import Table, table
 from ._sources import Options, Source, encode, inputs
 
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
 class Stored:
     """Texts on a cluster."""
 
-    _send: _native.Send
+    _connection: Connection
     _selection: str | None
 
 
@@ -28,9 +29,9 @@ def _ask(function: str, sides: list[Source | Stored], options: Mapping[str, Any]
     stored = [side for side in sides if isinstance(side, Stored)]
     if not stored:
         return table(_native.on_files(function, [inputs(side) for side in sides], encoded), stacklevel=2)
-    if len(stored) < len(sides) or stored[0]._send != stored[-1]._send:
+    if len(stored) < len(sides) or stored[0]._connection is not stored[-1]._connection:
         raise TypeError("both sides must be files, or both be texts of the same connection")
-    return table(_native.on_cluster(stored[0]._send, function, [side._selection for side in stored], encoded), 2)
+    return table(stored[0]._connection.client.ask(function, [side._selection for side in stored], encoded), 2)
 
 
 def read(source: Source | Stored, **options: Unpack[Options]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import html
+import importlib
 import warnings
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
@@ -34,7 +35,8 @@ class ReadWarning(UserWarning):
 
 
 class Table(list[dict[str, Any]]):
-    """A list of rows, each a dict. ``pandas.DataFrame(table)`` and ``polars.DataFrame(table)`` take it as it is.
+    """A list of rows, each a dict. ``pandas.DataFrame(table)`` and ``polars.DataFrame(table)`` take it as it is,
+    but see `to_polars`.
 
     `columns` names the keys, even if there are no rows. `summary` has the rest of the answer, such as totals.
     """
@@ -44,6 +46,11 @@ class Table(list[dict[str, Any]]):
     def __init__(self, rows: Iterable[dict[str, Any]], columns: list[str], summary: dict[str, Any]) -> None:
         super().__init__(rows)
         self.columns, self.summary = columns, summary
+
+    def to_polars(self) -> Any:
+        """Returns a Polars frame. ``polars.DataFrame(table)`` fails if the first 100 cells of a column are None."""
+        polars = importlib.import_module("polars")
+        return polars.DataFrame(self, schema=self.columns, infer_schema_length=None)
 
     def __repr__(self) -> str:
         columns = []

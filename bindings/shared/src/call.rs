@@ -1,8 +1,8 @@
 //! A function call with its options, checked before any file is read or request is sent.
 
-use crate::Error;
+use crate::{Error, file_error};
 use local::{Input, NamePattern, Settings, stop_list, stop_lists};
-use questions::Hidden;
+use questions::{Hidden, Question, Registry};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -51,7 +51,7 @@ impl Default for Count {
 
 impl Count {
     pub fn length(&self) -> Result<NgramLength, Error> {
-        questions::check_range("length", self.length, 2..=NgramLength::MAX)?;
+        questions::check_range("length", self.length, 2..=NgramLength::MAX).map_err(file_error)?;
         Ok(NgramLength::new(self.length).expect("it is in range"))
     }
 }
@@ -60,16 +60,51 @@ impl Count {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct NoOptions {}
 
+/// Work that is generic over the question.
+pub(crate) trait WithQuestion {
+    type Output;
+
+    fn with<Q: Question>(&self) -> Self::Output;
+}
+
+/// Does the work for the registered question of this name, if there is one.
+pub(crate) fn with_question<W: WithQuestion>(name: &str, work: W) -> Option<W::Output> {
+    struct Search<'a, W: WithQuestion>(&'a str, W, Option<W::Output>);
+
+    impl<W: WithQuestion> Registry for Search<'_, W> {
+        fn add<Q: Question>(self) -> Self {
+            let Search(name, work, found) = self;
+            let found = found.or_else(|| (Q::NAME == name).then(|| work.with::<Q>()));
+            Search(name, work, found)
+        }
+    }
+
+    questions::register(Search(name, work, None)).2
+}
+
+/// Whether a question hides words, and whether it has a limit.
+struct Capabilities;
+
+impl WithQuestion for Capabilities {
+    type Output = (bool, bool);
+
+    fn with<Q: Question>(&self) -> (bool, bool) {
+        (Q::HIDES_WORDS, Q::PAGING.is_some())
+    }
+}
+
 impl Call {
     /// `options` is a JSON object. `null` stands for an option's default.
     pub fn new(function: &str, options: &str) -> Result<Call, Error> {
         let mut own: Map<String, Value> = serde_json::from_str(options)
             .map_err(|error| Error::invalid(format!("the options are invalid: {error}"), ""))?;
         own.retain(|_, value| !value.is_null());
-        let lists_words = matches!(function, "count" | "ngrams" | "words" | "collocates" | "compare");
+        let lists_words = matches!(function, "count" | "ngrams" | "compare");
+        let (hides_words, has_limit) =
+            with_question(function, Capabilities).unwrap_or((lists_words, lists_words));
         let is_shared = |name: &str| match name {
-            "stop_words" | "without" => lists_words,
-            "limit" => lists_words || function == "find",
+            "stop_words" | "without" => hides_words,
+            "limit" => has_limit,
             name => SHARED.contains(&name),
         };
         let (shared, own) = own.into_iter().partition(|(name, _)| is_shared(name));

@@ -1,16 +1,11 @@
 //! Runs a call on files, in this process.
 
-use crate::call::{Count, NoOptions};
-use crate::{Call, Counts, Error, Rows, Table};
+use crate::call::{Count, NoOptions, WithQuestion, with_question};
+use crate::{Call, Counts, Error, Rows, Table, file_error};
+use api::code;
 use base::limits;
 use local::{ErrorKind, FileSystem, Files, Input, Refused, Text};
-use questions::collocates::Collocates;
-use questions::concordance::Find;
-use questions::dispersion::Dispersion;
-use questions::frequencies::Frequencies;
 use questions::keywords::Compare;
-use questions::variety::Variety;
-use questions::word_list::WordList;
 use questions::{Answer, Options, Question};
 use serde_json::{Value, json};
 use std::ops::ControlFlow;
@@ -53,12 +48,12 @@ pub fn inputs(
         match expanded {
             Ok(found) => inputs.extend(found),
             Err(error) if error.kind == ErrorKind::NotAllowed || system.is_folder(&path).is_some() => {
-                return Err(error.into());
+                return Err(file_error(error));
             }
             Err(_) => {
                 let shown: String = path.to_string_lossy().chars().take(200).collect();
                 let hint = format!("check the path. To pass a text instead of a path, write {usage}");
-                return Err(Error::new("not_found", format!("no file matches {shown:?}"), hint));
+                return Err(Error::new(code::NOT_FOUND, format!("no file matches {shown:?}"), hint));
             }
         }
     }
@@ -66,6 +61,17 @@ pub fn inputs(
         return Err(Error::invalid("there are no texts", "pass at least one file or text"));
     }
     Ok((inputs, warnings))
+}
+
+/// Asks whichever question a call names.
+struct Asking<'a>(&'a Call, &'a Files);
+
+impl WithQuestion for Asking<'_> {
+    type Output = Result<Table, Error>;
+
+    fn with<Q: Question>(&self) -> Result<Table, Error> {
+        self.0.ask::<Q>(self.1)
+    }
 }
 
 impl Call {
@@ -99,12 +105,6 @@ impl Call {
         match self.function.as_str() {
             "count" => self.count(files),
             "ngrams" => self.ngrams(files),
-            "words" => self.ask::<WordList>(files),
-            "find" => self.ask::<Find>(files),
-            "collocates" => self.ask::<Collocates>(files),
-            "dispersion" => self.ask::<Dispersion>(files),
-            "frequencies" => self.ask::<Frequencies>(files),
-            "variety" => self.ask::<Variety>(files),
             "texts" => {
                 self.own::<NoOptions>()?;
                 let text = |Text { name, fields, value, .. }| {
@@ -112,10 +112,10 @@ impl Call {
                     text["text"] = Value::String(value);
                     text
                 };
-                let texts = files.read()?.into_iter().map(text).collect();
+                let texts = files.read().map_err(file_error)?.into_iter().map(text).collect();
                 Ok(Table::of("texts", [("texts", Value::Array(texts))].into_iter().collect()))
             }
-            _ => Err(self.unknown()),
+            name => with_question(name, Asking(self, files)).unwrap_or_else(|| Err(self.unknown())),
         }
     }
 
@@ -125,14 +125,15 @@ impl Call {
 
     fn ask<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
         let (question, options) = (self.own::<Q>()?, self.question_options()?);
-        question.check(self.options.mode)?;
+        question.check(self.options.mode).map_err(file_error)?;
         let answer = match self.options.limit {
-            Some(_) => question.ask(files, &options)?,
+            Some(_) => question.ask(files, &options),
             None => question.ask_for_all(files, &options, |mut answer, pages| {
                 pages.for_each(|page| answer.append(page));
                 answer
-            })?,
+            }),
         };
+        let answer = answer.map_err(file_error)?;
         let warnings = question.warning(&answer).into_iter().map(str::to_owned).collect();
         Ok(Table { warnings, ..Table::of(Q::NAME, json!(answer)) })
     }
@@ -140,8 +141,11 @@ impl Call {
     fn compare(&self, sides: [&Files; 2]) -> Result<Table, Error> {
         let (question, mut options) = (self.own::<Compare>()?, self.question_options()?);
         options.limit = options.limit.min(limits::REPORT_TOP_MAX as usize);
-        let sides = [("a".to_owned(), sides[0].count()?.table), ("b".to_owned(), sides[1].count()?.table)];
-        Ok(Table::of("compare", json!(question.ask(sides, &options)?)))
+        let sides = [
+            ("a".to_owned(), sides[0].count().map_err(file_error)?.table),
+            ("b".to_owned(), sides[1].count().map_err(file_error)?.table),
+        ];
+        Ok(Table::of("compare", json!(question.ask(sides, &options).map_err(file_error)?)))
     }
 
     fn count(&self, files: &Files) -> Result<Table, Error> {
@@ -154,11 +158,11 @@ impl Call {
         };
         let totals = if let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) {
             // This does not sort the other words.
-            let CountReport { top, total, unique, .. } = files.report(limit)?;
+            let CountReport { top, total, unique, .. } = files.report(limit).map_err(file_error)?;
             top.iter().for_each(|top| add(Entry { word: top.word.as_bytes(), count: top.count, offset: 0 }));
             [total, unique]
         } else {
-            let table = files.count()?.table;
+            let table = files.count().map_err(file_error)?.table;
             let mut entries = table.entries();
             while let Some(entry) = entries.next_entry() {
                 add(entry);
@@ -170,11 +174,15 @@ impl Call {
 
     fn ngrams(&self, files: &Files) -> Result<Table, Error> {
         let (own, options) = (self.own::<Count>()?, self.question_options()?);
-        let ngrams = files.ngrams(own.length()?)?;
-        let CountReport { total, unique, .. } = ngrams.report(0, &Default::default())?;
+        let ngrams = files.ngrams(own.length()?).map_err(file_error)?;
+        let CountReport { total, unique, .. } = ngrams.report(0, &Default::default()).map_err(file_error)?;
         let mut words = ByCount::new();
-        (ngrams.by_count(own.min)?.filter(|(phrase, _)| !options.hidden.hides(phrase)).take(options.limit))
-            .for_each(|(phrase, count)| words.add(Entry { word: &phrase, count, offset: 0 }));
+        (ngrams
+            .by_count(own.min)
+            .map_err(file_error)?
+            .filter(|(phrase, _)| !options.hidden.hides(phrase))
+            .take(options.limit))
+        .for_each(|(phrase, count)| words.add(Entry { word: &phrase, count, offset: 0 }));
         Ok(self.counts(words, options.limit, [total, unique]))
     }
 
@@ -188,7 +196,7 @@ impl Call {
 fn take_warnings(files: &Files) -> Result<Vec<String>, Error> {
     let refused = files.take_refused();
     if let Some(Refused { name, message, hint }) = refused.first().filter(|_| files.texts_read() == 0) {
-        return Err(Error::new("unreadable_file", format!("{name} cannot be read: {message}"), hint));
+        return Err(Error::new(code::UNREADABLE_FILE, format!("{name} cannot be read: {message}"), hint));
     }
     let notes = files.take_notes();
     Ok(notes

@@ -75,7 +75,8 @@ impl Table {
             "frequencies" => frequencies(&take("columns"), &take("rows")).rename(1, by),
             "compare" => keywords(&summary.remove("typical").unwrap_or_default()),
             "texts" => Table::pick(take("texts"), "name text"),
-            _ => Table::pick(take("documents"), "id name kind bytes"),
+            "documents" => Table::pick(take("documents"), "id name kind bytes"),
+            _ => first_list(&mut summary),
         };
         Table { summary, ..table }
     }
@@ -123,7 +124,15 @@ impl Table {
     }
 }
 
-pub(crate) fn list(value: Value) -> Vec<Value> {
+/// For a question without columns of its own: the first list of objects in its answer, with all their properties.
+fn first_list(answer: &mut Map<String, Value>) -> Table {
+    let found = answer.iter().find_map(|(name, value)| Some((name.clone(), value.get(0)?.as_object()?)));
+    let Some((name, row)) = found else { return Table::default() };
+    let columns = row.keys().filter(|column| *column != "fields").cloned().collect::<Vec<_>>().join(" ");
+    Table::pick(list(answer.remove(&name).unwrap_or_default()), &columns)
+}
+
+fn list(value: Value) -> Vec<Value> {
     if let Value::Array(items) = value { items } else { Vec::new() }
 }
 
@@ -158,4 +167,22 @@ fn keywords(sides: &Value) -> Table {
         })
     });
     Table::new("side word count_a count_b per_million_a per_million_b g2 log_ratio", rows.collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_new_question_gets_the_columns_of_its_first_list() {
+        let table = Table::of(
+            "rhymes",
+            json!({"total": 3, "pairs": [{"word": "sea", "with": "tea", "fields": {"year": "1901"}}]}),
+        );
+        assert_eq!(
+            json!([table.columns, table.rows, table.summary]),
+            json!([["with", "word", "year"], [["tea", "sea", "1901"]], {"total": 3}])
+        );
+    }
 }

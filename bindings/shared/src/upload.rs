@@ -1,29 +1,29 @@
 //! Stores files on a cluster, with the fields in their names.
 
 use crate::call::NoOptions;
-use crate::cluster::{Failure, Outcome, Room, text};
+use crate::cluster::Room;
 use crate::files::left_out;
-use crate::http::{get, with_json, with_query};
-use crate::table::list;
-use crate::{Error, Http, Request, Table};
+use crate::{Error, Table, file_error};
+use api::client::{Method, Request, Transport, Upload, read_piece};
+use api::{AddedDocument, AddedFile, Described, DescribedText, Description, DocumentView, code};
+use futures_util::{StreamExt as _, stream};
 use local::{Input, document_names};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::BTreeMap;
-use std::io::Read as _;
 
 /// Texts whose fields are set by one request.
 const DESCRIBED_MAX: usize = 500;
 
-impl<H: Http> Room<'_, H> {
-    pub async fn add(&self, inputs: Vec<Input>) -> Outcome<Table, H> {
+impl<T: Transport> Room<'_, T> {
+    pub async fn add(&self, inputs: Vec<Input>) -> Result<Table, Error> {
         let (options, NoOptions {}) = (&self.call.options, self.call.own()?);
         options.check(&inputs)?;
         let pattern = options.settings()?.fields;
         let (mut documents, mut described, mut warnings, mut first_refusal) =
             (Vec::new(), Vec::new(), Vec::new(), None);
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
-            let mut stored = match self.when_ready(|| self.upload(input, &name)).await {
-                Err(Failure::Own(error)) if error.code == "unreadable_file" => {
+            let stored = match self.client.when_ready(|| self.upload(input, &name)).await {
+                Err(error) if error.is(code::UNREADABLE_FILE) => {
                     warnings.push(left_out(&name, &error.message, &error.hint));
                     first_refusal.get_or_insert(Error {
                         message: format!("{name} cannot be read: {}", error.message),
@@ -33,45 +33,39 @@ impl<H: Http> Room<'_, H> {
                 }
                 stored => stored?,
             };
-            for entry in list(stored["refused"].take()) {
-                warnings.push(left_out(text(&entry["name"]), text(&entry["message"]), text(&entry["hint"])));
-            }
-            let several = list(stored["documents"].take());
-            for mut document in if several.is_empty() { vec![stored] } else { several } {
-                let name = text(&document["name"]).to_owned();
-                warnings.extend(
-                    list(document["notes"].take()).iter().map(|note| format!("{name}: {}", text(note))),
-                );
-                match pattern.as_ref().map(|pattern| pattern.fields(input.path_of(&name))) {
+            warnings
+                .extend(stored.refused.iter().map(|file| left_out(&file.name, &file.message, &file.hint)));
+            for AddedDocument { mut document, notes } in stored.into_documents() {
+                warnings.extend(notes.iter().map(|note| format!("{}: {note}", document.name)));
+                match pattern.as_ref().map(|pattern| pattern.fields(input.path_of(&document.name))) {
                     Some(Some(fields)) => {
-                        described.push(json!({ "text": document["id"], "fields": fields }));
-                        fields
-                            .into_iter()
-                            .for_each(|(field, value)| document["fields"][field] = value.into());
+                        document.fields.extend(fields.clone());
+                        described.push(DescribedText { text: document.id.to_string(), fields });
                     }
-                    Some(None) => warnings.push(local::Note::NoFields(name).to_string()),
+                    Some(None) => warnings.push(local::Note::NoFields(document.name.clone()).to_string()),
                     None => {}
                 }
                 documents.push(document);
             }
         }
         if let Some(error) = first_refusal.filter(|_| documents.is_empty()) {
-            return Err(error.into());
+            return Err(error);
         }
         for texts in described.chunks(DESCRIBED_MAX) {
-            self.when_ready(|| self.json(with_json("PATCH", "documents", &json!({ "texts": texts }))))
-                .await?;
+            let request =
+                Request::new(Method::PATCH, "documents").json(&Description { texts: texts.to_vec() });
+            self.client.when_ready(|| self.client.fetch::<Described>(request.clone())).await?;
         }
         warnings.extend(self.earlier_versions(&documents).await?);
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })
     }
 
     /// Warns about names that other texts have too, as when a file was edited and added again.
-    async fn earlier_versions(&self, added: &[Value]) -> Outcome<Option<String>, H> {
+    async fn earlier_versions(&self, added: &[DocumentView]) -> Result<Option<String>, Error> {
         let mut counts: BTreeMap<&str, isize> = BTreeMap::new();
-        added.iter().for_each(|document| *counts.entry(text(&document["name"])).or_default() -= 1);
+        added.iter().for_each(|document| *counts.entry(&document.name).or_default() -= 1);
         for stored in self.documents(&None).await? {
-            counts.get_mut(text(&stored["name"])).into_iter().for_each(|count| *count += 1);
+            counts.get_mut(stored.name.as_str()).into_iter().for_each(|count| *count += 1);
         }
         let repeated = counts.into_iter().find(|(_, count)| *count > 0);
         Ok(repeated.map(|(name, _)| {
@@ -79,16 +73,28 @@ impl<H: Http> Room<'_, H> {
         }))
     }
 
-    async fn upload(&self, input: &Input, name: &str) -> Outcome<Value, H> {
-        let (options, mut body) = (&self.call.options, Vec::new());
-        input.open()?.read_to_end(&mut body).map_err(|error| local::Error::input(name, &error))?;
+    async fn upload(&self, input: &Input, name: &str) -> Result<AddedFile, Error> {
+        let options = &self.call.options;
         let reading = match input.is_text() {
-            true => json!({ "as": "plain" }),
-            false => {
-                json!({ "encoding": options.encoding, "column": options.column, "rows": options.rows.then_some(true) })
-            }
+            true => vec![("as", Some("plain".to_owned()))],
+            false => vec![
+                ("encoding", options.encoding.clone()),
+                ("column", options.column.clone()),
+                ("rows", options.rows.then(|| "true".to_owned())),
+            ],
         };
-        let path = with_query("documents", &[json!({ "name": name }), reading])?;
-        self.json(Request { method: "POST", body: Some(body), ..get(path) }).await
+        let given = reading.into_iter().filter_map(|(name, value)| Some((name, value?)));
+        let parameters = [("name", name.to_owned())].into_iter().chain(given).collect();
+        let open = || {
+            let (mut source, name) = (input.open().map_err(file_error)?, name.to_owned());
+            let piece = move || {
+                read_piece(&mut source)
+                    .map_err(|error| file_error(local::Error::input(&name, &error)))
+                    .transpose()
+            };
+            Ok(stream::iter(std::iter::from_fn(piece)).boxed())
+        };
+        let is_rereadable = input.size().is_some();
+        self.client.upload(Upload { name, parameters, is_rereadable, open: &open, waiting: &|_| {} }).await
     }
 }

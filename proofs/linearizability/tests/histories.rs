@@ -27,7 +27,7 @@ fn swap(client: u32, called_at: Moment, at: Moment, before: u64, value: u64, ans
 }
 
 #[test]
-fn what_has_an_order_is_accepted() {
+fn linearizable_histories_are_accepted() {
     let cases = [
         ("nothing", vec![]),
         ("one after the other", vec![get(1, 0, 1, None), put(1, 2, 3, 7, 1), get(2, 4, 5, Some((7, 1)))]),
@@ -87,7 +87,7 @@ fn what_has_an_order_is_accepted() {
 }
 
 #[test]
-fn what_has_no_order_is_refused() {
+fn histories_that_are_not_linearizable_are_refused() {
     let cases = [
         ("a stale read", vec![put(1, 0, 1, 7, 1), put(1, 2, 3, 8, 2), get(2, 4, 5, Some((7, 1)))]),
         ("a lost write", vec![put(1, 0, 1, 7, 1), get(2, 2, 3, None)]),
@@ -141,7 +141,7 @@ fn what_has_no_order_is_refused() {
 }
 
 #[test]
-fn clients_that_are_told_no_versions_are_judged_too() {
+fn clients_without_versions_are_checked_too() {
     let put = |at, value| told(1, at, at + 1, Request::Put(value, Condition::Any), Answer::Stored);
     let add = |client, at, end, answer| told(client, at, end, Request::Increase(2), answer);
     let accepted = [
@@ -185,7 +185,7 @@ fn clients_that_are_told_no_versions_are_judged_too() {
 }
 
 #[test]
-fn a_violation_shows_what_a_person_needs() {
+fn a_violation_is_reported_with_its_context() {
     let mut history: Vec<_> = (1..500).map(|at| put(1, at * 10, at * 10 + 5, at, at)).collect();
     history.push(operation(3, 4_000, Request::Put(1_000, Condition::Absent)));
     history.push(get(2, 4_991, 4_992, Some((497, 497))));

@@ -185,7 +185,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_owes_what_was_committed_in_an_earlier_term_whatever_the_term_of_the_entry() {
+    fn a_leader_must_have_every_entry_committed_in_an_earlier_term() {
         let mut checker = Checker::default();
         let of_term_6 = (Term::new(6), Hash::of(b"noop"));
         checker.committed.insert(Index::new(1), (of_term_6, Term::new(6)));

@@ -3,7 +3,7 @@
 use simulator::pinned;
 
 #[test]
-fn the_pinned_run_comes_to_the_same_bytes() {
+fn the_pinned_run_produces_the_same_bytes() {
     let digest = pinned::digest();
     assert!(
         digest == pinned::DIGEST,

@@ -38,7 +38,7 @@ fn again(kind: &str, bytes: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn what_earlier_releases_wrote_is_read_and_written_the_same() {
+fn samples_of_earlier_releases_round_trip() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("released");
     let mut lines = 0;
     for release in folder.read_dir().expect("samples of releases") {

@@ -3,7 +3,7 @@
 use simulator::{Options, run};
 
 #[test]
-fn the_same_seed_tells_the_same_story() {
+fn the_same_seed_gives_the_same_transcript() {
     for seed in 1..=3 {
         let options = Options {
             seed,

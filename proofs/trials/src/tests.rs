@@ -3,7 +3,7 @@ use base::rng::Rng;
 
 /// CI runs no fuzzers, so this runs their harnesses on randomly mutated seeds.
 #[test]
-fn every_trial_takes_whatever_comes() {
+fn every_trial_accepts_arbitrary_input() {
     for Trial { name, run, seeds } in TRIALS {
         let seeds = seeds();
         assert!(seeds.len() >= 20, "{name}: {} seeds", seeds.len());

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn many_threads_count_what_one_counts() {
+    fn counts_do_not_depend_on_the_number_of_threads() {
         let text = "Ein Text, naïvely cut anywhere; e.g. here\u{2028}or 3,4 there\r\n".repeat(100_000);
         for mode in Mode::ALL {
             let whole = count_all(mode, [text.as_bytes()]).unwrap();

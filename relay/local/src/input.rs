@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn documents_are_named_without_what_their_paths_share() {
+    fn document_names_omit_the_common_path() {
         check_names(&["/a/b/one.txt"], &["one.txt"]);
         check_names(&["/a/b/one.txt", "/a/b/two.txt"], &["one.txt", "two.txt"]);
         check_names(

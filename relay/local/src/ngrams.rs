@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn many_threads_and_texts_come_to_what_one_counts() {
+    fn ngrams_do_not_depend_on_threads_or_on_the_split_into_texts() {
         let text: String =
             (0..700_000u32).map(|n| format!("w{:x} and\n", n.wrapping_mul(n) % 50_021)).collect();
         assert!(text.len() > 4 << 20, "all threads count it");

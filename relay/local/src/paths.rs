@@ -131,7 +131,7 @@ mod tests {
     use crate::{Input, document_names};
 
     #[test]
-    fn a_directory_and_a_pattern_stand_for_the_files_in_them() {
+    fn directories_and_patterns_expand_to_files() {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();
         for path in ["b.txt", "a.md", "[odd]/c.txt", "[odd]/deep/d.txt", ".hidden/e.txt", "[odd]/.f.txt"] {

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn the_best_address_comes_first_and_this_machines_own_only_alone() {
+    fn addresses_are_sorted_by_preference_with_loopback_as_a_fallback() {
         let ips = |texts: &[&str]| texts.iter().map(|text| text.parse().unwrap()).collect::<Vec<IpAddr>>();
         let own = ["127.0.0.1", "::1", "172.17.0.1", "192.168.1.20", "fe80::1", "fd00::5", "10.8.0.2"];
         let check = |listen: &str, own: &[&str], outward: Option<&str>, expected: &[&str]| {
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_has_all_that_lets_in() {
+    fn a_link_includes_its_credentials() {
         let place = Origin::Known("https://relay.example".to_owned());
         let entrance =
             Entrance { place, room: RoomName::default(), authority: Some(Fingerprint::new([7; 32])) };

@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_happened_before_the_start_is_no_news() {
+    fn events_from_before_the_start_are_not_logged() {
         let started_at = Time::from_millis(10_000_000);
         for (at, expected) in [(1, false), (9_940_000, false), (9_940_001, true), (10_000_000, true)] {
             assert_eq!(is_news(started_at, Time::from_millis(at)), expected, "{at}");

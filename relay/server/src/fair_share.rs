@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_share_takes_the_place_of_several_small_ones() {
+    fn a_large_share_evicts_several_small_ones() {
         let all = FairShare::new(MAX);
         let mut greedy = take(&all, "192.0.2.1", MAX);
         let large = all.take("192.0.2.2".parse().unwrap(), 20).expect("a share");

@@ -382,7 +382,7 @@ mod tests {
     use tokio::net::TcpStream;
 
     #[tokio::test]
-    async fn what_was_asked_is_answered_before_the_nodes_stop() {
+    async fn pending_requests_are_answered_before_the_nodes_stop() {
         let data = tempfile::tempdir().unwrap();
         let relay = start(RelayOptions {
             listen: (Ipv4Addr::LOCALHOST, 0).into(),
@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn threads_are_shared_out_and_nobody_goes_without() {
+    fn every_node_gets_at_least_one_thread() {
         let shares =
             |threads, count| (0..count).map(|number| share(threads, count, number)).collect::<Vec<_>>();
         assert_eq!(shares(8, 3), [3, 3, 2]);

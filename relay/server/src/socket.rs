@@ -2,6 +2,7 @@
 
 use crate::fair_share::{FairShare, Share};
 use crate::http::{ApiError, ApiResult, origin};
+use api::code;
 use axum::Router;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
@@ -111,7 +112,7 @@ pub(crate) async fn handshake_share(handshakes: &FairShare, from: SocketAddr) ->
             None => tokio::time::sleep(QUEUE_POLL_INTERVAL).await,
         }
     }
-    Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "busy", "too many nodes are connecting")
+    Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, code::BUSY, "too many nodes are connecting")
         .hint("try again in a moment")
         .header(header::RETRY_AFTER, header::HeaderValue::from_static("1")))
 }

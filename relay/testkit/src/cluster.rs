@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Long enough for elections, joins and counts on a machine that also runs browsers.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 #[derive(Clone)]
 pub struct Cluster {
@@ -26,7 +26,7 @@ impl Cluster {
 
     /// Waits until the cluster view satisfies `holds`, and returns it.
     pub async fn see(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        until(what, PATIENCE, async || match self.room.get("cluster").await {
+        until(what, TIMEOUT, async || match self.room.get("cluster").await {
             Ok(answer) if answer.status == 200 => Some(answer.json()).filter(&holds).ok_or(answer.text()),
             Ok(answer) => Err(answer.text()),
             Err(error) => Err(error.to_string()),
@@ -59,7 +59,7 @@ impl Cluster {
 
     /// Transfers leadership and waits for the result. Retries, because a new voter may be refused at first.
     pub async fn make_leader(&self, node: &str) {
-        until("a transfer of leadership", PATIENCE, async || {
+        until("a transfer of leadership", TIMEOUT, async || {
             let answer = self.room.post_json("cluster/transfer", &json!({ "to": node })).await;
             let answer = answer.map_err(|error| error.to_string())?;
             if answer.status == 200 { Ok(()) } else { Err(answer.text()) }
@@ -84,7 +84,7 @@ impl Cluster {
     }
 
     async fn succeed(&self, what: &str, request: impl AsyncFn() -> Result<Answer, reqwest::Error>) -> Answer {
-        let answer = until(what, PATIENCE, async || match request().await {
+        let answer = until(what, TIMEOUT, async || match request().await {
             Ok(answer) if answer.status < 500 => Ok(answer),
             other => Err(format!("{other:?}")),
         });
@@ -105,7 +105,7 @@ impl Cluster {
 
     /// Waits for a job to succeed, and returns its result.
     pub async fn result(&self, job: &str) -> Value {
-        let done = until("the end of the job", PATIENCE, async || {
+        let done = until("the end of the job", TIMEOUT, async || {
             let view = self.job(job).await?;
             if view["state"] == "running" { Err(view.to_string()) } else { Ok(view) }
         })
@@ -125,7 +125,7 @@ impl Cluster {
         let counted = result["workers"].as_array().expect("a list").iter().map(|worker| &worker["bytes"]);
         assert_eq!(counted.filter_map(Value::as_u64).sum::<u64>(), text.bytes, "each byte counted once");
         let path = format!("jobs/{job}/words?format=csv");
-        let table = until("the complete table", PATIENCE, async || {
+        let table = until("the complete table", TIMEOUT, async || {
             let answer = self.room.get(&path).await.map_err(|error| error.to_string())?;
             if answer.status == 200 { Ok(answer.text()) } else { Err(answer.text()) }
         })

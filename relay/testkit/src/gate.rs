@@ -1,9 +1,9 @@
 //! A TCP proxy to a local relay that stops its clients at a chosen point, so that a test can act there without racing them.
 
-use crate::cluster::PATIENCE;
+use crate::cluster::TIMEOUT;
 use crate::wait::until;
 use std::io;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -37,15 +37,23 @@ struct State {
 impl Gate {
     /// An open gate to this port on loopback.
     pub async fn start(to: u16) -> Gate {
+        Gate::to((Ipv4Addr::LOCALHOST, to).into()).await
+    }
+
+    pub async fn to(to: SocketAddr) -> Gate {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.expect("a free port");
         let port = listener.local_addr().expect("it listens").port();
         let state = Arc::new(State::default());
         Gate { port, task: tokio::spawn(accept(listener, to, state.clone())), state }
     }
 
+    pub fn host(&self) -> String {
+        format!("127.0.0.1:{}", self.port)
+    }
+
     /// The link to the room `lobby`, through this gate.
     pub fn link(&self) -> String {
-        format!("http://127.0.0.1:{}/r/lobby", self.port)
+        format!("http://{}/r/lobby", self.host())
     }
 
     pub fn hold(&self, hold: Hold) {
@@ -56,7 +64,7 @@ impl Gate {
     /// Waits until a client is being held.
     pub async fn reached(&self) {
         let is_reached = async || self.state.is_reached.load(Ordering::Relaxed).then_some(()).ok_or("none");
-        until("a client at the gate", PATIENCE, is_reached).await;
+        until("a client at the gate", TIMEOUT, is_reached).await;
     }
 
     pub fn open(&self) {
@@ -80,18 +88,18 @@ impl Drop for Gate {
     }
 }
 
-async fn accept(listener: TcpListener, to: u16, state: Arc<State>) {
+async fn accept(listener: TcpListener, to: SocketAddr, state: Arc<State>) {
     while let Ok((client, _)) = listener.accept().await {
         state.connections.fetch_add(1, Ordering::Relaxed);
         tokio::spawn(carry(client, to, state.clone()));
     }
 }
 
-async fn carry(mut client: TcpStream, to: u16, state: Arc<State>) -> io::Result<()> {
+async fn carry(mut client: TcpStream, to: SocketAddr, state: Arc<State>) -> io::Result<()> {
     // If the relay is down, close only after the request has started. hyper can lose a request whose connection closes
     // while it is being queued (hyperium/hyper#4122), and the client then waits for its timeout.
     client.peek(&mut [0]).await?;
-    let mut relay = TcpStream::connect((Ipv4Addr::LOCALHOST, to)).await?;
+    let mut relay = TcpStream::connect(to).await?;
     client.set_nodelay(true).and(relay.set_nodelay(true))?;
     let ((mut from_client, mut to_client), (mut from_relay, mut to_relay)) = (client.split(), relay.split());
     let forward = async {

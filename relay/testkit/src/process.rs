@@ -1,6 +1,6 @@
 //! A child process whose output is kept, and that never outlives its test.
 
-use crate::wait::{PATIENCE, until};
+use crate::wait::{TIMEOUT, until};
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use std::io::{BufRead as _, BufReader, Read};
 use std::os::unix::process::CommandExt as _;
@@ -44,7 +44,7 @@ impl Process {
     pub async fn logged<T>(&mut self, what: &str, find: impl Fn(&str) -> Option<T>) -> T {
         let name = self.name.clone();
         let wanted = format!("{what} in the log of {name}");
-        let found = until(&wanted, PATIENCE, async || {
+        let found = until(&wanted, TIMEOUT, async || {
             // The threads that read its output let go of the log when they have read all of it.
             let ended = self.ended().filter(|_| Arc::strong_count(&self.log) == 1);
             match (self.log().iter().find_map(|line| find(line)), ended) {
@@ -63,7 +63,7 @@ impl Process {
 
     pub async fn end(&mut self) -> ExitStatus {
         let what = format!("the end of {}", self.name);
-        until(&what, PATIENCE, async || self.ended().ok_or("still running")).await
+        until(&what, TIMEOUT, async || self.ended().ok_or("still running")).await
     }
 
     /// Sends SIGKILL and waits for the exit.
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_process_prints_can_be_awaited() {
+    async fn the_output_of_a_process_can_be_awaited() {
         let mut process = shell("echo one; echo 'open http://127.0.0.1:4711/r/lobby' >&2; exit 3");
         assert_eq!(process.logged("a link", port_in).await, 4711);
         assert_eq!(process.end().await.code(), Some(3));
@@ -173,7 +173,7 @@ mod tests {
         let child = process.logged("a child", |line| line.strip_prefix("child=")?.parse::<i32>().ok()).await;
         process.kill();
         let child = Pid::from_raw(child).expect("a pid is not zero");
-        until("the end of the child", PATIENCE, async || match rustix::process::test_kill_process(child) {
+        until("the end of the child", TIMEOUT, async || match rustix::process::test_kill_process(child) {
             Ok(()) => Err("alive"),
             Err(gone) => Ok(gone),
         })

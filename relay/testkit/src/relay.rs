@@ -6,7 +6,7 @@ use crate::http::Http;
 use crate::machine::token;
 use crate::port::reserve_port;
 use crate::process::{Process, port_in};
-use crate::wait::{PATIENCE, until};
+use crate::wait::{TIMEOUT, until};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use tempfile::TempDir;
@@ -124,7 +124,7 @@ impl TestRelay {
     async fn ready(&mut self) {
         let path = if self.nodes > 0 { "/readyz" } else { "/livez" };
         let http = self.http();
-        until("a relay that is ready", PATIENCE, async || {
+        until("a relay that is ready", TIMEOUT, async || {
             if let Some(status) = self.process.ended() {
                 panic!("the relay ended with {status} while it started");
             }

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_holds_what_its_reference_says() {
+    fn a_generated_text_matches_its_reference_counts() {
         let text = Text::generate(100_000, 7);
         let read = std::fs::read_to_string(text.path()).unwrap();
         assert_eq!(read.len() as u64, text.bytes);

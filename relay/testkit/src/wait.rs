@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
 /// Long enough for a busy two-core machine.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -13,7 +13,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// ```
 /// # tokio::runtime::Runtime::new().unwrap().block_on(async {
 /// let mut asked = 0;
-/// let answer = testkit::until("three", testkit::wait::PATIENCE, async || {
+/// let answer = testkit::until("three", testkit::wait::TIMEOUT, async || {
 ///     asked += 1;
 ///     if asked == 3 { Ok(asked) } else { Err(format!("only {asked}")) }
 /// });
@@ -22,10 +22,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// ```
 pub async fn until<T, E: Debug>(
     what: &str,
-    patience: Duration,
+    time_max: Duration,
     mut ask: impl AsyncFnMut() -> Result<T, E>,
 ) -> T {
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + time_max;
     let mut last = "no answer at all".to_owned();
     while let Some(left) = deadline.checked_duration_since(Instant::now()) {
         match tokio::time::timeout(left, ask()).await {
@@ -35,5 +35,5 @@ pub async fn until<T, E: Debug>(
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    panic!("waited {patience:?} in vain for {what}; last: {last}");
+    panic!("waited {time_max:?} in vain for {what}; last: {last}");
 }

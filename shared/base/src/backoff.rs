@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn two_nodes_do_not_come_back_in_step() {
+    fn two_nodes_do_not_retry_in_lockstep() {
         assert_ne!(Backoff::new(Rng::new([1; 32])).pause(), Backoff::new(Rng::new([2; 32])).pause());
     }
 }

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bound_counts_what_took_no_longer_and_the_rest_is_in_the_count_alone() {
+    fn buckets_are_cumulative_and_overflow_is_only_in_the_count() {
         let mut histogram = Histogram::default();
         for micros in [0, 100, 101, 150_000, 150_001, 10_000_001] {
             histogram.record(Duration::from_micros(micros));

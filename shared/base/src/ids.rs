@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_read_back_what_they_print_in_either_case() {
+    fn ids_round_trip_in_either_case() {
         let id = NodeId::from_bytes(*b"0123456789");
         let text = id.to_string();
         assert_eq!(text.len(), 16);

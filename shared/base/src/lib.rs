@@ -5,6 +5,7 @@ pub mod backoff;
 pub mod codec;
 pub mod histogram;
 pub mod ids;
+pub mod key;
 pub mod limits;
 pub mod read_buffer;
 pub mod relay_list;

@@ -373,7 +373,10 @@ pub const DOCUMENT_CHUNKS_MAX: usize = 1 << 14;
 /// Concurrent uploads to one node.
 pub const UPLOADS_MAX: usize = 64;
 
-/// Those of all contributors. The rest is a reserve for managers.
+/// The small texts of archives and tables that are stored at once. It leaves slots for other uploads.
+pub const SMALL_TEXTS_MAX: usize = UPLOADS_MAX / 2;
+
+/// The uploads of all contributors. The rest is a reserve for managers.
 pub const CONTRIBUTED_UPLOADS_MAX: usize = UPLOADS_MAX * 3 / 4;
 
 /// Those of one contributor: twice as many as a command sends at once.

@@ -88,6 +88,7 @@ impl Broker {
         if self.is_over(room) {
             return self.propose(name, None);
         }
+        // A cluster that has stored nothing yields to one whose members ask for the room with their data.
         let claim = room.claim.filter(|_| !owner.is_reserved() && !self.is_early());
         if let Some(cluster) = claim.filter(|_| !self.config.broken(Mutation::ServesUnsettled)) {
             return self.propose(name, Some(Owner::new(cluster, Stage::Kept)));
@@ -127,6 +128,7 @@ impl Broker {
             _ if self.config.broken(Mutation::ServesUnsettled) => None,
             // The others have acted on their decision, however long this relay's disk takes to save it.
             _ if !self.ledger.next_owner(name).is_some_and(continues) => Some(Refusal::Founding),
+            // In a minority, this relay must expect the others to give the room away.
             Stage::Reserved => (away > known / 2).then_some(Refusal::Deserted),
             // It could not reserve the room, so it must not answer reads either.
             Stage::Founding { .. } | Stage::Unused => {
@@ -148,15 +150,17 @@ impl Broker {
         // A founder without a disk may leave before it has sent anything to the members that have joined.
         let has_no_copy = room.owner.is_some_and(|owner| owner.stage == Stage::Unused)
             && room.profiles().all(|profile| profile.observer || has_no_log(profile));
-        if !(room.is_deserted() || has_no_copy)
-            || self.now < room.first_member_by
-            || self.ledger.misses_a_link()
-        {
+        // A member may be on its way here, or be connected to a relay that this one cannot hear.
+        let may_miss_members = self.now < room.first_member_by || self.ledger.misses_a_link();
+        if !(room.is_deserted() || has_no_copy) || may_miss_members {
             return false;
         }
-        let has_sleepers = room.silent.keys().any(|node| room.may_be_suspended(*node, self.now));
-        // Even a cluster without data answers reads, and may do so at a relay that is cut off. Only a founder answers nothing.
-        room.cluster().is_none() || self.knows_all_members(room) && !(room.is_reserved() && has_sleepers)
+        // A founder has answered nothing yet. Any other cluster answers reads, even without data and at a relay that is cut off.
+        let is_unfounded = room.cluster().is_none();
+        // The only copy of acknowledged data may be on a laptop that is asleep.
+        let awaits_sleepers =
+            room.is_reserved() && room.silent.keys().any(|node| room.may_be_suspended(*node, self.now));
+        is_unfounded || self.knows_all_members(room) && !awaits_sleepers
     }
 
     /// Gives the room to the owner that the relays have chosen.
@@ -167,6 +171,7 @@ impl Broker {
         let room = self.rooms.entry(name.clone()).or_default();
         match (std::mem::replace(&mut room.owner, owner), owner) {
             (Some(old), Some(new)) if old.cluster == new.cluster => self.advance_stage(name, old, new),
+            // A takeover keeps the members connected, so that they can hand their state to the successor.
             (Some(old), Some(new @ Owner { taken_by: Some(by), .. }))
                 if new.former == Some(old.cluster) && new.stage != Stage::Kept =>
             {
@@ -199,6 +204,7 @@ impl Broker {
         {
             slow.push(founder);
         }
+        // Earlier programs never ask for a reservation, and cannot decode its confirmation.
         let asks = matches!(old.stage, Stage::Unused | Stage::Founding { reserves: true, .. });
         if asks && new.is_reserved() {
             slow.extend(room.broadcast(None, &RelayFrame::Reserved));

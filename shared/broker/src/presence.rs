@@ -44,13 +44,12 @@ impl Broker {
     }
 
     /// Updates a node's profile; an unchanged one only shows that the node is alive. A node that joined without a disk cannot get one
-    /// later, since it would be another node. Its address and permissions are set by the relay, and stay.
+    /// later, since it would be another node. The relay's statement stays.
     pub(crate) fn set_profile(&mut self, name: &RoomName, node: NodeId, profile: Profile) {
         self.change(name, node, |seat| {
             seat.follows &= profile.level > Level::FIRST;
             let durable = seat.profile.durable && profile.durable;
-            let Profile { address, permission, eligibility, .. } = seat.profile.clone();
-            seat.profile = Profile { durable, address, permission, eligibility, ..profile };
+            seat.profile = Profile { durable, ..profile }.with(seat.profile.statement());
         });
     }
 

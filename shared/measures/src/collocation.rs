@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_never_meets_has_no_measure() {
+    fn words_that_never_cooccur_have_no_measure() {
         assert_eq!(Collocation { together: 0, ..WINDOWS }.measure(Association::Mi), None);
     }
 }

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_that_come_one_by_one_have_the_same_spread() {
+    fn streamed_parts_give_the_same_dispersion() {
         for parts in [&[(1000, 5), (2000, 5), (3000, 10), (4000, 0), (0, 0)][..], &[(7, 3), (9, 1)]] {
             let (words, hits) = parts.iter().fold((0, 0), |all, part| (all.0 + part.0, all.1 + part.1));
             let mut accumulator = DispersionAccumulator::of(Part { words, hits });

@@ -1,4 +1,5 @@
-//! The state shared by a node's components. The node owns an [`Env`] and lends it out as a mostly read-only [`Context`].
+//! The state shared by a node's components. Only the node changes its [`Env`] freely. Components can read it, and borrow the right to
+//! change what they need: a [`Context`] for the data plane, [`Acting`] for proposals and membership, and [`Observing`] for gossip.
 
 use super::api::{Event, Reply, RequestError, Trouble};
 use super::config::NodeConfig;
@@ -17,6 +18,7 @@ use base::time::Time;
 use bytes::Bytes;
 use raft::{Index, Membership, Term};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
 use std::sync::Arc;
 
 /// The other nodes that are currently connected to the room.
@@ -75,6 +77,19 @@ pub(super) struct Env {
     pub leaving_for_good: bool,
     pub config: NodeConfig,
     pub tickets: Tickets,
+    pub health: Health,
+    /// The latest diagnosis.
+    pub trouble: Option<Trouble>,
+    pub submissions: Vec<Submission>,
+    /// The authors of pending requests from HTTP clients.
+    pub clients: BTreeMap<RequestId, Author>,
+    pub forwarding: Forwarding,
+    pub reservation: Reservation,
+}
+
+/// What gossip has found out about the members.
+#[derive(Debug, Default)]
+pub(super) struct Health {
     /// Members that reported a full store.
     pub full: BTreeSet<NodeId>,
     /// Leader only: members that are connected but do not respond.
@@ -85,16 +100,45 @@ pub(super) struct Env {
     pub redundancy: Redundancy,
     /// Members whose clocks differ from most others.
     pub wrong_clocks: BTreeSet<NodeId>,
-    /// The latest diagnosis.
-    pub trouble: Option<Trouble>,
-    pub submissions: Vec<Submission>,
-    /// The authors of pending requests from HTTP clients.
-    pub clients: BTreeMap<RequestId, Author>,
-    pub forwarding: Forwarding,
-    pub reservation: Reservation,
 }
 
 impl Env {
+    pub fn new(
+        me: NodeId,
+        profile: Profile,
+        config: NodeConfig,
+        membership: Arc<Membership>,
+        mut rng: Rng,
+        now: Time,
+    ) -> Env {
+        Env {
+            now,
+            me,
+            tickets: Tickets::new(&mut rng),
+            rng,
+            profile,
+            peers: Peers::new(),
+            present_since: BTreeMap::new(),
+            clients: BTreeMap::new(),
+            machine: StateMachine::default(),
+            logged: LoggedMembers::default(),
+            applied: Index::ZERO,
+            clock: ClusterClock::default(),
+            leader: None,
+            term: Term::default(),
+            settled: membership.clone(),
+            membership,
+            config,
+            leaving: false,
+            leaving_for_good: false,
+            health: Health::default(),
+            trouble: None,
+            submissions: Vec::new(),
+            forwarding: Forwarding::default(),
+            reservation: Reservation::default(),
+        }
+    }
+
     pub fn is_online(&self, node: NodeId) -> bool {
         node == self.me || self.peers.contains_key(&node)
     }
@@ -124,6 +168,14 @@ impl Env {
         Machine::of(node, kind, domain)
     }
 
+    pub fn acting(&mut self) -> Acting<'_> {
+        Acting(self)
+    }
+
+    pub fn observing(&mut self) -> Observing<'_> {
+        Observing(self)
+    }
+
     pub fn context<'a>(&'a mut self, ready: &'a mut Ready) -> Context<'a> {
         Context {
             now: self.now,
@@ -137,13 +189,76 @@ impl Env {
             leader: self.leader,
             term: self.term,
             membership: &self.membership,
-            full: &self.full,
-            unresponsive: &self.unresponsive,
+            full: &self.health.full,
+            unresponsive: &self.health.unresponsive,
             config: &self.config,
             tickets: &mut self.tickets,
             ready,
             submissions: &mut self.submissions,
         }
+    }
+}
+
+/// May issue commands and messages, but changes nothing that the node knows.
+pub(super) struct Acting<'a>(&'a mut Env);
+
+impl Acting<'_> {
+    pub fn rng(&mut self) -> &mut Rng {
+        &mut self.0.rng
+    }
+
+    pub fn ticket(&mut self) -> Ticket {
+        self.0.tickets.next()
+    }
+
+    /// Proposes a command that no client waits for.
+    pub fn submit(&mut self, command: Command) {
+        self.0.submissions.push(Submission { command, request: None });
+    }
+
+    pub fn forwarding(&mut self) -> &mut Forwarding {
+        &mut self.0.forwarding
+    }
+
+    /// Whether the command may be proposed. If the room has to be reserved first, that is requested.
+    pub fn admits(&mut self, command: &Command) -> bool {
+        self.0.reservation.admits(command, &self.0.config)
+    }
+
+    pub fn context<'a>(&'a mut self, ready: &'a mut Ready) -> Context<'a> {
+        self.0.context(ready)
+    }
+}
+
+/// May change only the members' [`Health`].
+pub(super) struct Observing<'a>(&'a mut Env);
+
+impl Observing<'_> {
+    pub fn health(&mut self) -> &mut Health {
+        &mut self.0.health
+    }
+}
+
+impl Deref for Acting<'_> {
+    type Target = Env;
+
+    fn deref(&self) -> &Env {
+        self.0
+    }
+}
+
+impl Deref for Observing<'_> {
+    type Target = Env;
+
+    fn deref(&self) -> &Env {
+        self.0
+    }
+}
+
+impl Ready {
+    /// Sends a small message without waiting for the log to be persisted.
+    pub(super) fn control(&mut self, to: NodeId, message: &PeerMessage) {
+        self.send_now.push(Outgoing { to, class: Class::Control, frame: message.to_frame(Bytes::new()) });
     }
 }
 

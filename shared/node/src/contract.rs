@@ -10,7 +10,7 @@ use base::ids::{ClusterId, NodeId};
 use base::limits;
 use raft::Position;
 
-use crate::wire::session::{Class, Frame, Presence, Profile, Welcome};
+use crate::wire::session::{Class, ClientFrame, Frame, Presence, Profile, RelayFrame, Welcome};
 use base::time::Time;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -74,6 +74,19 @@ pub enum Input {
 impl Input {
     pub fn frame(from: NodeId, frame: Frame) -> Input {
         Input::Frames(vec![(from, frame)])
+    }
+
+    /// `None` for the frames that open or close a connection or list relays, which are the driver's business.
+    pub fn from_relay(frame: RelayFrame) -> Option<Input> {
+        match frame {
+            RelayFrame::Welcome(welcome) => Some(Input::Connected(welcome)),
+            RelayFrame::Deliver { from, frame } => Some(Input::frame(from, frame)),
+            RelayFrame::Presence(presence) => Some(Input::Presence(presence)),
+            RelayFrame::Founded => Some(Input::Founded),
+            RelayFrame::Succeeded { cluster, by } => Some(Input::Succeeded { cluster, by }),
+            RelayFrame::Reserved => Some(Input::Reserved),
+            RelayFrame::Challenge { .. } | RelayFrame::Refused(_) | RelayFrame::Relays(_) => None,
+        }
     }
 
     pub fn request(id: RequestId, request: Request) -> Input {
@@ -168,6 +181,20 @@ pub enum RelayNotice {
     Reserve,
     /// The complete set of blocked nodes.
     Block(BTreeSet<NodeId>),
+}
+
+impl From<RelayNotice> for ClientFrame {
+    fn from(notice: RelayNotice) -> ClientFrame {
+        match notice {
+            RelayNotice::Founded => ClientFrame::Founded,
+            RelayNotice::Profile(profile) => ClientFrame::Profile(profile),
+            RelayNotice::Succeed { former, cluster, voters, last } => {
+                ClientFrame::Succeed { former, cluster, voters, last }
+            }
+            RelayNotice::Reserve => ClientFrame::Reserve,
+            RelayNotice::Block(nodes) => ClientFrame::Block(nodes),
+        }
+    }
 }
 
 /// An operation on the block store, which is separate from the log so that bulk writes never delay a vote. Puts and

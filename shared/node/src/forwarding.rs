@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_is_bounded_and_what_is_larger_goes_alone() {
+    fn batches_are_bounded_and_a_larger_item_is_sent_alone() {
         let mut forwarding = Forwarding::default();
         for (ticket, bytes) in [10, limits::FORWARD_BATCH_BYTES, 10, limits::FORWARD_BATCH_BYTES - 200, 10]
             .into_iter()

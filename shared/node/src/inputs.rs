@@ -1,25 +1,21 @@
 //! Dispatches each input to the component that handles it.
 
-use super::api::{Event, Reply, Request, RequestError};
-use super::contract::{Input, Ready, RelayNotice, RequestId};
+use super::api::Event;
+use super::contract::{Input, Ready, RelayNotice};
 use super::membership::bootstrap::BootstrapError;
 use super::membership::{leaving, transfer};
 use super::observe::{names, timeline};
 use super::proposals::at_leader::Requester;
-use super::{Node, errors, permissions};
+use super::{Node, permissions};
 use crate::program::Level;
 use crate::safety::Joining;
-use crate::state_machine::{Outcome, Rejection, StateMachine};
+use crate::state_machine::{Outcome, StateMachine};
 use crate::wire::peer::{Ask, Gossip, PeerMessage, Proposal, Verdict};
 use crate::wire::session::{Frame, Peer, Presence, Profile, Welcome};
 use base::ids::{ClusterId, Kind, NodeId};
 use base::limits;
-use base::time::Duration;
-use raft::Priority;
+use raft::{Index, Priority};
 use std::collections::BTreeMap;
-
-/// A normal election takes far less.
-const ELECTION_TIME_MAX: Duration = Duration::from_secs(1);
 
 impl Node {
     pub(super) fn take(&mut self, input: Input, ready: &mut Ready) {
@@ -49,7 +45,7 @@ impl Node {
             Input::Disk { free } => self.gossip.disk_free = Some(free),
             Input::Leaving(leaving) => {
                 self.leaving(leaving);
-                self.membership_requests.announce_leaving(&mut self.env, ready);
+                self.membership_requests.announce_leaving(&self.env, ready);
             }
             Input::Deadline => {}
             Input::Woke => self.woke(),
@@ -60,7 +56,7 @@ impl Node {
 
     fn connected(&mut self, welcome: Welcome, ready: &mut Ready) {
         self.view_publisher.touch();
-        let bootstrap = self.bootstrap.welcome(&welcome, &mut self.env, &mut self.consensus, ready);
+        let bootstrap = self.bootstrap.welcome(&welcome, &mut self.env.acting(), &mut self.consensus, ready);
         if let Err(error) = bootstrap {
             self.refuse(error);
             return;
@@ -156,7 +152,7 @@ impl Node {
         }
         self.consensus.raft.peer_lost(self.env.now, node);
         self.proposals.peer_left(node, self.env.now);
-        self.gossip.peer_left(&mut self.env, node);
+        self.gossip.peer_left(&mut self.env.observing(), node);
         self.data.peer_left(&mut self.env.context(ready), node);
     }
 
@@ -191,14 +187,14 @@ impl Node {
             }
             PeerMessage::Gossip(Gossip::Ask(ticket)) => {
                 let answer = PeerMessage::Gossip(Gossip::Answer(ticket, self.own_view()));
-                self.env.context(ready).control(from, &answer);
+                ready.control(from, &answer);
             }
             PeerMessage::Gossip(Gossip::Answer(ticket, view)) => {
                 self.inquiries.answered(&self.env, from, ticket, view);
             }
             PeerMessage::Gossip(message) => {
                 self.view_publisher.touch();
-                self.gossip.message(&mut self.env, from, message, ready);
+                self.gossip.message(&mut self.env.observing(), from, message, ready);
             }
         }
     }
@@ -242,87 +238,15 @@ impl Node {
                 return self.env.forwarding.answer(requester, verdict);
             }
             Ask::Apply(command) => {
-                self.leader_requests.propose(&mut self.env, &mut self.consensus, requester, command)
+                self.leader_requests.propose(&mut self.env.acting(), &mut self.consensus, requester, command)
             }
-            Ask::ReadIndex => self.leader_requests.read(&mut self.env, &mut self.consensus, requester),
+            Ask::ReadIndex => {
+                self.leader_requests.read(&mut self.env.acting(), &mut self.consensus, requester)
+            }
         };
         if let Err(error) = taken {
             self.env.forwarding.answer(requester, Verdict::Failed(error));
         }
-    }
-
-    fn request(&mut self, id: RequestId, request: Request, ready: &mut Ready) {
-        let request = match request {
-            Request::For { client, request } => {
-                self.env.clients.insert(id, client);
-                *request
-            }
-            request => request,
-        };
-        let waiting = self.proposals.len()
-            + self.requests.waiting()
-            + self.membership_requests.len()
-            + self.inquiries.len();
-        if waiting >= limits::REQUESTS_WAITING_MAX {
-            ready.replies.push((id, Err(errors::too_many_waiting())));
-            return;
-        }
-        let rest = self.requests.take(&mut self.env, &mut self.proposals, id, request, ready);
-        let Some(request) = rest else { return };
-        let begun = match request {
-            Request::Cluster => {
-                ready.replies.push((id, Ok(Reply::Cluster(Box::new(self.cluster_view())))));
-                Ok(())
-            }
-            Request::AskMembers => {
-                let own = self.own_view();
-                self.inquiries.ask(&mut self.env, id, own, ready);
-                Ok(())
-            }
-            Request::Transfer { .. } | Request::RemoveMember { .. }
-                if !permissions::manages(&self.env, self.env.me) =>
-            {
-                Err(errors::rejected(Rejection::NotPermitted))
-            }
-            Request::Transfer { to } => self.membership_requests.transfer(&self.env, id, to),
-            Request::RemoveMember { node } => self.membership_requests.remove(&self.env, id, node),
-            Request::Leave { returns } => {
-                self.leaving(true);
-                self.env.leaving_for_good = !returns;
-                self.membership_requests.leave(&self.env, id, returns, ready);
-                Ok(())
-            }
-            other => match self.refuses_text(&other) {
-                Some(error) => Err(error),
-                None => {
-                    self.data.request(&mut self.env.context(ready), id, other);
-                    Ok(())
-                }
-            },
-        };
-        if let Err(error) = begun {
-            let error: RequestError = error;
-            ready.replies.push((id, Err(error)));
-        }
-    }
-
-    /// Without a majority, new uploads fail at once. Those that have begun wait for the members.
-    fn refuses_text(&self, request: &Request) -> Option<RequestError> {
-        if self.env.leader.is_some() || !matches!(request, Request::OpenUpload { .. }) {
-            return None;
-        }
-        let since = self.consensus.raft.status().campaign?.since;
-        let is_lasting = self.env.now.since(since) >= ELECTION_TIME_MAX;
-        errors::no_majority(&self.diagnosis()?).filter(|_| is_lasting)
-    }
-
-    fn abandoned(&mut self, id: RequestId, ready: &mut Ready) {
-        self.env.clients.remove(&id);
-        self.proposals.abandon(id);
-        self.requests.abandon(id);
-        self.membership_requests.abandon(id);
-        self.inquiries.abandon(id);
-        self.data.abandoned(&mut self.env.context(ready), id);
     }
 
     fn profile(&mut self, profile: Profile, ready: &mut Ready) {
@@ -350,14 +274,20 @@ impl Node {
             return;
         }
         self.view_publisher.touch();
-        let begun = self.takeover.decided(cluster, by, &mut self.env, &mut self.consensus, ready);
+        let begun = self.takeover.decided(cluster, by, &mut self.env.acting(), &mut self.consensus, ready);
         if let Err(error) = begun {
             self.halted = true;
             ready.events.push(Event::Fatal(error.to_string()));
             return;
         }
+        // A snapshot in progress belongs to the former log.
+        self.env.machine.abandon_snapshot();
+        if by != self.env.me {
+            // The page still shows the former state until the new one arrives, but reads are not answered from it.
+            self.env.applied = Index::ZERO;
+        }
         self.bootstrap.taken_over(cluster);
-        (self.joining, self.env.redundancy) = (Some(Joining::Vote), Default::default());
+        (self.joining, self.env.health.redundancy) = (Some(Joining::Vote), Default::default());
         self.is_new |= self.env.machine.state().is_unused();
         if by != self.env.me && self.env.machine.state().is_unused() {
             self.env.machine = StateMachine::default();
@@ -372,7 +302,7 @@ impl Node {
         self.state_changed(ready);
     }
 
-    fn leaving(&mut self, leaving: bool) {
+    pub(super) fn leaving(&mut self, leaving: bool) {
         self.env.leaving = leaving;
         self.env.leaving_for_good &= leaving;
         self.duties.run_soon(self.env.now);
@@ -383,7 +313,7 @@ impl Node {
         let env = &self.env;
         let has_disk = |voter: &NodeId| env.peers.get(voter).is_some_and(|peer| peer.durable);
         let is_outranked = !env.profile.durable && env.membership.voters.iter().any(has_disk);
-        if env.leaving || is_outranked || env.wrong_clocks.contains(&env.me) {
+        if env.leaving || is_outranked || env.health.wrong_clocks.contains(&env.me) {
             Priority::Reluctant
         } else {
             priority_of(&env.profile)

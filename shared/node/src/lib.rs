@@ -13,6 +13,7 @@ mod consensus;
 mod context;
 mod contract;
 mod data;
+mod dispatch;
 mod errors;
 mod forwarding;
 pub mod founding;
@@ -50,7 +51,7 @@ pub use store::{self as storage, block};
 #[doc(hidden)] // The released name.
 pub type Standing = VotingStatus;
 
-use crate::state_machine::{State, StateMachine};
+use crate::state_machine::State;
 use crate::wire::peer::OwnView;
 use crate::wire::session::Profile;
 use api::{ClusterView, Trouble};
@@ -58,13 +59,10 @@ use base::ids::{ClusterId, NodeId};
 use base::rng::{Rng, Seed};
 use base::time::Time;
 use consensus::Consensus;
-use consensus::clock::ClusterClock;
-use context::{Env, Peers, Tickets};
+use context::{Env, Peers};
 use data::DataPlane;
-use forwarding::Forwarding;
 use membership::bootstrap::Bootstrap;
 use membership::leader::{Blocking, LeaderDuties};
-use membership::reservation::Reservation;
 use membership::takeover::Takeover;
 use membership::transfer::MembershipRequests;
 use observe::diagnosis::{self, CommitWatchdog};
@@ -153,34 +151,9 @@ impl Node {
         let data = DataPlane::new(stored.blocks, config.store_bytes_max, now);
         let membership = consensus.status().membership.clone();
         let env = Env {
-            now,
-            me,
-            tickets: Tickets::new(&mut rng),
-            rng,
-            profile,
-            peers: Default::default(),
-            present_since: Default::default(),
-            clients: Default::default(),
-            machine: StateMachine::default(),
             logged,
-            applied: Index::ZERO,
-            clock: ClusterClock::default(),
-            leader: None,
             term: consensus.status().term,
-            membership: membership.clone(),
-            settled: membership.clone(),
-            config,
-            leaving: false,
-            leaving_for_good: false,
-            full: Default::default(),
-            unresponsive: Default::default(),
-            lost_entries: Default::default(),
-            redundancy: Default::default(),
-            wrong_clocks: Default::default(),
-            trouble: None,
-            submissions: Vec::new(),
-            forwarding: Forwarding::default(),
-            reservation: Reservation::default(),
+            ..Env::new(me, profile, config, membership.clone(), rng, now)
         };
         Ok(Node {
             env,
@@ -284,18 +257,18 @@ impl Node {
             self.encode_slice(ready);
         }
         self.requests.advance(&mut self.env.context(ready));
-        self.duties.advance(&mut self.env, &mut self.consensus);
+        self.duties.advance(&mut self.env.acting(), &mut self.consensus);
         if self.data.tick(&mut self.env.context(ready)) {
             self.view_publisher.touch();
         }
-        if self.gossip.advance(&mut self.env, &self.consensus, &self.data, &self.duties, ready) {
+        if self.gossip.advance(&mut self.env.observing(), &self.consensus, &self.data, &self.duties, ready) {
             self.view_publisher.touch();
         }
         self.inquiries.advance(self.env.now, ready);
         if let Some(cluster) =
             self.bootstrap.cluster().filter(|_| self.connected && self.bootstrap.is_confirmed())
         {
-            self.takeover.check(&mut self.env, cluster, self.consensus.status().last, ready);
+            self.takeover.check(&mut self.env.acting(), cluster, self.consensus.status().last, ready);
         }
     }
 

@@ -62,7 +62,7 @@ impl Node {
             quorum: view::quorum(env, &safety),
             servers_offline: problems::servers_offline(env).count() as u64,
             quarantined: env.machine.state().quarantined.iter().count() as u64,
-            lost_entries: env.lost_entries.len() as u64,
+            lost_entries: env.health.lost_entries.len() as u64,
             trouble: self.diagnosis().map(|trouble| trouble.code()),
             clock_difference: self.gossip.clock_difference(),
             store_bytes: own.bytes,

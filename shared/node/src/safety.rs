@@ -111,7 +111,7 @@ impl Safety {
     pub(crate) fn of(env: &Env, incomplete: &[IncompleteText]) -> Safety {
         let state = env.machine.state();
         let is_reported = is_reported(env);
-        let copies = match &env.redundancy.copies {
+        let copies = match &env.health.redundancy.copies {
             _ if state.documents.is_empty() && state.jobs.is_empty() => Copies::NoBlocks,
             _ if env.config.broken(Mutation::CopiesIgnored) => Copies::NoBlocks,
             _ if !is_reported => Copies::NotReported,
@@ -119,15 +119,15 @@ impl Safety {
             Some(count) => Copies::Counted(count.clone()),
         };
         let voters = [&env.membership.voters, &env.membership.outgoing, &env.settled.voters];
-        let voters = voters.into_iter().chain(is_reported.then_some(&env.redundancy.next_voters));
+        let voters = voters.into_iter().chain(is_reported.then_some(&env.health.redundancy.next_voters));
         let online = env.peers.keys().copied().chain([env.me]);
         Safety {
             has_leader: env.leader.is_some(),
             is_current: env.membership.contains(env.me)
-                && (!is_reported || env.redundancy.joined.contains(&env.me)),
+                && (!is_reported || env.health.redundancy.joined.contains(&env.me)),
             online: online.map(|node| (node, env.machine_of(node))).collect(),
             voters: voters.filter(|voters| !voters.is_empty()).cloned().collect(),
-            behind: if is_reported { env.redundancy.behind.clone() } else { BTreeSet::new() },
+            behind: if is_reported { env.health.redundancy.behind.clone() } else { BTreeSet::new() },
             copies,
             has_unavailable_texts: incomplete.iter().any(|text| text.missing > text.lost),
         }

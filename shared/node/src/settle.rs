@@ -51,18 +51,27 @@ impl Node {
     fn send_proposals(&mut self, ready: &mut Ready) {
         for submission in std::mem::take(&mut self.env.submissions) {
             if !is_too_large(&submission.command) {
-                self.proposals.write(&mut self.env, submission);
+                self.proposals.write(&mut self.env.acting(), submission);
             } else if let Some(id) = submission.request {
                 ready.replies.push((id, Err(errors::command_too_large())));
             }
         }
         let applied = self.env.applied;
-        let finished =
-            self.proposals.advance(&mut self.env, &mut self.consensus, &mut self.leader_requests, applied);
+        let finished = self.proposals.advance(
+            &mut self.env.acting(),
+            &mut self.consensus,
+            &mut self.leader_requests,
+            applied,
+        );
         for operation in finished {
             self.requests.finished(&mut self.env.context(ready), operation);
         }
-        self.membership_requests.advance(&mut self.env, &mut self.consensus, &mut self.duties, ready);
+        self.membership_requests.advance(
+            &mut self.env.acting(),
+            &mut self.consensus,
+            &mut self.duties,
+            ready,
+        );
     }
 
     fn apply_committed(&mut self, committed: Committed, ready: &mut Ready) -> Result<(), ReplicaError> {
@@ -134,7 +143,7 @@ impl Node {
     pub(super) fn state_changed(&mut self, ready: &mut Ready) {
         let status = self.consensus.status();
         self.env.membership = status.membership.clone();
-        if lost_entries::update(&mut self.env, status, ready) {
+        if lost_entries::update(&mut self.env.observing(), status, ready) {
             // Such a member must not vote.
             self.duties.run_soon(self.env.now);
         }

@@ -35,7 +35,6 @@ use tables::Sheet;
 use words::{CountError, Mode};
 
 /// Registers every question with an interface, in the order of `wordraft help`.
-#[cfg(feature = "describe")]
 pub fn register<R: Registry>(registry: R) -> R {
     registry
         .add::<word_list::WordList>()
@@ -47,9 +46,13 @@ pub fn register<R: Registry>(registry: R) -> R {
 }
 
 /// An interface that offers all questions, such as the command line.
-#[cfg(feature = "describe")]
 pub trait Registry {
     /// Adds one question.
+    #[cfg(not(feature = "describe"))]
+    fn add<Q: Question>(self) -> Self;
+
+    /// Adds one question, which can describe itself.
+    #[cfg(feature = "describe")]
     fn add<Q: Question<Answer: utoipa::ToSchema> + clap::Args + utoipa::IntoParams>(self) -> Self;
 }
 

@@ -82,7 +82,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_sort_finds_what_counting_finds(values in proptest::collection::vec(0u64..8, 0..20)) {
+        fn the_sorted_quorum_index_matches_counting(values in proptest::collection::vec(0u64..8, 0..20)) {
             let voters: BTreeSet<NodeId> = (0..values.len() as u8).map(voter).collect();
             let found = reached(&voters, |id| values[usize::from(id.as_bytes()[0])]);
             prop_assert_eq!(found, reached_by_counting(&values));

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_asked_for_passes_whole_blocks_on_a_slow_connection() {
+    fn requested_frames_overtake_whole_blocks_on_a_slow_connection() {
         let mut line = Line::new(PIECES_SINCE);
         let block = line.send(Class::Bulk, 1 << 20);
         let piece = line.cutter.next(|wanted| line.outbox.take(wanted)).unwrap();

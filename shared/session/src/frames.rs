@@ -105,7 +105,8 @@ pub enum Claim {
     },
 }
 
-/// A node's description of itself. It is unverified, and safety never depends on it.
+/// What members know about each other: a node's claims, which are unverified and on which safety never depends, and the relay's
+/// [`Statement`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
     pub name: String,
@@ -136,15 +137,39 @@ pub struct Profile {
     pub level: Level,
     /// The name of a server's machine; empty for tabs, and where it is not known.
     pub host: String,
-    /// The permission of the node's link. The relay overwrites this field.
+    /// See [`Statement`].
     pub permission: Permission,
-    /// The relay lowers this to what the node's link allows.
+    /// See [`Statement`]. A node can ask for [`Eligibility::AtOnce`].
     pub eligibility: Eligibility,
-    /// The source IP address of a server's connection. The relay overwrites this field.
+    /// See [`Statement`].
+    pub address: Option<String>,
+}
+
+/// The part of a [`Profile`] that the relay has established itself. It replaces whatever the node claims.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Statement {
+    /// What the node's link permits.
+    pub permission: Permission,
+    /// The most that its link allows.
+    pub eligibility: Eligibility,
+    /// The source IP address of a server's connection.
     pub address: Option<String>,
 }
 
 impl Profile {
+    pub fn statement(&self) -> Statement {
+        Statement {
+            permission: self.permission,
+            eligibility: self.eligibility,
+            address: self.address.clone(),
+        }
+    }
+
+    /// These claims, with the relay's statement.
+    pub fn with(self, Statement { permission, eligibility, address }: Statement) -> Profile {
+        Profile { permission, eligibility, address, ..self }
+    }
+
     /// Creates the profile of a durable node that runs this program with one thread.
     pub fn new(name: impl Into<String>, kind: Kind) -> Profile {
         Profile {

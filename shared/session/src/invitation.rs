@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn an_invitation_gives_what_it_says_until_its_end() {
+    fn an_invitation_grants_its_permission_until_it_expires() {
         for invitation in all() {
             let text = invitation.to_string();
             assert_eq!(
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_choose_as_a_secret_is_no_invitation() {
+    fn a_chosen_secret_is_not_taken_for_an_invitation() {
         let whole = Invitation::new(&token(), &RoomName::default(), Permission::View, None).to_string();
         let (_, key) = whole.split_once('.').unwrap();
         let other = if key.starts_with('a') { "b" } else { "a" };

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_calendar_has_is_none() {
+    fn impossible_dates_are_rejected() {
         for text in [
             "",
             "20270229T0000Z",

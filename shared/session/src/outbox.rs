@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_under_way_lets_smaller_frames_pass_only() {
+    fn only_smaller_frames_overtake_one_in_progress() {
         let mut outbox = Outbox::default();
         for (bytes, frame) in [(101, "large"), (100, "small"), (1, "tiny")] {
             outbox.offer(Class::Control, bytes, frame);
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_that_stands_still_is_cut_at_the_limit() {
+    fn a_stalled_reader_is_disconnected_at_the_limit() {
         let mut outbox = Outbox::default();
         let fitting = limits::CONTROL_QUEUE_BYTES_MAX / FRAME_OVERHEAD_BYTES;
         for number in 0..fitting {

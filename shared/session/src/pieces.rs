@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_cut_comes_together_while_others_pass() {
+    fn interleaved_pieces_are_reassembled() {
         let mut rng = Rng::new([3; 32]);
         let mut joiner = Joiner::default();
         for _ in 0..200 {
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn what_breaks_the_order_is_an_error() {
+    fn a_piece_out_of_order_is_an_error() {
         let pieces = || {
             let mut cut = Cut::new(Lane::Bulk, b"x", frame(0, 30));
             [(); 3].map(|()| Bytes::from(cut.next(10)))

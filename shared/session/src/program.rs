@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_program_that_is_held_back_speaks_no_more_than_it_is_told_to() {
+    fn a_held_back_program_respects_its_level_limit() {
         let program = Program::up_to(Level::FIRST);
         assert!(program.speaks(Level::FIRST) && !program.speaks(Level::FIRST.next()));
         assert!(Program::this().speaks(Level::NEWEST) && !Program::this().speaks(Level::NEWEST.next()));

@@ -243,7 +243,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn earlier_programs_hear_all_but_what_they_do_not_know() {
+    fn earlier_programs_get_all_frames_that_they_can_decode() {
         let told = frames::Profile {
             http: Some("http://10.0.0.5:3001".to_owned()),
             threads: 8,

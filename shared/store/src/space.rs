@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn what_overlaps_is_told() {
+    fn overlaps_are_detected() {
         let mut space = Space::default();
         assert!(space.claim(0, PAGE_BYTES + 1));
         assert!(!space.claim(PAGE_BYTES, 1));

@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_systems_and_editors_leave_is_recognised() {
+    fn system_and_editor_files_are_recognised() {
         for name in [
             "Thumbs.db",
             "desktop.ini",

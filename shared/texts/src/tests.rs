@@ -81,7 +81,7 @@ fn documents_give_the_words_that_a_reader_sees() {
 }
 
 #[test]
-fn web_pages_markdown_and_subtitles_give_what_is_shown() {
+fn web_pages_markdown_and_subtitles_yield_their_displayed_text() {
     let page = "<!doctype html><meta charset=utf-8><title>T</title><style>p { color: red }</style><script>if (a < b) go('</p>')</script>
         <h1>Market day in the <b>vil</b>lage</h1><p>caf&eacute;&nbsp;&amp; more<br>baskets<a href='#fn1'><sup>1</sup></a>
         <div hidden>no <div>no</div></div><img alt='photograph'>yes<template><p>no</template>";
@@ -101,7 +101,7 @@ fn web_pages_markdown_and_subtitles_give_what_is_shown() {
 }
 
 #[test]
-fn archives_give_each_text_and_name_what_they_cannot_read() {
+fn archives_yield_each_text_and_name_unreadable_entries() {
     let inner = zipped(&[("deep.txt", b"deep")]);
     let archive = zipped(&[
         ("letters/", b""),

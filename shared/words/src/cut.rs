@@ -185,7 +185,7 @@ mod tests {
     use crate::{Mode, reference};
 
     #[test]
-    fn pieces_come_to_what_the_whole_does() {
+    fn counting_pieces_equals_counting_the_whole() {
         let fragments =
             reference::FRAGMENTS.iter().flat_map(|fragment| [*fragment, b" a\xe2\x80", b"\x80b\xe3\x80"]);
         let text = [fragments.collect::<Vec<_>>().concat(), b"plain words ".repeat(1000)].concat();

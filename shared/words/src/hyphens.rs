@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_is_cut_is_one_if_it_stands_elsewhere() {
+    fn a_hyphenated_word_is_joined_if_it_occurs_elsewhere() {
         check("Repre-\nsentatives", &[("repre", 1), ("sentatives", 1)]);
         check("Repre-\nsentatives, representatives", &[("representatives", 2)]);
         check(
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_looks_like_a_cut_word_stays_two() {
+    fn an_apparent_hyphenation_stays_two_words() {
         check("A-\nteam ateam", &[("a", 1), ("ateam", 1), ("team", 1)]);
         check("well-\nKnown wellknown", &[("known", 1), ("well", 1), ("wellknown", 1)]);
         check("on-\n  line online", &[("line", 1), ("on", 1), ("online", 1)]);

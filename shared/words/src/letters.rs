@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_word_stands_under_its_first_letter_without_case_and_accents() {
+    fn a_word_is_indexed_by_its_first_letter_without_case_and_accents() {
         let check = |word: &str, expected: &str| {
             assert_eq!(KEYS[key_of(word.as_bytes())], expected, "{word:?}");
         };

@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn what_looks_the_same_is_one_word() {
+    fn equivalent_spellings_are_one_word() {
         for (segments, expected) in [
             (&["Don't", "don\u{2019}t", "DON\u{2bc}T", "don\u{ff07}t"][..], "don't"),
             (&["Café", "cafe\u{301}", "CAFE\u{301}"], "café"),

@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_where_they_are_read() {
+    fn offsets_point_to_their_words() {
         let check = |text: &[u8], expected: &[(&str, &[u8])]| {
             let found = places(Mode::Words, text);
             let found: Vec<_> = found.iter().map(|(word, at)| (&word[..], &text[at.clone()])).collect();

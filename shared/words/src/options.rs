@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_elided_is_no_part_of_a_word() {
+    fn an_elided_prefix_is_not_part_of_a_word() {
         let french = "L'école, l’École; aujourd'hui quelqu’un s'il qu'à Lorsqu'on m'sieur l'1";
         let words = [("aujourd'hui", 1), ("il", 1), ("l", 1), ("m'sieur", 1), ("on", 1), ("quelqu'un", 1)];
         check("words,elision", french, &[&[("1", 1)], &words[..], &[("à", 1), ("école", 2)]].concat());

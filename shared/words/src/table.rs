@@ -340,7 +340,7 @@ mod tests {
     use crate::{Mode, count_all};
 
     #[test]
-    fn every_word_comes_once_with_both_counts() {
+    fn every_word_is_listed_once_with_both_counts() {
         let table = |text: &str| count_all(Mode::Words, [text.as_bytes()]).unwrap();
         let (one, other) = (table("a b b d"), table("b c d e"));
         let mut found = Vec::new();

@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_has_no_case_stays_as_it_is() {
+    fn caseless_text_is_unchanged() {
         for character in '\u{80}'..=char::MAX {
             let (mut word, mut lower) = ([0; 4], Vec::new());
             let word = character.encode_utf8(&mut word);

@@ -20,7 +20,7 @@ fn message(requests: Vec<Request>) -> ToWorker {
 }
 
 #[wasm_bindgen_test]
-fn what_is_too_much_for_one_message_fits_into_several_in_order() {
+fn an_oversized_message_is_split_in_order() {
     let puts = puts(65, limits::VALUE_BYTES_MAX);
     assert!(!fits(&message(puts.clone())));
     let pieces = in_pieces(puts.clone(), usize::MAX, 1 << 20);
@@ -43,7 +43,7 @@ fn pieces_are_bounded_in_number_and_in_bytes() {
 }
 
 #[wasm_bindgen_test]
-async fn a_node_that_has_stopped_was_not_asked_and_nobody_waits_for_it() {
+async fn requests_to_a_stopped_node_fail_without_effect() {
     let start = Start {
         url: String::new(),
         room: "stopped".parse().expect("a plain name"),

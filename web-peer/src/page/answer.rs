@@ -1,7 +1,9 @@
 //! Fetches JSON from the relay's API, with hooks that abort outdated requests.
 
 use super::place::RoomAddress;
-use js_sys::{JSON, Reflect, Uint8Array, encode_uri_component};
+use api::Error;
+use api::client::StatusCode;
+use js_sys::{Reflect, Uint8Array, encode_uri_component};
 use serde::de::DeserializeOwned;
 use std::rc::Rc;
 use wasm_bindgen::{JsCast as _, JsValue};
@@ -10,60 +12,46 @@ use web_sys::{AbortController, AbortSignal, ReadableStreamDefaultReader, Respons
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-/// The longest URL that the relay accepts. It takes thousands of ids to reach it.
-pub const ADDRESS_BYTES_MAX: usize = 60_000;
-
 /// The answer to `GET path`, below the room's address; otherwise why there is none.
 async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, String> {
-    if path.len() > ADDRESS_BYTES_MAX {
-        return Err("too many words or texts: shorten the list, or select the texts by a field".to_owned());
-    }
+    Error::check_path(path).map_err(|error| error.to_string())?;
     let lost = "the relay cannot be reached";
     let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| lost)?;
-    let (text, is_whole) = read(&answer).await;
     if !answer.ok() {
-        return Err(said(&text).unwrap_or_else(|| status_of(&answer)));
+        return Err(reason_of(&answer).await);
     }
-    if !is_whole {
+    match read(&answer).await {
+        (body, true) => serde_json::from_slice(&body)
+            .map_err(|error| format!("the relay sent an unexpected answer: {error}")),
         // A late failure sends its error in the body, then breaks the stream.
-        return Err(said(&text).unwrap_or_else(|| lost.to_owned()));
+        (body, false) => {
+            Err(Error::in_body(StatusCode::OK, &body).map_or(lost.to_owned(), |error| error.to_string()))
+        }
     }
-    serde_json::from_str(&text).map_err(|error| format!("the relay sent an unexpected answer: {error}"))
 }
 
 /// Why a question was refused.
 pub async fn reason_of(answer: &Response) -> String {
-    said(&read(answer).await.0).unwrap_or_else(|| status_of(answer))
-}
-
-fn status_of(answer: &Response) -> String {
-    format!("the relay answers with {}", answer.status())
+    Error::of_response("the server", answer.status().try_into().unwrap_or_default(), &read(answer).await.0)
+        .to_string()
 }
 
 /// Reads the body, and reports whether it is complete.
-async fn read(answer: &Response) -> (String, bool) {
-    let Some(body) = answer.body() else { return (String::new(), true) };
+async fn read(answer: &Response) -> (Vec<u8>, bool) {
+    let Some(body) = answer.body() else { return (Vec::new(), true) };
     let (body, mut bytes) = (body.get_reader().unchecked_into(), Vec::new());
-    let is_whole = loop {
+    loop {
         match next_piece(&body).await {
             Ok(Some(piece)) => bytes.extend(piece),
-            ended => break ended.is_ok(),
+            ended => return (bytes, ended.is_ok()),
         }
-    };
-    (String::from_utf8_lossy(&bytes).into_owned(), is_whole)
+    }
 }
 
 /// Returns `None` at the end of the stream.
 pub async fn next_piece(body: &ReadableStreamDefaultReader) -> Result<Option<Vec<u8>>, JsValue> {
     let piece = Reflect::get(&JsFuture::from(body.read()).await?, &"value".into())?;
     Ok((!piece.is_undefined()).then(|| Uint8Array::new(&piece).to_vec()))
-}
-
-/// Of an error of the API: `{"error":{"message","hint"}}`.
-fn said(answer: &str) -> Option<String> {
-    let error = Reflect::get(&JSON::parse(answer).ok()?, &"error".into()).ok()?;
-    let part = |name: &str| Reflect::get(&error, &name.into()).ok()?.as_string();
-    Some([part("message")?, part("hint").unwrap_or_default()].join(": "))
 }
 
 /// Ends requests when it is dropped.
@@ -93,9 +81,9 @@ pub fn ask_until<T: DeserializeOwned + 'static>(
 ) {
     let signal = stop.signal();
     spawn_local(async move {
-        let told = ask(&path, &signal).await;
+        let answer = ask(&path, &signal).await;
         if !signal.aborted() {
-            take(told);
+            take(answer);
         }
     });
 }
@@ -126,7 +114,7 @@ pub fn use_latest<T: DeserializeOwned + 'static>(path: String) -> Option<(String
         move |path| {
             let (path, stop) = (path.clone(), Stop::new());
             if !path.is_empty() {
-                ask_until(&stop, path.clone(), move |told| latest.set(Some((path, Rc::new(told)))));
+                ask_until(&stop, path.clone(), move |answer| latest.set(Some((path, Rc::new(answer)))));
             }
             move || drop(stop)
         }
@@ -142,17 +130,17 @@ mod tests {
 
     /// As the relay answers where a question fails after its answer has begun.
     const BROKEN_OFF: &str = r#"
-        const said = new TextEncoder().encode('\n\n{"error":{"message":"too much","hint":"ask for less"}}');
+        const error = new TextEncoder().encode('\n\n{"error":{"code":"too_large","message":"too much","hint":"ask for less"}}');
         return new Response(new ReadableStream({
-            start(stream) { stream.enqueue(said); setTimeout(() => stream.error(new Error("cut off")), 50); }
+            start(stream) { stream.enqueue(error); setTimeout(() => stream.error(new Error("cut off")), 50); }
         }))"#;
 
     #[wasm_bindgen_test]
-    async fn what_fails_late_still_says_why() {
+    async fn an_error_after_a_success_status_is_read() {
         let answer = |script| Function::new_no_args(script).call0(&JsValue::NULL).unwrap().unchecked_into();
         let (text, is_whole) = read(&answer(BROKEN_OFF)).await;
-        assert_eq!((said(&text).as_deref(), is_whole), (Some("too much: ask for less"), false));
-        assert_eq!(read(&answer("return new Response('[1]')")).await, ("[1]".to_owned(), true));
-        assert_eq!(said("[1]"), None);
+        let error = Error::in_body(StatusCode::OK, &text).map(|error| error.to_string());
+        assert_eq!((error.as_deref(), is_whole), (Some("too much: ask for less"), false));
+        assert_eq!(read(&answer("return new Response('[1]')")).await, (b"[1]".to_vec(), true));
     }
 }

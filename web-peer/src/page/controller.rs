@@ -385,9 +385,5 @@ pub(super) fn counting(documents: Vec<DocumentId>, mode: Mode) -> Request {
 }
 
 pub(super) fn describe(error: &RequestError) -> String {
-    match error {
-        RequestError { message, hint, .. } if hint.is_empty() => message.clone(),
-        RequestError { message, hint, .. } if message.ends_with('.') => format!("{message} {hint}"),
-        RequestError { message, hint, .. } => format!("{message}: {hint}"),
-    }
+    api::one_line(&error.message, &error.hint)
 }

@@ -2,7 +2,7 @@
 //!
 //! Until the application has loaded, `index.html` shows a shell of the empty view, whose script queues the files that it is given.
 
-use super::reading::BroughtFile;
+use super::reading::InputFile;
 use crate::failure::text_of;
 use js_sys::{Array, Function, Promise, Reflect, global};
 use wasm_bindgen::prelude::*;
@@ -12,11 +12,11 @@ use web_sys::{DataTransfer, File, FileSystemDirectoryEntry, FileSystemEntry, Fil
 /// The dropped items. They must be taken from the `DataTransfer` before the event handler returns.
 pub struct Dropped {
     entries: Vec<FileSystemEntry>,
-    files: Vec<BroughtFile>,
+    files: Vec<InputFile>,
 }
 
-pub fn brought(file: File) -> BroughtFile {
-    BroughtFile { name: file.name(), blob: Ok(file.into()), encoding: None }
+pub fn brought(file: File) -> InputFile {
+    InputFile { name: file.name(), blob: Ok(file.into()), encoding: None }
 }
 
 /// The shell's queue. Each item is a list of files, or of entries of the file system.
@@ -55,7 +55,7 @@ impl Dropped {
     }
 
     /// Walks folders in name order, skipping hidden and system files. Files that cannot be opened are included, with their error.
-    pub async fn into_files(self) -> Vec<BroughtFile> {
+    pub async fn into_files(self) -> Vec<InputFile> {
         let Dropped { entries: mut waiting, mut files } = self;
         waiting.reverse();
         while let Some(entry) = waiting.pop() {
@@ -77,7 +77,7 @@ impl Dropped {
                 asked(|done, failed| entry.file_with_callback_and_callback(done, failed)).await
             };
             let blob = blob.map(JsCast::unchecked_into).map_err(|thrown| text_of(&thrown));
-            files.push(BroughtFile { name, blob, encoding: None });
+            files.push(InputFile { name, blob, encoding: None });
         }
         files
     }

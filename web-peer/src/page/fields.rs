@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[wasm_bindgen_test]
-    fn texts_are_put_together_by_what_is_said_about_them() {
+    fn texts_are_grouped_by_their_fields() {
         let said = [(1, "Year", "1815"), (2, "year", "95"), (3, "year", "1815"), (9, "author", "of none")];
         let fields = fields(&said);
         assert_eq!((fields.len(), &*fields[0].name), (1, "Year"));
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[wasm_bindgen_test]
-    fn what_a_question_would_misread_is_written_as_ids() {
+    fn ambiguous_names_are_written_as_ids() {
         let values = ["Dickens, Anne", "Smith & Sons", "Dickens, Charles", "a & b=c", " padded"];
         let is_plain = |value: &&str| fields(&[(1, "by", value)])[0].values[0].condition.is_some();
         assert_eq!(values.iter().map(is_plain).collect::<Vec<_>>(), [true, true, false, false, false]);

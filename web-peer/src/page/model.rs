@@ -5,9 +5,10 @@ use super::collation::sort_by_name;
 use super::fields::AllFields;
 use super::folder::Folder;
 use super::lists::{Changed, merge};
-use super::reading::BroughtFile;
+use super::reading::InputFile;
 use crate::bridge::{Connection, Notice, Relays, SelfView, StorageView, UploadProgress};
 use crate::files::TextsOfJob;
+use api::copies;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
 use node::program::Level;
@@ -61,8 +62,9 @@ pub struct Model {
     /// The number of events so far, including those that were dropped.
     pub happened: usize,
     pub uploads: Vec<Upload>,
-    /// Of the files that are being added: how many are done, and how many there are.
-    pub files: [usize; 2],
+    /// The files that are being added. Both numbers return to 0 when all are done.
+    pub files_added: usize,
+    pub files_done: usize,
     /// The question whose answer is on show. Without one, the page shows a count.
     pub asked: Option<ask::Question>,
     /// Increases when a question is repeated, which fetches it again: the texts may have changed.
@@ -119,7 +121,7 @@ pub struct Problem {
 pub struct Question {
     pub key: u32,
     /// All files that were added together, not only the doubtful ones.
-    pub files: Vec<BroughtFile>,
+    pub files: Vec<InputFile>,
     pub unsure: Vec<usize>,
     /// The encoding used, or `None` if the files could not be read.
     pub encoding: Option<String>,
@@ -180,7 +182,7 @@ pub enum Action {
     },
     /// The files are read again, which replaces other prompts about them.
     ReadAgain {
-        files: Vec<BroughtFile>,
+        files: Vec<InputFile>,
     },
     Noted {
         document: DocumentId,
@@ -247,12 +249,9 @@ impl Model {
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
         }
-        // Among duplicates, this picks the same text as the relay.
-        texts.sort_by_cached_key(|text| {
-            let is_bare = !self.fields.contains_key(&text.id);
-            (text.bytes, text.blocks.clone(), is_bare, Reverse(text.added_at), text.id)
-        });
-        texts.dedup_by(|one, other| is_copy(one, other));
+        let candidates = texts.iter().map(|text| candidate(text)).collect();
+        let redundant = copies::redundant(candidates, &BTreeSet::new(), |id| self.fields.contains_key(&id));
+        texts.retain(|text| !redundant.contains(&text.id));
         texts.sort_by(|one, other| (&one.name, one.id).cmp(&(&other.name, other.id)));
         sort_by_name(&mut texts, |text| &text.name);
         texts
@@ -471,11 +470,18 @@ fn is_repeated(one: &Document, other: &Document) -> bool {
 
 /// Whether two texts differ only in the leading folders of their names.
 fn is_copy(one: &Document, other: &Document) -> bool {
-    let is_end = |end: &str, name: &str| {
-        name.strip_suffix(end).is_some_and(|folders| folders.is_empty() || folders.ends_with('/'))
-    };
-    (one.bytes, &one.blocks) == (other.bytes, &other.blocks)
-        && (is_end(&one.name, &other.name) || is_end(&other.name, &one.name))
+    one.blocks == other.blocks && copies::are_alike(&one.name, &other.name)
+}
+
+fn candidate(text: &Document) -> copies::Text<'_> {
+    let content = copies::digest(text.blocks.iter().map(|block| block.hash));
+    copies::Text {
+        id: text.id,
+        name: &text.name,
+        content,
+        added_at: text.added_at,
+        expires: text.expires_at.is_some(),
+    }
 }
 
 impl Reducible for Model {
@@ -519,10 +525,12 @@ impl Reducible for Model {
             Action::Noted { document, notes } => {
                 model.notes.insert(document, notes);
             }
-            Action::FilesAdded(files) => model.files[1] += files,
+            Action::FilesAdded(files) => model.files_added += files,
             Action::FilesDone(files) => {
-                let [done, all] = model.files;
-                model.files = if done + files < all { [done + files, all] } else { [0, 0] };
+                model.files_done += files;
+                if model.files_done >= model.files_added {
+                    (model.files_done, model.files_added) = (0, 0);
+                }
             }
             Action::Open(question) => {
                 model.repeats += u32::from(question == model.asked || question.is_none());

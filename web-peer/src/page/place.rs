@@ -14,7 +14,7 @@ use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortSignal, Headers, HtmlElement, RequestInit, Response, window};
 
-/// Session storage: the slot that this very tab held before it was reloaded.
+/// Session storage: the slot that this tab held before it was reloaded.
 const SLOT_KEY: &str = "wordraft slot";
 
 /// Session storage: when the previous page closed, in milliseconds. A duplicated tab has the slot, but not this.

@@ -23,7 +23,7 @@ pub const SMALL_FILE_BYTES: f64 = 100e3;
 const UTF_8_MARK: &[u8] = b"\xEF\xBB\xBF";
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct BroughtFile {
+pub struct InputFile {
     pub name: String,
     /// The contents, or why the file cannot be opened.
     pub blob: Result<Blob, String>,
@@ -31,11 +31,11 @@ pub struct BroughtFile {
     pub encoding: Option<String>,
 }
 
-impl BroughtFile {
+impl InputFile {
     /// A text that the page has in memory.
-    pub fn of(name: &str, text: &[u8]) -> BroughtFile {
+    pub fn of(name: &str, text: &[u8]) -> InputFile {
         let blob = super::export::blob_of(text).ok_or_else(|| "the browser has no memory for it".to_owned());
-        BroughtFile { name: name.to_owned(), blob, encoding: None }
+        InputFile { name: name.to_owned(), blob, encoding: None }
     }
 }
 
@@ -49,7 +49,7 @@ pub struct Reading {
 
 impl Reading {
     /// All texts of a file: one, or those of an archive. `plain` is the result of [`as_plain_text`].
-    pub async fn read(&mut self, file: &BroughtFile, plain: Plain) -> Vec<Result<ReadText, RefusedFile>> {
+    pub async fn read(&mut self, file: &InputFile, plain: Plain) -> Vec<Result<ReadText, RefusedFile>> {
         let blob = match plain {
             Plain::Text(text) => return vec![Ok(*text)],
             Plain::Other(blob) => blob,
@@ -94,12 +94,12 @@ pub enum Plain {
 }
 
 /// This mostly waits for the browser, so it can run for many files at once.
-pub async fn as_plain_text(file: &BroughtFile) -> Plain {
+pub async fn as_plain_text(file: &InputFile) -> Plain {
     let blob = match &file.blob {
         Ok(blob) => blob,
         Err(why) => return Plain::Unreadable(why.clone()),
     };
-    match as_it_is(file, blob).await {
+    match read_utf8(file, blob).await {
         Ok(Some(text)) => Plain::Text(Box::new(text)),
         Ok(None) => Plain::Other(blob.clone()),
         Err(thrown) => Plain::Unreadable(text_of(&thrown)),
@@ -107,8 +107,8 @@ pub async fn as_plain_text(file: &BroughtFile) -> Plain {
 }
 
 /// The text of a file whose bytes are UTF-8 already.
-async fn as_it_is(file: &BroughtFile, blob: &Blob) -> Result<Option<ReadText>, JsValue> {
-    let BroughtFile { name, encoding, .. } = file;
+async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, JsValue> {
+    let InputFile { name, encoding, .. } = file;
     // Each read of a blob is a round trip to another process, so a small file is read only once.
     let mut content = Attachment::Blob(blob.clone());
     if blob.size() <= SMALL_FILE_BYTES {
@@ -194,7 +194,8 @@ impl Files {
         });
         let on_error = Closure::new(move |event: JsValue| {
             // Only an exception has a message.
-            let why = message_of(&event).unwrap_or_else(|| NOT_DOWNLOADED.to_owned());
+            let why =
+                message_of(&event).map_or(NOT_DOWNLOADED.to_owned(), |why| why.replacen("Uncaught ", "", 1));
             let _gone = broken.unbounded_send(Err(why));
         });
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
@@ -221,10 +222,10 @@ impl Files {
 /// `None`: the reader has failed.
 async fn read(
     files: &mut Files,
-    file: &BroughtFile,
+    file: &InputFile,
     blob: &Blob,
 ) -> Option<Vec<Result<ReadText, RefusedFile>>> {
-    let BroughtFile { name, encoding, .. } = file;
+    let InputFile { name, encoding, .. } = file;
     if !files.ask(&ToFiles::Read { name: name.clone(), encoding: encoding.clone() }, blob) {
         return None;
     }

@@ -63,12 +63,17 @@ async fn open(name: &str) -> Result<FileSystemFileHandle, JsValue> {
     Ok(JsFuture::from(folder().await?.get_file_handle_with_options(name, &create)).await?.unchecked_into())
 }
 
-async fn folder() -> Result<FileSystemDirectoryHandle, JsValue> {
+/// Fails outside secure contexts, and in some private windows.
+async fn root() -> Result<FileSystemDirectoryHandle, JsValue> {
     let storage = window().ok_or(JsValue::NULL)?.navigator().storage();
     if storage.is_undefined() {
         return Err(JsValue::NULL);
     }
-    let root: FileSystemDirectoryHandle = JsFuture::from(storage.get_directory()).await?.unchecked_into();
+    Ok(JsFuture::from(storage.get_directory()).await?.unchecked_into())
+}
+
+async fn folder() -> Result<FileSystemDirectoryHandle, JsValue> {
+    let root = root().await?;
     let create = FileSystemGetDirectoryOptions::new();
     create.set_create(true);
     Ok(JsFuture::from(root.get_directory_handle_with_options(FOLDER, &create)).await?.unchecked_into())
@@ -77,17 +82,16 @@ async fn folder() -> Result<FileSystemDirectoryHandle, JsValue> {
 /// Deletes the data of all rooms, for users of shared computers. Fails if another tab has files open.
 pub async fn erase() -> Result<(), JsValue> {
     let window = window().ok_or(JsValue::NULL)?;
-    let storage = window.navigator().storage();
-    // The Storage API requires a secure context.
-    if !storage.is_undefined() {
-        let root: FileSystemDirectoryHandle = JsFuture::from(storage.get_directory()).await?.unchecked_into();
+    // This comes first, since it may have the secret.
+    for storage in [window.local_storage()?, window.session_storage()?].into_iter().flatten() {
+        storage.clear()?;
+    }
+    // Without a root, no file was stored.
+    if let Ok(root) = root().await {
         let options = FileSystemRemoveOptions::new();
         options.set_recursive(true);
         let removed = JsFuture::from(root.remove_entry_with_options(FOLDER, &options)).await;
         removed.map(drop).or_else(|error| if is_missing(&error) { Ok(()) } else { Err(error) })?;
-    }
-    for storage in [window.local_storage()?, window.session_storage()?].into_iter().flatten() {
-        storage.clear()?;
     }
     // Remove the room's name from the address too.
     window.history()?.replace_state_with_url(&JsValue::NULL, "", Some("/"))

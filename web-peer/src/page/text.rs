@@ -146,7 +146,7 @@ pub fn storage(storage: &StorageView) -> String {
     let place = match &storage.place {
         StoragePlace::Disk { persistent: true } => "Stored on this device".to_owned(),
         StoragePlace::Disk { persistent: false } => {
-            "Stored on this device, unless the browser runs out of space".to_owned()
+            "Stored on this device, unless the browser needs the space or, in Safari, after a week without a visit".to_owned()
         }
         StoragePlace::Memory { reason } => format!("Stored in memory until you close this tab ({reason})"),
     };

@@ -3,7 +3,7 @@
 use super::controller::{Controller, counting};
 use super::model::{Action, Problem, Question};
 use super::place;
-use super::reading::{BroughtFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
+use super::reading::{InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
 use crate::bridge::{Client, UploadOptions};
 use crate::files::RefusedFile;
 use base::ids::{DocumentId, JobId};
@@ -36,7 +36,7 @@ enum Taken {
 
 impl Controller {
     /// Stores the texts of files, and counts them together.
-    pub fn count(&self, mut files: Vec<BroughtFile>, mode: Mode) {
+    pub fn count(&self, mut files: Vec<InputFile>, mode: Mode) {
         if let Some(note) = texts::remove_page_parts(&mut files, |file| &file.name) {
             self.report(note + ".");
         }
@@ -45,7 +45,7 @@ impl Controller {
     }
 
     /// Like [`Controller::count`], and gives the texts of each file its `fields`.
-    pub async fn count_with_fields(&self, files: Vec<BroughtFile>, fields: Vec<TextFields>, mode: Mode) {
+    pub async fn count_with_fields(&self, files: Vec<InputFile>, fields: Vec<TextFields>, mode: Mode) {
         if place::only_watches() && !files.is_empty() {
             return self.report("No files were added, because this link is view-only.".to_owned());
         }
@@ -92,11 +92,11 @@ impl Controller {
     async fn take(
         &self,
         client: &Client,
-        files: &[BroughtFile],
+        files: &[InputFile],
         done: &Cell<usize>,
     ) -> Result<Vec<Taken>, RequestError> {
         let is_small =
-            |file: &BroughtFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
+            |file: &InputFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
         let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
         let plain = stream::iter(files).map(as_plain_text).buffered(at_once);
         let read =
@@ -142,7 +142,7 @@ impl Controller {
         Ok(Taken::Stored { document, file, fields: text.fields, guess })
     }
 
-    async fn count_taken(&self, files: Vec<BroughtFile>, taken: Vec<Taken>, mode: Mode) {
+    async fn count_taken(&self, files: Vec<InputFile>, taken: Vec<Taken>, mode: Mode) {
         let (mut documents, mut refused) = (Vec::new(), Vec::new());
         // Ask once per guessed encoding.
         let mut questions: BTreeMap<Option<String>, (Vec<usize>, Vec<String>)> = BTreeMap::new();

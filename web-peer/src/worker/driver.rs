@@ -17,7 +17,7 @@ use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
 use node::api::{Event, Request};
 use node::storage::{BlockStore, LogStore, StorageError};
-use node::wire::session::{ClientFrame, Profile, RelayFrame};
+use node::wire::session::Profile;
 use node::{
     Deadline, Input, Node, Outgoing, Persist, PersistOp, PersistSequence, Ready, RelayNotice, RequestId,
 };
@@ -267,18 +267,7 @@ impl Driver {
             LinkOutcome::Nothing => Ok(()),
             LinkOutcome::Lost => self.feed(Input::Disconnected),
             LinkOutcome::OtherCluster => Err(End::OtherCluster),
-            LinkOutcome::Frame(RelayFrame::Welcome(welcome)) => self.feed(Input::Connected(welcome)),
-            LinkOutcome::Frame(RelayFrame::Deliver { from, frame }) => self.feed(Input::frame(from, frame)),
-            LinkOutcome::Frame(RelayFrame::Presence(presence)) => self.feed(Input::Presence(presence)),
-            LinkOutcome::Frame(RelayFrame::Founded) => self.feed(Input::Founded),
-            LinkOutcome::Frame(RelayFrame::Succeeded { cluster, by }) => {
-                self.feed(Input::Succeeded { cluster, by })
-            }
-            LinkOutcome::Frame(RelayFrame::Reserved) => self.feed(Input::Reserved),
-            // The link has dealt with these.
-            LinkOutcome::Frame(
-                RelayFrame::Challenge { .. } | RelayFrame::Refused(_) | RelayFrame::Relays(_),
-            ) => Ok(()),
+            LinkOutcome::Frame(frame) => Input::from_relay(frame).map_or(Ok(()), |input| self.feed(input)),
         }
     }
 
@@ -331,22 +320,14 @@ impl Driver {
     }
 
     fn tell_relay(&mut self, notice: RelayNotice) {
-        match notice {
-            RelayNotice::Founded => self.link.notify(&ClientFrame::Founded),
-            RelayNotice::Profile(profile) => {
-                self.profile = profile.clone();
-                if self.view.name != profile.name {
-                    self.view.name.clone_from(&profile.name);
-                    tell_page(&ToPage::Identity(self.view.clone()));
-                }
-                self.link.notify(&ClientFrame::Profile(profile));
+        if let RelayNotice::Profile(profile) = &notice {
+            self.profile = profile.clone();
+            if self.view.name != profile.name {
+                self.view.name.clone_from(&profile.name);
+                tell_page(&ToPage::Identity(self.view.clone()));
             }
-            RelayNotice::Succeed { former, cluster, voters, last } => {
-                self.link.notify(&ClientFrame::Succeed { former, cluster, voters, last });
-            }
-            RelayNotice::Reserve => self.link.notify(&ClientFrame::Reserve),
-            RelayNotice::Block(nodes) => self.link.notify(&ClientFrame::Block(nodes)),
         }
+        self.link.notify(&notice.into());
     }
 
     /// Ends a batch: syncs the log, drains excess block writes, updates the page and sets the timer.

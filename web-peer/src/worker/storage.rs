@@ -144,7 +144,8 @@ pub fn io_error(thrown: &JsValue) -> io::Error {
     let kind = match thrown.dyn_ref::<DomException>().map(DomException::name).as_deref() {
         Some("QuotaExceededError") => io::ErrorKind::StorageFull,
         Some("NotFoundError") => io::ErrorKind::NotFound,
-        Some("NoModificationAllowedError") => io::ErrorKind::ResourceBusy,
+        // WebKit uses the second name for a file that is still open.
+        Some("NoModificationAllowedError" | "InvalidStateError") => io::ErrorKind::ResourceBusy,
         _ => io::ErrorKind::Other,
     };
     io::Error::new(kind, text_of(thrown))

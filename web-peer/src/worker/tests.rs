@@ -57,7 +57,7 @@ fn content(bytes: &'static [u8]) -> (BlockName, Bytes) {
 }
 
 #[wasm_bindgen_test]
-fn the_core_comes_to_the_same_bytes_as_natively() {
+fn the_core_produces_the_same_bytes_as_natively() {
     assert_eq!(pinned::digest(), pinned::DIGEST);
 }
 
@@ -70,7 +70,7 @@ fn random_texts_have_the_tables_that_they_have_natively() {
 }
 
 #[wasm_bindgen_test]
-async fn a_file_reads_back_what_was_written_and_nothing_beyond_its_end() {
+async fn a_file_reads_back_its_bytes_and_nothing_beyond_its_end() {
     let slot = take_slot(&room("file"), &(0..SLOTS_MAX), None).await.expect("a slot");
     let file = Directory::of_slot(&room("file"), &slot).await.unwrap().open("file").await.unwrap();
     file.clear().unwrap();
@@ -210,7 +210,7 @@ async fn a_reloaded_tab_waits_for_its_slot_and_a_copy_gets_another() {
 }
 
 #[wasm_bindgen_test]
-async fn a_node_comes_back_as_itself_and_a_lost_log_makes_a_new_one() {
+async fn a_node_keeps_its_id_unless_its_log_is_lost() {
     let start = Start { former_slot: open_elsewhere(0), ..start_in("home") };
     let NodeStorage { identity, place, .. } =
         home::open(&start, &(0..SLOTS_MAX), None, [1; 32], || {}).await.unwrap();
@@ -237,7 +237,7 @@ async fn a_node_comes_back_as_itself_and_a_lost_log_makes_a_new_one() {
 }
 
 #[wasm_bindgen_test]
-fn answers_that_are_too_large_together_are_refused_and_small_ones_told() {
+fn oversized_answers_are_refused_and_small_ones_delivered() {
     let value = Bytes::from(vec![7; limits::VALUE_BYTES_MAX]);
     let read = Ok(Reply::Key(Box::new(KeyView {
         key: "large".parse().expect("a plain key"),

@@ -41,10 +41,12 @@ pub fn parse(line: &str) -> anyhow::Result<Option<Entry<'_>>> {
 pub fn start_of(name: &str) -> Vec<String> {
     vec![
         preload_of(&format!("{name}.js")),
+        // Safari would ignore a preload, and download the module twice.
+        format!("<script>{}self.wasm = download(\"{name}_bg.wasm\");</script>", include_str!("start.js")),
         format!(
-            "<link rel=\"preload\" href=\"{name}_bg.wasm\" as=\"fetch\" type=\"application/wasm\" crossorigin />"
+            "<script type=\"module\">import start from \"{name}.js\"; if (self.wasm) start({{module_or_path: self.wasm}})\
+             .catch((error) => cannotStart(`wordraft could not be loaded (${{error.message}}). Reload the page.`));</script>"
         ),
-        format!("<script type=\"module\">import start from \"{name}.js\"; start();</script>"),
     ]
 }
 
@@ -52,17 +54,24 @@ pub fn preload_of(script: &str) -> String {
     format!("<link rel=\"modulepreload\" href=\"{script}\" />")
 }
 
-/// The script that a worker is started with.
+/// The script that a worker is started with. A rejected promise would not reach the worker's `onerror`, so it throws from a timer.
 pub fn loader_of(binary: &str) -> String {
-    format!("importScripts(\"./{binary}.js\");wasm_bindgen({{module_or_path:\"./{binary}_bg.wasm\"}});")
+    format!(
+        "importScripts(\"./{binary}.js\");\
+         wasm_bindgen({{module_or_path:fetch(\"./{binary}_bg.wasm\",{{signal:AbortSignal.timeout({DOWNLOAD_MILLIS_MAX})}})}})\
+         .catch(error=>setTimeout(()=>{{throw `the download failed: ${{error.message}}`}}));"
+    )
 }
+
+/// Enough for the largest worker on a poor mobile connection.
+const DOWNLOAD_MILLIS_MAX: u32 = 5 * 60 * 1000;
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn lines_for_trunk_name_what_is_built() {
+    fn trunk_lines_are_parsed() {
         fn parsed(line: &str) -> Option<Entry<'_>> {
             parse(line).unwrap()
         }
@@ -78,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn what_it_cannot_build_is_an_error() {
+    fn unsupported_trunk_lines_are_errors() {
         for line in ["<link data-trunk rel=\"tailwind-css\" href=\"a\" />", "<link data-trunk rel=\"css\" />"]
         {
             assert!(parse(line).is_err(), "{line}");

@@ -12,11 +12,21 @@ pub const TSC: [&str; 6] = ["--strict", "--noEmit", "--module", "nodenext", "--t
 
 pub fn test(run: &mut Run) -> anyhow::Result<()> {
     // The packages are tested against the program.
-    run.programs()?;
+    let programs = run.programs()?;
     let Run { workspace, tally, .. } = run;
     tally.check("Packaged crates", "they must compile by themselves", || crates(workspace));
     tally.check("Python package", "the wheel, its docstrings and the notebook", || python(workspace));
     tally.check("npm package", "in Node and in Chromium, and its types", || javascript(workspace));
+    let installed = workspace.target().join("package-tests");
+    let with_packages = |mut test: Command| {
+        test.env("PYTHON", test_tools::python_tool(workspace, "python"))
+            .env("PYTHONPATH", installed.join("python"));
+        test.env("PYTHON_CLIENT", workspace.root().join("bindings/python/tests/fault_client.py"));
+        test.env("JAVASCRIPT_CLIENT", installed.join("javascript/fault-client.js"));
+        test
+    };
+    let tests: Vec<_> = programs.ignored(workspace, Some("packages")).map(with_packages).collect();
+    tally.tests("Faults", "the command line and both packages behave alike", tests);
     Ok(())
 }
 

@@ -121,6 +121,7 @@ pub static SUITES: [Suite; 15] = [
             "relay/relay",
             "relay/server",
             "relay/wordraft/tests/servers",
+            "shared/api",
         ],
         minutes: 3,
         install: &[chromium, install::network_tools, install::promtool, install::faketime],
@@ -132,6 +133,7 @@ pub static SUITES: [Suite; 15] = [
             "relay/server/src/api",
             "relay/server/src/http",
             "relay/wordraft/tests/api_clients",
+            "shared/api",
             "shared/questions",
         ],
         minutes: 2,
@@ -168,11 +170,12 @@ pub static SUITES: [Suite; 15] = [
     },
     Suite {
         name: "packages",
-        inputs: &["bindings", "relay/local", "xtask/src/packages.rs"],
+        inputs: &["bindings", "relay/local", "shared/api", "xtask/src/packages.rs"],
         minutes: 8,
         install: &[
             chromium,
             install::maturin,
+            install::network_tools,
             install::python_tools,
             install::javascript_tools,
             tools::wasm_bindgen,
@@ -193,9 +196,13 @@ pub fn named(name: &str) -> Result<&'static Suite, String> {
     suite.ok_or_else(|| format!("there is no suite \"{name}\"; choose from {}", names(&SUITES)))
 }
 
-/// The suites that consist of ignored tests.
+/// The suites that run ignored tests.
 pub fn with_ignored_tests() -> impl Iterator<Item = &'static str> {
-    SUITES.iter().filter(|suite| matches!(suite.steps, Steps::Tests(..))).map(|suite| suite.name)
+    SUITES
+        .iter()
+        .filter(|suite| matches!(suite.steps, Steps::Tests(..)))
+        .map(|suite| suite.name)
+        .chain(["packages"])
 }
 
 pub fn names<'a>(suites: impl IntoIterator<Item = &'a Suite>) -> String {

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures_util::future::try_join_all;
 use others::figures::milliseconds;
 use std::time::{Duration, Instant};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::until;
 
 const VALUE: Bytes = Bytes::from_static(&[b'v'; 100]);
@@ -98,7 +98,7 @@ async fn put(servers: &Servers, keys: std::ops::Range<usize>) -> anyhow::Result<
 
 /// The seconds from `begun` until a member has answered a linearizable read.
 async fn until_read(servers: &Servers, member: usize, number: usize, begun: Instant) -> f64 {
-    until("a member to have the keys", PATIENCE, async || {
+    until("a member to have the keys", TIMEOUT, async || {
         let value = servers.client(member).get(&key(number)).await?;
         ensure!(value == Some(VALUE), "{value:?}");
         Ok(())

@@ -2,7 +2,7 @@ use super::{check, play, story};
 use lab::Scene;
 
 #[test]
-fn a_write_is_told_step_by_step() {
+fn a_write_is_explained_step_by_step() {
     let told = "\
 0 A leads 3 servers in term 2. They store two values, x and n, and both are 0.
 100 B is asked by a client to write x=1. It passes x=1 to the leader, A.

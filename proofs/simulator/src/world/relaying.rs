@@ -8,7 +8,7 @@ use base::relay_list::Failure;
 use base::time::Duration;
 use broker::{Admitted, Stage};
 use node::program::Program;
-use node::wire::session::{Claim, ClientFrame, Frame, Profile, Refusal, RelayFrame};
+use node::wire::session::{Claim, Frame, Profile, Refusal, RelayFrame};
 use node::{Input, RelayNotice};
 use simulation::Scenario;
 use simulation::checker::Violation;
@@ -121,22 +121,15 @@ impl World {
     }
 
     pub(super) fn notify_relay(&mut self, node: NodeId, notice: RelayNotice) {
-        let frame = match notice {
-            RelayNotice::Founded => ClientFrame::Founded,
-            RelayNotice::Reserve => ClientFrame::Reserve,
-            RelayNotice::Block(nodes) => ClientFrame::Block(nodes),
+        match (&notice, self.engine.members.get_mut(&node)) {
             // Takeover is not simulated: tabs that others depend on always return.
-            RelayNotice::Succeed { .. } => return,
-            RelayNotice::Profile(profile) => {
-                if let Some(member) = self.engine.members.get_mut(&node) {
-                    member.profile = profile.clone();
-                }
-                ClientFrame::Profile(profile)
-            }
-        };
+            (RelayNotice::Succeed { .. }, _) => return,
+            (RelayNotice::Profile(profile), Some(member)) => member.profile = profile.clone(),
+            _ => {}
+        }
         let Some(seated) = self.relays.seated(node) else { return };
         if let Some(broker) = self.relays.broker_of(seated) {
-            broker.handle(seated.connection, frame).expect("no Hello is sent");
+            broker.handle(seated.connection, notice.into()).expect("no Hello is sent");
         }
     }
 

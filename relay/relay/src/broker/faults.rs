@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_partition_divides_groups_and_whoever_is_in_none_is_a_bridge() {
+    fn a_partition_divides_groups_and_unlisted_members_reach_all() {
         let chaos = with(vec![Fault::Partition { groups: vec![[n(1), n(2)].into(), [n(3)].into()] }]);
         for (from, to, expected) in [
             (1, 2, Fate::Delivered),

@@ -6,7 +6,7 @@ use base::codec::DecodeError;
 use base::ids::{RelayId, RoomName};
 use base::limits;
 use base::time::Time;
-use session::frames::{Attempt, ClientFrame, Eligibility, Profile, Refusal};
+use session::frames::{Attempt, ClientFrame, Eligibility, Profile, Refusal, Statement};
 use session::identity::RoomToken;
 use session::invitation::{Credential, Denial, Permission};
 
@@ -46,7 +46,12 @@ impl Gate {
             }
         };
         let is_named = hello.profile.eligibility == Eligibility::AtOnce;
-        let profile = Profile { permission, eligibility: Eligibility::of(shown, is_named), ..hello.profile };
+        // The listener adds the address.
+        let profile = hello.profile.with(Statement {
+            permission,
+            eligibility: Eligibility::of(shown, is_named),
+            address: None,
+        });
         let node = hello.public_key.id();
         let evidence = Evidence { public_key: hello.public_key, salt: *salt, proof: hello.proof };
         if !evidence.proves(self.relay, room, node) {
@@ -180,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_gets_in_with_the_key_of_another() {
+    fn another_nodes_key_is_refused() {
         let stolen = Hello { public_key: Identity::from_seed([2; 32]).public_key(), ..hello(None) };
         assert_eq!(check(None, stolen), Err(Refusal::BadProof));
     }

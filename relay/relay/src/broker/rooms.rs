@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_no_record_is_named() {
+    fn an_invalid_record_file_is_named() {
         let directory = tempfile::tempdir().unwrap();
         fs::write(directory.path().join(KEPT_FILE), "[1, 2").unwrap();
         let error = RoomRecords::open(directory.path()).expect_err("no records");

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn local_networks_are_told_from_the_rest() {
+    fn local_networks_are_recognised() {
         let check = |text: &str, expected| assert_eq!(is_local(text.parse().unwrap()), expected, "{text}");
         for local in
             ["10.1.2.3", "172.31.0.1", "192.168.1.5", "100.101.1.1", "127.0.0.1", "::1", "fd00::5", "fe80::1"]

@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_used_is_named() {
+    fn unusable_certificate_files_are_named() {
         let directory = tempfile::tempdir().unwrap();
         let file = |name: &str| directory.path().join(name);
         std::fs::write(file("empty"), "").unwrap();
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn the_own_authority_certifies_what_it_is_trusted_with() {
+    fn the_own_authority_certifies_only_permitted_names() {
         let directory = tempfile::tempdir().unwrap();
         let open = |host: &str| Certificates::open(Source::Own, Host::parse(host).ok(), directory.path());
         for host in ["203.0.113.7", "[2001:db8::7]", "words.local", "words.localhost"] {

@@ -91,7 +91,7 @@ fn restore(backup: &[u8]) -> Result<(Manifest, tempfile::TempDir), RestoreError>
 }
 
 #[tokio::test]
-async fn a_text_that_goes_while_it_is_read_spoils_nothing() {
+async fn deleting_a_text_during_a_backup_does_no_harm() {
     let (all, gone) = (texts(&["stays", "goes"]), Hash::of(b"goes"));
     let backup = back_up(all, move |machine, hash| {
         apply(machine, Command::DeleteDocument { id: document(2) });
@@ -106,14 +106,14 @@ async fn a_text_that_goes_while_it_is_read_spoils_nothing() {
 }
 
 #[tokio::test]
-async fn a_text_that_nobody_has_is_named() {
+async fn a_missing_text_is_named() {
     let backup = back_up(texts(&["here", "lost"]), |_, hash| hash == Hash::of(b"lost")).await;
     let error = restore(&backup).expect_err("a text is missing").to_string();
     assert!(error.contains("never finished") && error.contains("\"text 2\""), "{error}");
 }
 
 #[tokio::test]
-async fn a_text_that_nobody_has_is_named_and_the_others_are_saved() {
+async fn a_missing_text_is_named_and_the_others_are_saved() {
     let mut asked = 0;
     let backup = back_up_rest(texts(&["here", "lost", "late"]), move |_, hash| {
         asked += 1;
@@ -127,7 +127,7 @@ async fn a_text_that_nobody_has_is_named_and_the_others_are_saved() {
 }
 
 #[tokio::test]
-async fn whatever_is_changed_or_cut_off_is_noticed_before_anything_is_written() {
+async fn a_damaged_or_truncated_backup_is_refused_before_any_write() {
     let backup = back_up(texts(&["one", "two"]), |_, _| false).await;
     assert!(restore(&backup).is_ok());
     let read = |bytes: &[u8]| {

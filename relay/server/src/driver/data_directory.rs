@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_that_is_no_directory_is_named() {
+    fn a_data_path_that_is_not_a_directory_is_named() {
         let parent = tempfile::tempdir().unwrap();
         let file = parent.path().join("file");
         fs::write(&file, "").unwrap();

@@ -277,14 +277,7 @@ impl Runner {
             TransportEvent::Received(RelayFrame::Deliver { from, frame }) => {
                 Ok(Some(self.frames(from, frame)))
             }
-            TransportEvent::Received(RelayFrame::Presence(presence)) => Ok(Some(Input::Presence(presence))),
-            TransportEvent::Received(RelayFrame::Founded) => Ok(Some(Input::Founded)),
-            TransportEvent::Received(RelayFrame::Succeeded { cluster, by }) => {
-                Ok(Some(Input::Succeeded { cluster, by }))
-            }
-            TransportEvent::Received(RelayFrame::Reserved) => Ok(Some(Input::Reserved)),
-            // The remaining frames open or close a connection, which the transport handles.
-            TransportEvent::Received(_) => Ok(None),
+            TransportEvent::Received(frame) => Ok(Input::from_relay(frame)),
             TransportEvent::Refused(refusal) => Err(NodeEnd::Refused(refusal)),
         }
     }
@@ -408,19 +401,11 @@ impl Runner {
     }
 
     fn notify_relay(&self, notice: RelayNotice) {
-        match notice {
-            RelayNotice::Founded => self.transport.send(ClientFrame::Founded),
-            RelayNotice::Profile(profile) => {
-                self.transport.introduce(profile.clone());
-                let _ = self.profile.send(profile.clone());
-                self.transport.send(ClientFrame::Profile(profile));
-            }
-            RelayNotice::Succeed { former, cluster, voters, last } => {
-                self.transport.send(ClientFrame::Succeed { former, cluster, voters, last });
-            }
-            RelayNotice::Reserve => self.transport.send(ClientFrame::Reserve),
-            RelayNotice::Block(nodes) => self.transport.send(ClientFrame::Block(nodes)),
+        if let RelayNotice::Profile(profile) = &notice {
+            self.transport.introduce(profile.clone());
+            let _ = self.profile.send(profile.clone());
         }
+        self.transport.send(notice.into());
     }
 
     /// Leaves the room, then waits for pending writes.
@@ -440,7 +425,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_gathered_is_bounded_in_number_and_in_bytes() {
+    fn batches_are_bounded_in_count_and_bytes() {
         let mut small = Batch::new(0_u8);
         while small.has_room() {
             small.add(1).unwrap();

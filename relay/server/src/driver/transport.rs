@@ -268,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_process_that_was_never_let_in_gives_way_to_another() {
+    fn only_a_process_that_was_never_admitted_yields_to_a_duplicate() {
         let trouble = LinkError::Refused(Refusal::InUse { name: "ash".to_owned() });
         assert!(trouble.is_final(false).is_some());
         assert_eq!(trouble.is_final(true), None);

@@ -6,6 +6,7 @@ use super::{AppState, Shared, origin, redirect};
 use crate::driver::NodeHandle;
 use crate::other_rooms::{OtherRooms, Unserved};
 use crate::quotas::{self, Contributor, UploadPermit};
+use api::code;
 use axum::extract::{ConnectInfo, FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
 use axum::http::{Extensions, HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -228,7 +229,7 @@ pub(super) fn no_member(room: &RoomName) -> ApiError {
 }
 
 fn no_node(message: String) -> ApiError {
-    ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_node", message)
+    ApiError::new(StatusCode::SERVICE_UNAVAILABLE, code::NO_NODE, message)
 }
 
 fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
@@ -318,7 +319,7 @@ fn view_only(message: &str) -> ApiError {
 }
 
 fn wrong_secret() -> ApiError {
-    ApiError::new(StatusCode::FORBIDDEN, "wrong_secret", "the secret is wrong").hint(WHOLE_LINK)
+    ApiError::new(StatusCode::FORBIDDEN, code::WRONG_SECRET, "the secret is wrong").hint(WHOLE_LINK)
 }
 
 /// The path parameter `name`.

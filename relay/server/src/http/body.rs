@@ -3,6 +3,7 @@
 use super::error::{ApiError, ApiResult};
 use super::keep_alive::Reading;
 use crate::memory::Reservation;
+use api::code;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
 use axum::extract::rejection::BytesRejection;
 use axum::extract::{FromRequest, Request};
@@ -73,7 +74,7 @@ fn too_long() -> Body {
 fn broken_off(error: &io::Error) -> ApiError {
     match error.kind() {
         io::ErrorKind::TimedOut => {
-            ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", error.to_string()).hint("send it again")
+            ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, error.to_string()).hint("send it again")
         }
         _ => ApiError::busy(error.to_string()).hint("try again in a moment"),
     }
@@ -93,7 +94,7 @@ pub fn check_file_length(bytes: u64) -> ApiResult<()> {
         return Ok(());
     }
     let message = format!("an uploaded file has at most {} GiB", FILE_BYTES_MAX >> 30);
-    Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message).hint("split it"))
+    Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, code::TOO_LARGE, message).hint("split it"))
 }
 
 /// Streams a body. Ends with an error if the connection breaks or stalls.
@@ -110,7 +111,7 @@ async fn next_piece(pieces: &mut BodyDataStream) -> Option<ApiResult<Bytes>> {
         })),
         Err(_elapsed) => {
             let message = format!("no data arrived for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
-            let error = ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", message);
+            let error = ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, message);
             Some(Err(error.hint("send it again, and without long pauses")))
         }
     }

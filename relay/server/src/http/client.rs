@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_is_who_it_says_and_proves_it_by_its_key() {
+    fn a_client_has_a_name_and_proves_its_identity_by_its_key() {
         assert_eq!(read(&[]).unwrap(), None);
         let named = read(&[(&NAME_HEADER, "Zo%C3%AB")]).unwrap().unwrap();
         assert_eq!((named.author.id, named.author.name.as_str(), named.is_proven), (MEMBER, "Zoë", false));

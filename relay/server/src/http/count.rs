@@ -8,9 +8,11 @@ use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::Query;
-use crate::api::{CountedFile, Options, RefusedFile};
+use crate::api::view;
+use crate::api::{CountedFile, Options};
 use crate::driver::NodeHandle;
 use crate::service::{deleted_result, report};
+use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode};
@@ -103,14 +105,14 @@ async fn counted(
     text: impl Stream<Item = ApiResult<Bytes>>,
 ) -> ApiResult<CountedFile> {
     let Parameters { mode, top, verify, sequence, name, encoding, column, r#as: taken_as } = parameters;
-    let (job_options, kind) = Options { mode, top, verify, sequence }.check()?;
+    let (job_options, kind) = super::jobs::check_options(Options { mode, top, verify, sequence })?;
     let name = named(name)?;
     let retention = Retention::Transient;
     let id = |number| key.document("count", number);
     let (documents, refused) = match read_options(encoding.as_deref(), column, taken_as.as_deref())? {
         Some(options) => {
             let taken = node.store_file(name, options, retention, id, text).await?;
-            (taken.texts.iter().map(|text| text.document.id).collect(), RefusedFile::all(&taken))
+            (taken.texts.iter().map(|text| text.document.id).collect(), view::refused_files(&taken))
         }
         None => (vec![node.store_document(name, retention, id(0), text).await?.id], Vec::new()),
     };
@@ -149,7 +151,7 @@ fn still_there(job: JobId, error: RequestError) -> ApiError {
         return error.into();
     }
     let message = format!("job {job} was submitted, but its outcome is not known yet");
-    ApiError::new(StatusCode::GATEWAY_TIMEOUT, "unknown_outcome", message)
+    ApiError::new(StatusCode::GATEWAY_TIMEOUT, code::UNKNOWN_OUTCOME, message)
         .hint(format!("ask for jobs/{job} later"))
 }
 
@@ -177,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_submitted_job_is_named_when_nobody_can_tell_its_result() {
+    fn an_unknown_outcome_names_the_submitted_job() {
         let job = JobId::from_bytes([1; 10]);
         let told = |code| {
             let error = RequestError { code, message: "why".to_owned(), hint: String::new() };

@@ -1,10 +1,10 @@
 //! Builds the router and the OpenAPI description together, so that no route can be left undocumented.
 
 use super::access::Scope;
-use super::error::ErrorView;
 use super::redirect;
 use super::{AppState, Shared};
 use crate::long_work;
+use api::ErrorResponse;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
@@ -57,7 +57,7 @@ const REFUSALS: [(u16, &str); 9] = [
         (name = "cluster", description = "The members and their leader"),
         (name = "server", description = "Health checks, metrics and documentation"),
     ),
-    components(schemas(ErrorView)),
+    components(schemas(ErrorResponse)),
 )]
 struct Frame;
 
@@ -230,7 +230,7 @@ fn is_refusal(status: &str) -> bool {
 
 /// Adds the error schema and headers to a response.
 fn refuse(status: &str, answer: &mut Response) {
-    let json = ContentBuilder::new().schema(Some(Ref::from_schema_name(ErrorView::name()))).build();
+    let json = ContentBuilder::new().schema(Some(Ref::from_schema_name(ErrorResponse::name()))).build();
     let header = match status {
         "307" => Some(("Location", "The same URL on the leader")),
         "401" => Some(("WWW-Authenticate", "`Bearer`")),

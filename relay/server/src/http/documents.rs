@@ -8,6 +8,7 @@ use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
+use crate::api::view;
 use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
 };
@@ -15,6 +16,7 @@ use crate::driver::NodeHandle;
 use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Options, TextColumn, Unreadable};
 use crate::long_work;
 use crate::service::Stored;
+use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
@@ -89,7 +91,7 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
     let view = |document: &Document| DocumentView {
         fields: fields.remove(&document.id).unwrap_or_default(),
         incomplete: missing_chunks(&cluster, document.id),
-        ..DocumentView::from(document)
+        ..view::document(document)
     };
     Ok(Json(DocumentList { documents: documents.iter().map(view).collect() }))
 }
@@ -229,11 +231,11 @@ pub async fn store(
     match intake {
         Intake::Texts(options) => {
             let taken = node.store_file(name, options, retention, id, file).await?;
-            let added = long_work::run(move || AddedFile::new(&taken));
+            let added = long_work::run(move || view::added_file(&taken));
             added.ok_or_else(|| ApiError::defect("a file was taken without a text"))
         }
-        Intake::OneText => Ok(node.store_as_one_text(name, retention, file).await?.into()),
-        Intake::Plain => Ok(node.store_document(name, retention, id(0), file).await?.into()),
+        Intake::OneText => Ok(view::added_text(&node.store_as_one_text(name, retention, file).await?)),
+        Intake::Plain => Ok(view::added_text(&node.store_document(name, retention, id(0), file).await?)),
     }
 }
 
@@ -256,11 +258,11 @@ pub async fn show(
     let known = access.node.document(document).await?;
     let fields = access.node.fields_of(document).await?;
     let incomplete = missing_chunks(&access.node.cluster().await?, document);
-    Ok(Json(DocumentView { fields, incomplete, ..DocumentView::from(&known) }))
+    Ok(Json(DocumentView { fields, incomplete, ..view::document(&known) }))
 }
 
 fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<MissingChunks> {
-    cluster.incomplete.iter().find(|text| text.document == document).map(MissingChunks::from)
+    cluster.incomplete.iter().find(|text| text.document == document).map(view::missing_chunks)
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
@@ -371,9 +373,9 @@ pub fn read_options(
 impl From<Unreadable> for ApiError {
     fn from(Unreadable { cause, message, hint }: Unreadable) -> ApiError {
         let error = match cause {
-            Cause::Limit => ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "unreadable_file", message),
+            Cause::Limit => ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, code::UNREADABLE_FILE, message),
             Cause::Content | Cause::Io => {
-                ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "unreadable_file", message)
+                ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, code::UNREADABLE_FILE, message)
             }
             Cause::Server => ApiError::busy(message),
         };

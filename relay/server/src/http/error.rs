@@ -1,33 +1,12 @@
-//! The JSON error format of all routes, and the mapping from a node's errors to HTTP statuses.
+//! The errors of all routes, and the mapping from a node's errors to HTTP statuses.
 
+use api::{Error, ErrorResponse, code};
 use axum::Json;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use node::api::{ErrorCode, RequestError};
-use serde::Serialize;
-use utoipa::ToSchema;
 
-/// The body of every error response.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = ErrorResponse)]
-pub struct ErrorView {
-    /// What went wrong, and how to fix it
-    error: ErrorDetails,
-}
-
-/// The code and explanation of an error.
-#[derive(Debug, Serialize, ToSchema)]
-struct ErrorDetails {
-    /// A machine-readable code
-    #[schema(example = "no_quorum")]
-    code: &'static str,
-    /// What went wrong, for people to read. The wording may change
-    message: String,
-    /// How to fix the problem
-    hint: String,
-}
-
-/// An [`ErrorView`] with its status.
+/// An [`ErrorResponse`] with its status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
     status: StatusCode,
@@ -58,23 +37,23 @@ impl ApiError {
     }
 
     pub fn bad_request(message: impl Into<String>) -> ApiError {
-        ApiError::new(StatusCode::BAD_REQUEST, "bad_request", message)
+        ApiError::new(StatusCode::BAD_REQUEST, code::BAD_REQUEST, message)
     }
 
     pub fn not_found(message: impl Into<String>) -> ApiError {
-        ApiError::new(StatusCode::NOT_FOUND, "not_found", message)
+        ApiError::new(StatusCode::NOT_FOUND, code::NOT_FOUND, message)
     }
 
     /// A limit is reached, and nothing has changed.
     pub fn busy(message: impl Into<String>) -> ApiError {
-        ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", message)
+        ApiError::new(StatusCode::TOO_MANY_REQUESTS, code::BUSY, message)
             .header(header::RETRY_AFTER, HeaderValue::from_static("1"))
     }
 
     /// The error for a request body that an extractor rejected.
     pub fn body(status: StatusCode, message: String) -> ApiError {
         match status {
-            StatusCode::PAYLOAD_TOO_LARGE => ApiError::new(status, "too_large", message),
+            StatusCode::PAYLOAD_TOO_LARGE => ApiError::new(status, code::TOO_LARGE, message),
             _ => ApiError::bad_request(message),
         }
     }
@@ -107,18 +86,18 @@ impl ApiError {
 impl From<RequestError> for ApiError {
     fn from(error: RequestError) -> ApiError {
         let (status, code) = match error.code {
-            ErrorCode::NoQuorum => (StatusCode::SERVICE_UNAVAILABLE, "no_quorum"),
-            ErrorCode::NotReady => (StatusCode::SERVICE_UNAVAILABLE, "not_ready"),
-            ErrorCode::NotFound => (StatusCode::NOT_FOUND, "not_found"),
-            ErrorCode::Conflict => (StatusCode::CONFLICT, "conflict"),
-            ErrorCode::BadRequest => (StatusCode::BAD_REQUEST, "bad_request"),
-            ErrorCode::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "too_large"),
-            ErrorCode::Busy => (StatusCode::TOO_MANY_REQUESTS, "busy"),
+            ErrorCode::NoQuorum => (StatusCode::SERVICE_UNAVAILABLE, code::NO_QUORUM),
+            ErrorCode::NotReady => (StatusCode::SERVICE_UNAVAILABLE, code::NOT_READY),
+            ErrorCode::NotFound => (StatusCode::NOT_FOUND, code::NOT_FOUND),
+            ErrorCode::Conflict => (StatusCode::CONFLICT, code::CONFLICT),
+            ErrorCode::BadRequest => (StatusCode::BAD_REQUEST, code::BAD_REQUEST),
+            ErrorCode::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, code::TOO_LARGE),
+            ErrorCode::Busy => (StatusCode::TOO_MANY_REQUESTS, code::BUSY),
             ErrorCode::StorageFull => (StatusCode::INSUFFICIENT_STORAGE, "storage_full"),
             ErrorCode::NotPermitted => (StatusCode::FORBIDDEN, "not_permitted"),
             ErrorCode::Reused => (StatusCode::UNPROCESSABLE_ENTITY, "key_reused"),
-            ErrorCode::Timeout => (StatusCode::GATEWAY_TIMEOUT, "timeout"),
-            ErrorCode::UnknownOutcome => (StatusCode::GATEWAY_TIMEOUT, "unknown_outcome"),
+            ErrorCode::Timeout => (StatusCode::GATEWAY_TIMEOUT, code::TIMEOUT),
+            ErrorCode::UnknownOutcome => (StatusCode::GATEWAY_TIMEOUT, code::UNKNOWN_OUTCOME),
             ErrorCode::Internal => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
         };
         let wait = matches!(error.code, ErrorCode::NoQuorum | ErrorCode::NotReady | ErrorCode::Busy);
@@ -130,7 +109,7 @@ impl From<RequestError> for ApiError {
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let ApiError { status, code, message, hint, header } = self;
-        let body = ErrorView { error: ErrorDetails { code, message, hint } };
+        let body = ErrorResponse { error: Error::new(code, message, hint) };
         let mut response = (status, Json(body)).into_response();
         response.extensions_mut().insert(Reason(code));
         if let Some((name, value)) = header.map(|header| *header) {

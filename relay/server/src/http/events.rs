@@ -7,7 +7,8 @@ use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::first_release::Sender;
 use super::query::NoParameters;
 use super::{Shared, cluster};
-use crate::api::{DocumentView, Happened, JobView, ProgressView, StateView};
+use crate::api::view;
+use crate::api::{Happened, StateView};
 use crate::driver::NodeHandle;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -95,7 +96,7 @@ impl JobWatch {
                 }
                 Ok(Event::Progress(all)) => {
                     if let Some(progress) = all.iter().find(|progress| progress.job == self.job.id) {
-                        return Some((Ok(event("progress", &ProgressView::from(progress))), self));
+                        return Some((Ok(event("progress", &view::progress(progress))), self));
                     }
                 }
                 Ok(_) => {}
@@ -205,10 +206,10 @@ pub async fn next_event(node: &NodeHandle, events: &mut Receiver<Event>) -> Resu
 fn to_sse(happened: Event) -> Option<sse::Event> {
     match happened {
         Event::Progress(jobs) => {
-            Some(event("progress", &jobs.iter().map(ProgressView::from).collect::<Vec<_>>()))
+            Some(event("progress", &jobs.iter().map(view::progress).collect::<Vec<_>>()))
         }
-        Event::Job(job) => Some(event("job", &JobView::from(&*job))),
-        Event::DocumentAdded(document) => Some(event("document", &DocumentView::from(&*document))),
+        Event::Job(job) => Some(event("job", &view::job(&job))),
+        Event::DocumentAdded(document) => Some(event("document", &view::document(&document))),
         Event::DocumentRemoved(id) => Some(event("removed", &Removed { document: id })),
         Event::JobForgotten(id) => Some(event("forgotten", &Forgotten { job: id })),
         Event::Fields(texts) => Some(event("fields", &texts)),

@@ -1,7 +1,8 @@
 //! Compatibility with earlier programs, which do not understand all of today's answers. Those of the first release send no `User-Agent`.
 
-use super::idempotency;
+use crate::api::view;
 use crate::api::{ClusterView, JobView};
+use api::idempotency;
 use axum::extract::FromRequestParts;
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
@@ -41,7 +42,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Sender {
 impl Sender {
     /// The job without its result. Such programs know three modes, and reject a whole list that has another one.
     pub fn view(&self, job: &Job) -> JobView {
-        let view = JobView::from(job);
+        let view = view::job(job);
         let mode = if self.is_nameless && view.mode.is_words() { Mode::Unicode } else { view.mode };
         JobView { mode, ..view }
     }

@@ -4,9 +4,10 @@
 //! and under any leader. The state machine checks that the retry has the same content.
 
 use super::error::{ApiError, ApiResult};
+use api::idempotency::{self, HEADER};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use base::ids::{DocumentId, Hash, JobId};
+use base::ids::{DocumentId, JobId};
 use base::limits;
 use utoipa::IntoParams;
 use utoipa::openapi::path::{Parameter, ParameterBuilder, ParameterIn};
@@ -32,8 +33,6 @@ impl IntoParams for IdempotencyKey {
     }
 }
 
-pub const HEADER: &str = "idempotency-key";
-
 impl IdempotencyKey {
     /// `what` names the key in the error message.
     pub fn new(what: &str, key: &str) -> ApiResult<IdempotencyKey> {
@@ -49,20 +48,12 @@ impl IdempotencyKey {
         self.0.is_some()
     }
 
-    /// The id of the request's document with this number. Each route has its own namespace.
     pub fn document(&self, route: &str, number: usize) -> Option<DocumentId> {
-        let kind = if number == 0 { "document".to_owned() } else { format!("document{number}") };
-        self.derived(route, &kind).map(DocumentId::from_bytes)
+        self.0.as_deref().map(|key| idempotency::document(key, route, number))
     }
 
     pub fn job(&self, route: &str) -> Option<JobId> {
-        self.derived(route, "job").map(JobId::from_bytes)
-    }
-
-    fn derived(&self, route: &str, kind: &str) -> Option<[u8; 10]> {
-        // Unambiguous, because no part contains a space.
-        let text = format!("{HEADER} {route} {kind} {}", self.0.as_deref()?);
-        Hash::of(text.as_bytes()).as_bytes().first_chunk().copied()
+        self.0.as_deref().map(|key| idempotency::job(key, route))
     }
 }
 

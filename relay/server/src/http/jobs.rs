@@ -6,6 +6,7 @@ use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
+use crate::api::view;
 use crate::api::{JobList, JobView, Options, Submission, Submitted};
 use crate::service::report;
 use axum::Json;
@@ -20,22 +21,19 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 use words::NgramLength;
 
-impl Options {
-    pub fn check(&self) -> ApiResult<(JobOptions, JobKind)> {
-        let &Options { mode, top, verify, sequence } = self;
-        if !(1..=limits::VERIFY_MAX).contains(&verify) {
-            let max = limits::VERIFY_MAX;
-            return Err(ApiError::bad_request(format!("verify={verify}: choose 1 to {max} members"))
-                .hint("leave verify out, and every part is counted by one member"));
-        }
-        check_top(top)?;
-        let kind = JobKind::of_sequence(sequence).ok_or_else(|| {
-            let max = NgramLength::MAX;
-            ApiError::bad_request(format!("sequence={sequence}: phrases (n-grams) can have 1 to {max} words"))
-                .hint("omit sequence to count single words")
-        })?;
-        Ok((JobOptions { mode, top: top.min(limits::SUMMARY_TOP_MAX as u32), verify }, kind))
+pub fn check_options(Options { mode, top, verify, sequence }: Options) -> ApiResult<(JobOptions, JobKind)> {
+    if !(1..=limits::VERIFY_MAX).contains(&verify) {
+        let max = limits::VERIFY_MAX;
+        return Err(ApiError::bad_request(format!("verify={verify}: choose 1 to {max} members"))
+            .hint("leave verify out, and every part is counted by one member"));
     }
+    check_top(top)?;
+    let kind = JobKind::of_sequence(sequence).ok_or_else(|| {
+        let max = NgramLength::MAX;
+        ApiError::bad_request(format!("sequence={sequence}: phrases (n-grams) can have 1 to {max} words"))
+            .hint("omit sequence to count single words")
+    })?;
+    Ok((JobOptions { mode, top: top.min(limits::SUMMARY_TOP_MAX as u32), verify }, kind))
 }
 
 pub fn check_top(top: u32) -> ApiResult<()> {
@@ -89,7 +87,7 @@ pub async fn submit(
         ApiError::body(rejection.status(), rejection.body_text())
             .hint(r#"send {"documents":["ID"],"mode":"words","top":10} with Content-Type: application/json"#)
     })?;
-    let (options, kind) = submission.options.check()?;
+    let (options, kind) = check_options(submission.options)?;
     let job = access.node.submit_job(key.job("jobs"), submission.documents, options, kind).await?;
     let location = format!("{}/jobs/{}", access.base, job.id);
     let submitted = Json(Submitted { id: job.id });
@@ -110,7 +108,7 @@ pub async fn show(
     check_top(parameters.top)?;
     let job = access.shown(access.node.job(job).await?);
     let waiting_for = access.node.cluster().await?.waiting_for(&job);
-    let mut view = JobView { waiting_for, ..JobView::from(&job) };
+    let mut view = JobView { waiting_for, ..view::job(&job) };
     if let JobState::Done(result) = &job.state {
         let top = if access.check_table(&job).is_ok() { parameters.top } else { 0 };
         view.result = Some(report(&access.node, &job, result, top).await?);

@@ -10,6 +10,7 @@ use super::error::{ApiError, ApiResult};
 use super::faults::chaos;
 use super::query::{NoParameters, Query};
 use crate::driver::NodeHandle;
+use api::code;
 use axum::body::Bytes;
 use axum::extract::rejection::BytesRejection;
 use axum::extract::{FromRequestParts, State};
@@ -273,7 +274,7 @@ pub async fn add_prediction(
     if predictions(&node, lesson).await?.len() == limits::KEYS_PAGE_MAX {
         let message = format!("a lesson takes at most {} predictions", limits::KEYS_PAGE_MAX);
         return Err(
-            ApiError::new(StatusCode::CONFLICT, "conflict", message).hint("they expire after four hours")
+            ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message).hint("they expire after four hours")
         );
     }
     let key = format!("{}{student}", prefix(lesson)).parse().expect("it is short, and not empty");

@@ -2,11 +2,11 @@
 
 use super::Shared;
 use super::access::MetricsReader;
-use super::error::ErrorView;
 use super::health::ANSWER_TIMEOUT;
 use super::query::NoParameters;
 use crate::driver::{Measured, NodeHandle};
 use crate::quotas;
+use api::ErrorResponse;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
@@ -141,9 +141,9 @@ const OF_A_NODE: [Metric<Measured>; 26] = [
     get, path = "/metrics", tag = "server", operation_id = "measure",
     responses(
         (status = 200, body = String, content_type = "text/plain"),
-        (status = 400, body = ErrorView, description = "`bad_request`: there are no parameters"),
-        (status = 401, body = ErrorView, description = "`secret_needed`"),
-        (status = 403, body = ErrorView, description = "`wrong_secret`"),
+        (status = 400, body = ErrorResponse, description = "`bad_request`: there are no parameters"),
+        (status = 401, body = ErrorResponse, description = "`secret_needed`"),
+        (status = 403, body = ErrorResponse, description = "`wrong_secret`"),
     ),
 )]
 pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters) -> Response {

@@ -70,7 +70,7 @@ pub use error::{ApiError, Reason};
 pub use faults::FaultList;
 pub use idempotency::IdempotencyKey;
 pub use kv::{CHANGED_BY_HEADER, TTL_HEADER};
-pub use uploads::{GAP_HINT, OpenUploads};
+pub use uploads::OpenUploads;
 
 /// State shared by all routes.
 #[derive(Clone, Debug)]

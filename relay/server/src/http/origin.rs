@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn the_public_page_may_whatever_name_the_proxy_sends() {
+    fn the_public_origin_is_allowed_with_any_host_header() {
         let admission = with_secret(Some("https://Relay.example:443/"));
         for host in ["relay.example", "127.0.0.1:3000", "inner:3000"] {
             check(&admission, Some("https://relay.example"), host, true);
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_secret_what_a_proxy_passes_on_is_refused() {
+    fn proxied_requests_are_refused_without_a_secret() {
         let answer = |admission: &Admission, version, path: &str, headers: &[(&str, &str)]| {
             let mut request = Request::get(path).version(version).header("host", "127.0.0.1:3000");
             for (name, value) in headers {

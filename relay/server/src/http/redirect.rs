@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_elsewhere_is_sent_to_this_machine() {
+    fn remote_clients_are_not_redirected_to_loopback() {
         let check = |address: &str, host: Option<&str>, expected: bool| {
             let headers = host.map(|host| (header::HOST, host.parse().unwrap()));
             assert_eq!(

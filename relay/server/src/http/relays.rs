@@ -4,6 +4,7 @@ use super::Shared;
 use super::access::{Id, Permit};
 use super::error::{ApiError, ApiResult};
 use super::query::Query;
+use api::code;
 use axum::extract::State;
 use axum::http::StatusCode;
 use base::ids::{RelayId, RoomName};
@@ -49,13 +50,13 @@ pub async fn remove(
     let hub = hub.ok_or_else(|| ApiError::not_found(format!("this server knows no relay {relay}")))?;
     if !force && !hub.mesh_status(&room).may_remove() {
         let message = "half of the relays or more are away, and may be working without this one";
-        return Err(ApiError::new(StatusCode::CONFLICT, "conflict", message)
+        return Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
             .hint("ask another relay. If you know that they are lost for good, add --force (force=true)"));
     }
     if hub.remove_relay(relay) {
         return Ok(StatusCode::NO_CONTENT);
     }
-    Err(ApiError::new(StatusCode::CONFLICT, "conflict", "that relay is running").hint("stop it first"))
+    Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "that relay is running").hint("stop it first"))
 }
 
 fn is_away(relay: &&RelayStatus) -> bool {

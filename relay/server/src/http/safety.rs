@@ -5,6 +5,7 @@ use super::access::Access;
 use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
 use crate::api::{MachineList, MachineSafety};
+use api::code;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -31,7 +32,7 @@ pub async fn show(
     let view = access.node.cluster().await?;
     let Some(measures) = access.node.measures().await.filter(|_| view.leader.is_some()) else {
         let message = "the cluster has no leader, so no machine may be stopped";
-        return Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_quorum", message)
+        return Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, code::NO_QUORUM, message)
             .hint("`wordraft status` says why"));
     };
     let relays: Vec<RelayStatus> =

@@ -9,6 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use bytes::Bytes;
+use data_encoding::BASE64;
 use node::wire::fragment::Fingerprint;
 use std::sync::Arc;
 
@@ -28,12 +29,16 @@ pub struct UntrustedAuthority {
 pub fn router(routes: Router, authority: UntrustedAuthority) -> Router {
     let page =
         PAGE.replace("{fingerprint}", &authority.fingerprint.to_string()).replace("{name}", &authority.name);
+    // Node reads only this form.
+    let lines: Vec<String> = authority.certificate.chunks(48).map(|line| BASE64.encode(line)).collect();
+    let pem = format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"));
     let certificate = ([(header::CONTENT_TYPE, "application/x-x509-ca-cert")], authority.certificate);
     let choice = get(choose).with_state(page.into());
     routes
         .route("/", choice.clone())
         .route("/r/{room}", choice)
         .route("/wordraft.crt", get(move || async move { certificate }))
+        .route("/wordraft.pem", get(move || async move { pem }))
 }
 
 async fn choose(State(page): State<Arc<str>>, request: Request) -> Response {

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_commands_or_say_what_is_wrong() {
+    fn lines_parse_to_commands_or_errors() {
         let key = |name: &str| name.parse::<Key>().unwrap();
         let store = |mode, until| Command::Store { mode, key: key("mc/k"), flags: 7, until, bytes: 5 };
         for (line, expected) in [

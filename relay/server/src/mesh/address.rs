@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_leads_to_another_relay_is_given_up() {
+    fn a_name_that_leads_to_another_relay_is_dropped() {
         let mut address = guessed();
         address.learn(OLD, true);
         assert_eq!(address.best(&[]), OLD);

@@ -233,7 +233,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn texts_are_chosen_by_name_by_id_and_by_what_is_said_about_them() {
+    fn texts_are_chosen_by_name_id_or_field() {
         assert_eq!(chosen(" "), Ok(vec![5, 1, 3]), "all that are kept");
         assert_eq!(
             chosen("novel, essay"),
@@ -265,7 +265,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn what_nothing_is_called_is_named() {
+    fn unknown_names_are_reported() {
         assert_eq!(chosen("novel,three"), Err("there is no text called \"three\"".to_owned()));
         assert_eq!(chosen("year=1900"), Err("no text has year=1900".to_owned()));
         assert_eq!(chosen("=1900"), Err("there is no text called \"=1900\"".to_owned()));

@@ -2,8 +2,9 @@
 
 use super::ServiceResult;
 use super::chosen::{AllFields, refusal, unknown};
-use super::names::{Copies, Names, without_copies};
+use super::names::{Names, candidate, without_copies};
 use crate::driver::NodeHandle;
+use api::copies::Copies;
 use base::ids::DocumentId;
 use node::api::{ErrorCode, Request, RequestError};
 use node::state_machine::{Document, TextFields, check_fields};
@@ -78,7 +79,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
             None if named.is_empty() => others.push((name, fields)),
             None => named.into_iter().for_each(|text| {
                 describe(text, fields);
-                copies.add(text);
+                copies.add(&candidate(text));
             }),
         }
     }
@@ -92,7 +93,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
         }
         for text in found {
             resolved.insert(text.id, fields.clone());
-            copies.add(text);
+            copies.add(&candidate(text));
         }
     }
     if !missing.is_empty() {
@@ -100,7 +101,8 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
     }
     for text in texts {
         if !resolved.contains_key(&text.id)
-            && let Some(fields) = copies.original(text).and_then(|original| resolved.get(&original.id))
+            && let Some(fields) =
+                copies.original(&candidate(text)).and_then(|original| resolved.get(&original))
         {
             resolved.insert(text.id, fields.clone());
         }
@@ -128,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_parts_of_a_path_name_what_is_described() {
+    fn fields_can_be_set_by_a_path_suffix() {
         let texts = files();
         let describe = |rows: &[(&str, &str)]| {
             let row = |(name, group): &(&str, &str)| {

@@ -24,35 +24,34 @@ pub(super) const PIECES_WAITING: usize = 4;
 /// In a file with several texts, those up to this size are buffered and stored concurrently, to overlap disk waits.
 const SMALL_BYTES: usize = 64 << 10;
 
-/// The limit on small texts in flight, per file and across all files. It leaves slots for other uploads.
-pub const SMALL_TEXTS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
-static PERMITS: Semaphore = Semaphore::const_new(SMALL_TEXTS_AT_ONCE);
+/// For small texts in flight, across all files.
+static PERMITS: Semaphore = Semaphore::const_new(limits::SMALL_TEXTS_MAX);
 
 /// The result of storing a file.
 #[derive(Debug, Default)]
-pub struct Taken {
+pub struct StoredFile {
     /// An archive or a table can yield several.
-    pub texts: Vec<TakenText>,
+    pub texts: Vec<StoredText>,
     /// Files in an archive that cannot be read, by name.
     pub refused: Vec<(String, Unreadable)>,
 }
 
 #[derive(Debug)]
-pub struct TakenText {
+pub struct StoredText {
     pub document: Document,
     pub notes: Vec<String>,
     /// The other columns, if the text is a table row.
     pub fields: Vec<(String, String)>,
 }
 
-impl TakenText {
-    fn new(document: Document, Extracted { origin, notes, fields }: Extracted) -> TakenText {
+impl StoredText {
+    fn new(document: Document, Extracted { origin, notes, fields }: Extracted) -> StoredText {
         // Report the origin even if the cluster's level is too low to store it.
-        TakenText { document: Document { origin: Some(origin), ..document }, notes, fields }
+        StoredText { document: Document { origin: Some(origin), ..document }, notes, fields }
     }
 }
 
-impl Taken {
+impl StoredFile {
     /// Returns the fields that fit the limits. Dropped columns are noted on the first text.
     fn fit_fields(&mut self) -> AllFields {
         let (mut columns, mut unfit) = (Vec::new(), BTreeMap::new());
@@ -96,11 +95,11 @@ impl NodeHandle {
         retention: Retention,
         id: impl Fn(usize) -> Option<DocumentId> + Sync,
         file: impl Stream<Item = Result<Bytes, E>>,
-    ) -> Result<Taken, E> {
+    ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let events = intake::extract(name, source, options);
-        let (flight, taken) = (FuturesOrdered::new(), Taken::default());
+        let (flight, taken) = (FuturesOrdered::new(), StoredFile::default());
         let mut storing = Storing { node: self, retention, id: &id, events, flight, taken };
         let mut stored = tokio::select! {
             stored = storing.store() => stored,
@@ -130,8 +129,10 @@ impl NodeHandle {
             let stored: Vec<DocumentId> = taken.texts.iter().map(|text| text.document.id).collect();
             let deletions = stored.into_iter().map(|text| self.delete_document(text));
             // Best effort: any leftovers appear in the document list.
-            let _: Vec<ServiceResult<()>> =
-                futures_util::stream::iter(deletions).buffer_unordered(SMALL_TEXTS_AT_ONCE).collect().await;
+            let _: Vec<ServiceResult<()>> = futures_util::stream::iter(deletions)
+                .buffer_unordered(limits::SMALL_TEXTS_MAX)
+                .collect()
+                .await;
         }
         stored.map(|()| taken)
     }
@@ -151,7 +152,7 @@ pub(super) async fn feed<E>(
     Ok(())
 }
 
-type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<TakenText>> + Send + 'a>>;
+type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<StoredText>> + Send + 'a>>;
 
 /// The state of storing one file's texts.
 struct Storing<'a, I> {
@@ -161,7 +162,7 @@ struct Storing<'a, I> {
     events: mpsc::Receiver<Event>,
     /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
-    taken: Taken,
+    taken: StoredFile,
 }
 
 impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
@@ -180,7 +181,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
     /// Returns the reader's next event, driving the texts in flight while it waits.
     async fn next(&mut self) -> ServiceResult<Option<Event>> {
         loop {
-            let has_room = self.flight.len() < SMALL_TEXTS_AT_ONCE;
+            let has_room = self.flight.len() < limits::SMALL_TEXTS_MAX;
             tokio::select! {
                 biased;
                 Some(text) = self.flight.next() => self.taken.texts.push(text?),
@@ -237,7 +238,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         match self.node.store_text(name, self.retention, (self.id)(number), text, origin).await {
             Ok(document) => {
                 let about = about.into_inner().ok_or_else(unexpected_reply)?;
-                self.taken.texts.push(TakenText::new(document, about));
+                self.taken.texts.push(StoredText::new(document, about));
             }
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),
@@ -253,7 +254,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             let text = futures_util::stream::iter(text.into_iter().map(ServiceResult::Ok));
             let origin = || Some(about.origin.clone());
             let document = node.store_text(name, retention, id, text, origin).await?;
-            Ok(TakenText::new(document, about))
+            Ok(StoredText::new(document, about))
         }));
     }
 }

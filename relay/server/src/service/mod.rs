@@ -19,7 +19,7 @@ mod upload;
 pub use chosen::Stored;
 pub use conditions::value_of;
 pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};
-pub use files::{SMALL_TEXTS_AT_ONCE, Taken, TakenText};
+pub use files::{StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
 pub use local::{stop_list, stop_lists};
 pub use names::some_of;

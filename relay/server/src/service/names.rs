@@ -2,11 +2,11 @@
 
 use super::ServiceResult;
 use super::chosen::AllFields;
-use base::ids::{DocumentId, Hash};
+use api::copies::{self, Copies, are_alike, is_end, last_part};
+use base::ids::DocumentId;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::Document;
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most names listed in one message.
 const NAMED_MAX: usize = 5;
@@ -64,19 +64,6 @@ impl<'a> Names<'a> {
     }
 }
 
-fn last_part(name: &str) -> &str {
-    name.rsplit('/').next().unwrap_or(name)
-}
-
-/// Whether `end` is a suffix of `path` in whole components.
-fn is_end(end: &str, path: &str) -> bool {
-    path.strip_suffix(end).is_some_and(|before| before.is_empty() || before.ends_with('/'))
-}
-
-fn are_alike(one: &str, other: &str) -> bool {
-    is_end(one, other) || is_end(other, one)
-}
-
 fn one_of<'a>(written: &str, found: Vec<&'a Document>) -> ServiceResult<Vec<&'a Document>> {
     let is_same = |text: &&Document| {
         text.name == found[0].name || text.blocks == found[0].blocks && are_alike(&text.name, &found[0].name)
@@ -100,52 +87,33 @@ pub fn some_of<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
     if more == 0 { named } else { format!("{named} and {more} more") }
 }
 
-/// An index for finding copies: texts with the same content and, apart from leading folders, the same name.
-#[derive(Default)]
-pub struct Copies<'a>(HashMap<(&'a str, Vec<Hash>), Vec<&'a Document>>);
-
-impl<'a> Copies<'a> {
-    fn key(text: &Document) -> (&str, Vec<Hash>) {
-        (last_part(&text.name), text.blocks.iter().map(|block| block.hash).collect())
-    }
-
-    pub fn add(&mut self, text: &'a Document) {
-        self.0.entry(Self::key(text)).or_default().push(text);
-    }
-
-    /// The text that this one is a copy of.
-    pub fn original(&self, text: &Document) -> Option<&'a Document> {
-        self.0.get(&Self::key(text))?.iter().copied().find(|other| are_alike(&text.name, &other.name))
+pub fn candidate(text: &Document) -> copies::Text<'_> {
+    let content = copies::digest(text.blocks.iter().map(|block| block.hash));
+    copies::Text {
+        id: text.id,
+        name: &text.name,
+        content,
+        added_at: text.added_at,
+        expires: text.expires_at.is_some(),
     }
 }
 
-/// Removes copies, except `named` ones. Prefers permanent texts, then those with fields, then the newest.
+/// Removes copies, except `named` ones.
 pub fn without_copies(
     mut texts: Vec<Document>,
     named: &BTreeSet<DocumentId>,
     fields: &AllFields,
 ) -> Vec<Document> {
-    let is_named = |text: &Document| named.contains(&text.id);
-    texts.sort_by_cached_key(|text| {
-        let is_bare = !fields.contains_key(&text.id);
-        (!is_named(text), text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id)
-    });
-    let mut copies = Copies::default();
-    let mut dropped = BTreeSet::new();
-    for text in &texts {
-        if is_named(text) || copies.original(text).is_none() {
-            copies.add(text);
-        } else {
-            dropped.insert(text.id);
-        }
-    }
-    texts.retain(|text| !dropped.contains(&text.id));
+    let redundant =
+        copies::redundant(texts.iter().map(candidate).collect(), named, |id| fields.contains_key(&id));
+    texts.retain(|text| !redundant.contains(&text.id));
     texts
 }
 
 /// Adds all copies of the `chosen` texts.
 pub fn with_copies(texts: &[Document], chosen: &mut BTreeSet<DocumentId>) {
     let mut copies = Copies::default();
-    texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(text));
-    chosen.extend(texts.iter().filter(|text| copies.original(text).is_some()).map(|text| text.id));
+    texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(&candidate(text)));
+    chosen
+        .extend(texts.iter().filter(|text| copies.original(&candidate(text)).is_some()).map(|text| text.id));
 }

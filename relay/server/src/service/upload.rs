@@ -181,7 +181,7 @@ mod tests {
     use tokio::sync::{broadcast, mpsc};
 
     /// Longer than anything here takes on a busy machine.
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
 
     /// An upload that stalls after its first piece, and the requests that the node receives.
     async fn heard_of(piece: Vec<u8>, keep_interval: Duration, wanted: impl Fn(&Request) -> bool) {
@@ -208,12 +208,12 @@ mod tests {
         };
         tokio::select! {
             stored = store(keep_interval, &node, open, text, || None) => panic!("{stored:?}"),
-            heard = tokio::time::timeout(PATIENCE, until_heard) => heard.expect("the node hears of it"),
+            heard = tokio::time::timeout(TIMEOUT, until_heard) => heard.expect("the node hears of it"),
         }
     }
 
     #[tokio::test]
-    async fn a_chunk_leaves_before_the_text_goes_on() {
+    async fn a_chunk_is_sent_before_the_text_continues() {
         let piece = b"word ".repeat(limits::CHUNK_BYTES_MAX / 5 + 1);
         let is_chunk = |request: &Request| matches!(request, Request::UploadChunk { position: 0, .. });
         heard_of(piece, limits::UPLOAD_KEEP_INTERVAL, is_chunk).await;
@@ -249,11 +249,11 @@ mod tests {
             }
             panic!("nobody told the node");
         };
-        tokio::time::timeout(PATIENCE, aborted).await.expect("the node hears of it");
+        tokio::time::timeout(TIMEOUT, aborted).await.expect("the node hears of it");
     }
 
     #[tokio::test]
-    async fn a_text_that_the_node_has_given_up_may_be_stored_again() {
+    async fn an_upload_that_the_node_aborted_can_be_repeated() {
         let node = NodeHandle::mock(broadcast::channel(1).0, |request| match request {
             Request::OpenUpload { .. } => Ok(Reply::UploadOpened { upload: UploadId::from_bytes([1; 10]) }),
             _ => Err(RequestError {
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_text_that_comes_slowly_is_kept() {
+    async fn a_slow_upload_is_kept_alive() {
         let is_kept = |request: &Request| matches!(request, Request::KeepUpload { .. });
         heard_of(b"no chunk yet".to_vec(), Duration::ZERO, is_kept).await;
     }

@@ -8,7 +8,7 @@ mod tab;
 pub use tab::{Scheme, Screen, Tab};
 
 use crate::process::Process;
-use crate::wait::{PATIENCE, until};
+use crate::wait::{TIMEOUT, until};
 use fantoccini::error::CmdError;
 use fantoccini::wd::{Capabilities, WebDriverCompatibleCommand, WindowHandle};
 use fantoccini::{Client, ClientBuilder};
@@ -152,7 +152,7 @@ impl Browser {
         let windows = async || self.session.client.lock().await.windows().await.expect("a list of windows");
         let before = windows().await;
         action.await;
-        let window = until("a new tab", PATIENCE, async || {
+        let window = until("a new tab", TIMEOUT, async || {
             windows().await.into_iter().find(|window| !before.contains(window)).ok_or("none")
         });
         Tab::new(Arc::clone(&self.session), window.await)

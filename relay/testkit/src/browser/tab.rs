@@ -2,7 +2,7 @@
 
 use super::Session;
 use crate::screenshots;
-use crate::wait::{PATIENCE, until};
+use crate::wait::{TIMEOUT, until};
 use fantoccini::Locator;
 use fantoccini::elements::Element;
 use fantoccini::error::CmdError;
@@ -57,9 +57,9 @@ impl Tab {
     }
 
     /// Waits until an expression is true. On a timeout, panics with the page's text.
-    pub async fn until(&self, expression: &str, patience: Duration) {
+    pub async fn until(&self, expression: &str, time_max: Duration) {
         let script = format!("return Boolean({expression}) || document.body.innerText");
-        until(expression, patience, async || match self.try_run(&script, Vec::new()).await {
+        until(expression, time_max, async || match self.try_run(&script, Vec::new()).await {
             Ok(Value::Bool(true)) => Ok(()),
             other => Err(format!("{other:?}")),
         })
@@ -68,7 +68,7 @@ impl Tab {
 
     /// Waits until the page's own node is a member of its cluster. Returns its id.
     pub async fn joined(&self) -> String {
-        self.until("document.querySelector('#connection[data-role]:not([data-role=joining])')", PATIENCE)
+        self.until("document.querySelector('#connection[data-role]:not([data-role=joining])')", TIMEOUT)
             .await;
         let node = self.run("return document.querySelector('#connection').dataset.node").await;
         node.as_str().expect("an id is a text").to_owned()
@@ -98,7 +98,7 @@ impl Tab {
         )
         .await;
         self.click(selector).await;
-        self.until("window.saved", PATIENCE).await;
+        self.until("window.saved", TIMEOUT).await;
         let read = "return new Promise((done) => {
             const reader = new FileReader();
             reader.onload = () => done(reader.result.split(',')[1]);
@@ -127,7 +127,7 @@ impl Tab {
                 window.clickMissed = click.isTrusted && !wanted.contains(click.target);
                 if (window.clickMissed) { click.preventDefault(); click.stopImmediatePropagation(); }
             }, { capture: true, signal: window.clickGuard.signal });";
-        until(&format!("a click on {selector}"), PATIENCE, async || {
+        until(&format!("a click on {selector}"), TIMEOUT, async || {
             let element = self.element(selector).await;
             self.try_run(GUARD, vec![json!(element)]).await.map_err(|error| error.to_string())?;
             element.click().await.map_err(|error| error.to_string())?;
@@ -172,7 +172,7 @@ impl Tab {
 
     /// Waits for an element to appear.
     pub async fn element(&self, selector: &str) -> Element {
-        until(selector, PATIENCE, async || {
+        until(selector, TIMEOUT, async || {
             let client = self.session.at(&self.window).await?;
             client.find(Locator::Css(selector)).await
         })
@@ -181,7 +181,7 @@ impl Tab {
 
     /// Waits for an element in the page's first frame, which may be of another origin, and returns its text.
     pub async fn text_in_frame(&self, selector: &str) -> String {
-        until(selector, PATIENCE, async || {
+        until(selector, TIMEOUT, async || {
             let client = self.session.at(&self.window).await?;
             client.enter_frame(0).await?;
             client.find(Locator::Css(selector)).await?.text().await

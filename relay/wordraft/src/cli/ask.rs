@@ -1,6 +1,6 @@
 //! The commands for questions about texts. One generic implementation serves every [`Question`].
 
-use super::client::Client;
+use super::client::{self};
 use super::corpus::CorpusArguments;
 use super::failure::Failure;
 use super::hiding::Hiding;
@@ -9,18 +9,15 @@ use super::reading::{check_refused, first_text};
 use super::size::thousands;
 use super::table_file::TableFile;
 use super::{Global, answer, progress};
+use api::client::Request;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
+use futures_util::StreamExt as _;
 use futures_util::future::LocalBoxFuture;
-use futures_util::stream::{self, Stream, StreamExt as _};
 use questions::{Answer as _, Options, Paging, Question, Registry};
-use reqwest::{Method, RequestBuilder};
 use std::path::PathBuf;
 use std::pin::pin;
 use tokio::runtime::Handle;
 use tokio::task::block_in_place;
-
-/// The longest URL that the HTTP library accepts, less some space for the limit and the cursor.
-const URL_BYTES_MAX: usize = 65_000;
 
 /// A question's command with its generic functions.
 #[derive(Debug)]
@@ -138,11 +135,15 @@ async fn run<Q: Question + Args>(
         }
         texts.locally(|files| question.ask(files, &options))?
     } else {
-        let (client, hiding) = (Client::new(global.relay.clone())?, hiding.parameters()?);
+        let (client, hiding) = (client::of(&global.relay)?, hiding.parameters()?);
         let (selection, refused) = texts.on_cluster(&client).await?;
-        let request =
-            || client.request(Method::GET, Q::NAME).query(&selection).query(&hiding).query(&question);
-        let mut pages = pin!(pages::<Q>(&client, request, limit)?);
+        let request = Request::get(Q::NAME).query(&selection).query(&hiding).query(&question);
+        let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
+        let mut pages = pin!(client.pages::<Q>(request, limit).map(move |page| {
+            let (rows, page) = page?;
+            bar.iter().for_each(|bar| bar.set_position(rows));
+            Ok::<_, Failure>(page)
+        }));
         let mut answer = pages.next().await.expect("there is a first page")?;
         if let Some((file, field)) = streamed {
             let more = std::iter::from_fn(|| Handle::current().block_on(pages.next()));
@@ -172,30 +173,4 @@ async fn run<Q: Question + Args>(
 
 fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> Result<T, Failure> {
     T::from_arg_matches(matches).map_err(|error| Failure::usage(error.to_string()))
-}
-
-/// Follows the cursors until the pages have `limit` rows.
-fn pages<Q: Question>(
-    client: &Client,
-    request: impl Fn() -> RequestBuilder,
-    limit: u64,
-) -> Result<impl Stream<Item = Result<Q::Answer, Failure>>, Failure> {
-    if request().build().is_ok_and(|request| request.url().as_str().len() > URL_BYTES_MAX) {
-        return Err(Failure::usage("there are too many words or texts for one request")
-            .hint("name fewer, or use --local"));
-    }
-    let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
-    Ok(stream::try_unfold(Some((0, None::<String>)), move |next| {
-        let request = next.map(|(rows, cursor)| {
-            bar.iter().for_each(|bar| bar.set_position(rows));
-            let page = Q::PAGING.map(|paging| ("limit", paging.page_max.min(limit - rows)));
-            (rows, request().query(page.as_slice()).query(cursor.map(|it| ("cursor", it)).as_slice()))
-        });
-        async move {
-            let Some((before, request)) = request else { return Ok(None) };
-            let page: Q::Answer = client.fetch(request).await?;
-            let next = page.next_page().map(|(rows, cursor)| (before + rows as u64, Some(cursor.to_owned())));
-            Ok(Some((page, next.filter(|(rows, _)| *rows < limit))))
-        }
-    }))
 }

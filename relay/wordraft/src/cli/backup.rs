@@ -1,13 +1,13 @@
 //! `wordraft backup` and `wordraft restore`.
 
-use super::client::Client;
+use super::client::{self, Response};
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::relay::unusable;
 use super::size::{counted, thousands};
 use super::{Global, progress, signals};
+use api::client::Request;
 use indicatif::ProgressBar;
-use reqwest::{Method, Response};
 use server::backup::{self, Checked, Manifest, Missing, ReadError, Reader, Record, RestoreError};
 use server::http::BYTES_HEADER;
 use server::service::some_of;
@@ -59,7 +59,7 @@ pub async fn backup(global: &Global, arguments: BackupArguments, output: &mut Ou
 }
 
 async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     let is_piped = path == Path::new("-");
     if is_piped && output.is_json() {
         return Err(Failure::usage("--json cannot be used when the backup is written to standard output")
@@ -70,14 +70,12 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
     } else {
         Some(temporary_file(path).map_err(|error| Failure::unwritable(path, &error))?)
     };
-    let response = match client.send(client.request(Method::GET, "backup?incomplete=true")).await {
+    let response = match client.send(Request::get("backup?incomplete=true")).await {
         // Earlier versions do not know the parameter.
-        Err(failure) if failure.api_code() == Some("bad_request") => {
-            client.send(client.request(Method::GET, "backup")).await?
-        }
+        Err(error) if error.is(api::code::BAD_REQUEST) => client.send(Request::get("backup")).await?,
         response => response?,
     };
-    let (manifest, bytes) = receive(&client, response, |piece| match &mut file {
+    let (manifest, bytes) = receive(response, |piece| match &mut file {
         Some(file) => file.write_all(piece).map_err(|error| Failure::unwritable(path, &error)),
         None => output.bytes(piece),
     })
@@ -129,11 +127,10 @@ fn missing(Missing { texts, results }: &Missing) -> Option<String> {
 
 /// Streams the response into `take`, and verifies that it is a complete backup.
 async fn receive(
-    client: &Client,
     mut response: Response,
     mut take: impl FnMut(&[u8]) -> Result<(), Failure>,
 ) -> Result<(Manifest, u64), Failure> {
-    let total = response.headers().get(BYTES_HEADER).and_then(|bytes| bytes.to_str().ok()?.parse().ok());
+    let total = response.number(BYTES_HEADER);
     let bar = progress::bytes("saving", total);
     let unusable = |error: ReadError| {
         let message = match error {
@@ -144,7 +141,7 @@ async fn receive(
         Failure::failed(message).hint("no backup was written; try again")
     };
     let (mut reader, mut manifest, mut bytes) = (Reader::default(), None, 0);
-    while let Some(piece) = response.chunk().await.map_err(|error| client.unreadable(&error))? {
+    while let Some(piece) = response.piece().await? {
         reader.push(&piece);
         while let Some(record) = reader.record().map_err(unusable)? {
             if let Record::Manifest(written) = record {

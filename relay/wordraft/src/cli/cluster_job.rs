@@ -1,29 +1,23 @@
 //! Runs a count on the cluster: uploads the texts, submits the job and prints its result.
 
-use super::client::{Client, IDEMPOTENCY_KEY};
+use super::client::{self, Client, Response};
 use super::count::{CountOptions, write_report};
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::table_file::TableFile;
-use super::watch::JobEvent;
-use super::{Global, documents, input, jobs, progress, reading, report, retry, signals, upload, watch};
+use super::{Global, documents, input, progress, reading, report, signals, upload};
+use api::client::{JobEvent, Request, check_done};
+use api::{JobView, Options, RefusedFile, Submission, code};
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use bytes::{Buf as _, Bytes};
 use indicatif::ProgressBar;
 use parking_lot::Mutex;
-use reqwest::{Method, Response};
-use serde::Deserialize;
-use server::api::{JobView, Options, RefusedFile, Submission};
 use std::cell::OnceCell;
 use std::io;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use words::CountReport;
-
-/// Longer than a new cluster takes to agree on its protocol level.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Counts n-grams of length `sequence`; 1 counts words.
 pub async fn run(
@@ -34,7 +28,7 @@ pub async fn run(
 ) -> Result<(), Failure> {
     let top = arguments.top.filter(|_| !arguments.csv);
     top.map_or(Ok(()), report::check_top)?;
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     let cleanup = Cleanup::default();
     let (interrupted, on_signal) = (client.clone(), cleanup.clone());
     let forget = arguments.forget;
@@ -83,12 +77,12 @@ impl Cleanup {
         let Created { documents, has_result, .. } = self.created();
         let mut is_result_lost = false;
         for document in documents {
-            let delete = async || client.delete(&format!("documents/{document}")).await.map(drop);
+            let delete = async || client.delete(&format!("documents/{document}")).await;
             let deleted = match has_result {
                 false => delete().await,
                 true => match documents::delete_only(client, document).await {
                     // Earlier programs refuse that, and deleting the texts matters more than keeping the result.
-                    Err(refusal) if matches!(refusal.api_code(), Some("bad_request" | "conflict")) => {
+                    Err(refusal) if refusal.is(code::BAD_REQUEST) || refusal.is(code::CONFLICT) => {
                         delete().await.inspect(|()| is_result_lost = true)
                     }
                     other => other,
@@ -104,11 +98,6 @@ impl Cleanup {
             );
         }
     }
-}
-
-#[derive(Deserialize)]
-struct Submitted {
-    id: JobId,
 }
 
 async fn run_on_cluster(
@@ -138,18 +127,18 @@ async fn run_on_cluster(
         verify: arguments.verify,
         sequence,
     };
-    let id = submit(client, &Submission { documents, options }).await?;
+    let id = client.submit(&Submission { documents, options }).await?;
     wait_for_job(client, id, cleanup).await?;
     // CSV output and lists with hidden words are fetched separately, not as part of the report.
     let in_report = if arguments.csv || !hidden.is_empty() { 0 } else { top };
     let path = format!("jobs/{id}?top={in_report}");
-    let later = |failure: Failure| {
-        failure.hint(format!("the count is finished: `wordraft jobs show {id}` shows its result"))
+    let later = |error: api::Error| {
+        Failure::from(error)
+            .hint(format!("the count is finished: `wordraft jobs show {id}` shows its result"))
     };
-    let view: JobView =
-        retry::retry_while_unavailable(retry::RETRY_TIME_MAX, true, &ProgressBar::hidden(), async || {
-            client.get(&path).await
-        })
+    let bar = ProgressBar::hidden();
+    let view: JobView = client
+        .retry(true, &upload::show_waiting(&bar), async || client.get(&path).await)
         .await
         .map_err(later)?;
     if view.sequence.unwrap_or(1) != sequence {
@@ -158,20 +147,20 @@ async fn run_on_cluster(
     }
     warn_of_other_rules(&view, arguments.mode);
     let min = (arguments.min > 1).then_some(("min", arguments.min));
-    let csv = client.request(Method::GET, &format!("jobs/{id}/words"));
+    let csv = Request::get(format!("jobs/{id}/words"));
     let csv = csv.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
     if arguments.csv {
         let limit = arguments.top.map(|top| ("limit", top));
-        client.copy(client.send(csv.query(limit.as_slice())).await.map_err(later)?, output).await?;
+        client::copy(client.send(csv.query(limit.as_slice())).await.map_err(later)?, output).await?;
     } else {
         let mut report = view.result.ok_or_else(|| Failure::failed(format!("job {id} has no result")))?;
         if !hidden.is_empty() {
-            report.top = jobs::read_words(client, id, &hiding, top.into()).await?.words;
+            report.top = client.words(id, &hiding, top.into()).await?.words;
         }
         report.top.retain(|word| word.count >= arguments.min);
         if let Some(file) = file {
             let response = client.send(csv).await.map_err(later)?;
-            export(file, &report, response, |error| later(client.unreadable(error)))?;
+            export(file, &report, response, later)?;
         }
         write_report(&report, &hidden, output)?;
     }
@@ -198,12 +187,12 @@ fn export(
     file: TableFile,
     report: &CountReport,
     response: Response,
-    explain: impl Fn(&reqwest::Error) -> Failure,
+    explain: impl Fn(api::Error) -> Failure,
 ) -> Result<(), Failure> {
     let broken = OnceCell::new();
     let malformed = || Failure::failed("the table is incomplete").hint("try again");
     let rows = tables::read_rows(Download { response, piece: Bytes::new(), broken: &broken });
-    let rows = rows.map(|row| row.ok_or_else(|| broken.get().map_or_else(malformed, &explain)));
+    let rows = rows.map(|row| row.ok_or_else(|| broken.get().cloned().map_or_else(malformed, &explain)));
     tokio::task::block_in_place(|| file.write(report, rows))
 }
 
@@ -212,13 +201,13 @@ struct Download<'a> {
     response: Response,
     piece: Bytes,
     /// Why the connection failed, which decides the exit code.
-    broken: &'a OnceCell<reqwest::Error>,
+    broken: &'a OnceCell<api::Error>,
 }
 
 impl io::Read for Download<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.piece.is_empty() {
-            let next = Handle::current().block_on(self.response.chunk()).map_err(|error| {
+            let next = Handle::current().block_on(self.response.piece()).map_err(|error| {
                 self.broken.get_or_init(|| error);
                 io::ErrorKind::ConnectionAborted
             })?;
@@ -234,19 +223,20 @@ async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(
     cleanup.note(|created| created.job = Some(id));
     let bar = progress::job();
     let mut absent = Vec::new();
-    let ended = watch::until_ended(client, id, |update| {
-        progress::show_job(&bar, update);
-        if let JobEvent::Job(view) = update
-            && view.waiting_for != absent
-        {
-            absent.clone_from(&view.waiting_for);
-            bar.suspend(|| report_offline(&absent));
-        }
-        Ok(())
-    })
-    .await;
+    let ended = client
+        .until_ended(id, |update| {
+            progress::show_job(&bar, update);
+            if let JobEvent::Job(view) = update
+                && view.waiting_for != absent
+            {
+                absent.clone_from(&view.waiting_for);
+                bar.suspend(|| report_offline(&absent));
+            }
+            Ok::<_, Failure>(())
+        })
+        .await;
     bar.finish_and_clear();
-    watch::check_done(ended?)?;
+    check_done(ended?)?;
     cleanup.note(|created| (created.job, created.has_result) = (None, true));
     Ok(())
 }
@@ -278,31 +268,6 @@ async fn upload_files(
     })
     .await?;
     Ok((documents, refused))
-}
-
-/// Retries n-gram jobs while a new cluster has not yet reached the protocol level that they need.
-pub async fn submit(client: &Client, submission: &Submission) -> Result<JobId, Failure> {
-    let key = super::parts::name();
-    let send =
-        || client.fetch(client.request(Method::POST, "jobs").header(IDEMPOTENCY_KEY, &key).json(submission));
-    let Submitted { id } =
-        if submission.options.sequence > 1 { when_level_is_reached(send).await? } else { send().await? };
-    Ok(id)
-}
-
-/// Repeats a request while the cluster is about to reach the protocol level that it needs.
-pub async fn when_level_is_reached<T, F: Future<Output = Result<T, Failure>>>(
-    request: impl Fn() -> F,
-) -> Result<T, Failure> {
-    let start = Instant::now();
-    loop {
-        match request().await {
-            Err(failure) if failure.api_code() == Some("not_ready") && start.elapsed() < LEVEL_TIMEOUT => {
-                tokio::time::sleep(Duration::from_millis(500)).await;
-            }
-            answer => return answer,
-        }
-    }
 }
 
 pub fn check_number(texts: usize) -> Result<(), Failure> {

@@ -1,6 +1,6 @@
 //! `wordraft compare`: chooses the two corpora, as files or stored texts, and prints their keywords.
 
-use super::client::Client;
+use super::client;
 use super::count::mode_parser;
 use super::failure::{Failure, Kind};
 use super::hiding::Hiding;
@@ -8,11 +8,11 @@ use super::output::Output;
 use super::reading::{self, Reading};
 use super::table_file::TableFile;
 use super::{Global, answer, input, report};
+use api::RefusedFile;
+use api::client::Request;
 use base::limits;
 use questions::Options;
 use questions::keywords::{Compare, Compared};
-use reqwest::Method;
-use server::api::RefusedFile;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use tables::Sheet;
@@ -72,9 +72,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let Arguments { target, reference, mode, question, hiding, .. } = &arguments;
     let (sides, mut refused) = ([target, reference.as_deref().unwrap_or(Path::new(""))], Vec::new());
     let mut compared = if arguments.stored {
-        let (client, [a, b]) =
-            (Client::new(global.relay.clone())?, sides.map(|side| side.display().to_string()));
-        let request = client.request(Method::GET, "compare").query(question).query(&hiding.parameters()?);
+        let (client, [a, b]) = (client::of(&global.relay)?, sides.map(|side| side.display().to_string()));
+        let request = Request::get("compare").query(question).query(&hiding.parameters()?);
         client
             .fetch(request.query(&[("a", a), ("b", b), ("mode", mode.to_string()), ("top", top.to_string())]))
             .await?

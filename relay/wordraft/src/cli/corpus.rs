@@ -1,14 +1,14 @@
 //! The texts of a question: files that this process reads on all cores, or texts on the cluster.
 
 use super::client::Client;
-use super::cluster_job::{self, check_number};
+use super::cluster_job::check_number;
 use super::count::mode_parser;
 use super::failure::{Failure, Kind};
 use super::name_fields;
 use super::reading::Reading;
 use super::{fields, input, upload};
+use api::{DescribedText, Options, RefusedFile, Submission};
 use local::{Files, Input, NamePattern, Settings};
-use server::api::{DescribedText, Options, RefusedFile, Submission};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use words::Mode;
@@ -93,7 +93,7 @@ impl CorpusArguments {
             sent.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
         } else {
             let options = Options { mode: self.mode, top: 0, verify: 1, sequence: 1 };
-            cluster_job::submit(client, &Submission { documents: sent, options }).await?.to_string()
+            client.submit(&Submission { documents: sent, options }).await?.to_string()
         };
         parameters.push(("documents", which));
         Ok((parameters, refused))

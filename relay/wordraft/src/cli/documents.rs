@@ -1,18 +1,18 @@
 //! `wordraft documents`: lists, adds, prints and deletes stored texts.
 
-use super::client::Client;
+use super::client::{self, Client};
 use super::failure::Failure;
 use super::fields::Fields;
 use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
 use super::text_table::{Align, TextTable};
-use super::{Global, cluster_job, fields, input, time, upload};
+use super::{Global, fields, input, time, upload};
+use api::client::Request;
+use api::{DescribedText, DocumentList, DocumentView, MissingChunks};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
-use reqwest::Method;
-use server::api::{DescribedText, DocumentList, DocumentView, MissingChunks};
 use server::service::{some_of, sort_key};
 use std::path::PathBuf;
 
@@ -82,7 +82,7 @@ enum Command {
 const REMOVED_AT_ONCE: usize = 16;
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Ls { which } => list(&client, which.as_deref(), output).await,
         Command::Add { files, name, fields, by_folder, mut reading, rows } => {
@@ -101,9 +101,9 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 /// `copies` is the API's parameter: whether to include duplicates of a text.
 async fn chosen(client: &Client, which: &str, copies: Option<bool>) -> Result<Vec<DocumentView>, Failure> {
     let copies = copies.map(|copies| ("copies", copies));
-    let request = client.request(Method::GET, "documents").query(copies.as_slice());
+    let request = Request::get("documents").query(copies.as_slice());
     let request = if which.is_empty() { request } else { request.query(&[("documents", which)]) };
-    client.fetch(request).await.map(|DocumentList { documents }| documents)
+    Ok(client.fetch::<DocumentList>(request).await?.documents)
 }
 
 /// The selected texts, without duplicates.
@@ -233,14 +233,14 @@ async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Fa
             }
         },
     };
-    let request = client.request(Method::GET, &format!("documents/{document}/content"));
-    client.copy(client.send(request).await?, output).await
+    let request = Request::get(format!("documents/{document}/content"));
+    client::copy(client.send(request).await?, output).await
 }
 
 /// Deletes a text, and keeps the results of its counts.
-pub async fn delete_only(client: &Client, document: DocumentId) -> Result<(), Failure> {
+pub async fn delete_only(client: &Client, document: DocumentId) -> Result<(), api::Error> {
     let path = format!("documents/{document}?keep_results=true");
-    cluster_job::when_level_is_reached(|| client.delete(&path)).await
+    client.when_ready(|| client.delete(&path)).await
 }
 
 async fn remove(

@@ -2,7 +2,7 @@
 
 use super::logging;
 use super::output::printable_lines;
-use server::api::RefusedFile;
+use api::{Cause, code};
 use std::fmt;
 use std::io;
 use std::path::Path;
@@ -75,8 +75,6 @@ pub struct Failure {
     code: Option<String>,
     message: String,
     hint: Option<String>,
-    /// Whether an established connection was lost.
-    is_cut: bool,
 }
 
 impl From<local::Error> for Failure {
@@ -96,6 +94,21 @@ impl From<local::Error> for Failure {
     }
 }
 
+impl From<api::Error> for Failure {
+    fn from(error: api::Error) -> Failure {
+        let kind = match error.status().map(|status| status.as_u16()) {
+            _ if error.is_timeout() => Kind::TimedOut,
+            _ if error.is_temporary() => Kind::Unavailable,
+            Some(401 | 403) => Kind::NotAllowed,
+            Some(404 | 409 | 412) => Kind::NotFound,
+            None if error.is(code::BAD_REQUEST) || error.is(code::TOO_LARGE) => Kind::Usage,
+            _ => Kind::Failed,
+        };
+        let code = matches!(error.cause, Cause::Relay(_)).then_some(error.code);
+        Failure { code, ..Failure::new(kind, error.message).hint(error.hint) }
+    }
+}
+
 impl From<questions::Error> for Failure {
     fn from(error: questions::Error) -> Failure {
         local::Error::from(error).into()
@@ -104,7 +117,7 @@ impl From<questions::Error> for Failure {
 
 impl Failure {
     pub fn new(kind: Kind, message: impl Into<String>) -> Failure {
-        Failure { kind, code: None, message: message.into(), hint: None, is_cut: false }
+        Failure { kind, code: None, message: message.into(), hint: None }
     }
 
     pub fn failed(message: impl Into<String>) -> Failure {
@@ -157,36 +170,8 @@ impl Failure {
         Failure { code: Some(code.into()), ..self }
     }
 
-    /// Converts an API error with this `code` into a report of an unreadable file.
-    pub fn refused_file(&self, name: &str, code: &str) -> Option<RefusedFile> {
-        let Failure { message, hint, .. } = self;
-        (self.code.as_deref() == Some(code)).then(|| RefusedFile {
-            name: name.to_owned(),
-            message: message.clone(),
-            hint: hint.clone().unwrap_or_default(),
-        })
-    }
-
     pub fn api_code(&self) -> Option<&str> {
         self.code.as_deref()
-    }
-
-    pub fn cut(self) -> Failure {
-        Failure { is_cut: true, ..self }
-    }
-
-    /// Whether the relay or its cluster may be back soon.
-    pub fn is_temporary(&self) -> bool {
-        matches!(self.kind, Kind::Unavailable | Kind::TimedOut)
-    }
-
-    pub fn is_cut(&self) -> bool {
-        self.is_cut
-    }
-
-    /// Adds how long the request was retried.
-    pub fn after(self, minutes: u64) -> Failure {
-        Failure { message: format!("{}; it has been like this for {minutes} minutes", self.message), ..self }
     }
 
     /// The same obstacle, after a wait for it to go has run out.
@@ -222,11 +207,8 @@ impl Failure {
             Kind::TimedOut => "timeout",
             Kind::Interrupted => "interrupted",
         });
-        serde_json::json!({"error": {
-            "code": code,
-            "message": self.message,
-            "hint": self.hint.as_deref().unwrap_or_default(),
-        }})
+        let error = api::Error::new(code, &self.message, self.hint.as_deref().unwrap_or_default());
+        serde_json::json!(api::ErrorResponse { error })
     }
 }
 
@@ -237,5 +219,29 @@ impl fmt::Display for Failure {
             Some(hint) => write!(f, "\n  {hint}"),
             None => Ok(()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answers_become_the_exit_codes_of_the_manual() {
+        let check = |status: u16, code: &str| {
+            let cause = Cause::Relay(status.try_into().unwrap());
+            Failure::from(api::Error { cause, ..api::Error::new(code, "", "") }).kind().exit_code()
+        };
+        assert_eq!(check(503, "no_quorum"), 3);
+        assert_eq!(check(503, "no_node"), 3);
+        assert_eq!(check(521, ""), 3);
+        assert_eq!(check(401, "secret_needed"), 4);
+        assert_eq!(check(403, "wrong_secret"), 4);
+        assert_eq!(check(404, "not_found"), 5);
+        assert_eq!(check(409, "conflict"), 5);
+        assert_eq!(check(504, "timeout"), 6);
+        assert_eq!(check(200, "unknown_outcome"), 6);
+        assert_eq!(check(413, "too_large"), 1);
+        assert_eq!(check(500, "internal"), 1);
     }
 }

@@ -5,11 +5,11 @@ use super::failure::Failure;
 use super::name_fields;
 use super::output::Output;
 use super::reading::first_text;
+use api::client::{Method, Request};
+use api::{Described, DescribedText, Description};
 use local::{Input, NamePattern};
 use node::state_machine::{TextFields, check_fields};
-use reqwest::Method;
 use serde_json::json;
-use server::api::{Described, DescribedText, Description};
 use server::intake;
 use std::path::Path;
 
@@ -72,7 +72,7 @@ pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Desc
     for texts in texts.chunk_by(fits) {
         let description = Description { texts: texts.to_vec() };
         let told: Described =
-            client.fetch(client.request(Method::PATCH, "documents").json(&description)).await?;
+            client.fetch(Request::new(Method::PATCH, "documents").json(&description)).await?;
         described += told.described;
     }
     Ok(Described { described })

@@ -2,12 +2,12 @@
 //! room. Addresses change, so if that folder has no data, the node looks for another one with the same cluster id.
 
 use super::Global;
-use super::client::Client;
-use super::failure::{Failure, Kind};
+use super::client::{self, Client};
+use super::failure::Failure;
 use super::relay::unusable;
+use api::client::Request;
 use base::ids::ClusterId;
 use node::api::Event;
-use reqwest::Method;
 use server::api::ClusterView;
 use server::driver::idle::IdleNode;
 use server::driver::{DataDirectory, NodeHandle, RelayAddress, earlier_folders, has_data_here};
@@ -50,13 +50,13 @@ pub async fn of_cluster(global: &Global, relay: &RelayAddress) -> Result<Option<
 
 /// Asks the relay for the room's cluster id, waiting until it is reachable. `None`: it refuses, or knows none.
 async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
-    let client = Client::new(global.relay.clone()).ok()?;
+    let client = client::of(&global.relay).ok()?;
     let mut has_logged = false;
     loop {
         match client.get::<ClusterView>("cluster").await {
             Ok(view) if view.cluster.is_some() => return view.cluster,
-            Err(failure) if failure.kind() != Kind::Unavailable => return None,
-            Err(failure) if failure.api_code() == Some("no_node") => return recorded_cluster(&client).await,
+            Err(error) if error.is_timeout() || !error.is_temporary() => return None,
+            Err(error) if error.is(api::code::NO_NODE) => return recorded_cluster(&client).await,
             Ok(_) | Err(_) => {}
         }
         if !std::mem::replace(&mut has_logged, true) {
@@ -68,8 +68,8 @@ async fn cluster_of_room(global: &Global) -> Option<ClusterId> {
 
 /// The cluster id that the relay has recorded, which is available while all members are offline.
 async fn recorded_cluster(client: &Client) -> Option<ClusterId> {
-    let answer = client.exchange(client.request(Method::GET, "cluster")).await.ok()?;
-    answer.headers().get(CLUSTER_HEADER)?.to_str().ok()?.parse().ok()
+    let answer = client.exchange(Request::get("cluster")).await.ok()?;
+    answer.headers.get(CLUSTER_HEADER)?.to_str().ok()?.parse().ok()
 }
 
 /// Whether the node starts without data.

@@ -2,9 +2,9 @@
 
 use super::failure::Failure;
 use super::reading::first_text;
+use api::url_part;
 use clap::builder::PossibleValuesParser;
 use questions::Hidden;
-use server::api::url_part;
 use server::service::{stop_list, stop_lists};
 use std::path::PathBuf;
 use words::Mode;
@@ -20,8 +20,8 @@ pub struct Hiding {
     without: Option<PathBuf>,
 }
 
-/// Longer URLs are refused.
-const PARAMETER_BYTES_MAX: usize = 60_000;
+/// Leaves space for the other parameters.
+const PARAMETER_BYTES_MAX: usize = api::PATH_BYTES_MAX - 5_200;
 
 impl Hiding {
     pub fn read(&self, mode: Mode) -> Result<Hidden, Failure> {

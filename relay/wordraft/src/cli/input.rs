@@ -3,8 +3,8 @@
 use super::failure::Failure;
 use super::progress;
 use super::reading::print_notes;
+use api::RefusedFile;
 use local::{Disk, Files, Input, Refused, Settings};
-use server::api::RefusedFile;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 

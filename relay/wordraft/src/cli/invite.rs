@@ -1,17 +1,17 @@
 //! `wordraft link`: creates invitation links, and draws them as QR codes.
 
-use super::client::Client;
+use super::client;
 use super::failure::Failure;
 use super::link::Link;
 use super::output::Output;
 use super::{Global, time};
+use api::client::Request;
 use node::wire::fragment::{Fragment, Pass};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
 use node::wire::minute::Minute;
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
-use reqwest::Method;
 use serde_json::json;
 use server::api::LinkList;
 
@@ -45,8 +45,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         _ => Permission::Manage,
     };
     let pass = pass(&global.relay, permission, until)?;
-    let client = Client::new(global.relay.clone())?;
-    let LinkList { mut links, relays, .. } = client.fetch(client.request(Method::GET, "links")).await?;
+    let client = client::of(&global.relay)?;
+    let LinkList { mut links, relays, .. } = client.fetch(Request::get("links")).await?;
     let with_pass = |link: &String| {
         let (address, fragment) = link.split_once('#').unwrap_or((link, ""));
         let fragment = Fragment { pass: pass.clone(), ..Fragment::parse(fragment) };
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_code_has_room_for_has_none() {
+    fn a_link_that_is_too_long_gets_no_qr_code() {
         assert_eq!(qr_code(&"x".repeat(3_000)), None);
     }
 }

@@ -1,19 +1,18 @@
 //! `wordraft jobs`.
 
-use super::client::Client;
+use super::client::{self, Client};
 use super::failure::Failure;
 use super::hiding::Hiding;
 use super::output::{Output, printable};
 use super::size::{counted, show as show_bytes, thousands};
 use super::text_table::{Align, TextTable};
-use super::watch::{self, JobEvent};
 use super::{Global, progress, report, time};
+use api::client::{JobEvent, Request, check_done};
+use api::{DeletedView, JobList, JobView, StateView};
 use base::ids::JobId;
 use base::limits;
 use clap::ValueEnum as _;
 use questions::word_list::Order;
-use reqwest::Method;
-use server::api::{DeletedView, JobList, JobView, StateView, WordList};
 
 /// List, show, watch, cancel and delete counts
 #[derive(Debug, clap::Args)]
@@ -75,7 +74,7 @@ struct WordsArguments {
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Ls => list(&client, output).await,
         Command::Show { job, top } => show(&client, job, top, output).await,
@@ -163,18 +162,19 @@ async fn show(client: &Client, job: JobId, top: u32, output: &mut Output) -> Res
 /// Shows a job's progress, or with `--json` one event per line.
 async fn follow(client: &Client, job: JobId, output: &mut Output) -> Result<(), Failure> {
     let bar = progress::job();
-    let ended = watch::until_ended(client, job, |update| {
-        progress::show_job(&bar, update);
-        match update {
-            JobEvent::Progress(progress) if output.is_json() => output.json(progress)?,
-            JobEvent::Job(view) if output.is_json() => output.json(view)?,
-            _ => {}
-        }
-        output.flush()
-    })
-    .await;
+    let ended = client
+        .until_ended(job, |update| {
+            progress::show_job(&bar, update);
+            match update {
+                JobEvent::Progress(progress) if output.is_json() => output.json(progress)?,
+                JobEvent::Job(view) if output.is_json() => output.json(view)?,
+                _ => {}
+            }
+            output.flush()
+        })
+        .await;
     bar.finish_and_clear();
-    let view = watch::check_done(ended?)?;
+    let view = check_done(ended?)?;
     match view.figures {
         Some(figures) if !output.is_json() => output.line(format!(
             "Job {job} is done: {}, {} different, {} in {:.2} s",
@@ -193,11 +193,11 @@ async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) 
     let parameters = [vec![("prefix", prefix), ("order", order)], hiding.parameters()?].concat();
     if csv {
         let limit = limit.map(|limit| ("limit", limit));
-        let request = client.request(Method::GET, &format!("jobs/{job}/words")).query(&parameters);
+        let request = Request::get(format!("jobs/{job}/words")).query(&parameters);
         let request = request.query(&[("format", "csv")]).query(&limit.as_slice());
-        return client.copy(client.send(request).await?, output).await;
+        return client::copy(client.send(request).await?, output).await;
     }
-    let found = read_words(client, job, &parameters, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;
+    let found = client.words(job, &parameters, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;
     if output.is_json() {
         return output.json(&found);
     }
@@ -206,28 +206,4 @@ async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) 
         table.row([word.word, thousands(word.count)]);
     }
     table.write("No word has this prefix.", output)
-}
-
-/// Fetches the first `limit` words of a result, page by page.
-pub async fn read_words(
-    client: &Client,
-    job: JobId,
-    parameters: &[(&str, String)],
-    limit: u64,
-) -> Result<WordList, Failure> {
-    let mut left = limit;
-    let mut found = WordList { words: Vec::new(), cursor: None };
-    while left > 0 {
-        let page = [("limit", left.min(limits::WORDS_PAGE_MAX).to_string())];
-        let cursor = found.cursor.take().map(|cursor| ("cursor", cursor));
-        let request = client.request(Method::GET, &format!("jobs/{job}/words")).query(parameters);
-        let next: WordList = client.fetch(request.query(&page).query(&cursor.as_slice())).await?;
-        left -= (next.words.len() as u64).min(left);
-        found.words.extend(next.words);
-        found.cursor = next.cursor;
-        if found.cursor.is_none() {
-            break;
-        }
-    }
-    Ok(found)
 }

@@ -1,22 +1,21 @@
 //! `wordraft kv`.
 
-use super::client::Client;
+use super::Global;
+use super::client::{self, Client};
 use super::failure::Failure;
 use super::output::{Output, printable, printable_lines};
 use super::size::thousands;
 use super::text_table::{Align, TextTable};
-use super::watch::Event;
-use super::{Global, watch};
+use api::client::{Event, Method, Request};
+use api::{KeyChanged, KeyEventView, KeyList, KeyRow, Ttl, ValueView};
+use base::key::{Key, Version};
 use base::limits;
 use clap::builder::NonEmptyStringValueParser;
 use local::Input;
-use node::state_machine::{Key, Version};
 use percent_encoding::percent_decode;
-use reqwest::{Method, RequestBuilder, Response, header};
-use server::api::{KeyChanged, KeyEventView, KeyList, KeyRow, Ttl, ValueView, key_path, url_part};
+use reqwest::header::ETAG;
 use server::http::{CHANGED_BY_HEADER, TTL_HEADER};
 use std::io::Read as _;
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -114,19 +113,17 @@ struct Lifetime {
     ttl: Option<Ttl>,
 }
 
+/// `None`: the key must be absent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Expected {
-    Absent,
-    Version(Version),
-}
+struct Expected(Option<Version>);
 
 impl FromStr for Expected {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Expected, String> {
         match (text, text.parse()) {
-            ("absent", _) => Ok(Expected::Absent),
-            (_, Ok(version)) => Ok(Expected::Version(version)),
+            ("absent", _) => Ok(Expected(None)),
+            (_, Ok(version)) => Ok(Expected(Some(version))),
             _ => Err(format!("\"{text}\" is neither a version nor \"absent\"")),
         }
     }
@@ -136,7 +133,7 @@ impl FromStr for Expected {
 pub fn reachable(text: &str) -> Result<Key, String> {
     match text {
         "." | ".." => Err("this key cannot be part of a URL: choose another one".to_owned()),
-        _ => text.parse().map_err(|error: node::state_machine::KeyError| error.to_string()),
+        _ => text.parse().map_err(|error: base::key::KeyError| error.to_string()),
     }
 }
 
@@ -160,27 +157,18 @@ impl Value {
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Get { key, stale } => get(&client, key, stale, output).await,
         Command::Put { key, value, lifetime } => {
-            let request = client.request(Method::PUT, &key_path(&key));
-            put(&client, request, value, lifetime, output).await
+            put(&client, Request::for_key(Method::PUT, &key), value, lifetime, output).await
         }
-        Command::Cas { key, expected, value, lifetime } => {
-            let request = client.request(Method::PUT, &key_path(&key));
-            let request = match expected {
-                Expected::Absent => request.header(header::IF_NONE_MATCH, "*"),
-                Expected::Version(version) => request.header(header::IF_MATCH, format!("\"{version}\"")),
-            };
-            put(&client, request, value, lifetime, output).await
+        Command::Cas { key, expected: Expected(version), value, lifetime } => {
+            put(&client, Request::for_key(Method::PUT, &key).only_if(version), value, lifetime, output).await
         }
         Command::Delete { key, if_version } => {
-            let mut request = client.request(Method::DELETE, &key_path(&key));
-            if let Some(version) = if_version {
-                request = request.header(header::IF_MATCH, format!("\"{version}\""));
-            }
-            client.send(request).await?;
+            let request = Request::for_key(Method::DELETE, &key);
+            client.send(if if_version.is_some() { request.only_if(if_version) } else { request }).await?;
             if output.is_json() { output.json(&serde_json::json!({"deleted": key})) } else { Ok(()) }
         }
         Command::Ls { prefix, values, stale } => list(&client, &prefix, values, stale, output).await,
@@ -188,20 +176,19 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     }
 }
 
-fn consistency(request: RequestBuilder, stale: bool) -> RequestBuilder {
+fn consistency(request: Request, stale: bool) -> Request {
     if stale { request.query(&[("consistency", "stale")]) } else { request }
 }
 
 async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Result<(), Failure> {
-    let request = consistency(client.request(Method::GET, &key_path(&key)), stale);
-    let response = client.send(request).await?;
-    let version = number(&response, header::ETAG).map(Version::new).unwrap_or_default();
-    let ttl = number(&response, TTL_HEADER);
+    let request = consistency(Request::for_key(Method::GET, &key), stale);
+    let (response, value) = client.download(request).await?;
+    let version = response.number(ETAG).map(Version::new).unwrap_or_default();
+    let ttl = response.number(TTL_HEADER);
     let changed_by = response
-        .headers()
+        .headers
         .get(CHANGED_BY_HEADER)
         .map(|by| percent_decode(by.as_bytes()).decode_utf8_lossy().into_owned());
-    let value = response.bytes().await.map_err(|error| client.unreadable(&error))?;
     if output.is_json() {
         let bytes = value.len() as u64;
         return output.json(&KeyRow {
@@ -219,13 +206,9 @@ async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Res
     }
 }
 
-pub fn number(response: &Response, name: header::HeaderName) -> Option<u64> {
-    response.headers().get(name)?.to_str().ok()?.trim_matches('"').parse().ok()
-}
-
 async fn put(
     client: &Client,
-    request: RequestBuilder,
+    request: Request,
     value: Value,
     Lifetime { ttl }: Lifetime,
     output: &mut Output,
@@ -249,7 +232,7 @@ async fn list(
         let values = values.to_string();
         let parameters = [("prefix", prefix), ("limit", limit.as_str()), ("values", values.as_str())];
         let cursor = found.cursor.take().map(|cursor| ("cursor", cursor));
-        let request = client.request(Method::GET, "kv").query(&parameters).query(&cursor.as_slice());
+        let request = Request::get("kv").query(&parameters).query(&cursor.as_slice());
         let page: KeyList = client.fetch(consistency(request, stale)).await?;
         // Keep the first page's version, so that a watch from there misses no change.
         if found.version == Version::ZERO {
@@ -292,16 +275,13 @@ async fn follow(
     stale: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let prefix = url_part(prefix);
-    let after = after.map(|version| format!("&after={version}")).unwrap_or_default();
-    let consistency = if stale { "&consistency=stale" } else { "" };
-    let path = format!("kv?watch=true&values=true&prefix={prefix}{after}{consistency}");
-    watch::events(client, &path, false, |event| {
-        print_event(event, output)?;
+    let request =
+        Request::get("kv?watch=true&values=true").query(&[("prefix", prefix)]).query(&[("after", after)]);
+    let mut events = client.events(consistency(request, stale), false);
+    loop {
+        print_event(&events.next().await?, output)?;
         output.flush()?;
-        Ok(ControlFlow::<()>::Continue(()))
-    })
-    .await
+    }
 }
 
 fn print_event(event: &Event, output: &mut Output) -> Result<(), Failure> {
@@ -311,14 +291,14 @@ fn print_event(event: &Event, output: &mut Output) -> Result<(), Failure> {
         return Ok(());
     }
     if output.is_json() {
-        let mut data: serde_json::Value = watch::parse(&event.data)?;
+        let mut data: serde_json::Value = event.parse()?;
         data["event"] = happened.into();
         return output.json(&data);
     }
     if happened == "missed" {
         return output.line("missed: some changes are no longer available; `wordraft kv ls` lists the keys");
     }
-    let KeyEventView { key, version, value, by: _ } = watch::parse(&event.data)?;
+    let KeyEventView { key, version, value, by: _ } = event.parse()?;
     let value = match value {
         Some(ValueView::Value(text)) => format!(" = {}", printable(&text)),
         Some(ValueView::Base64(text)) => format!(" = base64 {text}"),

@@ -117,6 +117,13 @@ impl fmt::Debug for Link {
     }
 }
 
+impl From<&Link> for RoomLink {
+    fn from(link: &Link) -> RoomLink {
+        let Link { origins, room, fragment } = link.clone();
+        RoomLink { origins, room, fragment }
+    }
+}
+
 impl FromStr for Link {
     type Err = ParseLinkError;
 
@@ -132,7 +139,7 @@ mod tests {
     use node::wire::identity::RoomToken;
 
     #[test]
-    fn links_fall_into_relay_room_and_secret() {
+    fn links_split_into_relay_room_and_secret() {
         let link: Link = "https://relay.example:8443/r/attic#s3cret".parse().unwrap();
         assert_eq!((link.origin(), link.room().as_str()), ("https://relay.example:8443", "attic"));
         assert_eq!(link.token(), Some(Credential::Member(RoomToken::member("s3cret"))));
@@ -152,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_out_has_a_default() {
+    fn omitted_parts_have_defaults() {
         for text in
             ["http://127.0.0.1:3000", "127.0.0.1:3000", "http://127.0.0.1:3000/", "127.0.0.1:3000/r/lobby/#"]
         {
@@ -162,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_link_says_why() {
+    fn invalid_links_are_rejected() {
         for text in
             ["", "ftp://a/r/b", "http://", "http://a/b", "http://a/r/UPPER", "http://a b/r/c", "http://a/r/"]
         {

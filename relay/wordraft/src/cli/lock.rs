@@ -1,21 +1,19 @@
 //! `wordraft lock`: runs a command while it holds a [`Lease`].
 
-use super::client::Client;
-use super::failure::{Failure, Kind};
-use super::lease::{Held, Lease};
+use super::client::{self, Http};
+use super::failure::Failure;
 use super::output::printable;
 use super::{Global, kv, signals};
-use node::state_machine::Key;
-use server::api::Ttl;
+use api::Ttl;
+use api::client::Lease;
+use base::key::{Key, Version};
+use server::person;
 use std::ffi::OsString;
 use std::io::IsTerminal as _;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::process::{Child, Command};
-use tokio::time::{Instant, sleep, sleep_until, timeout_at};
-
-/// With less, an ordinary election would end the command.
-const TTL_MIN: Duration = Duration::from_secs(3);
+use tokio::time::timeout;
 
 /// Run a command while holding a lock
 ///
@@ -41,11 +39,10 @@ pub struct Arguments {
 /// Returns only if the command did not run to its end.
 pub async fn run(global: &Global, arguments: Arguments) -> Result<(), Failure> {
     let Arguments { name, ttl: Ttl(ttl), timeout, command } = arguments;
-    if ttl < TTL_MIN {
-        return Err(Failure::usage(format!("--ttl is at least {} s", TTL_MIN.as_secs())));
-    }
     let shown = printable(name.as_str()).to_string();
-    let lease = Lease::new(Client::new(global.relay.clone())?, name, ttl);
+    let us =
+        format!("{} on {}, process {}", person::name(), wordraft_relay::os::host_name(), std::process::id());
+    let lease = Lease::new(client::of(&global.relay)?, name, &us, ttl)?;
     let mut holder = String::new();
     let waiting = |other: &str| {
         if other != holder && !global.json {
@@ -54,10 +51,7 @@ pub async fn run(global: &Global, arguments: Arguments) -> Result<(), Failure> {
         other.clone_into(&mut holder);
     };
     let acquired = tokio::select! {
-        held = lease.acquire(waiting) => Ok(held?),
-        () = sleep(timeout.map_or(Duration::MAX, |Ttl(time)| time)) => {
-            Err(Failure::new(Kind::TimedOut, format!("the lock {shown} was not free in time")).hint("`wordraft kv get` shows its holder"))
-        }
+        token = lease.acquire(timeout.map(|Ttl(time)| time), waiting) => token.map_err(Failure::from),
         _ = signals::received() => Err(Failure::interrupted()),
     };
     let ended = async { supervise(&lease, acquired?, &command).await }.await;
@@ -66,27 +60,14 @@ pub async fn run(global: &Global, arguments: Arguments) -> Result<(), Failure> {
     std::process::exit(exit_code(ended?))
 }
 
-async fn supervise(lease: &Lease, mut held: Held, command: &[OsString]) -> Result<ExitStatus, Failure> {
-    let mut group = Group::start(command, held)?;
-    let keep = async {
-        // Of the six intervals that the key lives, one passes before the renewal, three are for retries, one is for the
-        // command to stop, and the last covers clocks that run at different rates.
-        loop {
-            sleep_until(held.since + lease.interval()).await;
-            match timeout_at(held.since + 4 * lease.interval(), lease.renew(held)).await {
-                Ok(Ok(renewed)) => held = renewed,
-                Ok(Err(failure)) => return failure.to_string(),
-                Err(_elapsed) => return "it could not be renewed in time".to_owned(),
-            }
-        }
-    };
-    let why = tokio::select! {
+async fn supervise(lease: &Lease<Http>, token: Version, command: &[OsString]) -> Result<ExitStatus, Failure> {
+    let mut group = Group::start(command, token)?;
+    let lost = tokio::select! {
         status = group.wait() => return status,
-        why = keep => why,
+        lost = lease.keep() => lost,
     };
-    group.stop(held.since + 5 * lease.interval()).await;
-    Err(Failure::conflict(format!("the lock was lost, so the command was ended: {why}"))
-        .hint("see `wordraft status`; a longer --ttl survives longer outages"))
+    group.stop(lease.time_left()).await;
+    Err(Failure::conflict(format!("{}. The command was ended", lost.message)).hint(lost.hint))
 }
 
 /// The command with its children. Dropping it kills those that are left, since they would run without the lock.
@@ -97,9 +78,9 @@ struct Group {
 }
 
 impl Group {
-    fn start(words: &[OsString], held: Held) -> Result<Group, Failure> {
+    fn start(words: &[OsString], token: Version) -> Result<Group, Failure> {
         let mut command = Command::new(&words[0]);
-        command.args(&words[1..]).env("WORDRAFT_LOCK_TOKEN", held.version.to_string()).kill_on_drop(true);
+        command.args(&words[1..]).env("WORDRAFT_LOCK_TOKEN", token.to_string()).kill_on_drop(true);
         #[cfg(unix)]
         command.process_group(0);
         // Outside the terminal's own process group, reading from it would suspend the command.
@@ -129,9 +110,9 @@ impl Group {
         }
     }
 
-    async fn stop(mut self, deadline: Instant) {
+    async fn stop(mut self, time: Duration) {
         self.signal("SIGTERM");
-        let _killed_anyway = timeout_at(deadline, self.child.wait()).await;
+        let _killed_anyway = timeout(time, self.child.wait()).await;
     }
 
     #[cfg(unix)]

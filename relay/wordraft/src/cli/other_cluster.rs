@@ -2,9 +2,9 @@
 
 use super::Global;
 use super::backup::amounts;
-use super::client::Client;
+use super::client;
 use super::size::thousands;
-use server::api::{DocumentList, KeyList};
+use api::{DocumentList, KeyList};
 use server::backup::{Manifest, manifest};
 use server::driver::idle::IdleNode;
 use std::collections::BTreeSet;
@@ -43,7 +43,7 @@ pub async fn remedies(global: &Global, folder: &Path) -> String {
 
 /// `None`: this relay does not answer for the room.
 async fn amounts_in_room(global: &Global) -> Option<String> {
-    let client = Client::new(global.relay.clone()).ok()?;
+    let client = client::of(&global.relay).ok()?;
     let texts = client.get::<DocumentList>("documents").await.ok()?.documents.len();
     let KeyList { keys, cursor, .. } = client.get("kv").await.ok()?;
     let more = if cursor.is_some() { " or more" } else { "" };

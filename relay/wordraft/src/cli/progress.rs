@@ -1,9 +1,9 @@
 //! Progress on the standard error: bars on a terminal, nothing in a pipe.
 
 use super::size::show;
-use super::watch::JobEvent;
+use api::Stage;
+use api::client::JobEvent;
 use indicatif::{HumanDuration, ProgressBar, ProgressStyle};
-use node::wire::peer::Stage;
 use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(120);

@@ -2,8 +2,8 @@
 
 use super::failure::Failure;
 use super::output::{printable, printable_lines};
+use api::RefusedFile;
 use local::{Note, Settings};
-use server::api::RefusedFile;
 use server::intake::{self, ENCODINGS_HINT, Encoding, Options, TextColumn};
 use std::fs::File;
 use std::num::NonZeroUsize;

@@ -1,7 +1,7 @@
 //! `wordraft recover`.
 
 use super::backup::amounts;
-use super::client::Client;
+use super::client;
 use super::failure::Failure;
 use super::output::{self, Output, printable};
 use super::relay::unusable;
@@ -59,7 +59,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 
 /// Refuses to recover a cluster that still has a quorum, which would cause a split brain.
 async fn check_that_it_is_lost(global: &Global, survivor: &IdleNode) -> Result<(), Failure> {
-    let view = Client::new(global.relay.clone())?.get::<ClusterView>("cluster").await;
+    let view = client::of(&global.relay)?.get::<ClusterView>("cluster").await;
     match view {
         Ok(view) if view.cluster == Some(survivor.cluster) && view.quorum.healthy => Err(Failure::conflict(
             format!("the cluster at {} has a majority, so there is nothing to recover", global.relay),

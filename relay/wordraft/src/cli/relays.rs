@@ -1,7 +1,7 @@
 //! `wordraft relays`.
 
 use super::Global;
-use super::client::Client;
+use super::client;
 use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::text_table::{Align, TextTable};
@@ -31,7 +31,7 @@ enum Command {
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     let ClusterView { relays, .. } = client.get("cluster").await?;
     let Command::Remove { which, force } = arguments.command else {
         return if output.is_json() {

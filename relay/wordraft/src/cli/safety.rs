@@ -1,14 +1,15 @@
 //! `wordraft safe-to`, and the warnings of commands that lower the cluster's safety.
 
 use super::Global;
-use super::client::Client;
+use super::client::{self, Client};
 use super::failure::{Failure, Kind};
 use super::output::{Output, printable, printable_lines};
 use super::relays;
 use super::size::counted;
+use api::{MachineList, MachineSafety, Ttl};
 use base::ids::NodeId;
 use node::api::RoleView;
-use server::api::{ClusterView, MachineList, MachineSafety, MemberView, Ttl};
+use server::api::{ClusterView, MemberView};
 use server::machine;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -103,7 +104,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 }
 
 async fn ask(global: &Global, name: Option<&str>) -> Result<MachineSafety, Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     let MachineList { mut machines } = client.get("cluster/safety").await?;
     let view: ClusterView = client.get("cluster").await?;
     let domain = format!("{:016x}", machine::domain(name));

@@ -1,24 +1,22 @@
 //! `wordraft status`, `members` and `leader`.
 
-use super::client::Client;
+use super::client::{self, Client};
 use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::size::{show, thousands};
 use super::text_table::{Align, TextTable};
-use super::{Global, relays, safety, time, watch};
+use super::{Global, relays, safety, time};
+use api::client::{Method, Request};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
 use node::program::Program;
 use node::state_machine::MemberPolicy;
-use reqwest::Method;
 use server::api::{
     ClusterView, MemberAnswer, MemberList, MemberView, NoVoteView, PolicyChange, QuorumView, Transfer,
 };
 use server::service::some_of;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::io::IsTerminal as _;
-use std::ops::ControlFlow;
 
 /// Show the cluster's members, leader and replication progress
 #[derive(Debug, clap::Args)]
@@ -109,24 +107,24 @@ const DIGEST_CHARACTERS: usize = 8;
 const CLEAR_SCREEN: &[u8] = b"\x1b[H\x1b[2J\x1b[3J";
 
 pub async fn status(global: &Global, arguments: StatusArguments, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     if arguments.each {
         return write_answers(&client.get("cluster/members").await?, output);
     }
     if !arguments.watch {
         return write_view(&fetch(&client).await?, output);
     }
-    let watched = watch::events(&client, "cluster/events", false, |event| {
+    let mut events = client.events(Request::get("cluster/events"), false);
+    loop {
+        let event = events.next().await?;
         if event.name == "cluster" {
             if std::io::stdout().is_terminal() && !output.is_json() {
                 output.bytes(CLEAR_SCREEN)?;
             }
-            write_view(&watch::parse(&event.data)?, output)?;
+            write_view(&event.parse()?, output)?;
             output.flush()?;
         }
-        Ok(ControlFlow::Continue(()))
-    });
-    watched.await.map(|never: Infallible| match never {})
+    }
 }
 
 pub async fn members(
@@ -134,7 +132,7 @@ pub async fn members(
     arguments: MembersArguments,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     let view = fetch(&client).await?;
     match arguments.command {
         MembersCommand::Ls if output.is_json() => output.json(&serde_json::json!({"members": view.members})),
@@ -153,8 +151,7 @@ pub async fn members(
         MembersCommand::Set { member, policy } => {
             let node = id_of(&view, &member)?;
             let change = PolicyChange::from(policy);
-            let request =
-                client.request(Method::PUT, &format!("cluster/members/{node}/policy")).json(&change);
+            let request = Request::new(Method::PUT, format!("cluster/members/{node}/policy")).json(&change);
             client.send(request).await?;
             if matches!(policy, PolicyArgument::NonVoter | PolicyArgument::Blocked) {
                 safety::warn_of_loss(&client, &view, node).await;
@@ -171,7 +168,7 @@ pub async fn members(
 }
 
 pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Output) -> Result<(), Failure> {
-    let client = Client::new(global.relay.clone())?;
+    let client = client::of(&global.relay)?;
     match arguments.command {
         LeaderCommand::Show => write_leader(&fetch(&client).await?, output),
         LeaderCommand::Transfer { member } => {
@@ -179,7 +176,7 @@ pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Ou
                 Some(member) => Some(find(&fetch(&client).await?, &member)?.node),
                 None => None,
             };
-            let request = client.request(Method::POST, "cluster/transfer").json(&Transfer { to });
+            let request = Request::new(Method::POST, "cluster/transfer").json(&Transfer { to });
             let view: ClusterView = client.fetch(request).await?;
             if leader_of(&view).is_some_and(|leader| leader.clock_ahead_seconds != 0) {
                 print_message!(
@@ -192,7 +189,7 @@ pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Ou
 }
 
 async fn fetch(client: &Client) -> Result<ClusterView, Failure> {
-    client.get("cluster").await
+    Ok(client.get("cluster").await?)
 }
 
 /// Resolves an id or name, including those of blocked members. Removed members need an id.

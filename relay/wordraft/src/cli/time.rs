@@ -1,8 +1,8 @@
 //! Parses expiry times, and formats times relative to now.
 
+use api::Ttl;
 use base::time::{Duration, Time};
 use node::wire::minute::Minute;
-use server::api::Ttl;
 use wordraft_relay::os::now;
 
 /// `7d`, `2027-01-31T18:00Z`, or with another offset from UTC and with seconds, as `date -Is` writes it.
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_unclear_or_over_is_refused() {
+    fn ambiguous_or_past_times_are_refused() {
         for text in [
             "",
             "2027",
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_are_told_in_the_unit_that_fits() {
+    fn durations_use_a_fitting_unit() {
         for (seconds, text) in
             [(0, "0 s"), (119, "119 s"), (120, "2 min"), (7_200, "2 h"), (200_000, "2 days")]
         {

@@ -1,7 +1,7 @@
 //! The page is for everybody: in each of its states axe-core finds nothing that keeps people out, in dark and light, on a desktop and on
 //! a phone, and the console stays empty.
 
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, TestRelay};
 
 #[tokio::test]
@@ -32,9 +32,9 @@ async fn nothing_on_any_page_keeps_people_out() {
     let [one, other] = ["roses", "more roses"].map(|name| texts.path().join(name));
     [&one, &other].iter().for_each(|path| std::fs::write(path, "a rose is a rose").unwrap());
     tab.choose_files("#file", &[&one, &other]).await;
-    tab.until("document.querySelector('#total-words')?.textContent == '10'", PATIENCE).await;
+    tab.until("document.querySelector('#total-words')?.textContent == '10'", TIMEOUT).await;
     tab.type_into("#find", "ro").await;
-    tab.until("document.querySelectorAll('#most-frequent tbody tr').length == 1", PATIENCE).await;
+    tab.until("document.querySelectorAll('#most-frequent tbody tr').length == 1", TIMEOUT).await;
     tab.run("document.querySelectorAll('details:not(.popover)').forEach((details) => details.open = true)")
         .await;
     tab.has_no_barriers("counted").await;
@@ -43,13 +43,13 @@ async fn nothing_on_any_page_keeps_people_out() {
         tab.has_no_barriers(panel).await;
         // U+E00C is the Escape key.
         tab.type_into(&format!("#{panel} > summary"), "\u{e00c}").await;
-        tab.until("!document.querySelector('.popover[open]')", PATIENCE).await;
+        tab.until("!document.querySelector('.popover[open]')", TIMEOUT).await;
     }
 
     let watch = tab.run("return document.querySelectorAll('#invite .copyable code')[1].textContent").await;
     let (_, watch) = watch.as_str().unwrap().split_once('#').unwrap();
     let watching = browser.open(&page(&format!("r/lobby?here#{watch}"))).await;
-    watching.until("document.querySelector('#total-words')?.textContent == '10'", PATIENCE).await;
+    watching.until("document.querySelector('#total-words')?.textContent == '10'", TIMEOUT).await;
     watching.has_no_barriers("watching").await;
     tab.click("#documents .name").await;
     tab.click("#documents .actions button:last-child").await;
@@ -57,11 +57,11 @@ async fn nothing_on_any_page_keeps_people_out() {
     assert_eq!(tab.barriers().await, [""; 0]);
 
     let wrong = browser.open(&page("r/lobby?here#wrong-horse")).await;
-    wrong.until("document.querySelector('#refused')", PATIENCE).await;
+    wrong.until("document.querySelector('#refused')", TIMEOUT).await;
     wrong.has_no_barriers("refused").await;
 
     let docs = browser.open(&page("api/docs")).await;
-    docs.until("document.querySelector('.opblock')", PATIENCE).await;
+    docs.until("document.querySelector('.opblock')", TIMEOUT).await;
     docs.has_no_barriers("docs").await;
 
     let manual = browser.open(&page("manual/questions")).await;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use testkit::{Browser, Tab, TestRelay, Text};
 
 /// For everybody, on a machine that all tabs share.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// `TABS=20` is a whole class.
 fn tabs() -> u64 {
@@ -31,7 +31,7 @@ fn print(what: &str, mut times: Vec<Duration>) {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn everybody_brings_a_text_and_asks_about_all() {
+async fn every_pupil_adds_a_text_and_asks_about_all() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start().await;
     let mut class: Vec<(Tab, Text)> = Vec::new();
@@ -47,7 +47,7 @@ async fn everybody_brings_a_text_and_asks_about_all() {
     let counted = class.iter().map(|(tab, text)| {
         let total =
             "document.querySelector('#job[data-state=done] #total-words')?.textContent.replaceAll(',', '')";
-        timed(async move { tab.until(&format!("{total} === '{}'", text.total), PATIENCE).await })
+        timed(async move { tab.until(&format!("{total} === '{}'", text.total), TIMEOUT).await })
     });
     print("texts counted", join_all(counted).await);
 
@@ -68,7 +68,7 @@ async fn everybody_brings_a_text_and_asks_about_all() {
         let said = "document.querySelector('#headline')?.innerText.replaceAll(',', '')";
         let right = format!("{said}?.match(/Times\\s+{count}\\s[^]*Texts\\s+{0} of {0}/)", class.len());
         let is_shown = format!("{right} && document.querySelector('#concordance tr[dir]')");
-        timed(async move { tab.until(&is_shown, PATIENCE).await })
+        timed(async move { tab.until(&is_shown, TIMEOUT).await })
     });
     print("questions answered", join_all(answered).await);
     let errors = browser.console_errors().await;

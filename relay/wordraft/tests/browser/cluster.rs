@@ -4,7 +4,7 @@ use serde_json::Value;
 use std::path::Path;
 use std::time::Instant;
 use testkit::browser::{Scheme, Screen};
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::{Browser, Cluster, Gate, Hold, Tab, TestNode, TestRelay, Text, until};
 
 const THREE_VOTERS: &str = "document.querySelector('#cluster-sentence')?.dataset.voters == 3";
@@ -32,7 +32,7 @@ impl Member {
     /// The job on show, once there is one in that state.
     async fn job(&self, state: &str) -> String {
         let selector = format!("#job[data-state={state}]");
-        self.tab.until(&format!("document.querySelector('{selector}')"), PATIENCE).await;
+        self.tab.until(&format!("document.querySelector('{selector}')"), TIMEOUT).await;
         let job = self.tab.run("return document.querySelector('#job').dataset.job").await;
         job.as_str().expect("an id is a text").to_owned()
     }
@@ -53,7 +53,7 @@ impl Member {
     /// The page's totals are the text's.
     async fn assert_shows(&self, job: &str, text: &Text) {
         let shown = format!("document.querySelector('#job[data-job=\"{job}\"][data-state=done]')");
-        self.tab.until(&shown, PATIENCE).await;
+        self.tab.until(&shown, TIMEOUT).await;
         for (id, expected) in [("words", text.total), ("unique", text.unique()), ("lines", text.lines)] {
             let number = self.tab.text(&format!("#total-{id}")).await.replace(',', "");
             assert_eq!(number, expected.to_string(), "{id} on the page of {}", self.name);
@@ -146,7 +146,7 @@ async fn tabs_and_servers_count_a_text_together() {
         .tab
         .until(
             &format!("document.querySelector('#most-frequent tbody th')?.textContent == '{word}'"),
-            PATIENCE,
+            TIMEOUT,
         )
         .await;
     let first = "const row = document.querySelector('#most-frequent tbody tr'); return [row.cells[0].textContent, row.cells[1].textContent]";
@@ -154,7 +154,7 @@ async fn tabs_and_servers_count_a_text_together() {
 
     let several = [Text::generate(300_000, 2), Text::generate(200_000, 3), Text::generate(1000, 4)];
     tabs[1].drop_texts(&several.each_ref()).await;
-    tabs[1].tab.until("document.querySelector('#per-document')", PATIENCE).await;
+    tabs[1].tab.until("document.querySelector('#per-document')", TIMEOUT).await;
     let column = "return Array.from(document.querySelectorAll('#per-document td:nth-child(2)'), (td) => td.textContent)";
     let expected = several.each_ref().map(|text| thousands(text.total));
     assert_eq!(tabs[1].tab.run(column).await, serde_json::json!(expected));
@@ -164,7 +164,7 @@ async fn tabs_and_servers_count_a_text_together() {
     tabs[1].tab.screenshot("several-texts").await;
 
     tabs[2].tab.leave().await;
-    tabs[2].tab.until("document.querySelector('.notice')", PATIENCE).await;
+    tabs[2].tab.until("document.querySelector('.notice')", TIMEOUT).await;
     tabs[2].tab.screenshot("stopped").await;
     cluster
         .see("the stopped tab gone", |view| {
@@ -176,17 +176,17 @@ async fn tabs_and_servers_count_a_text_together() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_count_ends_although_nobody_looks_at_any_tab() {
+async fn a_count_finishes_with_all_tabs_hidden() {
     let relay = TestRelay::start(0).await;
     let (gate, browser) = (gate_for_counts(&relay).await, Browser::start_throttled().await);
     let tabs = members_in(&browser, &gate.link(), 3).await;
-    tabs[0].tab.until(THREE_VOTERS, PATIENCE).await;
+    tabs[0].tab.until(THREE_VOTERS, TIMEOUT).await;
     let text = Text::generate(20_000_000, 5);
     tabs[0].drop_text(&text).await;
     let job = tabs[0].job("running").await;
     for tab in &tabs {
         tab.tab.set_hidden(true).await;
-        tab.tab.until("document.visibilityState === 'hidden'", PATIENCE).await;
+        tab.tab.until("document.visibilityState === 'hidden'", TIMEOUT).await;
     }
     gate.reached().await;
     gate.open();
@@ -201,12 +201,12 @@ async fn tabs_alone_survive_their_leader_and_find_everything_again() {
     let relay = TestRelay::start(0).await;
     let (gate, browser) = (gate_for_counts(&relay).await, Browser::start().await);
     let mut tabs = members_in(&browser, &gate.link(), 3).await;
-    tabs[0].tab.until(THREE_VOTERS, PATIENCE).await;
+    tabs[0].tab.until(THREE_VOTERS, TIMEOUT).await;
     let text = Text::generate(5_000_000, 2);
     tabs[1].drop_text(&text).await;
     let job = tabs[1].job("running").await;
     gate.reached().await;
-    let at = until("a tab that leads", PATIENCE, async || {
+    let at = until("a tab that leads", TIMEOUT, async || {
         let leader = tabs[1].leader().await;
         tabs.iter().position(|tab| leader == tab.node).ok_or(leader)
     });
@@ -256,7 +256,7 @@ async fn a_leading_tab_that_is_about_to_go_hands_over() {
     cluster.make_leader(&tab.node).await;
     tab.tab.leave().await;
     cluster.see("a server to lead", |view| leader_kind(view) == Some("server")).await;
-    tab.tab.until("document.querySelector('.notice')", PATIENCE).await;
+    tab.tab.until("document.querySelector('.notice')", TIMEOUT).await;
 
     cluster.make_leader(&other.node).await;
     let closed = Instant::now();
@@ -279,11 +279,11 @@ const NOTE_TIMES: &str = "
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_lost_majority_is_explained_to_whoever_is_left() {
+async fn a_lost_majority_is_explained_to_the_remaining_tabs() {
     let relay = TestRelay::start(0).await;
     let browser = Browser::start().await;
     let mut tabs = members_in(&browser, &relay.link(), 3).await;
-    tabs[0].tab.until(THREE_VOTERS, PATIENCE).await;
+    tabs[0].tab.until(THREE_VOTERS, TIMEOUT).await;
     let gone: Vec<String> = tabs.iter().skip(1).map(|tab| tab.name.clone()).collect();
     let top = "return document.querySelector('main').getBoundingClientRect().top";
     let top_before = tabs[0].tab.run(top).await;
@@ -292,7 +292,7 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
         tab.tab.close().await;
     }
     let left = &tabs[0];
-    left.tab.until("document.querySelector('#trouble[data-code=NoMajority]')", PATIENCE).await;
+    left.tab.until("document.querySelector('#trouble[data-code=NoMajority]')", TIMEOUT).await;
     let waited_ms = left.tab.run("return times['#trouble'] - times['#members .gone']").await;
     assert!(waited_ms.as_f64() >= Some(2900.0), "a healthy cluster needs less time: {waited_ms}");
     assert_eq!(left.tab.run(top).await, top_before, "a warning does not move the page");
@@ -306,16 +306,16 @@ async fn a_lost_majority_is_explained_to_whoever_is_left() {
     let newcomer = other_device.open(&relay.link()).await;
     let is_named =
         |name: &String| format!("document.querySelector('#trouble')?.innerText.includes('{name}')");
-    newcomer.until(&gone.iter().map(is_named).collect::<Vec<_>>().join(" && "), PATIENCE).await;
+    newcomer.until(&gone.iter().map(is_named).collect::<Vec<_>>().join(" && "), TIMEOUT).await;
     newcomer.close().await;
     // A new tab takes up what a closed one left, so it is that voter again.
     let returned = Member::join(&browser, &relay.link()).await;
     assert_eq!(Some(&returned.name), gone.last());
-    left.tab.until("!document.querySelector('#trouble')", PATIENCE).await;
+    left.tab.until("!document.querySelector('#trouble')", TIMEOUT).await;
 
     returned.tab.close().await;
     left.tab.click("#new-room").await;
-    left.tab.until("!location.pathname.includes('/lobby')", PATIENCE).await;
+    left.tab.until("!location.pathname.includes('/lobby')", TIMEOUT).await;
     left.tab.joined().await;
 }
 
@@ -330,19 +330,19 @@ async fn a_job_outlives_the_relay() {
     let tabs = members_in(&browser, &relay.link(), 2).await;
     let (job, text) = running_count(&cluster, &tabs[0], 3).await;
     relay.kill();
-    tabs[0].tab.until("document.querySelector('#connection.waiting')", PATIENCE).await;
+    tabs[0].tab.until("document.querySelector('#connection.waiting')", TIMEOUT).await;
     tabs[0].tab.screenshot("relay-gone").await;
     relay.restart().await;
     cluster.assert_exact(&job, &text).await;
     for tab in &tabs {
-        tab.tab.until("document.querySelector('#connection.good')", PATIENCE).await;
+        tab.tab.until("document.querySelector('#connection.good')", TIMEOUT).await;
         cluster.see_member(&tab.name).await;
         tab.assert_shows(&job, &text).await;
     }
     cluster.see_member("Outpost").await;
 }
 
-/// Rounds of [`nobody_notices_who_comes_and_goes`]; `ROUNDS=20` shows more than CI has time for.
+/// Rounds of [`joining_and_leaving_tabs_do_not_disturb_the_others`]; `ROUNDS=20` shows more than CI has time for.
 fn rounds() -> u64 {
     std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(3)
 }
@@ -350,7 +350,7 @@ fn rounds() -> u64 {
 /// In the middle of each count, its leader is killed, a tab is closed, another is loaded again, and a node joins.
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn nobody_notices_who_comes_and_goes() {
+async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
     let relay = TestRelay::start(3).await;
     let cluster = relay.cluster();
     println!("the cluster can be watched at {}", relay.link());
@@ -403,7 +403,7 @@ async fn job_of(cluster: &Cluster, text: &Text) -> Value {
         let document = documents.find(|document| document["name"] == text.name())?;
         Some(document["id"].as_str()?.to_owned())
     };
-    until("the job", PATIENCE, async || {
+    until("the job", TIMEOUT, async || {
         let list = |path: &'static str| async move {
             cluster.room().get(path).await.map(|answer| answer.json()).map_err(|error| error.to_string())
         };

@@ -155,7 +155,7 @@ fn median(mut figures: Vec<f64>) -> f64 {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_counting_worker_comes_to_the_partials_of_native_code() {
+async fn a_counting_worker_produces_the_same_partials_as_native_code() {
     let rounds = std::env::var("ROUNDS").map_or(1, |rounds| rounds.parse().expect("a number"));
     let directory = tempfile::tempdir().unwrap();
     let relay = TestRelay::start(0).await;

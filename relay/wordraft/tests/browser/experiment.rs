@@ -1,11 +1,10 @@
 //! *Open a voting tab* in other rooms than the README's, and a page without a relay.
 
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Gate, Hold, Tab, TestRelay};
 
 async fn hints(tab: &Tab, text: &str) {
-    tab.until(&format!("document.querySelector('#experiment')?.innerText.includes('{text}')"), PATIENCE)
-        .await;
+    tab.until(&format!("document.querySelector('#experiment')?.innerText.includes('{text}')"), TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -19,7 +18,7 @@ async fn the_tab_of_a_manager_leads_without_a_trial_period() {
     first.joined().await;
     let second = browser.opened_by(first.click("#open-voter")).await;
     hints(&second, "This tab leads").await;
-    second.until("location.search + location.hash == ''", PATIENCE).await;
+    second.until("location.search + location.hash == ''", TIMEOUT).await;
     hints(&first, "close the leader’s tab").await;
 }
 
@@ -48,7 +47,7 @@ async fn only_a_page_that_never_had_a_relay_says_how_to_start_one() {
     tab.has_no_barriers("no-relay").await;
     gate.open();
     tab.joined().await;
-    tab.until("!document.querySelector('#no-relay')", PATIENCE).await;
+    tab.until("!document.querySelector('#no-relay')", TIMEOUT).await;
     relay.kill();
     assert_eq!(tab.text("#no-relay").await, "No relay answers. This page connects as soon as one does.");
 }

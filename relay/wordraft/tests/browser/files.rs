@@ -2,7 +2,7 @@
 
 use crate::everyday;
 use std::path::{Path, PathBuf};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestRelay, until, wordraft};
 
 /// Each text with what the page says of it.
@@ -12,12 +12,12 @@ const TEXTS: &str =
 
 async fn counted(tab: &Tab, words: u64) {
     let total = format!("document.querySelector('#total-words')?.textContent === '{words}'");
-    tab.until(&total, PATIENCE).await;
+    tab.until(&total, TIMEOUT).await;
 }
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test"]
-async fn what_is_dropped_is_read_by_what_it_is() {
+async fn dropped_files_are_read_by_their_kind() {
     let folder = tempfile::tempdir().unwrap();
     everyday::write(folder.path());
     let mut files: Vec<PathBuf> =
@@ -56,12 +56,12 @@ async fn what_is_dropped_is_read_by_what_it_is() {
         let russian = list["documents"].as_array()?.iter().filter(|text| text["name"] == "russian.txt");
         Some(russian.map(|text| text["encoding"].to_string()).collect::<Vec<String>>())
     };
-    until("the text in its new encoding", PATIENCE, async || match encodings().await.as_deref() {
+    until("the text in its new encoding", TIMEOUT, async || match encodings().await.as_deref() {
         Some([one]) if one.contains("KOI8-U") => Ok(()),
         other => Err(format!("{other:?}")),
     })
     .await;
-    tab.until("!document.querySelector('.question')", PATIENCE).await;
+    tab.until("!document.querySelector('.question')", TIMEOUT).await;
 }
 
 /// Only a dictionary tells the words apart, and each tab loads it when it gets a part of the text.
@@ -84,7 +84,7 @@ async fn tabs_count_a_text_without_spaces() {
     tabs[0].drop_files("#drop", &[&path]).await;
     for tab in &tabs {
         let total = "return document.querySelector('#total-words').textContent.replaceAll(',', '')";
-        tab.until("document.querySelector('#job[data-state=done] #total-words')", PATIENCE).await;
+        tab.until("document.querySelector('#job[data-state=done] #total-words')", TIMEOUT).await;
         assert_eq!(tab.run(total).await, local["total"].to_string());
     }
 }
@@ -107,7 +107,7 @@ async fn each_message_of_a_mailbox_is_a_text_with_fields() {
     counted(&tab, 5).await;
     tab.until(
         "[...document.querySelectorAll('#documents input')].some((cell) => cell.value == 'ben@example.org')",
-        PATIENCE,
+        TIMEOUT,
     )
     .await;
     tab.screenshot("mailbox").await;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use std::time::{Duration, Instant};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestRelay, Text, until};
 
 /// `ROUNDS=50` shows more than CI has time for.
@@ -14,7 +14,7 @@ const NAMES: &str =
     "[...document.querySelectorAll('#documents .name')].map((name) => name.textContent).sort()";
 
 async fn see_texts(tab: &Tab, names: &[&str]) {
-    tab.until(&format!("String({NAMES}) == '{}'", names.join(",")), PATIENCE).await;
+    tab.until(&format!("String({NAMES}) == '{}'", names.join(",")), TIMEOUT).await;
 }
 
 /// The moments are spread evenly over the time in which a room of two tabs comes about.
@@ -44,7 +44,7 @@ async fn a_file_dropped_at_any_moment_is_listed_and_counted_in_both_tabs() {
                 text.total,
                 text.name()
             );
-            tab.until(&is_counted, PATIENCE).await;
+            tab.until(&is_counted, TIMEOUT).await;
         }
         println!("round {round}: dropped after {dropped:?}, counted after {:?}", begun.elapsed());
         for tab in tabs {
@@ -56,7 +56,7 @@ async fn a_file_dropped_at_any_moment_is_listed_and_counted_in_both_tabs() {
 /// Nobody else has what a visitor's browser keeps, so the room must not wait for it.
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_room_that_somebody_tried_alone_and_left_admits_the_next_visitor() {
+async fn a_room_abandoned_by_its_only_visitor_admits_the_next() {
     let relay = TestRelay::start(0).await;
     let (first, next) = (Browser::start().await, Browser::start().await);
     for round in 0..rounds() {
@@ -90,7 +90,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
 
     other.type_into("#phrase", "rose\u{e007}").await;
     let lists = "document.querySelector('#concordance')?.innerText.includes";
-    other.until(&format!("{lists}('letter')"), PATIENCE).await;
+    other.until(&format!("{lists}('letter')"), TIMEOUT).await;
 
     tab.hold_timers(true).await;
     // Leaving the page ends the wait, and makes the browser ask first.
@@ -101,7 +101,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     assert_eq!(tab.run(leave).await, false);
     assert_eq!(tab.run("return document.querySelectorAll('.undo').length").await, 0);
     see_texts(&other, &["diary", "essay"]).await;
-    other.until(&format!("{lists}('essay') && !{lists}('letter')"), PATIENCE).await;
+    other.until(&format!("{lists}('essay') && !{lists}('letter')"), TIMEOUT).await;
     assert_eq!(tab.run(leave).await, true);
 
     tab.click(".name[title=essay]").await;
@@ -111,7 +111,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     assert_eq!(tab.run("return document.activeElement.textContent").await, "Undo");
     tab.click(".deleting + .actions button").await;
     see_texts(&tab, &["diary", "essay"]).await;
-    tab.until("document.activeElement.title == 'essay'", PATIENCE).await;
+    tab.until("document.activeElement.title == 'essay'", TIMEOUT).await;
 
     tab.click(".name[title=diary]").await;
     tab.click("[aria-label='Delete diary']").await;
@@ -119,8 +119,7 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     tab.hold_timers(false).await;
     for tab in [&tab, &other] {
         tab.load_cluster_view().await;
-        tab.until("document.querySelector('#timeline').textContent.includes('deleted diary')", PATIENCE)
-            .await;
+        tab.until("document.querySelector('#timeline').textContent.includes('deleted diary')", TIMEOUT).await;
         see_texts(tab, &["essay"]).await;
     }
     let newcomer = Browser::start().await;
@@ -157,18 +156,15 @@ async fn back_shows_the_previous_answer_on_the_same_page() {
         tab.run("document.querySelector('#phrase').value = ''").await;
         tab.type_into("#phrase", phrase).await;
         tab.click("#ask-word button").await;
-        tab.until(&answers(phrase), PATIENCE).await;
+        tab.until(&answers(phrase), TIMEOUT).await;
     }
     tab.back().await;
-    tab.until(&answers("sea"), PATIENCE).await;
+    tab.until(&answers("sea"), TIMEOUT).await;
     tab.back().await;
-    tab.until(
-        "window.isSame && document.querySelector('#ask') && !document.querySelector('#word')",
-        PATIENCE,
-    )
-    .await;
+    tab.until("window.isSame && document.querySelector('#ask') && !document.querySelector('#word')", TIMEOUT)
+        .await;
     tab.run("history.go(2)").await;
-    tab.until(&answers("rose"), PATIENCE).await;
+    tab.until(&answers("rose"), TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -186,12 +182,12 @@ async fn a_reloaded_tab_is_the_same_member() {
     // Its node ends with the page, even where the browser keeps that.
     tab.run("window.isFormer = true; window.dispatchEvent(new PageTransitionEvent('pagehide'))").await;
     let held = "return navigator.locks.query().then(({ held }) => held.map((lock) => lock.name))";
-    until("the slot free", PATIENCE, async || match tab.run(held).await {
+    until("the slot free", TIMEOUT, async || match tab.run(held).await {
         none if none == json!([]) => Ok(()),
         held => Err(held),
     })
     .await;
     tab.run("window.dispatchEvent(new PageTransitionEvent('pageshow'))").await;
-    tab.until("!window.isFormer", PATIENCE).await;
+    tab.until("!window.isFormer", TIMEOUT).await;
     assert_eq!(tab.joined().await, node);
 }

@@ -4,7 +4,7 @@ use node::wire::identity::RoomToken;
 use serde_json::Value;
 use tempfile::TempDir;
 use testkit::cli::wordraft_binary;
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::network::{Host, Network, is_inside, run_inside};
 use testkit::{Browser, Cluster, Http, Process, Text, wordraft};
 
@@ -12,9 +12,9 @@ const NOTHING_SURVIVES: &str = "nothing here survives";
 
 #[test]
 #[ignore = "needs Chromium and user namespaces: cargo xtask test operations"]
-fn what_tabs_without_a_disk_know_outlives_them_on_servers() {
+fn servers_keep_the_data_of_diskless_tabs() {
     if !is_inside() {
-        return run_inside(what_tabs_without_a_disk_know_outlives_them_on_servers);
+        return run_inside(servers_keep_the_data_of_diskless_tabs);
     }
     tokio::runtime::Runtime::new().expect("a runtime").block_on(three_tabs_and_then_three_servers());
 }
@@ -35,7 +35,7 @@ async fn three_tabs_and_then_three_servers() {
         let tab = browser.open(&link).await;
         tab.joined().await;
         let warns = format!("document.querySelector('#warning')?.textContent.includes('{NOTHING_SURVIVES}')");
-        tab.until(&warns, PATIENCE).await;
+        tab.until(&warns, TIMEOUT).await;
     }
     let status = wordraft(&["status", "--relay", &link], b"").await.output();
     assert!(status.contains(NOTHING_SURVIVES), "{status}");

@@ -1,10 +1,10 @@
 //! The view *Keys*, while another client changes the same keys.
 
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestRelay};
 
 async fn see(tab: &Tab, selector: &str, text: &str) {
-    tab.until(&format!("document.querySelector('{selector}')?.innerText.includes('{text}')"), PATIENCE).await;
+    tab.until(&format!("document.querySelector('{selector}')?.innerText.includes('{text}')"), TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -55,14 +55,14 @@ async fn keys_are_shown_edited_and_deleted_without_overwriting_others() {
     tab.click("#key-form [type=submit]").await;
     see(&tab, "#key-value", "cellar 3").await;
     assert_eq!(value("class/room").await, "cellar 3");
-    tab.until("document.activeElement.id == 'key-title'", PATIENCE).await;
+    tab.until("document.activeElement.id == 'key-title'", TIMEOUT).await;
     tab.reload().await;
     see(&tab, "#key-value", "cellar 3").await;
 
     tab.click("#delete-key").await;
-    tab.until("document.activeElement.id == 'keep-key'", PATIENCE).await;
+    tab.until("document.activeElement.id == 'keep-key'", TIMEOUT).await;
     tab.click("#delete-for-everyone").await;
-    tab.until("document.querySelector('#tree').innerText.trim() == 'colour'", PATIENCE).await;
+    tab.until("document.querySelector('#tree').innerText.trim() == 'colour'", TIMEOUT).await;
     assert_eq!(room.get("kv/class/room").await.unwrap().status, 404);
 
     tab.click("#new-key").await;

@@ -5,7 +5,7 @@ use ::lab::lessons::LESSONS;
 use ::lab::simulated::{Runner, Settings};
 use serde_json::json;
 use std::fs;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestNode, TestRelay, wordraft};
 
 /// WebDriver's codes.
@@ -24,7 +24,7 @@ fn address(relay: &TestRelay, rest: &str) -> String {
 async fn shows(tab: &Tab, selector: &str, text: &str) {
     let condition =
         format!("document.querySelector({})?.textContent.includes({})", json!(selector), json!(text));
-    tab.until(&condition, PATIENCE).await;
+    tab.until(&condition, TIMEOUT).await;
 }
 
 async fn hand_in_link(tab: &Tab) -> String {
@@ -119,7 +119,7 @@ async fn a_stale_read_is_built_by_hand_and_the_past_is_changed() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn the_simulator_is_loaded_on_demand_and_finds_what_it_finds_natively() {
+async fn the_simulator_loads_on_demand_and_matches_native_results() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let tab = browser.open(&address(&relay, "")).await;
     tab.element(".bugs").await;
@@ -263,14 +263,14 @@ async fn a_class_cuts_off_its_leader_and_plays_the_election_again() {
     let voters =
         "[...document.querySelectorAll('.faults small')].filter((it) => it.textContent == 'votes').length";
     teacher
-        .until(&format!("{voters} == 7 && document.querySelectorAll('#logs tbody tr').length == 8"), PATIENCE)
+        .until(&format!("{voters} == 7 && document.querySelectorAll('#logs tbody tr').length == 8"), TIMEOUT)
         .await;
     let students_link = teacher.element("#student-link").await.prop("href").await.unwrap().unwrap();
     let student = browser.open(&students_link).await;
     let leaders = "[...document.querySelectorAll('#logs .name')].map((it) => it.textContent).filter((it) => it.startsWith('★ '))";
     let name = async |tab: &Tab, other: &str| {
         let found = format!("(window.leaders = {leaders}).length == 1 && leaders[0] != '★ {other}'");
-        tab.until(&found, PATIENCE).await;
+        tab.until(&found, TIMEOUT).await;
         tab.run("return leaders[0].slice(2)").await.as_str().unwrap().to_owned()
     };
     let old = name(&teacher, "").await;
@@ -298,7 +298,7 @@ async fn a_class_cuts_off_its_leader_and_plays_the_election_again() {
     predicts_and_nothing_more(&relay, &student, &students_link).await;
 
     // The fault ends by itself.
-    teacher.until(&format!("document.querySelector(\"[aria-label='Cut off: {old}']\")"), PATIENCE).await;
+    teacher.until(&format!("document.querySelector(\"[aria-label='Cut off: {old}']\")"), TIMEOUT).await;
     shows(&teacher, "#logs", &format!("{old}follows")).await;
     teacher.has_no_barriers("lab-room").await;
     drop(members);

@@ -5,7 +5,7 @@ use node::wire::invitation::{Invitation, Permission};
 use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::{Browser, Http, TestRelay};
 
 /// What a browser still has for the relay's pages.
@@ -48,7 +48,7 @@ async fn a_shared_computer_knows_only_the_address_of_the_relay() {
     let address = format!("http://127.0.0.1:{}", relay.port());
     let browser = Browser::start().await;
     let tab = browser.open(&address).await;
-    tab.until("document.querySelector('#link-form')", PATIENCE).await;
+    tab.until("document.querySelector('#link-form')", TIMEOUT).await;
     tab.screenshot("link form").await;
     tab.type_into("#room-link", &format!("{address}/r/lobby#quagga-trombone")).await;
     tab.click("#link-form button").await;
@@ -57,25 +57,25 @@ async fn a_shared_computer_knows_only_the_address_of_the_relay() {
     let text = folder.path().join("heliotrope.txt");
     std::fs::write(&text, "The zeugma of a heliotrope. ".repeat(10)).unwrap();
     tab.drop_files("#drop", &[&text]).await;
-    tab.until("document.querySelector('#documents .name')?.textContent == 'heliotrope.txt'", PATIENCE).await;
+    tab.until("document.querySelector('#documents .name')?.textContent == 'heliotrope.txt'", TIMEOUT).await;
     tab.type_into("#phrase", "zeugma").await;
     tab.click("#ask-word button").await;
-    tab.until("document.querySelector('#concordance tr[dir]')", PATIENCE).await;
+    tab.until("document.querySelector('#concordance tr[dir]')", TIMEOUT).await;
     tab.type_into("#phrase", "heliotrope").await;
     tab.click("#ask-word button").await;
-    tab.until("document.querySelector('.asked')?.textContent.includes('heliotrope')", PATIENCE).await;
+    tab.until("document.querySelector('.asked')?.textContent.includes('heliotrope')", TIMEOUT).await;
     tab.back().await;
-    tab.until("document.querySelector('.asked')?.textContent.includes('zeugma')", PATIENCE).await;
+    tab.until("document.querySelector('.asked')?.textContent.includes('zeugma')", TIMEOUT).await;
     tab.click("#to-cluster").await;
     tab.back().await;
-    tab.until("document.querySelector('.asked').checkVisibility() && document.querySelector('#phrase').value == 'zeugma'", PATIENCE).await;
+    tab.until("document.querySelector('.asked').checkVisibility() && document.querySelector('#phrase').value == 'zeugma'", TIMEOUT).await;
     tab.reload().await;
     tab.joined().await;
     assert_eq!(tab.run("return location.href").await, format!("{address}/"));
     tab.leave().await;
-    tab.until("document.querySelector('#erase')", PATIENCE).await;
+    tab.until("document.querySelector('#erase')", TIMEOUT).await;
     tab.click("#erase").await;
-    tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", PATIENCE).await;
+    tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", TIMEOUT).await;
     // The browser writes its history down every ten seconds.
     tokio::time::sleep(Duration::from_secs(12)).await;
     let errors = browser.console_errors().await;
@@ -91,7 +91,7 @@ async fn a_shared_computer_knows_only_the_address_of_the_relay() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test"]
-async fn whoever_leaves_deletes_what_is_stored_there() {
+async fn leaving_can_delete_the_stored_data() {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&secret, "correct-horse").unwrap();
     let relay = TestRelay::start_with(1, &["--secret-file", secret.path().to_str().unwrap()]).await;
@@ -103,13 +103,13 @@ async fn whoever_leaves_deletes_what_is_stored_there() {
     room.post("documents?name=roses", "a rose is a rose").await.unwrap().ok();
     let browser = Browser::start().await;
     let tab = browser.open(&format!("{address}/r/lobby#correct-horse")).await;
-    tab.until("document.querySelector('#documents .name')?.textContent == 'roses'", PATIENCE).await;
+    tab.until("document.querySelector('#documents .name')?.textContent == 'roses'", TIMEOUT).await;
     tab.leave().await;
-    tab.until("document.querySelector('#erase')", PATIENCE).await;
+    tab.until("document.querySelector('#erase')", TIMEOUT).await;
     tab.screenshot("left").await;
     assert_ne!(tab.run(LEFT).await[0], json!([]), "for when they come back");
     tab.click("#erase").await;
-    tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", PATIENCE).await;
+    tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", TIMEOUT).await;
     tab.screenshot("erased").await;
     assert_eq!(tab.run(LEFT).await, json!([[], 0, 0, format!("{address}/")]));
     assert_eq!(tab.run("return document.body.textContent.includes('roses')").await, json!(false));

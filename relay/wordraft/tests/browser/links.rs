@@ -3,7 +3,7 @@
 use node::wire::identity::RoomToken;
 use rqrr::PreparedImage;
 use serde_json::json;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Http, Tab, TestRelay};
 
 /// What a camera reads from the code number `index` of a page.
@@ -37,7 +37,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     let browser = Browser::start().await;
     let tab = browser.open(&link).await;
     tab.click("#invite > summary").await;
-    tab.until("document.querySelectorAll('svg.qr').length == 2", PATIENCE).await;
+    tab.until("document.querySelectorAll('svg.qr').length == 2", TIMEOUT).await;
     let contribute = scanned(&tab, 0).await;
     assert!(contribute.starts_with(&format!("{PUBLIC}/r/lobby#contribute.20")), "it expires: {contribute}");
     let watch = scanned(&tab, 1).await;
@@ -48,19 +48,19 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     let button = "[aria-label$='view-only link']";
     tab.hold_timers(true).await;
     tab.click(button).await;
-    tab.until(&format!("document.querySelector(\"{button}\").textContent == 'Copied'"), PATIENCE).await;
-    tab.until(&format!("document.activeElement.matches(\"#invite[open] {button}\")"), PATIENCE).await;
+    tab.until(&format!("document.querySelector(\"{button}\").textContent == 'Copied'"), TIMEOUT).await;
+    tab.until(&format!("document.activeElement.matches(\"#invite[open] {button}\")"), TIMEOUT).await;
     tab.screenshot("links").await;
     tab.hold_timers(false).await;
 
     let watching = browser.open(&watch.replace(PUBLIC, &here)).await;
     watching.load_cluster_view().await;
-    watching.until("document.querySelectorAll('#members tbody tr').length == 2", PATIENCE).await;
+    watching.until("document.querySelectorAll('#members tbody tr').length == 2", TIMEOUT).await;
     let address = format!("http://127.0.0.1:{}/api/v1/rooms/lobby", relay.port());
     let room = Http::with_token(&address, &RoomToken::member("correct-horse").to_text());
     let text = room.post("documents?name=roses", "a rose is a rose").await.unwrap().ok().json();
     room.post_json("jobs", &json!({"documents": [text["id"]]})).await.unwrap().ok();
-    watching.until("document.querySelector('#total-words')?.textContent == '5'", PATIENCE).await;
+    watching.until("document.querySelector('#total-words')?.textContent == '5'", TIMEOUT).await;
     assert_eq!(watching.text("#documents .name").await, "roses");
     // But for those that only look.
     let controls = "[...document.querySelectorAll('main button, main input')]
@@ -71,7 +71,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     // Last: had it been closed, it would be a member for another 30 s.
     let contributing = browser.open(&contribute.replace(PUBLIC, &here)).await;
     contributing.joined().await;
-    contributing.until("document.querySelector('#documents .name')?.textContent == 'roses'", PATIENCE).await;
+    contributing.until("document.querySelector('#documents .name')?.textContent == 'roses'", TIMEOUT).await;
     let buttons = "return [...document.querySelectorAll('#documents button')].map(it => it.textContent)";
     assert_eq!(contributing.run(buttons).await, json!(["roses", "Count"]), "somebody else has added it");
     let errors = browser.console_errors().await;

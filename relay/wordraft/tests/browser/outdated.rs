@@ -1,6 +1,6 @@
 //! A tab whose page is too old for its cluster loads it anew, once, and then says what is wrong.
 
-use crate::kit::{PATIENCE, TestRelay};
+use crate::kit::{TIMEOUT, TestRelay};
 use crate::peer::{Peer, Read, cluster, profile};
 use node::program::{Level, Program};
 use node::wire::session::{Claim, ClientFrame, Hello, Profile, RelayFrame};
@@ -11,7 +11,7 @@ const REFUSED: &str = "document.querySelector('#refused')?.textContent.includes(
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_page_that_is_too_old_is_loaded_anew_once() {
+async fn an_outdated_page_reloads_once() {
     let relay = TestRelay::start(0).await;
     let browser = Browser::start().await;
     let tab = browser.open(&relay.relay.link).await;
@@ -28,7 +28,7 @@ async fn a_page_that_is_too_old_is_loaded_anew_once() {
     newer.send(&ClientFrame::Hello(hello)).await;
     assert!(matches!(newer.read().await, Read::Frame(RelayFrame::Welcome(_))));
 
-    tab.until(&format!("!window.isFirst && {REFUSED}"), PATIENCE).await;
+    tab.until(&format!("!window.isFirst && {REFUSED}"), TIMEOUT).await;
     tab.run("window.isSecond = true").await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert_eq!(tab.run("return window.isSecond").await, true, "it is not loaded again and again");

@@ -3,7 +3,7 @@
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
 use serde_json::json;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Http, Tab, TestRelay};
 
 async fn asked(tab: &Tab, phrase: &str) {
@@ -28,10 +28,10 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
 
-    tab.until("document.querySelectorAll('#documents .name').length == 2", PATIENCE).await;
+    tab.until("document.querySelectorAll('#documents .name').length == 2", TIMEOUT).await;
     tab.click("#tab-keywords").await;
     tab.click("#typical option:nth-child(2)").await;
-    tab.until("document.querySelector('#typical-words caption')?.innerText.includes('voyage')", PATIENCE)
+    tab.until("document.querySelector('#typical-words caption')?.innerText.includes('voyage')", TIMEOUT)
         .await;
     let words = "return [...document.querySelectorAll('#typical-words table')].map((table) => table.innerText).join('|')";
     let words = tab.run(words).await.as_str().unwrap().to_owned();
@@ -42,28 +42,28 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     assert!(tab.text("#typical-words .formulas").await.contains("G2 = 2 × ("));
 
     asked(&tab, "sea").await;
-    tab.until("document.querySelectorAll('#dispersion tbody tr').length == 2", PATIENCE).await;
+    tab.until("document.querySelectorAll('#dispersion tbody tr').length == 2", TIMEOUT).await;
     let headline = tab.text("#headline").await;
     assert!(headline.contains("Times\n71\n") && headline.contains("Texts\n2 of 2"), "{headline}");
-    tab.until("document.querySelectorAll('#concordance tr[dir]').length == 50", PATIENCE).await;
+    tab.until("document.querySelectorAll('#concordance tr[dir]').length == 50", TIMEOUT).await;
     tab.click("#concordance .saves button").await;
-    tab.until("document.querySelectorAll('#concordance tr[dir]').length == 71", PATIENCE).await;
+    tab.until("document.querySelectorAll('#concordance tr[dir]').length == 71", TIMEOUT).await;
     tab.click("#concordance tr[dir] button").await;
     assert_eq!(tab.text("#concordance .passage mark").await, "sea");
-    tab.until("document.querySelector('#collocates tbody').innerText.includes('deep')", PATIENCE).await;
+    tab.until("document.querySelector('#collocates tbody').innerText.includes('deep')", TIMEOUT).await;
     tab.click("#dispersion tbody .strip div").await;
     assert_eq!(tab.text("#dispersion .passage mark").await, "sea");
 
     let address = tab.run("return location.href").await.as_str().unwrap().to_owned();
     assert!(address.contains("?word=sea"), "{address}");
     let other = browser.open(&address).await;
-    other.until("document.querySelectorAll('#concordance tr[dir]').length == 50", PATIENCE).await;
+    other.until("document.querySelectorAll('#concordance tr[dir]').length == 50", TIMEOUT).await;
 
     // What somebody types stays while others bring texts.
     tab.run("document.querySelector('#phrase').value = ''").await;
     tab.type_into("#phrase", "half a que").await;
     room.post("documents?name=later.txt", "more").await.unwrap().ok();
-    tab.until("document.querySelectorAll('#documents .name').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#documents .name').length == 3", TIMEOUT).await;
     assert_eq!(tab.run("return document.querySelector('#phrase').value").await, "half a que");
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
@@ -96,24 +96,24 @@ async fn phrases_are_counted_once_searched_and_asked_about() {
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     tab.click("#tab-phrases").await;
-    tab.until(&format!("{ROWS}.length == 20"), PATIENCE).await;
+    tab.until(&format!("{ROWS}.length == 20"), TIMEOUT).await;
     assert_eq!(tab.run(&format!("return {ROWS}[0]")).await, "the old ship", "50 times");
 
     tab.click("#phrases .saves button").await;
-    tab.until(&format!("{ROWS}.length > 20"), PATIENCE).await;
+    tab.until(&format!("{ROWS}.length > 20"), TIMEOUT).await;
     tab.type_into("#begin", "rose").await;
-    tab.until(&format!("{ROWS}.every((phrase) => phrase.startsWith('rose'))"), PATIENCE).await;
+    tab.until(&format!("{ROWS}.every((phrase) => phrase.startsWith('rose'))"), TIMEOUT).await;
     tab.has_no_barriers("phrases").await;
 
     let address = tab.run("return location.href").await.as_str().unwrap().to_owned();
     assert!(address.contains("?phrases=3"), "{address}");
     let other = browser.open(&address).await;
-    other.until(&format!("{ROWS}.length == 20"), PATIENCE).await;
+    other.until(&format!("{ROWS}.length == 20"), TIMEOUT).await;
     let jobs = relay.room().get("jobs").await.unwrap().ok().json();
     assert_eq!(jobs["jobs"].as_array().unwrap().len(), 1, "the second tab has the same count: {jobs}");
 
     other.click("#phrases tbody button").await;
-    other.until("document.querySelector('#headline')?.innerText.includes('Rank')", PATIENCE).await;
+    other.until("document.querySelector('#headline')?.innerText.includes('Rank')", TIMEOUT).await;
     let headline = other.text("#headline").await;
     assert!(headline.contains("Times\n50\n") && headline.contains("Rank\n1 of "), "{headline}");
     let errors = browser.console_errors().await;
@@ -131,21 +131,21 @@ async fn answers_stay_while_the_relay_is_away() {
     tab.joined().await;
     asked(&tab, "sea").await;
     let is_shown = "document.querySelector('#headline') && document.querySelector('#concordance tr[dir]')";
-    tab.until(is_shown, PATIENCE).await;
+    tab.until(is_shown, TIMEOUT).await;
     tab.type_into("#phrase", " and more").await;
     relay.kill();
-    tab.until("document.querySelector('#connection.waiting')", PATIENCE).await;
+    tab.until("document.querySelector('#connection.waiting')", TIMEOUT).await;
     let is_there = format!("{is_shown} && document.querySelector('#phrase').value == 'sea and more'");
-    tab.until(&is_there, PATIENCE).await;
+    tab.until(&is_there, TIMEOUT).await;
     relay.restart().await;
-    tab.until("document.querySelector('#connection.good')", PATIENCE).await;
+    tab.until("document.querySelector('#connection.good')", TIMEOUT).await;
     assert!(tab.run(&format!("return Boolean({is_there})")).await.as_bool().unwrap());
 }
 
 /// The word list goes by the rules that somebody chose where texts come in, and so does its link.
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn words_are_listed_by_ones_own_rules() {
+async fn words_are_listed_with_custom_rules() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
     for (name, text) in [("lettre", "L’école, une école de 1815"), ("essai", "Ecole de musique")] {
@@ -159,13 +159,13 @@ async fn words_are_listed_by_ones_own_rules() {
         format!("{rows}.join('|').startsWith('{expected}')")
     };
     tab.click("#tab-words").await;
-    tab.until(&list("de 2 250,000 2 "), PATIENCE).await;
+    tab.until(&list("de 2 250,000 2 "), TIMEOUT).await;
     tab.click("#method summary").await;
     tab.click(".rules summary").await;
     for option in [1, 2, 3] {
         tab.click(&format!(".rules fieldset label:nth-of-type({option})")).await;
     }
-    tab.until(&list("ecole 3 428,571 2 "), PATIENCE).await;
+    tab.until(&list("ecole 3 428,571 2 "), TIMEOUT).await;
     tab.has_no_barriers("frequent").await;
     tab.click("#tab-words").await;
     let address = tab.run("return location.href").await.as_str().unwrap().to_owned();
@@ -187,20 +187,20 @@ async fn a_view_only_link_shows_figures_and_neither_lines_nor_phrases() {
     let watch = Invitation::new(&token, &"lobby".parse().unwrap(), Permission::View, None);
     let browser = Browser::start().await;
     let watching = browser.open(&format!("{}?phrases=2#{watch}", relay.link())).await;
-    watching.until("document.querySelector('#phrases')?.innerText.includes('View-only')", PATIENCE).await;
+    watching.until("document.querySelector('#phrases')?.innerText.includes('View-only')", TIMEOUT).await;
 
     let texts = room.get("documents").await.unwrap().ok().json();
     let ids: Vec<_> = texts["documents"].as_array().unwrap().iter().map(|text| &text["id"]).collect();
     room.post_json("jobs", &json!({ "documents": ids, "sequence": 2 })).await.unwrap().ok();
     watching.goto(&format!("{}#{watch}", relay.link())).await;
     watching
-        .until("document.querySelector('#job-state')?.innerText.includes('2-word phrases')", PATIENCE)
+        .until("document.querySelector('#job-state')?.innerText.includes('2-word phrases')", TIMEOUT)
         .await;
-    watching.until("document.querySelector('#job')?.dataset.state == 'done'", PATIENCE).await;
+    watching.until("document.querySelector('#job')?.dataset.state == 'done'", TIMEOUT).await;
     assert_eq!(watching.run("return document.body.innerText.includes('old ship')").await, json!(false));
 
     asked(&watching, "sea").await;
-    watching.until("document.querySelector('#dispersion')?.innerText.includes('voyage')", PATIENCE).await;
+    watching.until("document.querySelector('#dispersion')?.innerText.includes('voyage')", TIMEOUT).await;
     let text =
         "return document.querySelector('#concordance, #collocates, #dispersion td button, #dispersion svg')";
     assert_eq!(watching.run(text).await, json!(null));
@@ -219,9 +219,9 @@ async fn trends_and_variety_have_plots_with_tables_behind_them() {
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     asked(&tab, "ship").await;
-    tab.until("document.querySelectorAll('#grouped tbody tr').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#grouped tbody tr').length == 3", TIMEOUT).await;
     tab.choose("#by", "year").await;
-    tab.until("document.querySelectorAll('#grouped .point').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#grouped .point').length == 3", TIMEOUT).await;
     tab.click("#grouped summary").await;
     assert!(tab.text("#grouped tbody").await.starts_with("1815"));
     tab.has_no_barriers("word").await;
@@ -229,13 +229,13 @@ async fn trends_and_variety_have_plots_with_tables_behind_them() {
     assert!(address.contains("?word=ship&by=year"), "{address}");
 
     tab.click("#tab-variety").await;
-    tab.until("document.querySelectorAll('#variety .figures tbody tr').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#variety .figures tbody tr').length == 3", TIMEOUT).await;
     assert!(tab.text("#variety tbody").await.contains('–'), "no text has 1,000 words");
     tab.choose("#variety select", "100").await;
-    tab.until("document.querySelector('#variety tbody').innerText.includes('0.09')", PATIENCE).await;
+    tab.until("document.querySelector('#variety tbody').innerText.includes('0.09')", TIMEOUT).await;
     tab.click("#variety .explained .small").await;
     assert!(tab.text("#variety .formulas").await.contains('/'));
-    tab.until("document.querySelector('#zipf .point')", PATIENCE).await;
+    tab.until("document.querySelector('#zipf .point')", TIMEOUT).await;
     tab.has_no_barriers("variety").await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
@@ -255,7 +255,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     let (tab, other) = (browser.open(&relay.link()).await, browser.open(&relay.link()).await);
     tab.joined().await;
     tab.click("#describe summary").await;
-    tab.until("document.querySelectorAll('#describe input[type=checkbox]').length == 3", PATIENCE).await;
+    tab.until("document.querySelectorAll('#describe input[type=checkbox]').length == 3", TIMEOUT).await;
     assert_eq!(tab.run("return document.querySelectorAll('#ask-texts select').length").await, 0);
 
     tab.type_into("#field", "author").await;
@@ -272,7 +272,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
             &format!(
                 "[...document.querySelectorAll('#documents input')].some((cell) => cell.value == '{value}')"
             ),
-            PATIENCE,
+            TIMEOUT,
         )
         .await;
     }
@@ -282,24 +282,24 @@ async fn texts_are_described_chosen_and_compared_by_group() {
 
     // Others see it at once.
     let menu = "document.querySelector('#ask-texts select')?.textContent";
-    other.until(&format!("{menu} == 'Author: allAda <b>, 2 textsBo, 1 text'"), PATIENCE).await;
+    other.until(&format!("{menu} == 'Author: allAda <b>, 2 textsBo, 1 text'"), TIMEOUT).await;
     asked(&other, "sea").await;
     let headline =
         |texts: &str| format!("document.querySelector('#headline')?.innerText.includes('Texts\\n{texts}')");
-    other.until(&headline("3 of 3"), PATIENCE).await;
+    other.until(&headline("3 of 3"), TIMEOUT).await;
     other.choose("#ask-texts select", "Ada <b>").await;
-    other.until(&headline("2 of 2"), PATIENCE).await;
+    other.until(&headline("2 of 2"), TIMEOUT).await;
     assert_eq!(other.text("#word .asked").await, "“sea” · Ada <b>");
     let address = other.run("return location.href").await.as_str().unwrap().to_owned();
     assert!(address.contains("texts=author%3DAda"), "{address}");
     tab.goto(&address).await;
-    tab.until(&headline("2 of 2"), PATIENCE).await;
+    tab.until(&headline("2 of 2"), TIMEOUT).await;
     assert!(tab.text("#ask-texts summary").await.contains("In 2 of 3 texts"));
     tab.has_no_barriers("group").await;
 
     // The first two groups stand there already.
     tab.click("#tab-keywords").await;
-    tab.until("document.querySelectorAll('#typical-words caption').length == 2", PATIENCE).await;
+    tab.until("document.querySelectorAll('#typical-words caption').length == 2", TIMEOUT).await;
     let sides = tab.text("#typical-words .charts").await;
     assert!(sides.contains("Keywords of Ada <b>") && sides.contains("Keywords of Bo"), "{sides}");
     let errors = browser.console_errors().await;
@@ -309,28 +309,28 @@ async fn texts_are_described_chosen_and_compared_by_group() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn stop_words_are_hidden_until_somebody_shows_them() {
+async fn stop_words_are_hidden_by_default() {
     let relay = TestRelay::start(1).await;
     store(&relay.room()).await;
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     tab.click("#tab-phrases").await;
-    tab.until(&format!("{ROWS}[0] == 'the old ship'"), PATIENCE).await;
+    tab.until(&format!("{ROWS}[0] == 'the old ship'"), TIMEOUT).await;
     tab.click("#phrases .hiding summary").await;
     let english = "[...document.querySelectorAll('#phrases .hiding label')].find((label) => label.innerText.startsWith('English'))";
-    tab.until(english, PATIENCE).await;
+    tab.until(english, TIMEOUT).await;
     tab.run(&format!("{english}.click()")).await;
-    tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), PATIENCE)
+    tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), TIMEOUT)
         .await;
     assert!(tab.text("#phrases .hiding p").await.contains("common English words"));
 
     // The next time too.
     tab.reload().await;
-    tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), PATIENCE)
+    tab.until(&format!("{ROWS}.length && !{ROWS}.some((phrase) => phrase.startsWith('the '))"), TIMEOUT)
         .await;
     tab.click("#phrases .hiding p button").await;
-    tab.until(&format!("{ROWS}[0] == 'the old ship'"), PATIENCE).await;
+    tab.until(&format!("{ROWS}[0] == 'the old ship'"), TIMEOUT).await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
     browser.close().await;
@@ -352,17 +352,17 @@ async fn given_words_are_tabulated_by_text_and_by_year() {
     tab.click("#tab-frequencies").await;
     // U+E007 is the Enter key.
     tab.type_into("#frequencies-input", "sea, old ship\u{e007}").await;
-    tab.until(&shows("word diary garden voyage sea 0 83,333 100,000 old ship 200,000 0 100,000"), PATIENCE)
+    tab.until(&shows("word diary garden voyage sea 0 83,333 100,000 old ship 200,000 0 100,000"), TIMEOUT)
         .await;
     tab.screenshot("frequencies").await;
     tab.has_no_barriers("frequencies").await;
     tab.choose("#frequencies select", "year").await;
     tab.click("#frequencies [type=checkbox]").await;
     let by_year = shows("word 1815 1820 1832 sea 30 40 0 old ship 30 0 20");
-    tab.until(&by_year, PATIENCE).await;
+    tab.until(&by_year, TIMEOUT).await;
 
     let other = browser.open(tab.run("return location.href").await.as_str().unwrap()).await;
-    other.until(&by_year, PATIENCE).await;
+    other.until(&by_year, TIMEOUT).await;
     assert_eq!(other.run("return document.querySelector('#frequencies-input').value").await, "sea, old ship");
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");

@@ -7,7 +7,7 @@ use serde_json::json;
 use std::collections::VecDeque;
 use std::process::Command;
 use tempfile::TempDir;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Process, Tab, TestRelay, until, wordraft_binary};
 
 const README: &str = include_str!("../../../../README.md");
@@ -74,7 +74,7 @@ impl Reader {
         };
         let find = "return [...document.querySelectorAll('a, button:enabled')]
             .find((control) => control.checkVisibility() && control.innerText == arguments[0])?.id";
-        let id = until(name, PATIENCE, async || {
+        let id = until(name, TIMEOUT, async || {
             tab.run_with(find, vec![json!(name)]).await.as_str().map(str::to_owned).ok_or("no such control")
         });
         tab.click(&format!("#{}", id.await)).await;
@@ -89,7 +89,7 @@ fn output(command: &mut Command) -> String {
 
 async fn shows(tab: &Tab, selector: &str, text: &str) {
     let texts = format!("[...document.querySelectorAll({})].map((it) => it.innerText)", json!(selector));
-    tab.until(&format!("{texts}.some((text) => text.includes({}))", json!(text)), PATIENCE).await;
+    tab.until(&format!("{texts}.some((text) => text.includes({}))", json!(text)), TIMEOUT).await;
 }
 
 async fn take_picture(tab: &Tab, name: &str, height: u32) {
@@ -136,13 +136,13 @@ async fn the_first_five_minutes_work_as_written() {
     reader.click(&second).await;
     let has_counted = format!("{}.querySelector('.done')", share_of(&leader));
     first
-        .until(&format!("{has_counted} && document.querySelectorAll('#parts .done').length > 5"), PATIENCE)
+        .until(&format!("{has_counted} && document.querySelectorAll('#parts .done').length > 5"), TIMEOUT)
         .await;
     second.close().await;
     shows(&first, "#election li", &leader).await;
     shows(&first, "#election li", "With its own vote").await;
-    first.until(&format!("{}.innerText.includes('reassigned')", share_of(&leader)), PATIENCE).await;
-    first.until("document.querySelectorAll('#parts .done').length > 9", PATIENCE).await;
+    first.until(&format!("{}.innerText.includes('reassigned')", share_of(&leader)), TIMEOUT).await;
+    first.until("document.querySelectorAll('#parts .done').length > 9", TIMEOUT).await;
     take_picture(&first, "readme-election", 920).await;
     let (words, local) = (total(&first).await, reader.next_command());
     assert_eq!(first.text("#parts code").await, local.replace(PROGRAM, "wordraft"));
@@ -155,7 +155,7 @@ async fn the_first_five_minutes_work_as_written() {
         (Process::start("node", reader.shell(node)), node.split('"').nth(1).expect("a name"));
     shows(&first, "#voters .who, #helpers li", name).await;
     reader.click(&first).await;
-    first.until(&format!("{}.querySelector('.done')", share_of(name)), PATIENCE).await;
+    first.until(&format!("{}.querySelector('.done')", share_of(name)), TIMEOUT).await;
     assert_eq!(total(&first).await, words);
     assert!(reader.instructions.is_empty(), "the test leaves out {:?}", reader.instructions);
 
@@ -165,7 +165,7 @@ async fn the_first_five_minutes_work_as_written() {
     first.goto(&(reader.relay.link() + example::ANSWER)).await;
     shows(&first, "#trend .asked", &answer).await;
     first.goto(&reader.relay.link()).await;
-    first.until("document.querySelector('#most-frequent tbody th')?.innerText == 'herring'", PATIENCE).await;
+    first.until("document.querySelector('#most-frequent tbody th')?.innerText == 'herring'", TIMEOUT).await;
     shows(&first, "#job-title", "All 30 texts").await;
     first.screenshot("example-room").await;
     let errors = browser.console_errors().await;

@@ -1,7 +1,7 @@
 //! What a tab recorded in Wasm is replayed by the native program, to the same bytes.
 
 use std::fs;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, TestRelay, Text, wordraft};
 
 #[tokio::test]
@@ -18,7 +18,7 @@ async fn a_tabs_recording_gives_the_same_bytes_natively() {
     cluster.make_leader(&node).await;
     let text = Text::generate(3 << 20, 11);
     tab.drop_files("#drop", &[text.path()]).await;
-    tab.until("document.querySelector('#job[data-state=done]')", PATIENCE).await;
+    tab.until("document.querySelector('#job[data-state=done]')", TIMEOUT).await;
 
     tab.click("#to-cluster").await;
     tab.click("#cluster-details summary").await;
@@ -32,7 +32,7 @@ async fn a_tabs_recording_gives_the_same_bytes_natively() {
 
     // A tab that was stopped still has it, with its end.
     tab.leave().await;
-    tab.until("document.querySelector('.notice')", PATIENCE).await;
+    tab.until("document.querySelector('.notice')", TIMEOUT).await;
     tab.screenshot("stopped-recording").await;
     fs::write(&file, tab.download(".notice .recording").await).unwrap();
     let told = wordraft(&["replay", path], b"").await.output();

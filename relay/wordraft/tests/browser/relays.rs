@@ -4,7 +4,7 @@ use rcgen::{KeyPair, PublicKeyData as _};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
 use sha2::{Digest as _, Sha256};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{Machine, leader, start_all};
 use testkit::{Browser, Tab, wordraft};
 
@@ -24,7 +24,7 @@ async fn a_page_keeps_working_when_its_machine_is_dead() {
     let viewer = browser.open(links.lines().next().unwrap()).await;
     viewer.element("#documents .name").await;
     let has_loaded = "performance.getEntriesByType('resource').some((it) => /keys/i.test(it.name))";
-    tab.until(has_loaded, PATIENCE).await;
+    tab.until(has_loaded, TIMEOUT).await;
 
     machines[0].process().kill();
     put(&tab, "moved").await;
@@ -38,12 +38,12 @@ async fn a_page_keeps_working_when_its_machine_is_dead() {
     tab.element("#concordance tr[dir]").await;
     add_files_without_workers(&tab).await;
     tab.click("#to-keys").await;
-    tab.until("document.querySelector('#keys')?.innerText.includes('moved')", PATIENCE).await;
+    tab.until("document.querySelector('#keys')?.innerText.includes('moved')", TIMEOUT).await;
     tab.click("#to-cluster").await;
     tab.element("#members").await;
     tab.screenshot("moved-cluster").await;
     machines[2].room().post("documents?name=shore", "the sea").await.unwrap().ok();
-    viewer.until("document.querySelector('#documents').innerText.includes('shore')", PATIENCE).await;
+    viewer.until("document.querySelector('#documents').innerText.includes('shore')", TIMEOUT).await;
 
     let elsewhere = tab.run("return document.querySelector('#moved a').href").await;
     browser.open(elsewhere.as_str().unwrap()).await.joined().await;
@@ -58,7 +58,7 @@ async fn add_files_without_workers(tab: &Tab) {
         path
     });
     tab.drop_files("#drop", &[&files[0], &files[1]]).await;
-    tab.until("document.querySelector('#total-words')?.textContent == '2'", PATIENCE).await;
+    tab.until("document.querySelector('#total-words')?.textContent == '2'", TIMEOUT).await;
     let (problem, elsewhere) = (tab.text(".problem").await, tab.text("#moved a").await);
     assert!(problem.contains("wood.html") && problem.contains(&elsewhere), "{problem}");
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 use testkit::cluster::members;
-use testkit::wait::{PATIENCE, until};
+use testkit::wait::{TIMEOUT, until};
 use testkit::{Browser, TestRelay, wordraft};
 
 #[tokio::test]
@@ -38,7 +38,7 @@ async fn an_open_tab_joins_the_restored_cluster_by_itself() {
 /// Two phones, and the one that leaves had the only vote.
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn tabs_without_a_disk_go_on_when_the_first_of_them_is_closed() {
+async fn diskless_tabs_continue_when_the_first_is_closed() {
     let relay = TestRelay::start(0).await;
     let browser = Browser::start_without_disk().await;
     let first = browser.open(&relay.link()).await;
@@ -50,7 +50,7 @@ async fn tabs_without_a_disk_go_on_when_the_first_of_them_is_closed() {
     relay.room().put("kv/colour", "red").await.expect("an answer").ok();
 
     first.close().await;
-    until("a change that the other one takes", PATIENCE * 3, async || {
+    until("a change that the other one takes", TIMEOUT * 3, async || {
         match relay.room().put("kv/size", "small").await {
             Ok(answer) if answer.status < 300 => Ok(()),
             other => Err(format!("{:?}", other.map(|answer| answer.text()))),

@@ -1,7 +1,7 @@
 //! The page's download size stays within its budget, and what not every visitor needs is loaded on demand.
 
 use serde_json::json;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, TestRelay};
 
 /// Kilobytes with Brotli and with gzip, for the files whose names contain one of the strings.
@@ -66,7 +66,7 @@ async fn views_and_counting_workers_are_loaded_on_demand() {
 
     relay.kill();
     tab.click("#to-keys").await;
-    tab.until("document.querySelector('#keys .unloaded')?.innerText.includes('when the relay')", PATIENCE)
+    tab.until("document.querySelector('#keys .unloaded')?.innerText.includes('when the relay')", TIMEOUT)
         .await;
     tab.has_no_barriers("unloaded").await;
     relay.restart().await;

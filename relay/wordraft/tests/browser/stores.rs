@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, TestRelay, Text, archive};
 
 /// All files of the browser's private file system.
@@ -62,7 +62,7 @@ async fn the_store_of_a_tab_of_every_release_opens_whole() {
         tab.run_with(WRITE_FILES, vec![saved["files"].clone()]).await;
         tab.goto(&relay.link()).await;
         tab.joined().await;
-        tab.until(COUNTED, PATIENCE).await;
+        tab.until(COUNTED, TIMEOUT).await;
         assert_eq!(tab.run(LOOK).await, saved["page"]);
         opened += 1;
     }
@@ -81,7 +81,7 @@ async fn a_store_is_made() {
     tab.joined().await;
     let text = Text::generate(40_000, 1);
     tab.drop_files("#drop", &[text.path()]).await;
-    tab.until(COUNTED, PATIENCE).await;
+    tab.until(COUNTED, TIMEOUT).await;
     tab.run("return wordraft.putAll([['colour', 'red'], ['empty', ''], ['colour', 'green 👍🏽']])").await;
     let page = tab.run(LOOK).await;
     tab.goto(&format!("http://127.0.0.1:{}/livez", relay.port())).await;

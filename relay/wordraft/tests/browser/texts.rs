@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use std::path::{Path, PathBuf};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestRelay};
 
 const CELLS: &str = "[...document.querySelectorAll('#documents input')].map((cell) => cell.value).join()";
@@ -30,7 +30,7 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     tab.element("#job[data-state=done]").await;
     tab.has_no_barriers("suggestion").await;
     tab.click("#use-names").await;
-    tab.until(&format!("{CELLS} == 'Ash,1901,Ash,1902,Elm,1903'"), PATIENCE).await;
+    tab.until(&format!("{CELLS} == 'Ash,1901,Ash,1902,Elm,1903'"), TIMEOUT).await;
     // U+E007 is the Enter key.
     tab.type_into("#phrase", "sea, ship\u{e007}").await;
     let heading = "“sea” is most common in 1902, “ship” in 1901";
@@ -46,7 +46,7 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     assert_eq!((&png[1..4], &png[16..20]), (&b"PNG"[..], &2400_u32.to_be_bytes()[..]));
     std::fs::write(testkit::screenshots().join("saved-trend.png"), png).unwrap();
     tab.click("#trend .series-1 .clickable:nth-of-type(3) circle").await;
-    tab.until("document.querySelectorAll('#point .place').length == 4", PATIENCE).await;
+    tab.until("document.querySelectorAll('#point .place').length == 4", TIMEOUT).await;
     assert!(tab.text("#point .name").await.contains("Elm 1903"));
     tab.has_no_barriers("passages-of-a-point").await;
     tab.click("#trend details summary").await;
@@ -72,7 +72,7 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     tab.run(paste).await;
     assert!(tab.text(".problem").await.starts_with("1 pasted line was left out"));
     let other = browser.open(&relay.link()).await;
-    other.until(&format!("{CELLS} == 'Ashby,1901,Oak,1950,=Yew,1960'"), PATIENCE).await;
+    other.until(&format!("{CELLS} == 'Ashby,1901,Oak,1950,=Yew,1960'"), TIMEOUT).await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }
@@ -83,11 +83,11 @@ async fn a_new_room_answers_questions_and_only_browsers_are_its_members() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = browser.open(&relay.link().replace("lobby", "other")).await;
     tab.click("#example-words").await;
-    tab.until(&format!("{WORDS}[0] == 'herring'"), PATIENCE).await;
+    tab.until(&format!("{WORDS}[0] == 'herring'"), TIMEOUT).await;
     tab.click("#most-frequent tbody button").await;
     assert_eq!(tab.text("#concordance .place").await.to_lowercase(), "herring");
     tab.click("#to-cluster").await;
-    tab.until("document.querySelectorAll('#voters li, #helpers li').length == 1", PATIENCE).await;
+    tab.until("document.querySelectorAll('#voters li, #helpers li').length == 1", TIMEOUT).await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }
@@ -101,7 +101,7 @@ async fn a_text_added_twice_is_listed_once_and_its_bars_become_a_picture() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = open(&browser, &relay).await;
     let stored = async |texts: usize| {
-        testkit::until("stored texts", PATIENCE, async || {
+        testkit::until("stored texts", TIMEOUT, async || {
             let list = relay.room().get("documents").await.unwrap().ok().text();
             if list.matches("rose.txt").count() == texts { Ok(()) } else { Err(list) }
         })
@@ -148,7 +148,7 @@ async fn files_are_taken_before_the_application_has_loaded() {
     assert!(tab.text("#shell [role=status]").await.starts_with("Your files will be added"));
     tab.run("arrive()").await;
     let names = "[...document.querySelectorAll('#documents .name')].map((name) => name.innerText).join()";
-    tab.until(&format!("{names} == 'chosen.txt,dropped.txt'"), PATIENCE).await;
+    tab.until(&format!("{names} == 'chosen.txt,dropped.txt'"), TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -162,7 +162,7 @@ async fn a_draft_survives_the_first_text_of_another_member() {
     tab.element("#documents .name").await;
     tab.click(".paste button").await;
     assert_eq!(tab.text("#job[data-state=done] #job-title").await, "My essay so far …");
-    tab.until("!document.querySelector('#pasted')", PATIENCE).await;
+    tab.until("!document.querySelector('#pasted')", TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -182,26 +182,26 @@ async fn the_example_answers_questions_without_its_common_words() {
     // A link hides what its sender saw hidden, and a link of an earlier release hides nothing.
     let first = |word: &str| format!("document.querySelector('#frequent tbody th')?.innerText == '{word}'");
     tab.click("#tab-words").await;
-    tab.until(&first("herring"), PATIENCE).await;
+    tab.until(&first("herring"), TIMEOUT).await;
     let linked = browser.open(tab.run("return location.href").await.as_str().unwrap()).await;
-    linked.until(&first("herring"), PATIENCE).await;
+    linked.until(&first("herring"), TIMEOUT).await;
     linked.goto(&format!("{}?frequent=words", relay.link())).await;
-    linked.until(&first("the"), PATIENCE).await;
+    linked.until(&first("the"), TIMEOUT).await;
     linked.click("#totals").await;
     assert_eq!(linked.text("#job-title").await, "Invented example, 30 texts");
     assert_eq!(linked.text("#most-frequent tbody th").await, "the");
     linked.close().await;
 
     let other = browser.open(&relay.link()).await;
-    other.until(&format!("{WORDS}.includes('herring') && !{WORDS}.includes('the')"), PATIENCE).await;
+    other.until(&format!("{WORDS}.includes('herring') && !{WORDS}.includes('the')"), TIMEOUT).await;
     assert!(other.text("#most-frequent .hiding").await.contains("Hidden: common English words."));
     assert!(other.text("#job-state").await.contains("started by"), "it is not this tab's count");
     other.has_no_barriers("example").await;
     other.click("#most-frequent .hiding p button").await;
-    other.until(&format!("{WORDS}[0] == 'the'"), PATIENCE).await;
+    other.until(&format!("{WORDS}[0] == 'the'"), TIMEOUT).await;
     other.click("#most-frequent tbody button").await;
     other
-        .until("document.querySelector('#concordance .place')?.innerText.toLowerCase() == 'the'", PATIENCE)
+        .until("document.querySelector('#concordance .place')?.innerText.toLowerCase() == 'the'", TIMEOUT)
         .await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
@@ -221,7 +221,7 @@ async fn a_room_in_memory_starts_over_with_answers_about_its_new_texts() {
         tab.click("#tab-words").await;
         let words =
             "[...document.querySelectorAll('#frequent tbody th')].map((word) => word.innerText).join()";
-        tab.until(&format!("{words} == '{word}'"), PATIENCE).await;
+        tab.until(&format!("{words} == '{word}'"), TIMEOUT).await;
         tab.close().await;
     }
 }
@@ -247,9 +247,6 @@ async fn people_see_their_own_count_and_who_deleted_their_text() {
     let is_essay = |text: &&serde_json::Value| text["name"].as_str().unwrap().starts_with("my own");
     let essay = listed["documents"].as_array().unwrap().iter().find(is_essay).unwrap();
     relay.room().delete(&format!("documents/{}", essay["id"].as_str().unwrap())).await.unwrap().ok();
-    tab.until(
-        "document.querySelector('.problem li')?.innerText.endsWith('deleted my own essay …')",
-        PATIENCE,
-    )
-    .await;
+    tab.until("document.querySelector('.problem li')?.innerText.endsWith('deleted my own essay …')", TIMEOUT)
+        .await;
 }

@@ -6,7 +6,7 @@ use axum::routing::get;
 use serde_json::json;
 use std::io::Write as _;
 use testkit::browser::{Scheme, Screen};
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Browser, until};
 use tokio::net::TcpListener;
 
@@ -75,7 +75,7 @@ async fn tabs_of_a_browser_share_storage_and_locks_and_die_alone() {
 
     first.crash().await;
     assert_eq!(second.run("return ask('append')").await, json!(3), "the second tab lives on");
-    until("a lock that the crash left free", PATIENCE, async || {
+    until("a lock that the crash left free", TIMEOUT, async || {
         second.reload().await;
         let held = second.run("return ask('held')").await;
         if held == json!(true) { Ok(()) } else { Err(held) }
@@ -90,7 +90,7 @@ async fn tabs_of_a_browser_share_storage_and_locks_and_die_alone() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_test_does_in_a_tab_what_people_do() {
+async fn the_test_browser_performs_user_actions() {
     let url = serve().await;
     let browser = Browser::start().await;
     let tab = browser.open(&url).await;
@@ -100,7 +100,7 @@ async fn a_test_does_in_a_tab_what_people_do() {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     write!(file, "the quick brown fox").unwrap();
     tab.drop_files("#dropped", &[file.path()]).await;
-    tab.until("document.querySelector('#dropped').textContent === 'the quick brown fox'", PATIENCE).await;
+    tab.until("document.querySelector('#dropped').textContent === 'the quick brown fox'", TIMEOUT).await;
 
     assert!(browser.console_errors().await.is_empty());
     tab.run("console.error('something is wrong')").await;
@@ -136,15 +136,15 @@ async fn a_tab_is_hidden_and_shown_without_the_others() {
     let tab = browser.open(&url).await;
     let other = browser.open(&url).await;
     tab.set_hidden(true).await;
-    tab.until("document.visibilityState === 'hidden'", PATIENCE).await;
+    tab.until("document.visibilityState === 'hidden'", TIMEOUT).await;
     assert_eq!(other.run("return document.visibilityState").await, json!("visible"));
     tab.set_hidden(false).await;
-    tab.until("document.visibilityState === 'visible'", PATIENCE).await;
+    tab.until("document.visibilityState === 'visible'", TIMEOUT).await;
 }
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_frozen_page_stands_still_until_it_is_thawed() {
+async fn a_frozen_page_is_paused_until_it_is_thawed() {
     let url = serve().await;
     let browser = Browser::start().await;
     let tab = browser.open(&url).await;
@@ -163,7 +163,7 @@ async fn no_process_outlives_its_browser() {
     let profile = browser.profile().display().to_string();
     assert!(!processes_with(&profile).is_empty());
     drop(browser);
-    until("the end of all its processes", PATIENCE, async || match processes_with(&profile) {
+    until("the end of all its processes", TIMEOUT, async || match processes_with(&profile) {
         alive if alive.is_empty() => Ok(()),
         alive => Err(alive),
     })

@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use testkit::cli::wordraft_binary;
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::{Answer, Browser, Cluster, Tab, TestNode, TestRelay, Text, until};
 
 /// Answers after each step, before the next.
 const PROGRESS: u64 = 100;
 
-/// Nobody waits longer for an answer, whatever is being replaced.
+/// The longest that a request may take during the upgrade.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
 const TEXT_BYTES: u64 = 1_000_000;
@@ -113,7 +113,7 @@ impl World {
         let text = Text::generate(TEXT_BYTES, self.texts);
         let body = std::fs::read(text.path()).expect("a file of the test");
         let room = self.servers[0].1.room();
-        let job = until("a count that has begun", PATIENCE, async || {
+        let job = until("a count that has begun", TIMEOUT, async || {
             let document = accepted(room.post("documents?name=text", body.clone()).await)?;
             let job = json!({ "documents": [document["id"]] });
             accepted(room.post_json("jobs", &job).await)
@@ -149,7 +149,7 @@ fn released() -> PathBuf {
 
 #[tokio::test]
 #[ignore = "it needs an earlier release: cargo xtask upgrade-test"]
-async fn nobody_notices_an_upgrade() {
+async fn an_upgrade_does_not_disturb_open_tabs() {
     let rounds = std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(20);
     let (old, new) = (released(), wordraft_binary());
     for round in 1..=rounds {

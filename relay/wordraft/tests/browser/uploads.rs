@@ -1,7 +1,7 @@
 //! A tab whose relay is killed while it brings a text.
 
 use std::time::Duration;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::line::Quality;
 use testkit::{Browser, SlowLine, TestRelay, Text};
 
@@ -14,7 +14,7 @@ const STORED: &str = "(document.querySelector('.progress progress[value]')?.valu
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_tab_goes_on_with_its_text_when_the_relay_is_back() {
+async fn a_tab_resumes_its_upload_when_the_relay_is_back() {
     let mut relay = TestRelay::start(1).await;
     let line = SlowLine::start(relay.port(), LINE).await;
     let text = Text::generate(15_000_000, 9);
@@ -23,14 +23,14 @@ async fn a_tab_goes_on_with_its_text_when_the_relay_is_back() {
     tab.joined().await;
     let before = line.bytes();
     tab.drop_files("#drop", &[text.path()]).await;
-    tab.until(&format!("{STORED} > 4_000_000"), PATIENCE).await;
+    tab.until(&format!("{STORED} > 4_000_000"), TIMEOUT).await;
     relay.kill();
     relay.restart().await;
     let total = format!(
         "document.querySelector('#job[data-state=done] #total-words')?.textContent.replaceAll(',', '') === '{}'",
         text.total
     );
-    tab.until(&total, PATIENCE).await;
+    tab.until(&total, TIMEOUT).await;
     // What was under way is sent again; the tab may take in what the relay's node counts, and brings results.
     let sent = line.bytes() - before;
     assert!(sent < text.bytes + (12 << 20), "{sent} bytes for a text of {}", text.bytes);

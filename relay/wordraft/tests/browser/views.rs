@@ -1,12 +1,12 @@
 //! The views and their addresses, and what *Cluster* shows of elections.
 
 use serde_json::json;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestNode, TestRelay, wordraft};
 
 async fn shows(tab: &Tab, view: &str, path: &str) {
     let shown = "[...document.querySelectorAll('.view')].filter((view) => view.checkVisibility()).map((view) => view.id)";
-    tab.until(&format!("String({shown}) == '{view}' && location.pathname == '{path}'"), PATIENCE).await;
+    tab.until(&format!("String({shown}) == '{view}' && location.pathname == '{path}'"), TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -27,7 +27,7 @@ async fn each_view_has_an_address_and_the_tab_stays_a_member() {
     assert_eq!(tab.run("return document.title").await, "Keys · lobby · wordraft");
     tab.run("history.go(-2)").await;
     shows(&tab, "texts", "/r/lobby").await;
-    tab.until("window.isSame && document.querySelector('#word .asked')?.innerText == '“rose”'", PATIENCE)
+    tab.until("window.isSame && document.querySelector('#word .asked')?.innerText == '“rose”'", TIMEOUT)
         .await;
 
     let address = format!("{}/cluster", relay.link());
@@ -41,7 +41,7 @@ async fn each_view_has_an_address_and_the_tab_stays_a_member() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
+async fn elections_are_explained_in_steps_and_a_handover_is_not_shown_as_a_failure() {
     let mut relay = TestRelay::start(3).await;
     let cluster = relay.cluster();
     let mut server = TestNode::start(&relay.link(), "Outpost");
@@ -59,8 +59,8 @@ async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
     }
 
     tab.click("[aria-label='Make leader: Outpost']").await;
-    tab.until(&step(1, "hands over to Outpost."), PATIENCE).await;
-    tab.until("document.querySelector('.lead h2').innerText == '★ Outpost leads'", PATIENCE).await;
+    tab.until(&step(1, "hands over to Outpost."), TIMEOUT).await;
+    tab.until("document.querySelector('.lead h2').innerText == '★ Outpost leads'", TIMEOUT).await;
     assert!(!tab.text("#timeline").await.contains("lost"));
     assert!(!relay.process().log().concat().contains("leader lost"));
     let names = tab
@@ -70,16 +70,16 @@ async fn elections_are_told_in_steps_and_a_handover_is_no_loss() {
     tab.run("window.announced = document.querySelector('#announcer p')").await;
 
     server.kill();
-    tab.until(&step(1, "Outpost, the leader, disconnects."), PATIENCE).await;
+    tab.until(&step(1, "Outpost, the leader, disconnects."), TIMEOUT).await;
     assert!(tab.text("#timeline").await.contains("Leader Outpost was lost"));
     let announced = "const now = document.querySelector('#announcer p'); return [now != announced, now.textContent.includes('leads in term')]";
     assert_eq!(tab.run(announced).await, json!([true, true]));
     // Two of the three other voters are needed, and the page names them.
-    tab.until(&step(3, "has 3 of 5."), PATIENCE).await;
-    tab.until("document.querySelectorAll('#diagram .yes').length == 2", PATIENCE).await;
+    tab.until(&step(3, "has 3 of 5."), TIMEOUT).await;
+    tab.until("document.querySelectorAll('#diagram .yes').length == 2", TIMEOUT).await;
     tab.screenshot("election").await;
     tab.click("#replay").await;
-    tab.until("document.querySelector('#voters .marked')?.innerText.includes('Vote for me')", PATIENCE).await;
+    tab.until("document.querySelector('#voters .marked')?.innerText.includes('Vote for me')", TIMEOUT).await;
     tab.click("[aria-label='Next step']").await;
     tab.click("#cluster-details summary").await;
     tab.has_no_barriers("election").await;

@@ -72,8 +72,8 @@ fn files_that_cannot_be_read_are_named() {
 }
 
 #[test]
-fn a_directory_one_may_not_enter_is_told() {
-    // Whoever runs the tests as root may enter everything.
+fn an_inaccessible_directory_is_reported() {
+    // Permissions do not apply to root.
     #[cfg(unix)]
     {
         use std::os::unix::fs::PermissionsExt as _;
@@ -122,7 +122,7 @@ fn errors_are_json_when_json_is_wanted() {
 }
 
 #[test]
-fn what_answers_but_is_no_relay_is_told_apart() {
+fn a_server_that_is_not_a_relay_is_recognised() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     let server = std::thread::spawn(move || {
@@ -211,7 +211,7 @@ fn help_begins_with_the_options_of_the_command() {
 }
 
 #[test]
-fn the_manual_tells_every_command_variable_and_exit_code() {
+fn the_manual_lists_every_command_variable_and_exit_code() {
     let page = String::from_utf8(wordraft(&["man"]).stdout).unwrap().replace('\\', "");
     for part in [
         "wordraft kv put",

@@ -110,7 +110,7 @@ async fn a_table_leaves_in_the_form_that_its_name_asks_for() {
 }
 
 #[tokio::test]
-async fn a_body_is_read_by_what_it_is_unless_it_is_to_be_taken_as_it_comes() {
+async fn a_body_is_read_by_its_kind_unless_it_is_marked_plain() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
     let post = async |path: &str, body: &[u8]| room.post(path, body.to_vec()).await.unwrap();

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use testkit::process::port_in;
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Process, TestRelay, cli, until, wordraft};
 
 const SECRET: &str = "open-sesame-and-then-some";
@@ -31,7 +31,7 @@ fn says(line: &str, message: &str, fields: &[(&str, &str)]) -> Option<()> {
 }
 
 #[tokio::test]
-async fn operators_read_what_happens_and_nobody_reads_secrets() {
+async fn logs_show_events_but_no_secrets() {
     let disk = tempfile::tempdir().unwrap();
     let path = |name: &str| disk.path().join(name).to_str().expect("a path of ASCII").to_owned();
     std::fs::write(path("secret"), SECRET).unwrap();
@@ -118,7 +118,7 @@ async fn the_journal_gets_levels_and_keeps_the_time_itself() {
     command.args(["relay", "--listen", "127.0.0.1:0", "--nodes", "0", "--log-level", "info", "--data"]);
     command.arg(disk.path()).env("JOURNAL_STREAM", format!("{}:{}", about.dev(), about.ino())).stderr(file);
     let mut relay = command.spawn().unwrap();
-    let line = until("a line in the journal", PATIENCE, async || {
+    let line = until("a line in the journal", TIMEOUT, async || {
         let text = std::fs::read_to_string(&log).unwrap();
         text.lines().next().map(str::to_owned).ok_or("nothing yet")
     });
@@ -157,7 +157,7 @@ async fn a_clock_that_is_a_day_ahead_is_reported_while_its_node_follows() {
     let clock = disk.path().join("clock");
     std::fs::write(&clock, "+25h").unwrap();
     let mut node = with_clock(&relay, &disk.path().join("node"), &clock);
-    until("the clock in the status", PATIENCE, async || {
+    until("the clock in the status", TIMEOUT, async || {
         let status = wordraft(&["--relay", &relay.link(), "status"], b"").await.output();
         let is_named = status.contains("The clock of Ash is 25 h ahead");
         if is_named { Ok(()) } else { Err(status) }
@@ -168,7 +168,7 @@ async fn a_clock_that_is_a_day_ahead_is_reported_while_its_node_follows() {
 
 #[tokio::test]
 #[ignore = "needs libfaketime: cargo xtask test operations"]
-async fn a_node_goes_on_logging_when_its_clock_is_set() {
+async fn a_node_keeps_logging_when_its_clock_is_set() {
     let relay = TestRelay::start(3).await;
     let disk = tempfile::tempdir().unwrap();
     let clock = disk.path().join("clock");
@@ -183,10 +183,10 @@ async fn a_node_goes_on_logging_when_its_clock_is_set() {
         let lines = told.filter_map(|line| serde_json::from_str::<Value>(line).ok());
         lines.filter_map(|line| line["timestamp"].as_str()?.split('-').next()?.parse().ok()).collect()
     };
-    let now = until("a leader in the log", PATIENCE, async || years().pop().ok_or("none")).await;
+    let now = until("a leader in the log", TIMEOUT, async || years().pop().ok_or("none")).await;
     for shift in [5, -5] {
         std::fs::write(&clock, format!("{shift:+}y")).unwrap();
-        until(&format!("a new leader in the log {shift} years later"), PATIENCE, async || {
+        until(&format!("a new leader in the log {shift} years later"), TIMEOUT, async || {
             // Who it is does not matter. One that has just taken over may refuse.
             let _transferred = relay.room().post("cluster/transfer", "").await;
             // Years of this kind have 365 days.

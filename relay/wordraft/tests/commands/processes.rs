@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use testkit::cluster::has_final_level;
 
 /// Longer than anything here takes on a busy machine: a test that waits for so long has failed.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A relay or node in its own process, asked to end when the test does.
 struct Process {
@@ -75,7 +75,7 @@ impl Process {
             if what(&status) {
                 return status;
             }
-            assert!(start.elapsed() < PATIENCE, "the cluster stays like this: {status}");
+            assert!(start.elapsed() < TIMEOUT, "the cluster stays like this: {status}");
             std::thread::sleep(Duration::from_millis(50));
         }
     }
@@ -143,7 +143,7 @@ fn the_leadership_is_handed_over() {
 }
 
 #[test]
-fn what_is_not_there_ends_with_5() {
+fn missing_things_exit_with_5() {
     let directory = tempfile::tempdir().unwrap();
     let relay = Process::relay(directory.path(), "1", &[]);
     relay.until_healthy(1);
@@ -184,7 +184,7 @@ fn data_that_cannot_be_written_is_named() {
 }
 
 #[test]
-fn a_room_with_a_secret_lets_in_whoever_has_the_whole_link() {
+fn a_room_with_a_secret_admits_the_full_link() {
     let directory = tempfile::tempdir().unwrap();
     let secret = directory.path().join("secret");
     std::fs::write(&secret, "open sesame\n").unwrap();
@@ -228,7 +228,7 @@ fn a_node_joins_and_answers_http_too() {
 }
 
 #[test]
-fn whoever_sends_a_large_text_gets_to_read_why_it_is_refused() {
+fn a_refused_large_upload_receives_the_reason() {
     let directory = tempfile::tempdir().unwrap();
     let relay = Process::relay(directory.path(), "1", &[]);
     let mut connection = TcpStream::connect(relay.started["listen"].as_str().unwrap()).unwrap();
@@ -263,7 +263,7 @@ fn sample(path: &Path, bytes: &str) -> Vec<u8> {
 }
 
 #[test]
-fn the_cluster_counts_what_one_process_counts() {
+fn cluster_counts_match_local_counts() {
     let directory = tempfile::tempdir().unwrap();
     let relay = Process::relay(&directory.path().join("relay"), "3", &[]);
     relay.until_healthy(3);

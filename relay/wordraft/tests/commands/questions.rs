@@ -92,7 +92,7 @@ async fn a_long_word_list_of_many_texts_is_exported_page_by_page() {
 
 /// By folder, by hand and from a table; then questions about some of them.
 #[tokio::test]
-async fn texts_are_described_and_chosen_by_what_is_said_about_them() {
+async fn texts_get_fields_and_are_chosen_by_them() {
     let folder = tempfile::tempdir().unwrap();
     for (path, text) in
         [("novels/emma.txt", "a ball"), ("novels/ulysses.txt", "a sea"), ("news/today.txt", "the ball")]
@@ -308,7 +308,7 @@ async fn answers_leave_as_tables() {
 }
 
 #[tokio::test]
-async fn what_is_nowhere_is_told_as_that() {
+async fn a_search_without_hits_says_so() {
     for (question, text, said) in [
         (&["find", "ocean"][..], "a sea", "\"ocean\" does not occur in these texts\n"),
         (&["collocates", "ocean"], "a sea", "\"ocean\" does not occur in these texts\n"),
@@ -323,7 +323,7 @@ async fn what_is_nowhere_is_told_as_that() {
 }
 
 #[tokio::test]
-async fn wrong_questions_are_told_what_is_wrong() {
+async fn invalid_questions_are_explained() {
     for (question, code, said) in [
         (&["find", "-"][..], 2, "contains no word"),
         (&["find", "sea", "--local"], 2, "<FILE>"),

@@ -95,7 +95,7 @@ async fn assert_damage_is_noticed(file: &Path, copy: &Path) {
 }
 
 #[tokio::test]
-async fn a_full_recording_ends_and_its_node_goes_on() {
+async fn a_full_recording_ends_and_its_node_continues() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("small.recording");
     let relay = TestRelay::start(1).await;

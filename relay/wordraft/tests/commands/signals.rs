@@ -5,7 +5,7 @@
 use rustix::process::{Pid, Signal, kill_process};
 use std::io::{PipeReader, Read as _};
 use std::process::Stdio;
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{TestRelay, cli, until};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
@@ -46,11 +46,11 @@ async fn a_signal_ends_a_command_whose_output_nobody_reads() {
                 output.read_exact(&mut [0]).unwrap();
             }
             let what = format!("a handler for {signal:?} in {arguments:?}");
-            until(&what, PATIENCE, async || if handles(pid, signal) { Ok(()) } else { Err("none") }).await;
+            until(&what, TIMEOUT, async || if handles(pid, signal) { Ok(()) } else { Err("none") }).await;
             drop(output);
             // It may have ended already.
             let _sent = kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal);
-            let ended = timeout(PATIENCE, command.wait()).await;
+            let ended = timeout(TIMEOUT, command.wait()).await;
             let ended = ended.unwrap_or_else(|_| panic!("{arguments:?} goes on after {signal:?}")).unwrap();
             assert!(ended.code().is_some_and(|code| codes.contains(&code)), "{arguments:?}: {ended}");
         }

@@ -8,7 +8,7 @@ use reqwest::{Client, StatusCode, header, redirect};
 use std::path::PathBuf;
 use std::process::Command;
 use tempfile::TempDir;
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Process, reserve_port, until, wordraft};
 use tokio::time::timeout;
 
@@ -47,7 +47,7 @@ impl Site {
 
     /// The certificate that the relay shows, in DER, once there is one other than `before`.
     async fn certificate(&self, issuer: &reqwest::Certificate, before: &[u8]) -> Vec<u8> {
-        until("another certificate", PATIENCE, async || {
+        until("another certificate", TIMEOUT, async || {
             // Somebody who was there before goes on with the session of then.
             let stranger = self.client(issuer);
             let answer = stranger.get(format!("https://{NAME}:{}/livez", self.port)).send().await;
@@ -106,16 +106,16 @@ async fn a_relay_gets_a_certificate_once() {
 
 #[tokio::test]
 #[ignore = "needs Pebble: cargo xtask test operations"]
-async fn an_order_goes_on_after_a_restart() {
+async fn an_order_resumes_after_a_restart() {
     install_provider();
     let site = Site::new();
     let authority = Pebble::start(site.port, 90 * A_DAY).await;
     let mut relay = site.start(&authority);
     let open = site.file("acme-order.json");
-    let order = until("an order", PATIENCE, async || std::fs::read(&open)).await;
+    let order = until("an order", TIMEOUT, async || std::fs::read(&open)).await;
     let issuer = authority.issuer().await;
     let certificate = site.certificate(&issuer, &[]).await;
-    until("the end of the order", PATIENCE, async || if open.exists() { Err("open") } else { Ok(()) }).await;
+    until("the end of the order", TIMEOUT, async || if open.exists() { Err("open") } else { Ok(()) }).await;
     relay.stop().await;
 
     // As it is when the relay is stopped before the certificate comes.
@@ -139,7 +139,7 @@ async fn a_certificate_is_renewed_while_the_relay_runs() {
 
 #[tokio::test]
 #[ignore = "needs Pebble: cargo xtask test operations"]
-async fn a_relay_without_a_certificate_says_why_and_goes_on() {
+async fn a_relay_without_a_certificate_says_why_and_keeps_running() {
     install_provider();
     let site = Site::new();
     // Nothing listens where it looks for the name.
@@ -171,7 +171,7 @@ async fn options_that_contradict_each_other_are_refused() {
         let data = tempfile::tempdir().unwrap();
         let arguments = ["relay", "--listen", "127.0.0.1:0", "--data", data.path().to_str().unwrap()];
         let arguments = [&arguments, &options[..]].concat();
-        let ended = timeout(PATIENCE, wordraft(&arguments, b"")).await.expect("it does not start");
+        let ended = timeout(TIMEOUT, wordraft(&arguments, b"")).await.expect("it does not start");
         assert_eq!(ended.code, Some(2), "{options:?}: {}", ended.stderr);
         assert!(ended.stderr.contains(said), "{options:?}: {}", ended.stderr);
     }

@@ -13,7 +13,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Gate, Hold, Process, TestRelay, Text, until, wordraft_binary};
 use words::Mode;
 
@@ -61,7 +61,7 @@ async fn start(relay: &TestRelay, run_task: RunTask) -> (NodeHandle, TempDir) {
 
 async fn add(node: &NodeHandle, text: String) -> DocumentId {
     let open = Request::OpenUpload { name: String::new(), retention: Retention::Keep, document: None };
-    let upload = until("an upload", PATIENCE, async || match node.request(open.clone()).await {
+    let upload = until("an upload", TIMEOUT, async || match node.request(open.clone()).await {
         Ok(Reply::UploadOpened { upload }) => Ok(upload),
         other => Err(format!("{other:?}")),
     });
@@ -102,14 +102,14 @@ async fn a_cancelled_count_frees_all_members_in_the_middle_of_their_tasks() {
         }
         for round in 0..rounds() {
             let job = submit(&nodes[round % 3].0, &documents).await;
-            until("a task without an end", PATIENCE, async || match ENDLESS.load(Ordering::SeqCst) {
+            until("a task without an end", TIMEOUT, async || match ENDLESS.load(Ordering::SeqCst) {
                 0 => Err("none yet"),
                 _ => Ok(()),
             })
             .await;
             let cancelled = Instant::now();
             nodes[(round + 1) % 3].0.request(Request::CancelJob { job }).await.expect("it is cancelled");
-            until("everybody to be free", PATIENCE, async || match ENDLESS.load(Ordering::SeqCst) {
+            until("everybody to be free", TIMEOUT, async || match ENDLESS.load(Ordering::SeqCst) {
                 0 => Ok(()),
                 tasks => Err(tasks),
             })

@@ -1,7 +1,7 @@
 //! Commands that last follow a failover, whatever has happened to their relay.
 
 use std::process::Command;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, SECRET, leader, start_all};
 use testkit::network::{is_inside, run_inside};
 use testkit::{Gate, Hold, Network, Process, Text, until, wordraft, wordraft_binary};
@@ -51,7 +51,7 @@ async fn watches_end_without_a_leader_unless_they_are_stale() {
     let mut stream = room.request(reqwest::Method::GET, "keys/events").send().await.unwrap();
     machines[1..].iter_mut().for_each(|machine| machine.process().kill());
     let ended = async { while stream.chunk().await.unwrap().is_some() {} };
-    tokio::time::timeout(PATIENCE, ended).await.expect("the stream ends");
+    tokio::time::timeout(TIMEOUT, ended).await.expect("the stream ends");
     for path in ["keys/changes?after=1&wait=1", "keys/events?after=1"] {
         assert_eq!(room.get(path).await.unwrap().json()["error"]["code"], "no_quorum", "{path}");
     }
@@ -77,7 +77,7 @@ fn watches_reads_and_writes_leave_a_relay_that_is_cut_off() {
                 .filter(|put| put.code == Some(0))
                 .ok_or("failed")
         };
-        until("a write", PATIENCE, put).await;
+        until("a write", TIMEOUT, put).await;
         shows(&mut watch, "= again").await;
         assert_eq!(wordraft(&["kv", "get", "started", "--relay", &link], b"").await.output(), "again");
     });

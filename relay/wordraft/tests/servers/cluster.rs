@@ -1,6 +1,6 @@
 //! Whole clusters: hosted nodes and nodes over sockets, with real files.
 
-use crate::kit::{self, PATIENCE, TestRelay};
+use crate::kit::{self, TIMEOUT, TestRelay};
 use base::ids::{DocumentId, Hash, JobId};
 use base::rng::Rng;
 use node::NodeConfig;
@@ -36,7 +36,7 @@ async fn join(relay: RelayAddress, directory: &Path) -> NodeHandle {
 async fn see(node: &NodeHandle, what: &str, holds: impl Fn(&ClusterView) -> bool) -> ClusterView {
     let mut events = node.events();
     let mut last = None;
-    let seen = timeout(PATIENCE, async {
+    let seen = timeout(TIMEOUT, async {
         loop {
             if let Ok(Reply::Cluster(view)) = node.request(Request::Cluster).await {
                 if holds(&view) {
@@ -121,7 +121,7 @@ async fn when_the_leader_stops_another_takes_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_comes_back_from_its_directories() {
+async fn a_cluster_restarts_from_its_directories() {
     let first = TestRelay::start(3).await;
     let view =
         see(&first.relay.nodes[0], "three voters", |view| voters(view) == 3 && view.quorum.healthy).await;
@@ -217,7 +217,7 @@ async fn submit(node: &NodeHandle, document: DocumentId) -> JobId {
 }
 
 async fn result_of(node: &NodeHandle, job: JobId) -> JobResult {
-    let Ok(reply) = timeout(PATIENCE, node.request(Request::AwaitJob { job })).await else {
+    let Ok(reply) = timeout(TIMEOUT, node.request(Request::AwaitJob { job })).await else {
         panic!("the job does not end: {:#?}", node.request(Request::GetJob { job }).await);
     };
     match reply.unwrap() {
@@ -286,7 +286,7 @@ async fn a_count_survives_the_leader() {
     see(first, "three voters", |view| voters(view) == 3 && view.quorum.healthy).await;
     let (text, reference) = text_of(6 << 20);
     let job = submit(first, upload(first, &text).await).await;
-    until("a task that is held", PATIENCE, async || match STARTED.load(Ordering::SeqCst) {
+    until("a task that is held", TIMEOUT, async || match STARTED.load(Ordering::SeqCst) {
         started @ ..2 => Err(started),
         _ => Ok(()),
     })

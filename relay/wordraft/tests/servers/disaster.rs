@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::{Cluster, Finished, TestNode, TestRelay, Text, until, wordraft};
 
 const KEYS: usize = 100;
@@ -54,7 +54,7 @@ async fn assert_filled(cluster: &Cluster, (texts, jobs): &(Vec<Text>, Vec<String
 }
 
 #[tokio::test]
-async fn one_of_three_servers_founds_the_cluster_anew() {
+async fn one_of_three_servers_recovers_the_cluster() {
     let mut relay = TestRelay::start(1).await;
     let (link, cluster) = (relay.link(), relay.cluster());
     let mut lost = ["One", "Two"].map(|name| TestNode::start_with(&link, name, &["--threads", "1"]));
@@ -64,7 +64,7 @@ async fn one_of_three_servers_founds_the_cluster_anew() {
     assert_eq!(refused.code, Some(5), "it runs: {}", refused.stderr);
 
     lost.iter_mut().for_each(TestNode::kill);
-    until("words for what is wrong", PATIENCE, async || {
+    until("words for what is wrong", TIMEOUT, async || {
         let status = run(&link, &["status"]).await.output();
         let words = ["Only 1 of 3 voters", "2 have been offline for", "wordraft recover --data DIR"];
         if words.iter().all(|word| status.contains(word)) { Ok(()) } else { Err(status) }
@@ -90,7 +90,7 @@ async fn one_of_three_servers_founds_the_cluster_anew() {
     let [mut back, _] = lost;
     back.restart();
     let ended =
-        until("the end of a member of before", PATIENCE, async || back.process().ended().ok_or("it runs"));
+        until("the end of a member of before", TIMEOUT, async || back.process().ended().ok_or("it runs"));
     assert_eq!(ended.await.code(), Some(5));
     let _joins = ["Three", "Four"].map(|name| TestNode::start_with(&link, name, &["--threads", "1"]));
     cluster.see_voters(3).await;
@@ -116,14 +116,14 @@ async fn a_relay_gives_the_room_to_the_cluster_of_the_survivor() {
     assert_eq!(cluster.see_voters(1).await["cluster"], recovered["cluster"]);
     assert_eq!(cluster.room().get("kv/k").await.expect("an answer").ok().text(), "v");
     let mut left = left;
-    let out = until("the end of who still was of the old cluster", PATIENCE, async || {
+    let out = until("the end of who still was of the old cluster", TIMEOUT, async || {
         left.process().ended().ok_or("it runs")
     });
     assert_eq!(out.await.code(), Some(5));
 }
 
 #[tokio::test]
-async fn a_backup_taken_under_load_is_the_cluster_at_one_entry_and_grows_anew() {
+async fn a_backup_under_load_is_consistent_and_its_restored_cluster_can_grow() {
     let relay = TestRelay::start(3).await;
     let (link, cluster) = (relay.link(), relay.cluster());
     let filled = fill(&link, &cluster).await;
@@ -143,7 +143,7 @@ async fn a_backup_taken_under_load_is_the_cluster_at_one_entry_and_grows_anew() 
         }
     };
     let saving = async {
-        let saved = until("a backup at an entry that a member told of", PATIENCE, async || {
+        let saved = until("a backup at an entry that a member told of", TIMEOUT, async || {
             let saved = run(&link, &["backup", "--json", path(&file)]).await.json();
             let digest = seen.lock().expect("nobody panics").get(&saved["index"].as_u64()).cloned();
             if digest.is_some() { Ok((digest, saved)) } else { Err(saved) }
@@ -197,7 +197,7 @@ async fn wait_for_copies(cluster: &Cluster, other: &mut TestNode) {
         };
         chunks("First") > Some(0) && chunks(&name).map(|chunks| chunks + 2) >= chunks("First")
     };
-    until("copies of everything on another", PATIENCE, async || {
+    until("copies of everything on another", TIMEOUT, async || {
         cluster.see("most copies", is_near).await;
         other.stop().await;
         let missing = Recovery::open(other.data()).expect("a member's data").missing();

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use testkit::cli::wordraft_binary;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{TestRelay, archive, until};
 
 /// So many that the index has several pages.
@@ -51,7 +51,7 @@ async fn texts_survive_a_failed_sync_and_a_power_failure() {
     fs::write(&trigger, "").expect("a file");
     let _refused_or_tried_again = add("during", b"alpha during".to_vec()).await;
     assert!(!trigger.exists(), "no sync has failed");
-    until("a text that is taken again", PATIENCE, async || {
+    until("a text that is taken again", TIMEOUT, async || {
         match add("later", b"alpha later".to_vec()).await {
             Ok(answer) if answer.status == 201 => Ok(()),
             answer => Err(format!("{answer:?}")),

@@ -3,7 +3,7 @@
 
 use reqwest::Method;
 use std::time::Instant;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Cluster, TestNode, TestRelay, until};
 
 const NAMES: [&str; 3] = ["Ash", "Birch", "Cedar"];
@@ -35,7 +35,7 @@ impl Server {
 }
 
 #[tokio::test]
-async fn writes_go_on_after_the_leader_was_killed() {
+async fn writes_continue_after_the_leader_is_killed() {
     let relay = TestRelay::start(0).await;
     let mut servers = Vec::new();
     for name in NAMES {
@@ -54,7 +54,7 @@ async fn writes_go_on_after_the_leader_was_killed() {
         let killed = Instant::now();
         let survivors = [&servers[(at + 1) % NAMES.len()], &servers[(at + 2) % NAMES.len()]];
         let mut attempts = 0;
-        until("a write that is acknowledged", PATIENCE, async || {
+        until("a write that is acknowledged", TIMEOUT, async || {
             attempts += 1;
             survivors[attempts % survivors.len()].write(&written).await
         })
@@ -79,7 +79,7 @@ async fn writes_go_on_after_the_leader_was_killed() {
 }
 
 #[tokio::test]
-async fn a_leader_that_is_told_to_stop_hands_over_before_it_goes() {
+async fn a_stopping_leader_hands_over_first() {
     let relay = TestRelay::start(0).await;
     let mut servers = Vec::new();
     for name in NAMES {
@@ -104,7 +104,7 @@ async fn a_leader_that_is_told_to_stop_hands_over_before_it_goes() {
 
         let mut story = String::new();
         while !story.contains("member_left") {
-            let piece = tokio::time::timeout(PATIENCE, events.chunk()).await.expect("in time");
+            let piece = tokio::time::timeout(TIMEOUT, events.chunk()).await.expect("in time");
             story += &String::from_utf8_lossy(&piece.expect("a stream").expect("more of it"));
         }
         let elected = story.find("leader_elected").expect("a new leader");

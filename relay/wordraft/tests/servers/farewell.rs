@@ -1,6 +1,6 @@
 //! The last frames of a WebSocket. Close frames are answered: browsers and proxies report a failure otherwise.
 
-use crate::kit::{PATIENCE, TestRelay};
+use crate::kit::{TIMEOUT, TestRelay};
 use crate::peer::{Peer, Read, profile};
 use base::ids::RoomName;
 use futures_util::StreamExt as _;
@@ -29,11 +29,11 @@ async fn close<S: AsyncRead + AsyncWrite + Unpin>(socket: &mut WebSocketStream<S
             }
         }
     };
-    assert_eq!(timeout(PATIENCE, answer).await.expect("an answer").expect("a code").code, code);
+    assert_eq!(timeout(TIMEOUT, answer).await.expect("an answer").expect("a code").code, code);
 }
 
 #[tokio::test]
-async fn a_relay_answers_whoever_closes() {
+async fn a_relay_answers_a_close_frame() {
     let relay = TestRelay::start(0).await;
     let (mut member, _) = Peer::enter(&relay, 1).await;
     close(&mut member.socket).await;

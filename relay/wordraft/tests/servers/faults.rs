@@ -5,7 +5,7 @@ use testkit::TestRelay;
 use testkit::cluster::members;
 
 #[tokio::test]
-async fn a_leader_that_nobody_hears_is_replaced_and_follows_once_the_links_are_healed() {
+async fn a_muted_leader_is_replaced_and_follows_once_the_links_heal() {
     let relay = TestRelay::start_with(3, &["--chaos"]).await;
     let cluster = relay.cluster();
     let view = cluster.see_voters(3).await;
@@ -35,7 +35,7 @@ async fn a_leader_that_nobody_hears_is_replaced_and_follows_once_the_links_are_h
 }
 
 #[tokio::test]
-async fn nobody_breaks_links_where_that_was_not_asked_for_and_nonsense_is_refused() {
+async fn faults_need_the_chaos_option_and_valid_parameters() {
     let cut = json!({"faults": [{"fault": "cut", "from": null, "to": null}]});
     let plain = TestRelay::start(0).await;
     let refused = plain.room().post_json("cluster/faults", &cut).await.unwrap();

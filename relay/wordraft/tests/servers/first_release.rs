@@ -3,7 +3,7 @@
 
 use reqwest::{Method, header};
 use serde_json::{Value, json};
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Answer, TestRelay, until};
 use tokio::time::timeout;
 
@@ -248,7 +248,7 @@ async fn keys_are_read_changed_and_watched_as_before() {
     program.change(Method::DELETE, "kv/colour", &[], b"", 204).await;
     let mut events = String::new();
     while !events.contains("event: delete") {
-        let piece = timeout(PATIENCE, watch.chunk()).await.expect("an event").unwrap().expect("no end");
+        let piece = timeout(TIMEOUT, watch.chunk()).await.expect("an event").unwrap().expect("no end");
         events.push_str(str::from_utf8(&piece).unwrap());
     }
     assert!(events.contains("event: watching"), "{events}");
@@ -317,14 +317,14 @@ async fn the_cluster_is_shown_as_before() {
     let view = program.get("cluster", 200, CLUSTER).await;
     let node = view["node"].as_str().unwrap();
     let mut events = program.0.room().request(Method::GET, "cluster/events").send().await.unwrap();
-    let first = timeout(PATIENCE, events.chunk()).await.expect("an event").unwrap().expect("no end");
+    let first = timeout(TIMEOUT, events.chunk()).await.expect("an event").unwrap().expect("no end");
     assert!(str::from_utf8(&first).unwrap().starts_with("event: cluster\ndata: {"));
     let refused = program.change(Method::POST, "cluster/transfer", &[], b"", 409).await;
     check("a transfer to nobody", &refused.json(), ERROR);
     program.change(Method::DELETE, &format!("cluster/members/{node}"), &[], b"", 409).await;
     program.change(Method::DELETE, &format!("cluster/members/{node}/quarantine"), &[], b"", 404).await;
     program.get("cluster/faults", 403, ERROR).await;
-    until("health", PATIENCE, async || match program.0.http().get("readyz").await {
+    until("health", TIMEOUT, async || match program.0.http().get("readyz").await {
         Ok(answer) if answer.status == 200 => Ok(()),
         other => Err(other),
     })

@@ -1,6 +1,6 @@
 //! Which data a node brings into a room, and what becomes of it there.
 
-use crate::kit::{self, PATIENCE};
+use crate::kit::{self, TIMEOUT};
 use serde_json::Value;
 use server::host::{self, RunningRelay};
 use std::path::Path;
@@ -82,7 +82,7 @@ async fn folder_of_a_cluster(has_key: bool) -> TestRelay {
 }
 
 #[tokio::test]
-async fn whoever_has_data_of_another_cluster_is_told_what_there_is_and_keeps_it() {
+async fn a_node_with_another_clusters_data_reports_the_conflict_and_keeps_the_data() {
     let (relay, other) = (TestRelay::start(1).await, folder_of_a_cluster(true).await);
     relay.room().put("kv/shape", "round").await.unwrap().ok();
     let folder = other.data().join("node-1");
@@ -98,7 +98,7 @@ async fn whoever_has_data_of_another_cluster_is_told_what_there_is_and_keeps_it(
 }
 
 #[tokio::test]
-async fn whoever_has_nothing_to_lose_joins_as_a_new_member() {
+async fn a_node_without_data_joins_as_a_new_member() {
     let (relay, other) = (TestRelay::start(1).await, folder_of_a_cluster(false).await);
     relay.room().put("kv/shape", "round").await.unwrap().ok();
     let mut command = Command::new(wordraft_binary());
@@ -129,7 +129,7 @@ async fn a_relay_whose_own_node_has_stopped_answers_through_the_others_and_says_
     let view = cluster.see("what has stopped", |view| view["warning"].is_string()).await;
     let warning = view["warning"].as_str().expect("just seen");
     assert!(warning.contains("a node of this relay, has stopped: the node's disk failed"), "{warning}");
-    until("a write through the others", PATIENCE, async || {
+    until("a write through the others", TIMEOUT, async || {
         match cluster.room().put("kv/after", "fine").await {
             Ok(answer) if answer.status < 300 => Ok(()),
             other => Err(format!("{other:?}")),

@@ -6,7 +6,7 @@ use reqwest::header::{ETAG, IF_MATCH, IF_NONE_MATCH};
 use serde_json::Value;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::{Answer, Cluster, Finished, Http, TestNode, TestRelay, until, wordraft};
 
 async fn send(room: &Http, method: Method, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
@@ -113,7 +113,7 @@ async fn keys_of_any_characters_are_listed_page_by_page() {
 }
 
 #[tokio::test]
-async fn a_key_with_a_time_to_live_goes_by_itself_and_a_watch_tells() {
+async fn a_key_expires_and_a_watch_reports_it() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();
     let mut stream = Stream::open(&room, "kv?watch=true&values=true&prefix=k", None).await;
@@ -215,8 +215,7 @@ impl Stream {
                 }
                 continue;
             }
-            let piece =
-                tokio::time::timeout(PATIENCE, self.response.chunk()).await.expect("an event in time");
+            let piece = tokio::time::timeout(TIMEOUT, self.response.chunk()).await.expect("an event in time");
             let piece = piece.expect("no failure").expect("no end");
             self.read.push_str(std::str::from_utf8(&piece).expect("ASCII"));
         }
@@ -303,7 +302,7 @@ async fn no_increment_is_lost_or_made_twice_when_leaders_are_killed() {
         clusters.push(server.cluster().await);
     }
     clusters[0].see_voters(NAMES.len()).await;
-    until("the counter", PATIENCE, async || {
+    until("the counter", TIMEOUT, async || {
         let answer = clusters[0].room().put("kv/counter", "0").await.map_err(|error| error.to_string())?;
         if answer.status < 300 { Ok(()) } else { Err(answer.text()) }
     })
@@ -327,7 +326,7 @@ async fn no_increment_is_lost_or_made_twice_when_leaders_are_killed() {
         .collect();
     let more = async |wanted: u64| {
         let before = tally.acknowledged.load(Ordering::SeqCst);
-        until("more increments", PATIENCE, async || {
+        until("more increments", TIMEOUT, async || {
             let made = tally.acknowledged.load(Ordering::SeqCst) - before;
             if made >= wanted { Ok(()) } else { Err(made.to_string()) }
         })
@@ -350,7 +349,7 @@ async fn no_increment_is_lost_or_made_twice_when_leaders_are_killed() {
     for client in clients {
         client.await.expect("no client panics");
     }
-    let found = until("the counter", PATIENCE, async || {
+    let found = until("the counter", TIMEOUT, async || {
         let found = clusters[0].room().get("kv/counter").await.map_err(|error| error.to_string())?;
         if found.status == 200 { Ok(found) } else { Err(found.text()) }
     })
@@ -365,7 +364,7 @@ async fn no_increment_is_lost_or_made_twice_when_leaders_are_killed() {
 }
 
 #[tokio::test]
-async fn whoever_asks_for_the_leader_itself_is_sent_there() {
+async fn requests_for_the_leader_are_redirected_to_it() {
     let relay = TestRelay::start(0).await;
     let mut nodes = Vec::new();
     for name in ["Ash", "Birch"] {

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use testkit::{reserve_port, until};
 
 /// Longer than anything here takes on a busy machine: a test that waits for so long has failed.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct TestRelay {
     pub relay: RunningRelay,
@@ -31,7 +31,7 @@ impl TestRelay {
         let level = options.config.level_max;
         let relay = host::start(options).await.unwrap();
         for node in &relay.nodes {
-            until("the final level", PATIENCE, async || match node.cluster().await.map(|view| view.level) {
+            until("the final level", TIMEOUT, async || match node.cluster().await.map(|view| view.level) {
                 Ok(reached) if reached == level => Ok(()),
                 other => Err(other),
             })

@@ -4,7 +4,7 @@ use serde_json::Value;
 use std::process::Output;
 use tempfile::TempDir;
 use testkit::network::{Host, is_inside, run_inside};
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Network, Process, cli, until};
 
 const SECRET: &str = "open sesame";
@@ -54,7 +54,7 @@ impl Disk {
 
     /// Waits until the relay that is found from here has a cluster of so many voters.
     async fn see_voters(&self, host: &Host, voters: u64) {
-        until(&format!("{voters} voters"), PATIENCE, async || {
+        until(&format!("{voters} voters"), TIMEOUT, async || {
             let secret = self.path("secret");
             let command = ["status", "--json", "--mdns", "--secret-file", &secret];
             let output = self.command(host, &command).output().unwrap();
@@ -120,9 +120,9 @@ fn nodes_use_the_tls_of_the_relay_that_they_find() {
 
 #[test]
 #[ignore = "needs user namespaces: cargo xtask test operations"]
-fn the_relays_of_one_cluster_are_no_choice() {
+fn relays_of_one_cluster_count_as_one_choice() {
     if !is_inside() {
-        return run_inside(the_relays_of_one_cluster_are_no_choice);
+        return run_inside(relays_of_one_cluster_count_as_one_choice);
     }
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {

@@ -3,7 +3,7 @@
 use crate::disturbance::number;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, leader, start_all};
 use testkit::network::{is_inside, run_inside};
 use testkit::{Finished, Network, until, wordraft};
@@ -19,7 +19,7 @@ fn lines(file: &Path) -> Vec<String> {
 }
 
 async fn until_longer(file: &Path, count: usize) {
-    until("another line", PATIENCE, async || (lines(file).len() > count).then_some(()).ok_or("none")).await;
+    until("another line", TIMEOUT, async || (lines(file).len() > count).then_some(()).ok_or("none")).await;
 }
 
 #[tokio::test]
@@ -53,7 +53,7 @@ async fn others_wait_and_a_lost_lock_ends_the_command_with_its_children() {
         machine.cluster().put("job", "taken").await;
     };
     let (holder, ()) =
-        tokio::time::timeout(PATIENCE, async { tokio::join!(holder, intruder) }).await.expect("an end");
+        tokio::time::timeout(TIMEOUT, async { tokio::join!(holder, intruder) }).await.expect("an end");
     assert!(holder.code == Some(5) && holder.stderr.contains("the lock was lost"), "{holder:?}");
     assert_eq!(
         (lines(file.path()), machine.cluster().get("job").await.as_str()),
@@ -113,10 +113,8 @@ async fn fail_leader(machines: &mut [Machine; 3], round: u64, file: &Path) {
         1 => victim.process().pause(),
         _ => victim.host().cut_from(&[second.host().address, third.host().address]),
     }
-    until("the next holder", PATIENCE, async || {
-        (lines(file).pop() != holder).then_some(()).ok_or("the same")
-    })
-    .await;
+    until("the next holder", TIMEOUT, async || (lines(file).pop() != holder).then_some(()).ok_or("the same"))
+        .await;
     match round % 3 {
         0 => victim.restart(),
         1 => victim.process().resume(),

@@ -1,6 +1,6 @@
 //! The relay's process or machine goes, and the other members go on.
 
-use crate::kit::{self, PATIENCE, TestRelay};
+use crate::kit::{self, TIMEOUT, TestRelay};
 use base::ids::NodeId;
 use node::NodeConfig;
 use node::api::{ClusterView, Consistency, Event, Happening, Reply, Request, What};
@@ -42,7 +42,7 @@ async fn view(node: &NodeHandle) -> ClusterView {
 async fn three_voters() -> (TestRelay, [(NodeHandle, TempDir); 2]) {
     let relay = TestRelay::start(1).await;
     let others = [member(&relay.address(), "Cellar").await, member(&relay.address(), "Attic").await];
-    until("three voters", PATIENCE, async || {
+    until("three voters", TIMEOUT, async || {
         let view = view(&relay.relay.nodes[0]).await;
         if view.quorum.voters == 3 && view.quorum.online == 3 { Ok(()) } else { Err(view.quorum) }
     })
@@ -52,7 +52,7 @@ async fn three_voters() -> (TestRelay, [(NodeHandle, TempDir); 2]) {
 
 /// The value of the key, once this node can tell.
 async fn wait_for_value(node: &NodeHandle) -> String {
-    until("the value", PATIENCE, async || {
+    until("the value", TIMEOUT, async || {
         let key = "colour".parse().unwrap();
         match node.request(Request::GetKey { key, consistency: Consistency::Linearizable }).await {
             Ok(Reply::Key(view)) => view.value.ok_or("there is no such key".to_owned()),
@@ -130,7 +130,7 @@ async fn nothing_is_read_or_stored_in_a_new_room_while_a_server_with_data_waits_
 /// elected once the relay is gone.
 #[tokio::test]
 async fn a_relay_that_stops_hands_leadership_over_first() {
-    until("a successor", PATIENCE, async || {
+    until("a successor", TIMEOUT, async || {
         let (stopped, elected) = elections_while_the_leader_stops().await;
         if elected.iter().any(|leader| *leader != stopped) { Ok(()) } else { Err(elected) }
     })
@@ -140,7 +140,7 @@ async fn a_relay_that_stops_hands_leadership_over_first() {
 async fn elections_while_the_leader_stops() -> (NodeId, Vec<NodeId>) {
     let (relay, others) = three_voters().await;
     let hosted = relay.relay.nodes[0].id();
-    until("the relay's node to lead", PATIENCE, async || {
+    until("the relay's node to lead", TIMEOUT, async || {
         let leader = view(&relay.relay.nodes[0]).await.leader;
         if leader == Some(hosted) {
             return Ok(());
@@ -177,7 +177,7 @@ async fn a_new_relay_without_nodes_serves_members_that_have_data() {
         options.listen = address;
         let relay = host::start(options).await.unwrap();
         let room = Http::new(&format!("http://{address}/api/v1/rooms/lobby"));
-        until("the value", PATIENCE, async || match room.get("kv/colour").await {
+        until("the value", TIMEOUT, async || match room.get("kv/colour").await {
             Ok(answer) if answer.status == 200 && answer.text() == "red" => Ok(()),
             other => Err(format!("{other:?}")),
         })

@@ -13,7 +13,7 @@ fn path(path: &Path) -> &str {
 }
 
 #[tokio::test]
-async fn a_text_whose_only_copy_is_lost_is_named_wherever_somebody_looks() {
+async fn a_lost_text_is_named_in_every_view() {
     let mut relay = TestRelay::start(1).await;
     let (link, cluster) = (relay.link(), relay.cluster());
     let [lost, whole] = [1, 2].map(|seed| Text::generate(1_500_000, seed));

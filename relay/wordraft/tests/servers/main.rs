@@ -5,6 +5,7 @@ mod api_clients;
 mod bad_network;
 mod cancel;
 mod client_failover;
+mod client_faults;
 mod cluster;
 mod description;
 mod disaster;

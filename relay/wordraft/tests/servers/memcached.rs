@@ -1,6 +1,6 @@
 //! Clients of memcached, against the nodes of a relay.
 
-use crate::kit::{PATIENCE, TestRelay};
+use crate::kit::{TIMEOUT, TestRelay};
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Condition;
 use server::host::RunningRelay;
@@ -22,7 +22,7 @@ impl Client {
 
     async fn line(&mut self) -> String {
         let mut line = String::new();
-        tokio::time::timeout(PATIENCE, self.0.read_line(&mut line)).await.expect("an answer").unwrap();
+        tokio::time::timeout(TIMEOUT, self.0.read_line(&mut line)).await.expect("an answer").unwrap();
         line.strip_suffix("\r\n").expect("a whole line").to_owned()
     }
 
@@ -95,7 +95,7 @@ async fn one_line_reads_twenty_thousand_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_reads_a_value_that_was_to_be_replaced() {
+async fn an_outdated_value_is_never_read() {
     let (relay, address, _directory) = start(1).await;
     let mut client = Client::connect(address).await;
     let large = "x".repeat(2_000_000);

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{TestNode, TestRelay, until};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -45,7 +45,7 @@ struct Client {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
-async fn counts_and_swaps_are_one_history_while_leaders_die() {
+async fn increments_and_swaps_are_linearizable_while_leaders_die() {
     let relay = TestRelay::start(0).await;
     let arguments = ["--http", "127.0.0.1:0", "--memcached", "127.0.0.1:0"];
     let mut servers = NAMES.map(|name| TestNode::start_with(&relay.link(), name, &arguments));
@@ -96,7 +96,7 @@ fn answered(history: &[Operation]) -> usize {
 impl Common {
     async fn see_progress(&self) {
         let before = answered(&self.history.lock().unwrap());
-        until("more answers", PATIENCE, async || match answered(&self.history.lock().unwrap()) - before {
+        until("more answers", TIMEOUT, async || match answered(&self.history.lock().unwrap()) - before {
             ANSWERS.. => Ok(()),
             few => Err(few),
         })

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt as _;
 use testkit::TestRelay;
 use testkit::cli::wordraft_binary;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 
@@ -37,7 +37,7 @@ async fn write(relay: &TestRelay, memcached: SocketAddr) {
     client.write_all(&value).await.expect("the relay reads");
     client.write_all(b"\r\n").await.expect("the relay reads");
     let mut answer = [0; 8];
-    let read = tokio::time::timeout(PATIENCE, client.read_exact(&mut answer)).await;
+    let read = tokio::time::timeout(TIMEOUT, client.read_exact(&mut answer)).await;
     read.expect("an answer in time").expect("an answer");
     assert_eq!(&answer, b"STORED\r\n");
 }

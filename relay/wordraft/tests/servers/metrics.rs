@@ -1,7 +1,7 @@
 //! What Prometheus gets, and who gets it. Each alert of `docs/alerts.yaml` is raised when what it warns of happens to real
 //! nodes, and no other is.
 
-use crate::kit::{self, PATIENCE, TestRelay};
+use crate::kit::{self, TIMEOUT, TestRelay};
 use crate::peer::Peer;
 use crate::prometheus::{Look, assert_alerts, promtool, rules};
 use bytes::Bytes;
@@ -29,7 +29,7 @@ fn http(relay: &TestRelay) -> Http {
 /// Looks until it looks like that.
 async fn see(server: &Http, what: &str, holds: impl Fn(&Look) -> bool) -> Look {
     let mut last = Look::default();
-    until(what, PATIENCE, async || {
+    until(what, TIMEOUT, async || {
         let look = Look::at(server).await;
         look.assert_follows(&last);
         last = look.clone();
@@ -75,7 +75,7 @@ fn is_led(look: &Look) -> bool {
 }
 
 #[tokio::test]
-async fn numbers_are_for_members_and_for_whoever_has_a_token_for_them_alone() {
+async fn metrics_need_membership_or_a_metrics_token() {
     let relay = TestRelay::start_with(1, |options, directory| {
         let secret = directory.join("secret");
         std::fs::write(&secret, "correct horse").unwrap();
@@ -106,7 +106,7 @@ async fn numbers_are_for_members_and_for_whoever_has_a_token_for_them_alone() {
 
 #[tokio::test]
 #[ignore = "needs promtool: cargo xtask test operations"]
-async fn a_node_that_answers_http_tells_its_own_numbers() {
+async fn a_node_with_http_serves_its_own_metrics() {
     let relay = TestRelay::start(0).await;
     let mut node = TestNode::start_with(&relay.relay.link, "Ash", &["--http", "127.0.0.1:0"]);
     let address = node.process().logged("an address", http_in).await;
@@ -118,7 +118,7 @@ async fn a_node_that_answers_http_tells_its_own_numbers() {
 
 #[test]
 #[ignore = "needs promtool: cargo xtask test operations"]
-fn the_configuration_in_the_manual_is_one() {
+fn the_configuration_in_the_manual_is_valid() {
     let manual = include_str!("../../../../docs/operating.md");
     let mut examples = manual.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());
     let example = examples.find(|example| example.contains("scrape_configs")).expect("an example");
@@ -171,7 +171,7 @@ async fn a_relay_is_away() {
     let (server, linked) = (http(&relay), |look: &Look| look.sum("wordraft_relays_linked"));
     let before = see(&server, "two relays", |look| is_well(look) && linked(look) == 2.0).await;
     // One of two relays serves only a cluster that has stored something.
-    until("a write", PATIENCE, async || {
+    until("a write", TIMEOUT, async || {
         let answer = server.put(&format!("{ROOM}/kv/key"), "value").await.unwrap();
         (answer.status < 300).then_some(()).ok_or_else(|| answer.text())
     })
@@ -186,12 +186,12 @@ async fn a_relay_is_away() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs promtool: cargo xtask test operations"]
-async fn leaders_come_and_go() {
+async fn leader_changes_raise_their_alerts() {
     let relay = TestRelay::start(3).await;
     let server = http(&relay);
     let before = see(&server, "three voters", is_well).await;
     // A voter that is too new is refused.
-    until("a transfer of leadership", PATIENCE, async || {
+    until("a transfer of leadership", TIMEOUT, async || {
         let answer = server.post(&format!("{ROOM}/cluster/transfer"), "").await.unwrap();
         if answer.status == 200 { Ok(()) } else { Err(answer.text()) }
     })
@@ -302,7 +302,7 @@ async fn a_server_without_a_vote_stops() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs promtool: cargo xtask test operations"]
-async fn somebody_reads_too_slowly() {
+async fn a_slow_reader_raises_its_alert() {
     let relay = TestRelay::start(0).await;
     let server = http(&relay);
     let (slow, _) = Peer::enter(&relay, 1).await;
@@ -330,7 +330,7 @@ async fn a_member_counts_wrong() {
     let (liar, _data) = kit::member(relay.address(), NodeConfig::default(), lie).await;
     let before = see(&server, "three voters", is_well).await;
     // Whoever takes too long is not waited for, and so not found out.
-    let after = until("a member in quarantine", PATIENCE, async || {
+    let after = until("a member in quarantine", TIMEOUT, async || {
         server.post(&format!("{ROOM}/count?verify=3"), "one two two").await.unwrap().ok();
         let look = Look::at(&server).await;
         let is_named = look.sum("wordraft_members_quarantined") == 2.0 && is_well(&look);
@@ -343,7 +343,7 @@ async fn a_member_counts_wrong() {
 /// Nothing makes a disk slow, or lets the data of members differ.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs promtool: cargo xtask test operations"]
-async fn what_no_test_can_bring_about() {
+async fn alerts_that_tests_cannot_provoke_fire_on_synthetic_metrics() {
     let relay = TestRelay::start(1).await;
     let before = see(&http(&relay), "a leader", is_led).await;
     // A hundred more writes, each of which took so many seconds.

@@ -4,7 +4,7 @@ use node::wire::identity::RoomToken;
 use node::wire::invitation::{Invitation, Permission};
 use serde_json::Value;
 use testkit::cluster::members;
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Answer, Cluster, Http, TestNode, TestRelay, until};
 
 #[tokio::test]
@@ -15,7 +15,7 @@ async fn a_relay_without_nodes_answers_for_its_members() {
     assert_eq!((nobody.status, &nobody.json()["error"]["code"]), (503, &"no_node".into()));
 
     let mut member = TestNode::start(&relay.link(), "Ada");
-    let first = until("an answer", PATIENCE, async || match room.get("cluster").await {
+    let first = until("an answer", TIMEOUT, async || match room.get("cluster").await {
         Ok(answer) if answer.status < 300 => Ok(answer),
         other => Err(format!("{other:?}")),
     });

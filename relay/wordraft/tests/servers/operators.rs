@@ -1,7 +1,7 @@
 //! What operators see when something is wrong, with nothing but the command line.
 
 use serde_json::Value;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Finished, TestNode, TestRelay, until, wordraft};
 
 async fn run(link: &str, arguments: &[&str]) -> Finished {
@@ -24,7 +24,7 @@ async fn after_a_power_cut_the_first_server_names_the_others_and_the_way_out() {
     others.iter_mut().for_each(TestNode::kill);
     relay.kill();
     relay.restart_alone().await;
-    until("the names of the others, and what to do", PATIENCE, async || {
+    until("the names of the others, and what to do", TIMEOUT, async || {
         let status = run(&link, &["status"]).await.output();
         let words = ["Cellar", "Attic", "Only 1 of 3 voters", "wordraft recover --data DIR"];
         if words.iter().all(|word| status.contains(word)) { Ok(()) } else { Err(status) }

@@ -3,7 +3,7 @@
 use crate::place::{NAME, Place};
 use std::path::PathBuf;
 use std::process::Command;
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Process, reserve_port, until};
 
 /// An authority for which every name leads to this machine.
@@ -38,7 +38,7 @@ impl Pebble {
         authority.env("PEBBLE_VA_NOSLEEP", "1").env("PEBBLE_WFE_NONCEREJECT", "0");
         let mut processes = [Process::start("names", resolver), Process::start("pebble", authority)];
         for port in [names_port, place.port, management_port] {
-            until("an authority that listens", PATIENCE, async || {
+            until("an authority that listens", TIMEOUT, async || {
                 for process in &mut processes {
                     assert_eq!(process.ended(), None, "Debian has both programs in the package pebble");
                 }

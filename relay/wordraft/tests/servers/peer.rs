@@ -1,6 +1,6 @@
 //! Peers that speak the relay's protocol by hand.
 
-use crate::kit::{PATIENCE, TestRelay};
+use crate::kit::{TIMEOUT, TestRelay};
 use base::ids::{ClusterId, RoomName};
 use futures_util::{SinkExt as _, StreamExt as _};
 use node::wire::SESSION_VERSION;
@@ -103,6 +103,6 @@ impl Peer {
                 }
             }
         };
-        tokio::time::timeout(PATIENCE, read).await.expect("the relay says something")
+        tokio::time::timeout(TIMEOUT, read).await.expect("the relay says something")
     }
 }

@@ -1,6 +1,6 @@
 //! A relay behind nginx and Caddy, with the files that the manual gives to people.
 
-use crate::kit::{PATIENCE, TestRelay};
+use crate::kit::{TIMEOUT, TestRelay};
 use crate::place::{NAME, Place};
 use crate::proxy::{self, Host, Kind, Proxy};
 use base::ids::RoomName;
@@ -90,7 +90,7 @@ impl Site {
     }
 
     async fn see_members(&self, wanted: usize) {
-        testkit::until("all members", PATIENCE, async || {
+        testkit::until("all members", TIMEOUT, async || {
             let cluster: Value = self.send(self.request(Method::GET, "cluster")).await.json().await.unwrap();
             let members = cluster["members"].as_array().unwrap();
             let online = members.iter().filter(|member| member["online"] == true).count();
@@ -114,14 +114,14 @@ fn client(place: &Place) -> reqwest::Client {
 
 #[tokio::test]
 #[ignore = "needs nginx: cargo xtask test operations"]
-async fn nginx_lets_in_who_has_the_link() {
+async fn nginx_admits_holders_of_the_link() {
     everything_works(Kind::Nginx, Host::Replaced).await;
     everything_works(Kind::Nginx, Host::Kept).await;
 }
 
 #[tokio::test]
 #[ignore = "needs Caddy: cargo xtask test operations"]
-async fn caddy_lets_in_who_has_the_link() {
+async fn caddy_admits_holders_of_the_link() {
     everything_works(Kind::Caddy, Host::Kept).await;
     everything_works(Kind::Caddy, Host::Replaced).await;
 }
@@ -145,7 +145,7 @@ async fn everything_works(kind: Kind, host: Host) {
     let mut seen = String::new();
     let mut until_seen = async |wanted: &str| {
         while !seen.contains(wanted) {
-            let piece = timeout(PATIENCE, events.next()).await.expect("an event").expect("no end").unwrap();
+            let piece = timeout(TIMEOUT, events.next()).await.expect("an event").expect("no end").unwrap();
             seen.push_str(std::str::from_utf8(&piece).unwrap());
         }
     };
@@ -168,7 +168,7 @@ async fn everything_works(kind: Kind, host: Host) {
 
     // When one of them leads, nobody is sent to its inner address, least of all with a token.
     let to = serde_json::json!({"to": member.id()});
-    testkit::until("the other leader", PATIENCE, async || {
+    testkit::until("the other leader", TIMEOUT, async || {
         match site.send(site.request(Method::POST, "cluster/transfer").json(&to)).await.status() {
             StatusCode::OK => Ok(()),
             other => Err(other),
@@ -202,7 +202,7 @@ async fn nobody_else_gets_in(site: &Site) {
     }
     assert!(asked > 20, "only {asked} routes");
     let (stranger, _data) = site.join(None, compute::run).await;
-    let end = timeout(PATIENCE, stranger.ended()).await.expect("a stranger is turned away");
+    let end = timeout(TIMEOUT, stranger.ended()).await.expect("a stranger is turned away");
     assert!(matches!(end, NodeEnd::Refused(Refusal::SecretNeeded)), "{end}");
 }
 
@@ -264,7 +264,7 @@ async fn a_count_may_take_longer_than_a_proxy_waits_for_silent_servers() {
     let begun = Instant::now();
     let seconds = wanted("COUNT_SECONDS").map_or(proxy::SILENCE_SECONDS + 1, |seconds| seconds as u64);
     while begun.elapsed() < Duration::from_secs(seconds) {
-        let sign = timeout(PATIENCE, body.next()).await.expect("a sign of life").expect("no end").unwrap();
+        let sign = timeout(TIMEOUT, body.next()).await.expect("a sign of life").expect("no end").unwrap();
         assert!(sign.iter().all(u8::is_ascii_whitespace), "{sign:?}");
     }
     MAY_COUNT.store(true, Ordering::Relaxed);

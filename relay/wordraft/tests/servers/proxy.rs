@@ -4,7 +4,7 @@ use crate::place::{NAME, Place};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
-use testkit::wait::PATIENCE;
+use testkit::wait::TIMEOUT;
 use testkit::{Process, until};
 
 /// How long nginx waits for a server that says nothing. By itself it is a minute.
@@ -39,7 +39,7 @@ impl Place {
         };
         let mut process = Process::start(&format!("{kind:?}"), command);
         let address = SocketAddr::from(([127, 0, 0, 1], self.port));
-        until("a proxy that listens", PATIENCE, async || {
+        until("a proxy that listens", TIMEOUT, async || {
             assert_eq!(process.ended(), None, "Debian has them in the packages nginx and caddy");
             tokio::net::TcpStream::connect(address).await.map(drop)
         })

@@ -1,7 +1,7 @@
 //! Documents are read in child processes, so that a file can only fail itself.
 
 use rustix::process::{Pid, Signal, kill_process};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{TestRelay, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -14,7 +14,7 @@ fn readers(relay: u32) -> Vec<Pid> {
 }
 
 async fn until_readers(relay: u32, count: usize) -> Vec<Pid> {
-    until("so many readers", PATIENCE, async || {
+    until("so many readers", TIMEOUT, async || {
         Some(readers(relay)).filter(|all| all.len() == count).ok_or(readers(relay))
     })
     .await

@@ -2,7 +2,7 @@
 
 use crate::disturbance::number;
 use serde_json::json;
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::machine::{self, Machine, leader, start_all};
 use testkit::network::{is_inside, run_inside};
 use testkit::{Network, TestNode, Text, until, wordraft};
@@ -123,8 +123,7 @@ async fn a_count_is_exact_although_each_machine_is_killed() {
     let job = job["id"].as_str().unwrap();
     for at in 0..machines.len() {
         let witness = machines[(at + 1) % 3].cluster();
-        let state =
-            until("the job's state", PATIENCE, async || witness.job(job).await).await["state"].clone();
+        let state = until("the job's state", TIMEOUT, async || witness.job(job).await).await["state"].clone();
         assert!(
             state == "running" || number("COUNT_BYTES").is_none(),
             "it ended before machine {at} was killed"

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, leader, start_all};
 use testkit::{Cluster, Process, TestNode, TestRelay, until, wordraft, wordraft_binary};
 
@@ -18,7 +18,7 @@ async fn three() -> [Machine; 3] {
 
 /// Waits until `status` with this link contains all of the phrases.
 async fn see_status(link: &str, phrases: &[&str]) {
-    until("the status", PATIENCE, async || {
+    until("the status", TIMEOUT, async || {
         let status = wordraft(&["status", "--relay", link], b"").await;
         let status = String::from_utf8_lossy(&status.stdout).into_owned() + &status.stderr;
         if phrases.iter().all(|phrase| status.contains(phrase)) { Ok(status) } else { Err(status) }
@@ -36,7 +36,7 @@ async fn a_relay_that_is_away_is_shown_until_it_is_removed() {
     assert_eq!(remove(&third).await.code, Some(5), "it is running");
     third.process().kill();
     see_status(&first.link(), &["away for", "wordraft relays remove"]).await;
-    until("the removal", PATIENCE, async || {
+    until("the removal", TIMEOUT, async || {
         Some(remove(&third).await).filter(|it| it.code != Some(0)).map_or(Ok(()), Err)
     })
     .await;

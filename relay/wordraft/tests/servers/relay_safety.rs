@@ -4,7 +4,7 @@ use crate::disturbance::number;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, leader, start_all};
 use testkit::network::{is_inside, run_inside};
 use testkit::{Finished, Http, Network, Text, until, wordraft, wordraft_binary};
@@ -37,7 +37,7 @@ async fn readiness(machine: &Machine) -> Result<(), String> {
 }
 
 async fn until_ready(machine: &Machine) {
-    until("readiness", PATIENCE, async || readiness(machine).await).await;
+    until("readiness", TIMEOUT, async || readiness(machine).await).await;
 }
 
 /// Returns the text's id.
@@ -278,7 +278,7 @@ async fn an_orchestrator_that_waits_for_readiness_can_replace_every_disk() {
     let mut machines = [(); 3].map(|()| Machine::local());
     let link = machine::link(&machines);
     machines[0].join(&link);
-    until("the advice to start in parallel", PATIENCE, async || match readiness(&machines[0]).await {
+    until("the advice to start in parallel", TIMEOUT, async || match readiness(&machines[0]).await {
         Err(reason) if reason.contains("at the same time") => Ok(()),
         other => Err(other),
     })

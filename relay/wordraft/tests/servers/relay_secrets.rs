@@ -3,7 +3,7 @@
 use crate::relay_settings::{restart, see_logged, see_problem, see_three_in_order, three};
 use std::fs;
 use std::path::Path;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, SECRET, leader, token};
 use testkit::{Cluster, Http, until};
 
@@ -32,7 +32,7 @@ async fn see_three_online(machine: &Machine, secret: &str) {
 
 /// Waits until the relay answers, and asserts that it refuses the first secret.
 async fn assert_revoked(machine: &Machine) {
-    let answer = until("an answer", PATIENCE, async || machine.room().get("cluster").await).await;
+    let answer = until("an answer", TIMEOUT, async || machine.room().get("cluster").await).await;
     assert_eq!(answer.status, 403, "{}", answer.text());
 }
 
@@ -146,7 +146,7 @@ async fn a_relay_that_restarts_in_the_middle_of_a_change_keeps_its_vote_and_refu
 
 #[tokio::test]
 #[ignore = "follows the manual with real processes: cargo xtask test operations"]
-async fn an_emptied_relay_is_told_that_its_link_is_revoked_and_learns_that_for_good_when_it_joins() {
+async fn an_emptied_relay_learns_that_its_link_is_revoked_and_remembers_it() {
     let mut machines = three().await;
     let old = machine::link(&machines);
     let secret = change_the_secret(&mut machines).await;

@@ -2,7 +2,7 @@
 
 use base::limits;
 use std::net::{Ipv4Addr, SocketAddr};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::machine::{Machine, SECRET, start_all, token};
 use testkit::{until, wordraft};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -22,7 +22,7 @@ async fn send(to: SocketAddr, client: u8, request: &str, token: &str, headers: &
 
 async fn status(connection: &mut TcpStream) -> u16 {
     let mut start = [0; 12];
-    tokio::time::timeout(PATIENCE, connection.read_exact(&mut start)).await.expect("an answer").unwrap();
+    tokio::time::timeout(TIMEOUT, connection.read_exact(&mut start)).await.expect("an answer").unwrap();
     String::from_utf8_lossy(&start[9..]).parse().unwrap()
 }
 
@@ -103,7 +103,7 @@ async fn a_long_poll_without_changes_moves_past_those_of_other_keys() {
     };
     let now = machine.room().get("kv").await.unwrap().json()["version"].clone();
     assert_eq!(
-        until("an answer", PATIENCE, poll).await,
+        until("an answer", TIMEOUT, poll).await,
         serde_json::json!({"changes": [], "version": now, "missed": false})
     );
 }

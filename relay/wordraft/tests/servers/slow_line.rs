@@ -30,7 +30,7 @@ async fn term(cluster: &Cluster) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "waits for a slow connection: cargo xtask test rounds"]
-async fn a_member_behind_a_slow_line_takes_part_and_disturbs_nobody() {
+async fn a_member_on_a_slow_line_does_not_disturb_the_others() {
     let relay = TestRelay::start(3).await;
     let line = SlowLine::start(relay.port(), BAD).await;
     let mut slow = TestNode::start_with(&line.link(), "Slow Snail", &["--http", "127.0.0.1:0"]);
@@ -76,7 +76,7 @@ async fn a_member_behind_a_slow_line_takes_part_and_disturbs_nobody() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "waits for a slow connection: cargo xtask test rounds"]
-async fn a_member_comes_back_when_its_line_or_its_process_stood_still() {
+async fn a_member_returns_after_its_line_or_process_stalled() {
     let relay = TestRelay::start(3).await;
     let good = Quality { bits_per_second: 100_000_000, delay: Duration::from_millis(1), one_lost_of: 0 };
     let line = SlowLine::start(relay.port(), good).await;

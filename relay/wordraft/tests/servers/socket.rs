@@ -83,7 +83,7 @@ async fn garbage_is_refused_before_and_after_the_handshake() {
 }
 
 #[tokio::test]
-async fn pieces_come_together_and_one_out_of_order_ends_the_connection() {
+async fn pieces_are_reassembled_and_one_out_of_order_ends_the_connection() {
     let relay = TestRelay::start(0).await;
     let (mut ada, _) = Peer::enter(&relay, 1).await;
     let (mut ben, _) = Peer::enter(&relay, 2).await;
@@ -110,7 +110,7 @@ async fn pieces_come_together_and_one_out_of_order_ends_the_connection() {
 
 /// Pages see no pings.
 #[tokio::test]
-async fn a_relay_shows_life_in_messages_to_those_who_know_them() {
+async fn a_relay_sends_keep_alive_messages_to_programs_that_support_them() {
     let relay = TestRelay::start(0).await;
     let (mut page, _) = Peer::enter(&relay, 1).await;
     let mut earlier = Peer::dial_at(&relay, 2, "lobby").await;
@@ -143,7 +143,7 @@ async fn a_message_over_the_limit_ends_the_connection_only() {
 }
 
 #[tokio::test]
-async fn another_version_is_told_both_versions_in_words() {
+async fn a_version_mismatch_names_both_versions() {
     let relay = TestRelay::start(0).await;
     let mut peer = Peer::dial(&relay, 1).await;
     let mut hello = ClientFrame::Hello(peer.hello_frame(None).await).encode();
@@ -169,7 +169,7 @@ async fn a_node_is_spoken_to_in_the_version_that_it_names() {
 }
 
 #[tokio::test]
-async fn programs_that_do_not_speak_the_clusters_level_are_told_to_be_updated() {
+async fn programs_below_the_clusters_level_are_asked_to_update() {
     let relay = TestRelay::start(0).await;
     let mut first = Peer::dial_at(&relay, 1, "lobby").await;
     let hello = first.hello_frame(None).await;
@@ -259,7 +259,7 @@ async fn the_socket_opens_to_links_that_contribute_or_manage() {
 }
 
 #[tokio::test]
-async fn an_identity_that_is_here_is_refused_until_it_has_gone() {
+async fn a_duplicate_identity_is_refused_while_the_first_is_connected() {
     let relay = TestRelay::start(0).await;
     let (mut first, _) = Peer::enter(&relay, 1).await;
     for (version, refusal) in
@@ -332,7 +332,7 @@ async fn a_node_that_answers_pings_and_says_nothing_is_shown_hidden_until_it_spe
 }
 
 #[tokio::test]
-async fn a_slow_reader_is_cut_and_nobody_else_notices() {
+async fn a_slow_reader_is_disconnected_without_affecting_others() {
     let relay = TestRelay::start(0).await;
     let (slow, _) = Peer::enter(&relay, 1).await;
     let (mut writer, _) = Peer::enter(&relay, 2).await;
@@ -415,7 +415,7 @@ async fn strangers_have_few_places_and_members_do_not_mind() {
             assert!(matches!(error, SocketError::Http(_)), "{error}");
         }
     };
-    tokio::time::timeout(kit::PATIENCE, freed).await.expect("places become free");
+    tokio::time::timeout(kit::TIMEOUT, freed).await.expect("places become free");
 }
 
 #[tokio::test]

@@ -97,7 +97,7 @@ async fn a_node_without_a_relay_keeps_trying_and_says_why() {
     options.listen = addr;
     let relay = host::start(options).await.unwrap();
     let connected = connection.wait_for(|state| *state == Connection::Connected);
-    tokio::time::timeout(kit::PATIENCE, connected).await.expect("in time").unwrap();
+    tokio::time::timeout(kit::TIMEOUT, connected).await.expect("in time").unwrap();
     assert_eq!(node.shutdown().await, NodeEnd::ShutDown);
     relay.shutdown().await;
 }
@@ -110,7 +110,7 @@ async fn a_node_that_lost_its_data_comes_back_under_a_new_id() {
     let directory = tempfile::tempdir().unwrap();
     let is_member = async |node: &NodeHandle| {
         let id = node.id();
-        until("it to be a member", kit::PATIENCE, async || {
+        until("it to be a member", kit::TIMEOUT, async || {
             let reply = relay.relay.nodes[0].request(Request::Cluster).await;
             match reply {
                 Ok(Reply::Cluster(view)) => {

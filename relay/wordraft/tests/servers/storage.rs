@@ -11,7 +11,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::http::Answer;
 use testkit::network::{Network, is_inside, run_inside};
 use testkit::{Cluster, TestNode, TestRelay, until};
@@ -76,7 +76,7 @@ async fn add(cluster: &Cluster, name: &str, text: Vec<u8>) -> Result<String, (u1
 /// Reads a document at this node, in the end: members may still be on their way back.
 async fn assert_whole(cluster: &Cluster, id: &str, expected: &[u8]) {
     let path = format!("documents/{id}/content");
-    let read = until("a whole document", PATIENCE, async || {
+    let read = until("a whole document", TIMEOUT, async || {
         let answer = cluster.room().get(&path).await.map_err(|error| error.to_string())?;
         if answer.status == 200 { Ok(answer.body) } else { Err(answer.text()) }
     });
@@ -85,7 +85,7 @@ async fn assert_whole(cluster: &Cluster, id: &str, expected: &[u8]) {
 
 /// A text on its way to a server that is killed at some moment of it, and then another one, and another.
 #[tokio::test]
-async fn servers_are_killed_while_texts_come_in_and_what_was_acknowledged_is_whole() {
+async fn acknowledged_texts_survive_kills_during_uploads() {
     let relay = TestRelay::start(0).await;
     let mut servers = servers(&relay, &[]).await;
     let (mut acknowledged, mut refused) = (BTreeMap::new(), 0);
@@ -147,7 +147,7 @@ async fn assert_no_orphan_is_left(relay: &TestRelay, mut servers: Vec<Server>) {
         };
         nodes.push(start_node(options).await.expect("a node on the same disk"));
     }
-    let found = until("all that is on the disks to be named by the log", PATIENCE, async || {
+    let found = until("all that is on the disks to be named by the log", TIMEOUT, async || {
         let Ok(Reply::Documents(documents)) = nodes[0].request(Request::ListDocuments).await else {
             return Err("no documents yet".to_owned());
         };
@@ -218,9 +218,9 @@ const DISK_BYTES: u64 = 112 << 20;
 
 #[test]
 #[ignore = "needs user namespaces: cargo xtask test operations"]
-fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
+fn full_disks_are_reported_lose_nothing_and_recover() {
     if !is_inside() {
-        return run_inside(full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room);
+        return run_inside(full_disks_are_reported_lose_nothing_and_recover);
     }
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
@@ -258,7 +258,7 @@ fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
         for server in &servers {
             std::fs::remove_file(server.process.data().join("filler")).expect("our own file");
         }
-        let again = until("a text that is taken again", PATIENCE, async || {
+        let again = until("a text that is taken again", TIMEOUT, async || {
             add(&cluster, "second", second.clone()).await.map_err(|(_, said)| said.to_string())
         });
         let again = again.await;
@@ -271,7 +271,7 @@ fn full_disks_are_told_lose_nothing_and_are_used_again_when_there_is_room() {
         let unlucky = servers.last_mut().expect("three servers");
         let filler = unlucky.process.data().join("filler");
         fill(&filler);
-        let ended = until("the end of a node that cannot write", PATIENCE, async || {
+        let ended = until("the end of a node that cannot write", TIMEOUT, async || {
             let value = vec![b'x'; 500_000];
             let put = Answer::of(cluster.room().request(Method::PUT, "kv/large").body(value)).await;
             assert!((200..300).contains(&put.expect("an answer").status), "two of three go on");
@@ -322,7 +322,7 @@ fn run_mount(arguments: &[&str], path: &Path) {
 }
 
 #[tokio::test]
-async fn a_server_stores_no_more_than_it_was_told_to() {
+async fn a_server_respects_its_storage_limit() {
     let relay = TestRelay::start(0).await;
     let servers = servers(&relay, &["--store-max", "6MB"]).await;
     let cluster = &servers[0].cluster;

@@ -13,7 +13,7 @@ use std::fs::DirEntry;
 use std::io;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{TestNode, TestRelay, Text, archive, until, wordraft, wordraft_binary};
 
 const NODES: usize = 3;
@@ -128,7 +128,7 @@ async fn ask(link: &str, program: &Path, command: &[impl AsRef<OsStr> + Debug]) 
             Err(said)
         }
     };
-    until(&format!("an answer to {command:?}"), PATIENCE, run).await
+    until(&format!("an answer to {command:?}"), TIMEOUT, run).await
 }
 
 /// Texts, counts, keys; members that came and went; a snapshot, and a log behind it.

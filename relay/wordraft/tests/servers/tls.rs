@@ -1,6 +1,6 @@
 //! Relays with TLS: who trusts them, what those find who come without, and how several share one authority.
 
-use crate::kit::{PATIENCE, TestRelay};
+use crate::kit::{TIMEOUT, TestRelay};
 use crate::relay_secrets::{cluster, make_new_secret};
 use crate::relay_settings::{restart, see_logged, see_problem, see_three_in_order};
 use node::NodeConfig;
@@ -52,12 +52,12 @@ async fn nodes_trust_the_authority_that_their_link_names_and_no_other() {
     let member = node_of(authority, &directories[0]).await;
     let mut connection = member.connection();
     let connected = connection.wait_for(|state| *state == Connection::Connected);
-    timeout(PATIENCE, connected).await.expect("it is let in").unwrap();
+    timeout(TIMEOUT, connected).await.expect("it is let in").unwrap();
 
     let misled = node_of(Fingerprint::new([7; 32]), &directories[1]).await;
     let mut connection = misled.connection();
     let refused = connection.wait_for(|state| matches!(state, Connection::Connecting { trouble: Some(_) }));
-    let refused = format!("{:?}", *timeout(PATIENCE, refused).await.expect("it is told").unwrap());
+    let refused = format!("{:?}", *timeout(TIMEOUT, refused).await.expect("it is told").unwrap());
     assert!(refused.contains("certificate"), "{refused}");
 }
 
@@ -80,7 +80,7 @@ async fn a_browser_without_tls_may_choose() {
 }
 
 #[tokio::test]
-async fn others_come_by_an_address_that_the_machine_does_not_know() {
+async fn clients_connect_through_a_forwarded_address() {
     let relay = TestRelay::start_with(0, |options, _| {
         options.tls = Some(Source::Own);
         options.public_url = Some("https://words.local:8443".parse().unwrap());
@@ -195,10 +195,8 @@ async fn a_relay_without_the_key_gets_it_only_with_the_current_secret() {
     for machine in &machines {
         see_three_in_order(&cluster(machine, &secret)).await;
     }
-    testkit::until("the keys", PATIENCE, async || {
-        machines.iter().all(has_key).then_some(()).ok_or("not all")
-    })
-    .await;
+    testkit::until("the keys", TIMEOUT, async || machines.iter().all(has_key).then_some(()).ok_or("not all"))
+        .await;
 }
 
 #[tokio::test]

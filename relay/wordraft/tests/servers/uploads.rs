@@ -1,6 +1,6 @@
 //! A relay that is killed while a text comes goes on with it.
 
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Finished, Gate, Hold, TestRelay, Text, until, wordraft};
 
 const TEXT_BYTES: u64 = 12_000_000;
@@ -27,7 +27,7 @@ async fn disturbed(
             std::fs::remove_dir_all(relay.data().join("relay/uploads")).unwrap();
         }
         let has_retried = async || (gate.connections() > connections).then_some(()).ok_or("none");
-        until("another attempt", PATIENCE, has_retried).await;
+        until("another attempt", TIMEOUT, has_retried).await;
         gate.open();
         relay.restart().await;
     };
@@ -37,7 +37,7 @@ async fn disturbed(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_text_goes_on_where_the_killed_relay_was() {
+async fn an_upload_resumes_after_the_relay_is_killed() {
     let mut relay = TestRelay::start(3).await;
     let gate = Gate::start(relay.port()).await;
     let text = Text::generate(TEXT_BYTES, 7);
@@ -60,7 +60,7 @@ async fn a_text_goes_on_where_the_killed_relay_was() {
 
 /// It does not travel far.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_file_on_the_relays_own_machine_begins_anew() {
+async fn an_upload_over_loopback_starts_over() {
     let mut relay = TestRelay::start(1).await;
     let gate = Gate::start(relay.port()).await;
     let text = Text::generate(TEXT_BYTES, 8);

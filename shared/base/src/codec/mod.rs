@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn decode_refuses_what_encode_did_not_write() {
+    fn decode_refuses_malformed_bytes() {
         let bytes = encode(1, &(7u32, "seven".to_owned()));
         assert_eq!(decode::<(u32, String)>(1, &bytes, 64), Ok((7, "seven".to_owned())));
         assert_eq!(decode::<(u32, String)>(2, &bytes, 64), Err(DecodeError::Version { ours: 2, theirs: 1 }));

@@ -68,7 +68,8 @@ impl Ledger {
         // An empty relay that has reached only itself may have lost its disk, and be known to others that are not in its `--join`.
         let is_first =
             || self.config.join.is_empty() || has_history() || self.config.broken(Mutation::OwnLinkFounds);
-        !self.next.is_of_mesh() && (self.next.established || self.unreached.is_empty() && is_first())
+        let awaits_nobody = self.next.established || (self.unreached.is_empty() && is_first());
+        !self.next.is_of_mesh() && awaits_nobody
     }
 
     /// Whether this relay, or a linked one, takes part in decisions.

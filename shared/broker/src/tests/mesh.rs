@@ -136,7 +136,7 @@ fn a_majority_of_the_relays_founds_and_reserves_a_room_and_a_minority_does_not()
 }
 
 #[test]
-fn a_relay_with_an_empty_disk_does_not_vote_before_it_has_heard_all_who_may_know_more() {
+fn a_relay_with_an_empty_disk_votes_only_after_hearing_from_all_peers_that_may_know_more() {
     let mut scene = three();
     scene.cut(2, 0).cut(2, 1).enter('a', member(1)).kill(0).kill(1).skip();
     scene.brokers[1] = started(7, 1, &["2"], Records::default());

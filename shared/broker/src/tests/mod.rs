@@ -34,7 +34,7 @@ fn a_founder_that_leaves_too_early_leaves_an_unfounded_room() {
 }
 
 #[test]
-fn a_member_brings_its_cluster_to_a_relay_that_has_forgotten_it() {
+fn a_member_restores_its_cluster_at_a_relay_that_has_forgotten_it() {
     let mut scene = Scene::new();
     scene.enter('a', member(7)).expect(&["record 7", "a < welcome, member of 7, present []"]);
     scene.enter('b', member(7)).expect(&["a < b joined", "b < welcome, member of 7, present [a]"]);
@@ -170,7 +170,7 @@ fn frames_go_to_one_node_of_the_same_room() {
 }
 
 #[test]
-fn everybody_hears_at_once_who_comes_goes_hides_and_freezes() {
+fn presence_changes_are_broadcast_at_once() {
     let mut scene = Scene::new();
     scene.enter('a', member(1)).enter('b', member(1)).log.clear();
     scene.frozen('b', true).expect(&["a < b is b and hidden"]);
@@ -184,7 +184,7 @@ fn everybody_hears_at_once_who_comes_goes_hides_and_freezes() {
 }
 
 #[test]
-fn who_has_no_disk_gets_none_by_a_later_profile() {
+fn a_later_profile_cannot_add_a_disk() {
     let mut scene = Scene::new();
     scene.enter('a', member(1)).enter('b', member(1)).log.clear();
     let in_memory = Profile { durable: false, ..profile('b') };
@@ -241,7 +241,7 @@ fn rooms_and_members_are_bounded() {
 }
 
 #[test]
-fn a_room_that_nobody_founded_is_forgotten_with_its_last_visitor() {
+fn an_unfounded_room_is_forgotten_with_its_last_visitor() {
     let mut scene = Scene::new();
     for number in 0..=limits::ROOMS_MAX {
         scene.room = format!("room-{number}").parse().unwrap();
@@ -251,7 +251,7 @@ fn a_room_that_nobody_founded_is_forgotten_with_its_last_visitor() {
 }
 
 #[test]
-fn everybody_is_told_when_the_relay_stops() {
+fn all_members_are_notified_when_the_relay_stops() {
     let mut scene = Scene::new();
     scene.enter('a', member(1)).enter('b', member(1)).log.clear();
     scene.brokers[0].shut_down();

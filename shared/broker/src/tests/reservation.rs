@@ -14,7 +14,7 @@ fn unused() -> Scene {
 }
 
 #[test]
-fn one_who_tried_a_room_alone_does_not_lock_it_and_follows_the_next() {
+fn a_lone_visitor_does_not_lock_a_room_and_follows_the_next_cluster() {
     let mut scene = unused();
     scene.leave('x').enter_as('y', fresh(2), server('y', "")).founded('y');
     scene.expect(&["y < welcome, founder of 2, present []", "y < it is recorded"]);
@@ -33,7 +33,7 @@ fn members_that_never_got_an_entry_do_not_keep_the_room_when_its_founder_leaves(
 }
 
 #[test]
-fn what_a_cluster_may_have_stored_keeps_its_room() {
+fn a_cluster_that_may_have_stored_data_keeps_its_room() {
     let mut scene = unused();
     scene.say('x', ClientFrame::Reserve).expect(&["record 1", "x < Reserved"]);
     scene.say('x', ClientFrame::Reserve).expect(&[]);
@@ -89,7 +89,7 @@ fn a_majority_that_returns_in_time_outranks_a_single_server_of_another_cluster()
 
 /// A browser may still have what it stored when another relay had this address.
 #[test]
-fn a_tab_of_a_cluster_that_is_gone_takes_no_room_and_soon_joins_as_somebody_new() {
+fn a_tab_of_an_ended_cluster_soon_joins_as_a_new_member() {
     let mut scene = unused();
     let tab = || Profile { kind: Kind::Tab, ..server('t', "uvt") };
     for _ in 0..5 {

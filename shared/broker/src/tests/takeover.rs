@@ -18,7 +18,7 @@ impl Scene {
 }
 
 #[test]
-fn who_is_left_of_a_cluster_without_a_disk_may_found_it_anew() {
+fn a_survivor_of_a_diskless_cluster_may_take_over() {
     let mut scene = Scene::new();
     scene.enter('A', fresh(1)).founded('A').enter('B', fresh(2)).enter('C', fresh(3)).enter('D', fresh(4));
     scene.leave('A').skip().ask(1, "ABC", &[('C', 5)]).expect(&[]);

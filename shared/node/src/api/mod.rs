@@ -366,7 +366,7 @@ mod tests {
     use base::time::Time;
 
     #[test]
-    fn what_happened_reads_back_from_bytes_and_shows_its_kind_in_json() {
+    fn a_timeline_event_round_trips_and_shows_its_kind_in_json() {
         let node = NodeId::from_bytes(*b"0123456789");
         let what = What::LeaderLost { node, name: "Quiet Heron".to_owned(), term: 7 };
         let event = Event::Happened(Happening { at: Time::from_millis(5), what: what.clone() });

@@ -48,7 +48,7 @@ mod tests {
     use base::ids::DocumentId;
 
     #[test]
-    fn events_come_out_as_they_went_in_however_they_are_cut() {
+    fn events_round_trip_in_pieces_of_any_size() {
         let events = [1, 2, 3].map(|n| Event::DocumentRemoved(DocumentId::from_bytes([n; 10])));
         let written: Vec<u8> =
             events.iter().flat_map(|event| [write(None), write(Some(event))].concat()).collect();

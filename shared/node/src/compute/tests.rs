@@ -163,7 +163,7 @@ fn words_do_not_grow_together_where_documents_meet() {
 }
 
 #[test]
-fn ranges_of_several_documents_are_the_table_and_say_what_each_document_has() {
+fn ranges_of_several_documents_form_the_table_with_totals_per_document() {
     let text = with_cut_words(&numbered(3000));
     let halves = text.split_at(text.len() / 3);
     let texts = [halves.0, "", halves.1, &text[..text.len() / 2], "no words in common\n"];
@@ -311,7 +311,7 @@ impl Blocks for Rotten {
 }
 
 #[test]
-fn a_block_that_turns_out_to_be_damaged_is_missing_whatever_it_looked_like() {
+fn a_damaged_block_counts_as_missing() {
     for text in [b"some words\n".to_vec(), vec![b'x'; limits::OPEN_EDGE_BYTES_MAX + 1]] {
         let mut store = Store::default();
         let block = store.put(&text);
@@ -373,7 +373,7 @@ fn a_second_count_finds_the_partial_and_a_damaged_one_is_counted_again() {
 }
 
 #[test]
-fn a_partial_that_came_from_elsewhere_is_no_count_of_this_member() {
+fn a_fetched_partial_does_not_count_as_this_members_own() {
     let mut store = Store::default();
     let blocks = [store.put(b"a b a\n")];
     let mut liar = Store::default();
@@ -430,7 +430,7 @@ fn a_key_depends_on_mode_blocks_and_their_order() {
 }
 
 #[test]
-fn what_cannot_be_done_says_so() {
+fn impossible_tasks_fail_with_a_reason() {
     let mut store = Store::default();
     let missing = Hash::of(b"nowhere");
     assert_eq!(

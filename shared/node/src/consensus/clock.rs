@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn time_goes_on_behind_a_leader_whose_clock_was_ahead() {
+    fn time_continues_after_a_leader_whose_clock_was_ahead() {
         let mut clock = ClusterClock::default();
         assert_eq!(clock.stamp(at(9)), at(9), "its own clock, where nothing was stamped");
         clock.applied(at(1_000), at(10), false);

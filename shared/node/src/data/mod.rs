@@ -14,13 +14,13 @@ pub(super) mod tasks;
 mod uploads;
 mod worker;
 
-use crate::api::Request;
 use crate::compute::TaskOutput;
 use crate::context::Context;
 use crate::contract::{
     BlockError, BlockName, BlockOutcome, ComputeError, Deadline, DeadlineReason, RequestId, Ticket,
 };
 use crate::program::Level;
+use crate::state_machine::BlockRef;
 use crate::state_machine::{Change, JobState};
 use crate::wire::peer::{
     BlockMessage, BlockRefusal, CopyCount, IncompleteText, JobProgress, Manifest, PeerMessage, StoreStatus,
@@ -38,6 +38,7 @@ use incomplete::LossDetector;
 use results::{Report, Reporter, Retention};
 use scheduler::Scheduler;
 use std::collections::BTreeMap;
+pub(crate) use uploads::UploadRequest;
 use uploads::Uploads;
 use worker::Worker;
 
@@ -97,14 +98,13 @@ impl DataPlane {
     }
 
     /// Handles `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload`, `AbortUpload` and `ReadBlock`.
-    pub fn request(&mut self, context: &mut Context<'_>, id: RequestId, request: Request) {
-        match request {
-            Request::ReadBlock { block } => {
-                self.reporter.read(context, block.hash);
-                self.blocks.read(context, id, block);
-            }
-            request => self.uploads.request(context, &mut self.blocks, id, request),
-        }
+    pub fn read_block(&mut self, context: &mut Context<'_>, id: RequestId, block: BlockRef) {
+        self.reporter.read(context, block.hash);
+        self.blocks.read(context, id, block);
+    }
+
+    pub fn upload(&mut self, context: &mut Context<'_>, id: RequestId, request: UploadRequest) {
+        self.uploads.request(context, &mut self.blocks, id, request);
     }
 
     pub fn woke(&mut self, now: Time) {

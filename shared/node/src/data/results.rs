@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_go_that_free_what_is_lacking_and_no_others() {
+    fn only_the_oldest_results_that_free_enough_space_are_deleted() {
         let mut story = Story::new();
         let all = [0, 1, 2];
         let elsewhere = story.finish(1, &[1], &[0, 2]);
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_use_goes_last_and_what_is_being_fetched_stays() {
+    fn results_in_use_are_deleted_last_and_those_being_fetched_stay() {
         let mut story = Story::new();
         let all = [0, 1, 2];
         let [read, idle] = [1, 2].map(|n| story.finish(n, &[n], &all));
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_goes_while_others_have_space_for_all_copies() {
+    fn no_result_is_deleted_while_others_have_space_for_all_copies() {
         let mut story = Story::new();
         let id = story.finish(1, &[1], &[0, 1, 2]);
         story.desk.pass(IN_USE_FOR);
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_reports_what_is_news_at_once_and_the_rest_now_and_then() {
+    fn a_member_reports_changes_at_once_and_otherwise_periodically() {
         let mut story = Story::new();
         let id = story.finish(1, &[1], &[0]);
         let mut reporter = Reporter::default();

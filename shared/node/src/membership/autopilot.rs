@@ -142,6 +142,7 @@ pub(crate) fn decide(facts: &Facts<'_>, config: &NodeConfig) -> Option<Membershi
     }
     let voters = facts.voters(config)?;
     let online = voters.iter().filter(|node| facts.is_online(**node)).count();
+    // Such a configuration could never be committed, and would block every later change.
     if online < majority(voters.len()) {
         return None;
     }
@@ -176,6 +177,7 @@ impl Facts<'_> {
         let incumbents = staying.map(|voter| self.rank(*voter, config));
         let (mut eligible, mut gone): (Vec<Rank>, Vec<Rank>) =
             incumbents.partition(|rank| self.is_fit_voter(rank.node, config));
+        // If a majority seems gone, the fault is more likely this leader's own connection.
         let prune_max = self.membership.voters.len().saturating_sub(1) / 2;
         if gone.len() > prune_max && !config.broken(Mutation::MajoritiesArePruned) {
             return None;
@@ -321,8 +323,8 @@ impl Facts<'_> {
         config: &NodeConfig,
     ) -> BTreeSet<NodeId> {
         // Two voters are what is left of three while one is sent the entries that it lost.
-        let had_it = reserve.len() >= config.autopilot.voters_floor || self.membership.voters.len() == 2;
-        let floor = if had_it && !config.broken(Mutation::VotersShrinkToOne) {
+        let had_floor = reserve.len() >= config.autopilot.voters_floor || self.membership.voters.len() == 2;
+        let floor = if had_floor && !config.broken(Mutation::VotersShrinkToOne) {
             config.autopilot.voters_floor
         } else {
             1
@@ -432,7 +434,9 @@ fn anchored_and_odd(mut ranked: Vec<Rank>, is_spread: bool) -> BTreeSet<NodeId> 
 /// The number of voters for `able` eligible members, of which `servers` are servers.
 pub(crate) fn seats(servers: usize, able: usize) -> usize {
     let servers = servers.min(limits::VOTERS_MAX);
+    // With fewer tabs than servers, the servers remain a majority when all tabs close.
     let tabs_max = if servers >= ANCHORING_SERVERS { servers - 1 } else { limits::VOTERS_MAX };
     let seats = (servers + tabs_max).min(limits::VOTERS_MAX).min(able);
+    // An even number tolerates no more failures than one voter fewer.
     if seats.is_multiple_of(2) { seats.saturating_sub(1) } else { seats }
 }

@@ -1,7 +1,7 @@
 //! Cluster bootstrap: on first admission the relay gives a node its cluster id, and tells it whether it is the founder.
 
 use crate::consensus::Consensus;
-use crate::context::Env;
+use crate::context::Acting;
 use crate::contract::{PersistSequence, Ready, RelayNotice};
 use crate::wire::session::Welcome;
 use base::ids::ClusterId;
@@ -48,7 +48,7 @@ impl Bootstrap {
     pub fn welcome(
         &mut self,
         welcome: &Welcome,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         ready: &mut Ready,
     ) -> Result<(), BootstrapError> {
@@ -60,7 +60,7 @@ impl Bootstrap {
             None => {
                 consensus.adopt_cluster(welcome.cluster, ready);
                 if welcome.founder {
-                    let rng = env.rng.fork();
+                    let rng = env.rng().fork();
                     consensus.found(env.me, &env.config.raft, rng, env.now, ready)?;
                 }
                 self.cluster = Some(welcome.cluster);

@@ -6,7 +6,7 @@ use super::leaving::Leavers;
 use super::second_disk::SecondDisk;
 use crate::config::Mutation;
 use crate::consensus::Consensus;
-use crate::context::{Env, Submission};
+use crate::context::{Acting, Env};
 use crate::contract::{Ready, RelayNotice};
 use crate::program::{Level, Program};
 use crate::state_machine::{Command, MemberRecord};
@@ -78,7 +78,7 @@ impl LeaderDuties {
         self.due.into_iter().chain(self.keys_due).min()
     }
 
-    pub fn advance(&mut self, env: &mut Env, consensus: &mut Consensus) {
+    pub fn advance(&mut self, env: &mut Acting<'_>, consensus: &mut Consensus) {
         if env.leader != Some(env.me) {
             *self = LeaderDuties::default();
             return;
@@ -119,7 +119,7 @@ impl LeaderDuties {
     pub fn behind(&self, env: &Env, status: &Status) -> BTreeSet<NodeId> {
         let is_behind = |voter: &NodeId| {
             let lacks_entries = |peer: &PeerStatus| peer.matched < self.old_commit || peer.loss.is_some();
-            env.unresponsive.contains(voter) || status.peers.get(voter).is_some_and(lacks_entries)
+            env.health.unresponsive.contains(voter) || status.peers.get(voter).is_some_and(lacks_entries)
         };
         status.membership.all_voters().into_iter().filter(is_behind).collect()
     }
@@ -176,7 +176,7 @@ impl LeaderDuties {
         }
     }
 
-    fn adjust_membership(&mut self, env: &mut Env, consensus: &mut Consensus) {
+    fn adjust_membership(&mut self, env: &mut Acting<'_>, consensus: &mut Consensus) {
         let status = consensus.status();
         let mut leaving = self.leavers.update(env, status);
         let policies = &env.machine.state().policies;
@@ -235,7 +235,7 @@ impl LeaderDuties {
     }
 
     /// Proposes updates to the member records, and retries them until they are applied.
-    fn keep_records(&mut self, env: &mut Env) {
+    fn keep_records(&mut self, env: &mut Acting<'_>) {
         let state = env.machine.state();
         let profiles = || env.peers.iter().map(|(node, profile)| (*node, profile));
         let known = || profiles().chain([(env.me, &env.profile)]);
@@ -261,7 +261,7 @@ impl LeaderDuties {
         wanted.retain(|command| self.submitted.iter().all(|(submitted, _)| submitted != command));
         for command in wanted {
             self.submitted.push((command.clone(), env.now));
-            env.submissions.push(Submission { command, request: None });
+            env.submit(command);
         }
     }
 
@@ -285,7 +285,7 @@ impl LeaderDuties {
             .collect()
     }
 
-    fn expire_keys(&mut self, env: &mut Env) {
+    fn expire_keys(&mut self, env: &mut Acting<'_>) {
         let state = env.machine.state();
         let end = state.keys.next_end().into_iter().chain(state.sessions.next_end()).min();
         let end = end.map(|end| env.clock.own(end, env.now));
@@ -293,18 +293,18 @@ impl LeaderDuties {
         if self.keys_due.is_some_and(|due| due <= env.now) {
             self.keys_not_before = env.now + KEY_EXPIRY_INTERVAL;
             self.keys_due = Some(self.keys_not_before);
-            env.submissions.push(Submission { command: Command::ExpireKeys, request: None });
+            env.submit(Command::ExpireKeys);
         }
     }
 
-    fn expire(&mut self, env: &mut Env) {
+    fn expire(&mut self, env: &mut Acting<'_>) {
         if self.expiry_due > env.now {
             return;
         }
         self.expiry_due = env.now + env.config.expiry_interval;
         let (now, indexes) = (env.stamp(), env.machine.indexes());
         if indexes.expired(now).chain(indexes.old_tombstones(now)).next().is_some() {
-            env.submissions.push(Submission { command: Command::Expire, request: None });
+            env.submit(Command::Expire);
         }
     }
 }

@@ -4,7 +4,7 @@
 use super::autopilot::majority;
 use super::leader_rank;
 use crate::consensus::Consensus;
-use crate::context::Env;
+use crate::context::{Acting, Env};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::NodeId;
 use base::time::{Duration, Time};
@@ -42,7 +42,7 @@ impl Leavers {
     }
 
     /// Releases the leavers that the quorum does not need. Returns those that must be demoted first.
-    pub fn update(&mut self, env: &mut Env, status: &Status) -> BTreeSet<NodeId> {
+    pub fn update(&mut self, env: &mut Acting<'_>, status: &Status) -> BTreeSet<NodeId> {
         let is_back = |node: &NodeId, leaver: &Leaver| {
             env.present_since.get(node).is_some_and(|since| *since > leaver.since)
         };
@@ -52,15 +52,17 @@ impl Leavers {
         }
         let voters = &status.membership.voters;
         let stays = |voter: &&NodeId| {
-            let is_here = env.is_online(**voter) && !env.unresponsive.contains(*voter);
-            is_here && !self.contains(**voter) && !(env.leaving && **voter == env.me)
+            let is_here = env.is_online(**voter) && !env.health.unresponsive.contains(*voter);
+            let is_leaving = self.contains(**voter) || (env.leaving && **voter == env.me);
+            is_here && !is_leaving
         };
         let is_enough = voters.iter().filter(stays).count() >= majority(voters.len());
+        // Votes move only if the quorum would be lost, and somebody remains to take them.
         let needs_votes = !is_enough && self.has_remaining_candidate(env);
         for (node, leaver) in self.0.iter_mut().filter(|(_, leaver)| leaver.waits) {
             if !needs_votes || !voters.contains(node) {
                 leaver.waits = false;
-                env.forwarding.release(*node);
+                env.forwarding().release(*node);
             }
         }
         let is_new = |node: &NodeId| {

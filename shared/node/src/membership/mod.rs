@@ -18,5 +18,5 @@ use base::ids::{Kind, NodeId};
 fn leader_rank(env: &Env, node: NodeId) -> (bool, (bool, bool, bool)) {
     let profile = env.profile_of(node);
     let kind = profile.map(|profile| (!profile.durable, profile.kind == Kind::Tab, profile.hidden));
-    (env.wrong_clocks.contains(&node), kind.unwrap_or((true, true, false)))
+    (env.health.wrong_clocks.contains(&node), kind.unwrap_or((true, true, false)))
 }

@@ -6,7 +6,7 @@
 
 use crate::consensus::Consensus;
 use crate::consensus::apply::{self, ReplicaError};
-use crate::context::Env;
+use crate::context::{Acting, Env};
 use crate::contract::{PersistOp, Ready, RelayNotice};
 use crate::founding::founder;
 use crate::membership::autopilot::majority;
@@ -52,7 +52,7 @@ struct KnownState {
 
 impl Takeover {
     /// Asks the relay for the room if most voters have been offline for long enough.
-    pub fn check(&mut self, env: &mut Env, former: ClusterId, last: Position, ready: &mut Ready) {
+    pub fn check(&mut self, env: &mut Acting<'_>, former: ClusterId, last: Position, ready: &mut Ready) {
         // The new cluster's leader replicates to this node now.
         self.former_state.take_if(|_| env.membership.contains(env.me));
         let Some(voters) = self.lost_voters(env) else {
@@ -65,7 +65,7 @@ impl Takeover {
         }
         *next = env.now + RETRY_AFTER;
         let last = self.former_state.as_ref().map_or(last, |former| former.known.last);
-        let cluster = ClusterId::random(&mut env.rng);
+        let cluster = ClusterId::random(env.rng());
         ready.to_relay.push(RelayNotice::Succeed { former, cluster, voters, last });
     }
 
@@ -112,7 +112,7 @@ impl Takeover {
         &mut self,
         cluster: ClusterId,
         by: NodeId,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         ready: &mut Ready,
     ) -> Result<(), TakeoverError> {
@@ -146,7 +146,7 @@ fn all_known(env: &Env, consensus: &Consensus) -> Result<KnownState, ReplicaErro
 fn found(
     cluster: ClusterId,
     KnownState { machine, last, term, generation }: KnownState,
-    env: &mut Env,
+    env: &mut Acting<'_>,
     consensus: &mut Consensus,
     ready: &mut Ready,
 ) -> Result<(), raft::NewError> {
@@ -166,7 +166,7 @@ fn found(
 fn join(
     cluster: ClusterId,
     leader: NodeId,
-    env: &mut Env,
+    env: &mut Acting<'_>,
     consensus: &mut Consensus,
     ready: &mut Ready,
 ) -> Result<(), raft::NewError> {
@@ -184,15 +184,11 @@ fn join(
     }
     let writes = [PersistOp::Cluster(cluster)].into_iter().chain(writes.map(PersistOp::Raft));
     consensus.begin(new_log(env, stored)?, writes, ready);
-    // The page still shows the former state until the new one arrives, but reads are not answered from it.
-    env.applied = Index::ZERO;
     Ok(())
 }
 
-fn new_log(env: &mut Env, stored: raft::Stored) -> Result<Raft, raft::NewError> {
-    // A snapshot in progress belongs to the former log.
-    env.machine.abandon_snapshot();
-    Raft::new(env.me, env.config.raft.clone(), stored, env.rng.fork(), env.now)
+fn new_log(env: &mut Acting<'_>, stored: raft::Stored) -> Result<Raft, raft::NewError> {
+    Raft::new(env.me, env.config.raft.clone(), stored, env.rng().fork(), env.now)
 }
 
 #[derive(Debug, thiserror::Error)]

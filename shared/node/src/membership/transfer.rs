@@ -5,7 +5,7 @@ use super::leader::LeaderDuties;
 use super::leader_rank;
 use crate::api::{Reply, RequestError};
 use crate::consensus::Consensus;
-use crate::context::{Env, Submission};
+use crate::context::{Acting, Env};
 use crate::contract::{Ready, RequestId};
 use crate::errors;
 use crate::program::Level;
@@ -83,10 +83,10 @@ impl MembershipRequests {
     }
 
     /// Notifies the leader once: a closing tab cannot wait for an answer.
-    pub fn announce_leaving(&self, env: &mut Env, ready: &mut Ready) {
+    pub fn announce_leaving(&self, env: &Env, ready: &mut Ready) {
         let leader = env.leader.filter(|leader| knows_leavers(env, *leader));
         if let Some(leader) = leader.filter(|_| env.leaving && env.membership.is_voter(env.me)) {
-            env.context(ready).control(leader, &PeerMessage::Proposal(Proposal::Leave));
+            ready.control(leader, &PeerMessage::Proposal(Proposal::Leave));
         }
     }
 
@@ -106,7 +106,7 @@ impl MembershipRequests {
     /// Answers the requests that succeeded or timed out, and resends the rest.
     pub fn advance(
         &mut self,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         duties: &mut LeaderDuties,
         ready: &mut Ready,
@@ -146,7 +146,7 @@ impl MembershipRequests {
                 carry_out(proposal, env.me, env, consensus, duties);
             } else if proposal != Proposal::Leave || knows_leavers(env, leader) {
                 let message = PeerMessage::Proposal(proposal);
-                env.context(ready).control(leader, &message);
+                ready.control(leader, &message);
             }
         }
     }
@@ -159,12 +159,12 @@ impl MembershipRequests {
 }
 
 /// Records in the log who asked for the new leader.
-fn report_transfer(env: &mut Env, to: NodeId, client: Option<Author>) {
+fn report_transfer(env: &mut Acting<'_>, to: NodeId, client: Option<Author>) {
     let (level, report) =
         (env.machine.state().programs.level(), Command::Report { action: Action::TransferLeadership { to } });
     if report.level() <= level {
         let command = report.sent_by(client.as_ref(), level);
-        env.submissions.push(Submission { command, request: None });
+        env.submit(command);
     }
 }
 
@@ -209,7 +209,9 @@ fn is_free(
     let voters = &env.settled.voters;
     let has_majority = voters.iter().filter(|voter| env.is_online(**voter)).count() >= majority(voters.len());
     let may_be_followed = !status.is_settled() || !duties.leavers.successors(env, status).is_empty();
-    !may_be_followed && (returns || !has_majority || !duties.leavers.has_remaining_candidate(env))
+    // Without a successor among the voters, it stays only to promote one, which takes a majority.
+    let can_promote = has_majority && duties.leavers.has_remaining_candidate(env);
+    !may_be_followed && (returns || !can_promote)
 }
 
 fn knows_leavers(env: &Env, leader: NodeId) -> bool {

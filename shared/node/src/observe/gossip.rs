@@ -5,7 +5,7 @@ use super::votes::VoteRecord;
 use super::{lost_entries, timeline};
 use crate::api::Event;
 use crate::consensus::Consensus;
-use crate::context::Env;
+use crate::context::{Env, Observing};
 use crate::contract::Ready;
 use crate::data::DataPlane;
 use crate::membership::leader::LeaderDuties;
@@ -53,7 +53,7 @@ impl Gossip {
         differences.max().unwrap_or_default()
     }
 
-    pub fn message(&mut self, env: &mut Env, from: NodeId, message: Message, ready: &mut Ready) {
+    pub fn message(&mut self, env: &mut Observing<'_>, from: NodeId, message: Message, ready: &mut Ready) {
         let is_from_leader = env.leader == Some(from);
         match message {
             Message::Status(status) => self.remember(env, from, status, ready),
@@ -76,7 +76,7 @@ impl Gossip {
                 self.machines.extend(machines.into_iter().take(limits::ROOM_MEMBERS_MAX));
                 self.note_wrong_clocks(env);
             }
-            Message::Redundancy(redundancy) if is_from_leader => env.redundancy = redundancy,
+            Message::Redundancy(redundancy) if is_from_leader => env.health().redundancy = redundancy,
             // From a former leader.
             Message::Statuses(_)
             | Message::Progress(_)
@@ -91,15 +91,15 @@ impl Gossip {
 
     /// A member may return with a corrected clock before the next update. It would then be passed over for one whose clock has
     /// not been measured yet.
-    pub fn peer_left(&mut self, env: &mut Env, node: NodeId) {
-        if env.wrong_clocks.remove(&node) {
+    pub fn peer_left(&mut self, env: &mut Observing<'_>, node: NodeId) {
+        if env.health().wrong_clocks.remove(&node) {
             self.machines.remove(&node);
             self.clocks.forget(node);
         }
     }
 
     /// Stores a peer's status. Ignores reports about this node and about unknown nodes.
-    fn remember(&mut self, env: &mut Env, node: NodeId, status: NodeStatus, ready: &mut Ready) {
+    fn remember(&mut self, env: &mut Observing<'_>, node: NodeId, status: NodeStatus, ready: &mut Ready) {
         if node != env.me && (env.is_online(node) || env.membership.contains(node)) {
             // The first status is the baseline: earlier damage is not reported.
             let before = self.statuses.insert(node, status).unwrap_or(status);
@@ -111,7 +111,7 @@ impl Gossip {
     /// Sends changes at a limited rate, and repeats an unchanged status periodically. Returns whether it sent a status.
     pub fn advance(
         &mut self,
-        env: &mut Env,
+        env: &mut Observing<'_>,
         consensus: &Consensus,
         data: &DataPlane,
         duties: &LeaderDuties,
@@ -126,20 +126,20 @@ impl Gossip {
         timeline::report_store_changes(env, env.me, before.store, own.store, ready);
         note_full(env, env.me, &own);
         self.statuses.retain(|node, _| env.is_online(*node) || env.membership.contains(*node));
-        env.full.retain(|node| self.statuses.contains_key(node));
+        env.health().full.retain(|node| self.statuses.contains_key(node));
         let is_unresponsive = |heard_at| env.now.since(heard_at) >= limits::UNRESPONSIVE_AFTER;
         let peers = consensus.status().peers.iter();
-        env.unresponsive =
+        env.health().unresponsive =
             peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();
         self.send_progress(env, data, ready);
         self.update_machines(env);
         if env.leader == Some(env.me) {
             // The last leader's count stands until this one has its own.
-            let copies = data.copies().or(env.redundancy.copies.as_ref()).cloned();
+            let copies = data.copies().or(env.health.redundancy.copies.as_ref()).cloned();
             let status = consensus.raft.status();
             let (behind, next_voters) = (duties.behind(env, &status), duties.next_voters(env, &status));
             let joined = duties.joined(env, &status, &next_voters);
-            env.redundancy = Redundancy { behind, next_voters, joined, copies };
+            env.health().redundancy = Redundancy { behind, next_voters, joined, copies };
         }
         self.send_lost_entries(env, ready);
         // Members ignore the report until they have heard from the new leader.
@@ -157,10 +157,10 @@ impl Gossip {
         }
         match &update {
             Update::ToLeader(leader, status) => {
-                env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Status(*status)));
+                ready.control(*leader, &PeerMessage::Gossip(Message::Status(*status)));
                 if knows_machines(env, *leader) {
                     let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
-                    env.context(ready).control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
+                    ready.control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
                 }
             }
             Update::ToAll(statuses, machines, redundancy) => {
@@ -178,13 +178,13 @@ impl Gossip {
         if leader == env.me {
             let statuses = self.statuses.iter().map(|(node, status)| (*node, *status)).collect();
             let machines = self.machines.iter().map(|(node, machine)| (*node, *machine)).collect();
-            return Some(Update::ToAll(statuses, machines, env.redundancy.clone()));
+            return Some(Update::ToAll(statuses, machines, env.health.redundancy.clone()));
         }
         self.statuses.get(&env.me).map(|status| Update::ToLeader(leader, *status))
     }
 
     /// Updates the local free disk space and, on the leader, all clock skews.
-    fn update_machines(&mut self, env: &mut Env) {
+    fn update_machines(&mut self, env: &mut Observing<'_>) {
         if env.leader == Some(env.me) {
             let skews = self.clocks.skews(env);
             self.machines.retain(|node, _| *node == env.me || env.peers.contains_key(node));
@@ -202,9 +202,9 @@ impl Gossip {
         self.machines.entry(env.me).or_default().disk_free = self.own_disk_free();
     }
 
-    fn note_wrong_clocks(&self, env: &mut Env) {
+    fn note_wrong_clocks(&self, env: &mut Observing<'_>) {
         let wrong = self.machines.iter().filter(|(_, machine)| machine.clock_ahead_seconds != 0);
-        env.wrong_clocks = wrong.map(|(node, _)| *node).collect();
+        env.health().wrong_clocks = wrong.map(|(node, _)| *node).collect();
     }
 
     fn own_disk_free(&self) -> Option<u64> {
@@ -212,7 +212,7 @@ impl Gossip {
         self.disk_free.map(|free| free & !((free >> 6).next_power_of_two() - 1))
     }
 
-    fn send_progress(&mut self, env: &mut Env, data: &DataPlane, ready: &mut Ready) {
+    fn send_progress(&mut self, env: &Env, data: &DataPlane, ready: &mut Ready) {
         let progress = if env.leader == Some(env.me) { data.progress() } else { Vec::new() };
         if progress == self.progress_sent {
             return;
@@ -225,12 +225,12 @@ impl Gossip {
     }
 
     /// Broadcasts losses when they change, and periodically for members that join later.
-    fn send_lost_entries(&mut self, env: &mut Env, ready: &mut Ready) {
+    fn send_lost_entries(&mut self, env: &mut Observing<'_>, ready: &mut Ready) {
         lost_entries::forget(env);
         if env.leader != Some(env.me) {
             return;
         }
-        let lost: Vec<_> = env.lost_entries.iter().map(|(node, lost)| (*node, *lost)).collect();
+        let lost: Vec<_> = env.health.lost_entries.iter().map(|(node, lost)| (*node, *lost)).collect();
         let idle = env.config.gossip_idle_interval;
         let was_sent = |(sent, at): &(Vec<_>, Time)| *sent == lost && env.now.since(*at) < idle;
         if !lost.is_empty() && !self.lost_sent.as_ref().is_some_and(was_sent) {
@@ -263,11 +263,11 @@ pub(crate) fn own_status(env: &Env, consensus: &Consensus, data: &DataPlane) -> 
     }
 }
 
-pub(crate) fn note_full(env: &mut Env, node: NodeId, status: &NodeStatus) {
+pub(crate) fn note_full(env: &mut Observing<'_>, node: NodeId, status: &NodeStatus) {
     if status.store.is_full() {
-        env.full.insert(node);
+        env.health().full.insert(node);
     } else {
-        env.full.remove(&node);
+        env.health().full.remove(&node);
     }
 }
 
@@ -279,10 +279,9 @@ fn knows_redundancy(env: &Env, node: NodeId) -> bool {
     env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::REDUNDANCY))
 }
 
-fn broadcast(env: &mut Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {
+fn broadcast(env: &Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {
     let message = PeerMessage::Gossip(message);
-    let peers: Vec<NodeId> = env.peers.keys().copied().filter(|peer| knows(env, *peer)).collect();
-    for peer in peers {
-        env.context(ready).control(peer, &message);
+    for peer in env.peers.keys().copied().filter(|peer| knows(env, *peer)) {
+        ready.control(peer, &message);
     }
 }

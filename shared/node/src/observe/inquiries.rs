@@ -1,7 +1,7 @@
 //! Asks every member directly for its view. Unlike gossip, this finds members that are cut off from the leader.
 
 use crate::api::{MemberAnswer, Reply};
-use crate::context::Env;
+use crate::context::{Acting, Env};
 use crate::contract::{Ready, RequestId, Ticket};
 use crate::program::Level;
 use crate::wire::peer::{Gossip, OwnView, PeerMessage};
@@ -31,13 +31,13 @@ impl Inquiries {
     }
 
     /// Skips members whose version does not support the request.
-    pub fn ask(&mut self, env: &mut Env, request: RequestId, own: OwnView, ready: &mut Ready) {
-        let ticket = env.tickets.next();
+    pub fn ask(&mut self, env: &mut Acting<'_>, request: RequestId, own: OwnView, ready: &mut Ready) {
+        let ticket = env.ticket();
         let members =
             env.peers.iter().filter(|(_, seen)| !seen.observer && seen.program.speaks(Level::RETENTION));
         let awaited: BTreeSet<NodeId> = members.map(|(node, _)| *node).collect();
         for node in &awaited {
-            env.context(ready).control(*node, &PeerMessage::Gossip(Gossip::Ask(ticket)));
+            ready.control(*node, &PeerMessage::Gossip(Gossip::Ask(ticket)));
         }
         let answers = vec![MemberAnswer { node: env.me, after: Duration::ZERO, view: own }];
         self.open.insert(ticket, Inquiry { request, asked_at: env.now, awaited, answers });

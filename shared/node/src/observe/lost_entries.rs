@@ -3,7 +3,7 @@
 
 use super::names::name_of;
 use super::timeline;
-use crate::context::Env;
+use crate::context::{Env, Observing};
 use crate::contract::Ready;
 use crate::wire::peer::LostEntries;
 use base::ids::NodeId;
@@ -15,13 +15,13 @@ use raft::Status;
 const REPORTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// As the leader: records new losses. Returns whether there are any.
-pub(crate) fn update(env: &mut Env, status: &Status, ready: &mut Ready) -> bool {
+pub(crate) fn update(env: &mut Observing<'_>, status: &Status, ready: &mut Ready) -> bool {
     let mut has_changed = false;
     for (node, peer) in &status.peers {
         let Some(loss) = peer.loss else { continue };
         let (acknowledged, kept) = (loss.acknowledged.get(), loss.kept.get());
         // The same loss is seen until it is repaired.
-        if env.lost_entries.get(node).is_none_or(|known| known.acknowledged != acknowledged) {
+        if env.health.lost_entries.get(node).is_none_or(|known| known.acknowledged != acknowledged) {
             let lost = LostEntries { at: env.stamp(), acknowledged, kept };
             record(env, *node, lost, ready);
             has_changed = true;
@@ -31,28 +31,28 @@ pub(crate) fn update(env: &mut Env, status: &Status, ready: &mut Ready) -> bool 
 }
 
 /// Records the losses that the leader has broadcast.
-pub(crate) fn heard(env: &mut Env, lost: Vec<(NodeId, LostEntries)>, ready: &mut Ready) {
+pub(crate) fn heard(env: &mut Observing<'_>, lost: Vec<(NodeId, LostEntries)>, ready: &mut Ready) {
     for (node, lost) in lost.into_iter().take(limits::ROOM_MEMBERS_MAX) {
         let is_member = env.membership.contains(node) || env.is_online(node);
-        if is_member && env.lost_entries.get(&node) != Some(&lost) {
+        if is_member && env.health.lost_entries.get(&node) != Some(&lost) {
             record(env, node, lost, ready);
         }
     }
 }
 
-fn record(env: &mut Env, node: NodeId, lost: LostEntries, ready: &mut Ready) {
-    env.lost_entries.insert(node, lost);
+fn record(env: &mut Observing<'_>, node: NodeId, lost: LostEntries, ready: &mut Ready) {
+    env.health().lost_entries.insert(node, lost);
     timeline::entries_lost(env, node, lost, ready);
 }
 
 /// Drops old reports, and those of members that have left.
-pub(crate) fn forget(env: &mut Env) {
+pub(crate) fn forget(env: &mut Observing<'_>) {
     let now = env.clock.estimate(env.now);
-    let (membership, peers, me) = (&env.membership, &env.peers, env.me);
-    env.lost_entries.retain(|node, lost| {
-        let is_member = membership.contains(*node) || peers.contains_key(node) || *node == me;
-        is_member && now.since(lost.at) < REPORTED_FOR
-    });
+    let is_current = |(node, lost): &(&NodeId, &LostEntries)| {
+        (env.membership.contains(**node) || env.is_online(**node)) && now.since(lost.at) < REPORTED_FOR
+    };
+    env.health().lost_entries =
+        env.health.lost_entries.iter().filter(is_current).map(|(node, lost)| (*node, *lost)).collect();
 }
 
 pub(crate) fn warning(env: &Env) -> Option<String> {
@@ -63,6 +63,6 @@ pub(crate) fn warning(env: &Env) -> Option<String> {
             lost.count()
         )
     };
-    let all: Vec<String> = env.lost_entries.iter().map(one).collect();
+    let all: Vec<String> = env.health.lost_entries.iter().map(one).collect();
     (!all.is_empty()).then(|| all.join(" "))
 }

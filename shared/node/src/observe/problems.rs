@@ -84,13 +84,17 @@ pub(crate) fn servers_offline(env: &Env) -> impl Iterator<Item = NodeId> + '_ {
 }
 
 fn server_offline(env: &Env, node: NodeId) -> Problem {
+    let (state, remedy) = match env.machine.state().policies.get(node) {
+        Some(MemberPolicy::Blocked) => {
+            ("blocked", format!("To admit it, use `wordraft members set {node} auto`, then restart it."))
+        }
+        _ => ("offline", "Start it again; its log says why it stopped.".to_owned()),
+    };
     Problem {
         code: ProblemCode::ServerOffline,
         member: Some(node),
-        message: format!("The server {} is offline.", name_of(env, node)),
-        remedy: Some(format!(
-            "Start it again; its log says why it stopped. If it will not return: `wordraft members remove {node}`."
-        )),
+        message: format!("The server {} is {state}.", name_of(env, node)),
+        remedy: Some(format!("{remedy} If it will not return: `wordraft members remove {node}`.")),
     }
 }
 

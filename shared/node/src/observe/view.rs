@@ -208,7 +208,7 @@ fn member(
         clock_ahead_seconds,
         disk_free,
         digest: format!("{:016x}", status.digest),
-        lost_entries: env.lost_entries.get(&node).copied(),
+        lost_entries: env.health.lost_entries.get(&node).copied(),
         quarantine: env.machine.state().quarantined.get(node),
         policy: env.machine.state().policies.get(node),
         program: profile

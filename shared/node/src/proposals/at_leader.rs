@@ -1,7 +1,7 @@
 //! The leader's side of proposals: tracks the requester of each command until it is applied, and of each ReadIndex.
 
 use crate::consensus::Consensus;
-use crate::context::Env;
+use crate::context::Acting;
 use crate::contract::Ticket;
 use crate::state_machine::{Command, Outcome, Stamped};
 use crate::wire::peer::{ForwardError, Verdict};
@@ -29,7 +29,7 @@ impl LeaderRequests {
     /// Timestamps and proposes a command. On success, a verdict follows later.
     pub fn propose(
         &mut self,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         requester: Requester,
         command: Command,
@@ -38,7 +38,7 @@ impl LeaderRequests {
             return Ok(());
         }
         self.admit()?;
-        if !env.reservation.admits(&command, &env.config) {
+        if !env.admits(&command) {
             return Err(ForwardError::Busy);
         }
         let bytes = Stamped { at: env.stamp(), by: requester.node, command }.encode();
@@ -59,7 +59,7 @@ impl LeaderRequests {
 
     pub fn read(
         &mut self,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         requester: Requester,
     ) -> Result<(), ForwardError> {
@@ -67,7 +67,7 @@ impl LeaderRequests {
             return Ok(());
         }
         self.admit()?;
-        let token = ReadToken(env.tickets.next().0);
+        let token = ReadToken(env.ticket().0);
         self.reads.insert(token, requester);
         self.asked.insert(requester);
         consensus.raft.read(env.now, token);

@@ -15,7 +15,7 @@ pub(super) use operation::{Change, Finished, Query};
 
 use super::config::Mutation;
 use super::consensus::Consensus;
-use super::context::{Env, Submission};
+use super::context::{Acting, Env, Submission};
 use super::contract::{RequestId, Ticket};
 use crate::state_machine::{Command, Outcome, Rejection};
 use crate::wire::peer::{Ask, ForwardError, Verdict};
@@ -73,24 +73,24 @@ impl Proposals {
         self.bytes >= limits::REQUESTS_BYTES_MAX
     }
 
-    pub fn write(&mut self, env: &mut Env, submission: Submission) {
+    pub fn write(&mut self, env: &mut Acting<'_>, submission: Submission) {
         let Submission { command, request } = submission;
         let client = request.and_then(|id| env.clients.get(&id).cloned());
         self.open(env, OperationKind::Write { command, request, client });
     }
 
-    pub fn read(&mut self, env: &mut Env, request: RequestId, question: Query) {
+    pub fn read(&mut self, env: &mut Acting<'_>, request: RequestId, question: Query) {
         self.open(env, OperationKind::Read { request, question });
     }
 
     /// Starts a change that a session deduplicates across retries.
-    pub fn call(&mut self, env: &mut Env, request: RequestId, change: Change) {
+    pub fn call(&mut self, env: &mut Acting<'_>, request: RequestId, change: Change) {
         let client = env.clients.get(&request).cloned();
-        self.open(env, OperationKind::Call { request, change, place: None, client });
+        self.open(env, OperationKind::Call { request, change, sequence: None, client });
     }
 
-    fn open(&mut self, env: &mut Env, kind: OperationKind) {
-        let ticket = env.tickets.next();
+    fn open(&mut self, env: &mut Acting<'_>, kind: OperationKind) {
+        let ticket = env.ticket();
         let operation = Operation::new(kind, env);
         self.bytes += operation.bytes();
         if let Some(request) = operation.request() {
@@ -113,8 +113,8 @@ impl Proposals {
         if let Some(request) = operation.request() {
             self.by_request.remove(&request);
         }
-        if let OperationKind::Call { place: Some(place), .. } = operation.kind {
-            self.session.answered(place);
+        if let OperationKind::Call { sequence: Some(sequence), .. } = operation.kind {
+            self.session.answered(sequence);
         }
         Some(operation)
     }
@@ -190,11 +190,11 @@ impl Proposals {
             ) => {
                 if let (
                     Outcome::Rejected(Rejection::NoSession | Rejection::OutOfSequence),
-                    OperationKind::Call { place: Some(place), .. },
+                    OperationKind::Call { sequence: Some(sequence), .. },
                 ) = (&outcome, &operation.kind)
                 {
                     // A duplicate may have been applied before the session expired, so do not retry in a new one.
-                    self.session.expired(*place);
+                    self.session.expired(*sequence);
                 }
                 operation.stage = Stage::Decided { index, outcome: Some(outcome) };
             }
@@ -212,7 +212,7 @@ impl Proposals {
     /// Sends due operations to the leader, and returns those that have ended.
     pub fn advance(
         &mut self,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         leader_requests: &mut LeaderRequests,
         applied: Index,
@@ -280,7 +280,7 @@ impl Proposals {
         &mut self,
         ticket: Ticket,
         operation: &mut Operation,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         consensus: &mut Consensus,
         leader_requests: &mut LeaderRequests,
     ) {
@@ -301,27 +301,28 @@ impl Proposals {
             }
             OperationKind::Read { .. } => Ask::ReadIndex,
             OperationKind::Open => Ask::Apply(Command::OpenSession),
-            OperationKind::Call { change, place, client, .. } => {
-                if place.is_none() && self.session.is_full() {
+            OperationKind::Call { change, sequence, client, .. } => {
+                if sequence.is_none() && self.session.is_full() {
                     operation.back_off(now);
                     return;
                 }
                 if env.config.broken(Mutation::RetryIsAnotherCall) {
-                    *place = None;
+                    *sequence = None;
                 }
-                *place = place.or_else(|| self.session.next_call(ticket, &env.machine.state().sessions, now));
-                let Some(place) = *place else {
+                *sequence =
+                    sequence.or_else(|| self.session.next_call(ticket, &env.machine.state().sessions, now));
+                let Some(sequence) = *sequence else {
                     // Parked until a session is open.
                     operation.stage = Stage::Waiting { retry_at: operation.expires_at };
                     return;
                 };
-                Ask::Apply(change.clone().command(place).sent_by(client.as_ref(), level))
+                Ask::Apply(change.clone().command(sequence).sent_by(client.as_ref(), level))
             }
         };
         operation.attempts += 1;
         if leader != env.me {
             let again_at = Some(now + operation.answer_timeout(env.config.ask_again_after, self.forwarded));
-            env.forwarding.ask(leader, ticket, ask);
+            env.forwarding().ask(leader, ticket, ask);
             operation.stage = Stage::Asked { leader, again_at };
             return;
         }

@@ -69,7 +69,7 @@ pub(super) enum OperationKind {
     Call {
         request: RequestId,
         change: Change,
-        place: Option<Call>,
+        sequence: Option<Call>,
         client: Option<Author>,
     },
     /// Opens a session for calls.

@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_is_left_long_before_the_state_lets_it_go() {
+    fn a_session_is_replaced_long_before_it_expires() {
         let mut session = opened();
         let almost = limits::SESSION_IDLE_MAX / 2 - Duration::from_millis(1);
         assert!(take(&mut session, START + almost).is_some());

@@ -29,13 +29,13 @@ impl Story {
     }
 
     fn advance(&mut self) -> Vec<Finished> {
-        let env = &mut self.desk.env;
+        let env = &mut self.desk.env.acting();
         self.proposals.advance(env, &mut self.consensus, &mut self.leader_requests, Index::ZERO)
     }
 
     fn put(&mut self, request: u64, bytes: usize) {
         let change = KeyChange::put("k".parse().unwrap(), Bytes::from(vec![b'v'; bytes]));
-        self.proposals.call(&mut self.desk.env, RequestId(request), Change::Key(change));
+        self.proposals.call(&mut self.desk.env.acting(), RequestId(request), Change::Key(change));
     }
 
     /// Lets the leader open the requested session, and returns the requests that follow.
@@ -72,7 +72,7 @@ impl Story {
 fn only_the_member_that_was_asked_is_believed() {
     let mut story = Story::new();
     let command = Command::DeleteDocument { id: DocumentId::from_bytes([1; 10]) };
-    story.proposals.write(&mut story.desk.env, Submission { command, request: Some(RequestId(1)) });
+    story.proposals.write(&mut story.desk.env.acting(), Submission { command, request: Some(RequestId(1)) });
     assert_eq!(story.advance().len(), 0, "on its way");
     let ticket = *story.proposals.open.keys().next().expect("just opened");
     assert_eq!(story.receive_verdict(node(2), ticket, Outcome::Done), 0, "a lie");
@@ -145,7 +145,7 @@ fn a_call_that_finds_no_session_may_have_happened_and_is_not_made_in_another() {
 }
 
 #[test]
-fn whoever_was_cut_off_begins_another_session() {
+fn a_disconnected_node_opens_a_new_session() {
     let mut story = Story::new();
     story.put(1, 1);
     let [call] = story.session_opens()[..] else { panic!("the call") };

@@ -134,7 +134,7 @@ fn replay(file: &[u8], piece_bytes: usize) -> Outcome {
 }
 
 #[test]
-fn a_node_that_is_told_the_same_again_says_the_same() {
+fn replaying_the_inputs_gives_the_same_outputs() {
     let file = recorded(LIMIT);
     for piece_bytes in [1, 1000, file.len()] {
         let Outcome::Same { inputs, end: Some(End::NodeStopped), rest: Rest::Nothing } =
@@ -154,7 +154,7 @@ fn another_seed_shows_at_the_first_input_that_it_touches() {
 }
 
 #[test]
-fn a_file_that_breaks_off_is_read_as_far_as_it_goes() {
+fn a_truncated_file_is_read_up_to_the_cut() {
     let file = recorded(LIMIT);
     let Outcome::Same { inputs: all, .. } = replay(&file, 4096) else { panic!("a whole file") };
     let mut seen = 0;
@@ -171,7 +171,7 @@ fn a_file_that_breaks_off_is_read_as_far_as_it_goes() {
 }
 
 #[test]
-fn a_full_recording_ends_within_its_limit_and_the_node_goes_on() {
+fn a_full_recording_ends_within_its_limit_and_the_node_continues() {
     let whole = recorded(LIMIT);
     let bytes_max = whole.len() as u64 / 2;
     let half = recorded(bytes_max);
@@ -260,7 +260,7 @@ fn recorded_start() -> Vec<u8> {
 }
 
 #[test]
-fn a_transcript_tells_the_story_by_names() {
+fn a_transcript_uses_member_names() {
     let file = recorded(LIMIT);
     let mut reader = Reader::default();
     reader.push(&file);

@@ -3,14 +3,17 @@
 pub(super) mod keys;
 mod listings;
 
-use super::api::{Consistency, ErrorCode, Reply, Request, RequestError};
+use super::api::{Consistency, ErrorCode, Reply, RequestError};
 use super::config::Mutation;
-use super::context::{Context, Env, Submission};
+use super::context::{Acting, Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
 use crate::program::Level;
-use crate::state_machine::{Call, Change, Command, Job, JobOptions, JobState, MemberPolicy, State, mode_at};
+use crate::state_machine::{
+    Call, Change, Command, Job, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, State, TextFields,
+    Version, mode_at,
+};
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::limits;
@@ -58,122 +61,39 @@ impl Requests {
         }
     }
 
-    /// Starts a request that concerns the replicated state. Returns any other request unhandled.
-    #[expect(clippy::too_many_lines, reason = "one flat match over the requests")]
-    pub fn take(
+    pub fn read(
         &mut self,
-        env: &mut Env,
+        env: &mut Acting<'_>,
         proposals: &mut Proposals,
         id: RequestId,
-        request: Request,
-        ready: &mut Ready,
-    ) -> Option<Request> {
-        match request {
-            Request::ListDocuments => proposals.read(env, id, Query::Documents),
-            Request::GetDocument { document } => proposals.read(env, id, Query::Document(document)),
-            Request::ListJobs => proposals.read(env, id, Query::Jobs),
-            Request::GetJob { job } => proposals.read(env, id, Query::Job(job)),
-            Request::AwaitJob { job } => proposals.read(env, id, Query::EndOfJob(job)),
-            Request::TakeState => proposals.read(env, id, Query::State),
-            Request::ListFields { document } => proposals.read(env, id, Query::Fields(document)),
-            Request::SetFields { texts } => {
-                let change = proposals::Change::Fields(texts);
-                match can_be_submitted(env, &change.clone().command(Call::default())) {
-                    Ok(()) => proposals.call(env, id, change),
-                    Err(error) => ready.replies.push((id, Err(error))),
-                }
-            }
-            Request::DeleteDocument { document } => {
-                let command = Command::DeleteDocument { id: document };
-                submit(env, proposals, id, command, ready);
-            }
-            Request::DeleteDocumentOnly { document } => {
-                // At the earlier levels, no deletion affects results. Only an earlier program keeps the cluster at one of them
-                // until the command is applied.
-                let is_held_back = env.machine.state().programs.level() < Level::RETENTION
-                    && errors::unsupported_level(env, Level::RETENTION).code == ErrorCode::Conflict;
-                let command = match is_held_back {
-                    true => Command::DeleteDocument { id: document },
-                    false => Command::DeleteDocumentOnly { id: document },
-                };
-                submit(env, proposals, id, command, ready);
-            }
-            Request::SubmitJob { job, options, .. }
-                if let Err(error) = can_be_verified(env, job, options) =>
-            {
-                ready.replies.push((id, Err(error)));
-            }
-            Request::SubmitJob { job, documents, options, kind } => {
-                let job = job.unwrap_or_else(|| JobId::random(&mut env.rng));
-                let level = env.machine.state().programs.level();
-                let options = JobOptions { mode: mode_at(level, options.mode), ..options };
-                submit(env, proposals, id, kind.submit(job, documents, options), ready);
-            }
-            Request::CancelJob { job } => {
-                submit(env, proposals, id, Command::CancelJob { id: job }, ready);
-            }
-            Request::ForgetJob { job } => submit(env, proposals, id, Command::ForgetJob { id: job }, ready),
-            Request::Pardon { node } => submit(env, proposals, id, Command::Pardon { node }, ready),
-            Request::SetPolicy { node, policy: Some(MemberPolicy::Voter) }
-                if env.profile_of(node).is_some_and(|profile| profile.eligibility == Eligibility::Never) =>
-            {
-                ready.replies.push((id, Err(errors::invited_do_not_vote())));
-            }
-            Request::SetPolicy { node, policy } => {
-                submit(env, proposals, id, Command::SetPolicy { node, policy }, ready);
-            }
-            Request::Report { action } => {
-                submit(env, proposals, id, Command::Report { action }, ready);
-            }
-            Request::GetKey { key, consistency } => {
-                self.ask(env, proposals, id, Query::Key(key), consistency, ready);
-            }
-            Request::ListKeys { query, consistency } => {
-                self.ask(env, proposals, id, Query::Keys(query), consistency, ready);
-            }
-            Request::ChangeKey { .. } if proposals.is_full() => {
-                ready.replies.push((id, Err(errors::too_much_waiting())));
-            }
-            Request::ChangeKey { change } => match keys::check(env.machine.state(), &change) {
-                Ok(()) => proposals.call(env, id, proposals::Change::Key(change)),
-                Err(error) => ready.replies.push((id, Err(error))),
-            },
-            // Either this node lags behind, or there is no such change.
-            Request::WatchKeys { prefix, after: Some(after) }
-                if after > env.machine.state().keys.version() =>
-            {
-                proposals.read(env, id, Query::Watch { prefix, after });
-            }
-            Request::WatchKeys { prefix, after } => {
-                let mut context = env.context(ready);
-                match keys::is_known_here(&context) {
-                    Ok(()) => self.watches.watch(&mut context, id, prefix, after),
-                    Err(error) => context.reply(id, Err(error)),
-                }
-            }
-            other => return Some(other),
-        }
-        None
-    }
-
-    fn ask(
-        &mut self,
-        env: &mut Env,
-        proposals: &mut Proposals,
-        id: RequestId,
-        question: Query,
+        query: Query,
         consistency: Consistency,
         ready: &mut Ready,
-    ) {
+    ) -> Result<(), RequestError> {
         if consistency == Consistency::Linearizable {
-            proposals.read(env, id, question);
-            return;
+            proposals.read(env, id, query);
+            return Ok(());
         }
         let mut context = env.context(ready);
-        match keys::is_known_here(&context) {
-            Ok(()) => self.answer(&mut context, id, question),
-            Err(error) => context.reply(id, Err(error)),
+        keys::is_known_here(&context).map(|()| self.answer(&mut context, id, query))
+    }
+
+    pub fn watch(
+        &mut self,
+        env: &mut Acting<'_>,
+        proposals: &mut Proposals,
+        id: RequestId,
+        prefix: String,
+        after: Option<Version>,
+        ready: &mut Ready,
+    ) -> Result<(), RequestError> {
+        // Either this node lags behind, or there is no such change.
+        if let Some(after) = after.filter(|after| *after > env.machine.state().keys.version()) {
+            proposals.read(env, id, Query::Watch { prefix, after });
+            return Ok(());
         }
+        let mut context = env.context(ready);
+        keys::is_known_here(&context).map(|()| self.watches.watch(&mut context, id, prefix, after))
     }
 
     pub fn finished(&mut self, context: &mut Context<'_>, finished: Finished) {
@@ -266,17 +186,87 @@ fn can_be_submitted(env: &Env, command: &Command) -> Result<(), RequestError> {
     if is_too_large(command) { Err(errors::command_too_large()) } else { Ok(()) }
 }
 
+type Begun = Result<(), RequestError>;
+
 pub(super) fn submit(
-    env: &mut Env,
+    env: &mut Acting<'_>,
     proposals: &mut Proposals,
     id: RequestId,
     command: Command,
-    ready: &mut Ready,
-) {
-    match can_be_submitted(env, &command) {
-        Ok(()) => proposals.write(env, Submission { command, request: Some(id) }),
-        Err(error) => ready.replies.push((id, Err(error))),
+) -> Begun {
+    can_be_submitted(env, &command)?;
+    proposals.write(env, Submission { command, request: Some(id) });
+    Ok(())
+}
+
+pub(super) fn change_key(
+    env: &mut Acting<'_>,
+    proposals: &mut Proposals,
+    id: RequestId,
+    change: KeyChange,
+) -> Begun {
+    if proposals.is_full() {
+        return Err(errors::too_much_waiting());
     }
+    keys::check(env.machine.state(), &change)?;
+    proposals.call(env, id, proposals::Change::Key(change));
+    Ok(())
+}
+
+pub(super) fn set_fields(
+    env: &mut Acting<'_>,
+    proposals: &mut Proposals,
+    id: RequestId,
+    texts: BTreeMap<DocumentId, TextFields>,
+) -> Begun {
+    let change = proposals::Change::Fields(texts);
+    can_be_submitted(env, &change.clone().command(Call::default()))?;
+    proposals.call(env, id, change);
+    Ok(())
+}
+
+pub(super) fn delete_only(
+    env: &mut Acting<'_>,
+    proposals: &mut Proposals,
+    id: RequestId,
+    document: DocumentId,
+) -> Begun {
+    // At the earlier levels, no deletion affects results. Only an earlier program keeps the cluster at one of them until the command
+    // is applied.
+    let is_held_back = env.machine.state().programs.level() < Level::RETENTION
+        && errors::unsupported_level(env, Level::RETENTION).code == ErrorCode::Conflict;
+    let command = match is_held_back {
+        true => Command::DeleteDocument { id: document },
+        false => Command::DeleteDocumentOnly { id: document },
+    };
+    submit(env, proposals, id, command)
+}
+
+pub(super) fn set_policy(
+    env: &mut Acting<'_>,
+    proposals: &mut Proposals,
+    id: RequestId,
+    node: NodeId,
+    policy: Option<MemberPolicy>,
+) -> Begun {
+    let is_invited = env.profile_of(node).is_some_and(|profile| profile.eligibility == Eligibility::Never);
+    if is_invited && policy == Some(MemberPolicy::Voter) {
+        return Err(errors::invited_do_not_vote());
+    }
+    submit(env, proposals, id, Command::SetPolicy { node, policy })
+}
+
+pub(super) fn job_command(
+    env: &mut Acting<'_>,
+    job: Option<JobId>,
+    documents: Vec<DocumentId>,
+    options: JobOptions,
+    kind: JobKind,
+) -> Result<Command, RequestError> {
+    can_be_verified(env, job, options)?;
+    let job = job.unwrap_or_else(|| JobId::random(env.rng()));
+    let mode = mode_at(env.machine.state().programs.level(), options.mode);
+    Ok(kind.submit(job, documents, JobOptions { mode, ..options }))
 }
 
 /// Rejects a job that needs more members than are online, as it might wait forever. Once accepted, it does wait.

@@ -1,29 +1,12 @@
-//! The types of the key-value store: keys, versions, operations and events.
+//! The types of the key-value store: entries, operations and events.
 
 use super::state::Author;
 use crate::program::Level;
-use base::limits;
+pub use base::key::{Key, KeyError, Version};
 use base::time::{Duration, Time};
 use bytes::Bytes;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use smol_str::SmolStr;
-use std::borrow::Borrow;
-use std::fmt;
-use std::str::FromStr;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-
-/// Any UTF-8 string of 1 to [`limits::KEY_BYTES_MAX`] bytes. Keys are ordered bytewise.
-// Short keys are stored inline, so that a search in a large store follows no pointer per comparison.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "schema", schema(value_type = String, description = "UTF-8, 1 to 512 bytes"))]
-#[cfg_attr(feature = "schema", schema(min_length = 1, max_length = 512))]
-pub struct Key(SmolStr);
-
-/// A store-wide revision number. Every change increments it, including deletions, so it is never reused.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
-pub struct Version(u64);
 
 /// A key's value and metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,93 +93,6 @@ pub enum KeyHappened {
     Put { value: Bytes, expires_at: Option<Time> },
     Deleted,
     Expired,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum KeyError {
-    #[error("a key must not be empty")]
-    Empty,
-    #[error("a key has at most {} bytes", limits::KEY_BYTES_MAX)]
-    TooLong,
-}
-
-impl Key {
-    pub fn as_str(&self) -> &str {
-        &self.0
-    }
-}
-
-impl FromStr for Key {
-    type Err = KeyError;
-
-    fn from_str(text: &str) -> Result<Key, KeyError> {
-        match text.len() {
-            0 => Err(KeyError::Empty),
-            1..=limits::KEY_BYTES_MAX => Ok(Key(text.into())),
-            _ => Err(KeyError::TooLong),
-        }
-    }
-}
-
-impl Borrow<str> for Key {
-    fn borrow(&self) -> &str {
-        &self.0
-    }
-}
-
-impl fmt::Display for Key {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.0)
-    }
-}
-
-impl fmt::Debug for Key {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Debug::fmt(&self.0, f)
-    }
-}
-
-impl Serialize for Key {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.0)
-    }
-}
-
-/// Rejects invalid keys.
-impl<'de> Deserialize<'de> for Key {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Key, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
-    }
-}
-
-impl Version {
-    pub const ZERO: Version = Version(0);
-
-    pub const fn new(number: u64) -> Version {
-        Version(number)
-    }
-
-    pub const fn get(self) -> u64 {
-        self.0
-    }
-
-    pub const fn next(self) -> Version {
-        Version(self.0 + 1)
-    }
-}
-
-impl fmt::Display for Version {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl FromStr for Version {
-    type Err = std::num::ParseIntError;
-
-    fn from_str(text: &str) -> Result<Version, Self::Err> {
-        text.parse().map(Version)
-    }
 }
 
 impl KeyChange {

@@ -1,10 +1,7 @@
 //! A node's environment without the node, for testing single components message by message.
 
-use crate::consensus::clock::ClusterClock;
-use crate::context::{Context, Env, Tickets};
-use crate::forwarding::Forwarding;
-use crate::membership::reservation::Reservation;
-use crate::state_machine::{BlockRef, Command, JobOptions, Outcome, Retention, Stamped, StateMachine};
+use crate::context::{Context, Env};
+use crate::state_machine::{BlockRef, Command, JobOptions, Outcome, Retention, Stamped};
 use crate::wire::peer::PeerMessage;
 use crate::wire::session::Profile;
 use crate::{NodeConfig, Ready};
@@ -33,37 +30,19 @@ fn profile(n: u8) -> Profile {
 impl Desk {
     /// Node 0 as the leader in term 1, with `others` more servers as members.
     pub fn leader_of(others: u8) -> Desk {
-        let mut rng = Rng::from_u64(7);
         let membership = Arc::new(Membership::of_voters((0..=others).map(node)));
         let mut env = Env {
-            now: Time::from_millis(1000),
-            me: node(0),
-            tickets: Tickets::new(&mut rng),
-            rng,
-            profile: profile(0),
             peers: (1..=others).map(|n| (node(n), profile(n))).collect(),
-            machine: StateMachine::default(),
-            logged: Default::default(),
-            applied: raft::Index::ZERO,
-            clock: ClusterClock::default(),
             leader: Some(node(0)),
             term: Term::new(1),
-            settled: membership.clone(),
-            membership,
-            config: NodeConfig::default(),
-            present_since: Default::default(),
-            clients: Default::default(),
-            leaving: false,
-            leaving_for_good: false,
-            full: Default::default(),
-            unresponsive: Default::default(),
-            lost_entries: Default::default(),
-            redundancy: Default::default(),
-            wrong_clocks: Default::default(),
-            trouble: None,
-            submissions: Vec::new(),
-            forwarding: Forwarding::default(),
-            reservation: Reservation::default(),
+            ..Env::new(
+                node(0),
+                profile(0),
+                NodeConfig::default(),
+                membership,
+                Rng::from_u64(7),
+                Time::from_millis(1000),
+            )
         };
         env.reservation.confirmed();
         Desk { env, ready: Ready::default() }

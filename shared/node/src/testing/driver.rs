@@ -16,6 +16,7 @@ impl Cluster {
 
     /// Handles the next event, if it is due by `until`.
     pub(super) fn step(&mut self, until: Time) -> bool {
+        self.tick_relay();
         let awake = self.members.iter().filter(|(_, member)| member.frozen.is_none());
         let deadline = awake.filter_map(|(id, member)| member.deadline.map(|at| (at, *id))).min();
         let coming = self.coming.keys().next().copied();
@@ -51,10 +52,10 @@ impl Cluster {
         let is_current = |run: u32| member.node.is_some() && member.run == run;
         match coming {
             Coming::Hello { run } if is_current(run) => self.hello(to, run),
-            Coming::Input { run: None, input } if self.relay.connected.contains(&to) => {
-                self.handle(to, *input);
+            Coming::Frame { connection, frame } if self.relay.connections.get(&to) == Some(&connection) => {
+                self.receive(to, *frame);
             }
-            Coming::Input { run: Some(run), input } if is_current(run) => self.handle(to, *input),
+            Coming::Input { run, input } if is_current(run) => self.handle(to, *input),
             Coming::Synced { run, persist, send } if is_current(run) => {
                 for operation in persist.operations {
                     match operation {
@@ -141,7 +142,7 @@ impl Cluster {
             }
         };
         let input = Box::new(Input::Block { ticket, result });
-        self.later(SYNC, id, Coming::Input { run: Some(run), input });
+        self.later(SYNC, id, Coming::Input { run, input });
     }
 
     fn check(&mut self, id: NodeId) {

@@ -14,10 +14,11 @@ use super::{
 use crate::compute::faulty::FaultyCounter;
 use crate::program::{Level, Program};
 use crate::state_machine::{Command, Stamped};
-use crate::wire::session::Profile;
+use crate::wire::session::{Profile, RelayFrame};
 use base::ids::{ClusterId, Hash, Kind, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
+use broker::ConnectionId;
 use bytes::Bytes;
 use raft::{Index, Status, Term};
 use relay::Relay;
@@ -86,15 +87,17 @@ struct Disk {
 /// A delayed event for a node.
 enum Coming {
     Hello { run: u32 },
-    Input { run: Option<u32>, input: Box<Input> },
+    Frame { connection: ConnectionId, frame: Box<RelayFrame> },
+    Input { run: u32, input: Box<Input> },
     Synced { run: u32, persist: Persist, send: Vec<Outgoing> },
     Compute { run: u32, task: ComputeTask },
 }
 
 impl Cluster {
     pub fn new(seed: u64) -> Cluster {
+        let now = Time::from_millis(1_000_000);
         Cluster {
-            now: Time::from_millis(1_000_000),
+            now,
             config: NodeConfig::default(),
             program: Program::this(),
             liars: BTreeMap::new(),
@@ -103,7 +106,7 @@ impl Cluster {
             steps_max: 0,
             rng: Rng::from_u64(seed),
             members: BTreeMap::new(),
-            relay: Relay::default(),
+            relay: Relay::new(now),
             coming: BTreeMap::new(),
             sequence: 0,
             replies: BTreeMap::new(),
@@ -134,7 +137,13 @@ impl Cluster {
         let node = NodeId::random(&mut self.rng);
         let domain = self.rng.next_u64();
         let program = self.program.clone();
-        let profile = Profile { threads: 2, domain, program, ..Profile::new(friendly_name(node), kind) };
+        let profile = Profile {
+            threads: 2,
+            domain,
+            program,
+            reserves: true,
+            ..Profile::new(friendly_name(node), kind)
+        };
         self.members.insert(
             node,
             Member {
@@ -153,13 +162,12 @@ impl Cluster {
 
     /// Starts a node that founds an empty cluster in another room, then disconnects.
     pub fn start_elsewhere(&mut self, kind: Kind) -> NodeId {
-        let room = std::mem::take(&mut self.relay);
+        let room = std::mem::replace(&mut self.relay, Relay::new(self.now));
         let node = self.start(kind);
         self.wait("a cluster of its own", |cluster| {
             cluster.node(node).state().programs.level() == Level::NEWEST
         });
         self.relay = room;
-        self.relay.unused.extend(self.node(node).cluster());
         self.handle(node, Input::Disconnected);
         node
     }

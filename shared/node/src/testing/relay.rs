@@ -1,144 +1,125 @@
-//! A mock relay: assigns the room, forwards frames and reports presence.
+//! Drives the real broker as the test cluster's relay.
 
 use super::{Cluster, Coming, HOP, RECONNECT};
-use crate::wire::session::{Peer, Presence, Welcome};
+use crate::wire::session::{Attempt, Claim, Class, ClientFrame, Refusal, RelayFrame};
 use crate::{Input, Outgoing, RelayNotice};
-use base::ids::{ClusterId, NodeId};
-use std::collections::BTreeSet;
+use base::ids::{ClusterId, NodeId, RelayId, RoomName};
+use base::time::Time;
+use broker::{Admitted, Broker, Config, ConnectionId, Link, Offered, Records, TICK};
+use std::collections::BTreeMap;
+use std::sync::mpsc::{Receiver, Sender, channel};
 
-#[derive(Default)]
 pub(super) struct Relay {
-    pub cluster: Option<ClusterId>,
-    pub founder: Option<NodeId>,
-    pub connected: BTreeSet<NodeId>,
-    /// The cluster keeps the room, and may store something.
-    pub is_reserved: bool,
+    broker: Broker,
+    ticked_at: Time,
+    pub connections: BTreeMap<NodeId, ConnectionId>,
+    /// The frames for all members, in order.
+    outbox: (Sender<Addressed>, Receiver<Addressed>),
+    /// Requests to reserve the room are lost.
     pub is_withheld: bool,
-    /// Other clusters, which have stored nothing.
-    pub unused: BTreeSet<ClusterId>,
-    pub blocked: BTreeSet<NodeId>,
+}
+
+#[derive(Debug)]
+struct Socket(NodeId, Sender<Addressed>);
+
+type Addressed = (NodeId, RelayFrame);
+
+impl Link<RelayFrame> for Socket {
+    fn offer(&self, _: Class, frame: RelayFrame) -> Offered {
+        self.1.send((self.0, frame)).expect("the relay outlives its sockets");
+        Offered::Queued
+    }
+
+    fn cut(&self, reason: Refusal) {
+        self.offer(Class::Control, RelayFrame::Refused(reason));
+    }
+}
+
+impl Relay {
+    pub fn new(now: Time) -> Relay {
+        let broker = Broker::new(Config::new(RelayId::from_bytes([1; 10])), Records::default(), now);
+        Relay { broker, ticked_at: now, connections: BTreeMap::new(), outbox: channel(), is_withheld: false }
+    }
 }
 
 impl Cluster {
-    /// Admits a node, as the founder if the room has no cluster yet.
     pub(super) fn hello(&mut self, id: NodeId, run: u32) {
-        if self.relay.blocked.contains(&id) {
-            return;
-        }
-        let claimed = self.members[&id].disk.cluster;
-        if self.relay.founder.is_some() {
+        let member = &self.members[&id];
+        let node = member.node.as_ref().expect("a running node");
+        let fresh = || Claim::Fresh { proposed: ClusterId::random(&mut self.rng) };
+        let claim = member.disk.cluster.map_or_else(fresh, Claim::Member);
+        let attempt = Attempt { run: Time::from_micros(run.into()), number: self.sequence as u32 };
+        let admitted =
+            Admitted { node: id, claim, profile: node.introduction().clone(), attempt, evidence: None };
+        let admit = |cluster: &mut Cluster| {
+            let socket = Socket(id, cluster.relay.outbox.0.clone());
+            let admission = cluster.relay.broker.admit(&RoomName::default(), admitted.clone(), socket);
+            cluster.relay.connections.extend(admission.iter().map(|connection| (id, *connection)));
+            cluster.flush_relay();
+            admission
+        };
+        // The first attempt may only make the relay record the room's new owner.
+        if let Err(Refusal::Founding) = admit(self).or_else(|_| admit(self)) {
             self.later(RECONNECT, id, Coming::Hello { run });
-            return;
         }
-        let founder = self.relay.cluster.is_none() && claimed.is_none();
-        if founder {
-            self.relay.founder = Some(id);
+    }
+
+    pub(super) fn tick_relay(&mut self) {
+        if self.now.since(self.relay.ticked_at) >= TICK {
+            self.relay.ticked_at = self.now;
+            self.relay.broker.tick(self.now);
+            self.flush_relay();
         }
-        let rng = &mut self.rng;
-        let cluster =
-            *(self.relay.cluster).get_or_insert_with(|| claimed.unwrap_or_else(|| ClusterId::random(rng)));
-        let unused = claimed.filter(|claimed| self.relay.unused.contains(claimed));
-        assert!(
-            claimed.is_none_or(|claimed| claimed == cluster) || unused.is_some(),
-            "a node of another cluster"
-        );
-        let by = self.relay.connected.first().copied();
-        let peer = |node: &NodeId| Peer { node: *node, profile: self.members[node].profile.clone() };
-        let present = self.relay.connected.iter().map(peer).collect();
-        let me = peer(&id);
-        self.relay.connected.insert(id);
-        self.tell_others(id, Presence::Joined(me));
-        let reserved = self.relay.is_reserved;
-        let cluster_then = unused.unwrap_or(cluster);
-        self.handle(
-            id,
-            Input::Connected(Welcome {
-                node: id,
-                cluster: cluster_then,
-                founder,
-                reserved,
-                follows: None,
-                present,
-            }),
-        );
-        if let (Some(_), Some(by)) = (unused, by) {
-            self.later(
-                HOP,
-                id,
-                Coming::Input { run: Some(run), input: Box::new(Input::Succeeded { cluster, by }) },
-            );
+    }
+
+    /// Saves the broker's records at once, and sends its frames.
+    fn flush_relay(&mut self) {
+        while let Some(records) = self.relay.broker.unsaved() {
+            self.relay.broker.saved(records);
+        }
+        for (to, frame) in self.relay.outbox.1.try_iter().collect::<Vec<_>>() {
+            if let Some(&connection) = self.relay.connections.get(&to) {
+                self.later(HOP, to, Coming::Frame { connection, frame: Box::new(frame) });
+            }
+        }
+    }
+
+    pub(super) fn receive(&mut self, id: NodeId, frame: RelayFrame) {
+        if let RelayFrame::Refused(refusal) = frame {
+            self.disconnect(id);
+            if refusal == Refusal::Founding {
+                self.connect(id);
+            }
+        } else if let Some(input) = Input::from_relay(frame) {
+            self.handle(id, input);
         }
     }
 
     pub(super) fn drop_connection(&mut self, id: NodeId) {
-        if self.relay.founder == Some(id) {
-            (self.relay.founder, self.relay.cluster) = (None, None);
-        }
-        if self.relay.connected.remove(&id) {
-            self.tell_others(id, Presence::Left(id));
-        }
-    }
-
-    fn tell_others(&mut self, id: NodeId, presence: Presence) {
-        let others: Vec<NodeId> =
-            self.relay.connected.iter().filter(|other| **other != id).copied().collect();
-        for other in others {
-            let input = Box::new(Input::Presence(presence.clone()));
-            self.later(HOP, other, Coming::Input { run: None, input });
+        if let Some(connection) = self.relay.connections.remove(&id) {
+            self.relay.broker.leave(connection);
+            self.flush_relay();
         }
     }
 
     pub(super) fn notice(&mut self, id: NodeId, notice: RelayNotice) {
-        match notice {
-            RelayNotice::Founded if self.relay.founder == Some(id) => {
-                self.relay.founder = None;
-                let run = Some(self.members[&id].run);
-                self.later(HOP, id, Coming::Input { run, input: Box::new(Input::Founded) });
-            }
-            RelayNotice::Founded => {}
-            RelayNotice::Block(blocked) => {
-                let cut = self.relay.connected.intersection(&blocked).copied().collect::<Vec<_>>();
-                self.relay.blocked = blocked;
-                cut.into_iter().for_each(|node| self.disconnect(node));
-            }
-            RelayNotice::Reserve if self.relay.is_withheld => {}
-            RelayNotice::Reserve => {
-                self.relay.is_reserved = true;
-                for node in self.relay.connected.clone() {
-                    self.later(HOP, node, Coming::Input { run: None, input: Box::new(Input::Reserved) });
-                }
-            }
-            RelayNotice::Succeed { former, cluster, voters, last } => {
-                let is_here = |voter: &&NodeId| self.relay.connected.contains(voter);
-                let has_disk = |node: &NodeId| self.members[node].profile.durable;
-                let is_best = self.relay.connected.iter().all(|node| self.status(*node).last <= last);
-                if self.relay.cluster != Some(former)
-                    || voters.iter().filter(is_here).count() > voters.len() / 2
-                    || voters.iter().any(has_disk)
-                    || !is_best
-                {
-                    return;
-                }
-                self.relay.cluster = Some(cluster);
-                for node in self.relay.connected.clone() {
-                    let input = Box::new(Input::Succeeded { cluster, by: id });
-                    self.later(HOP, node, Coming::Input { run: None, input });
-                }
-            }
-            RelayNotice::Profile(profile) => {
-                if self.relay.connected.contains(&id) {
-                    self.tell_others(id, Presence::Changed(Peer { node: id, profile }));
-                }
-            }
+        if !(self.relay.is_withheld && notice == RelayNotice::Reserve) {
+            self.send_to_relay(id, notice.into());
         }
     }
 
     pub(super) fn send(&mut self, from: NodeId, outgoing: Vec<Outgoing>) {
-        for Outgoing { to, class: _, frame } in outgoing {
-            if self.relay.connected.contains(&from) && (self.link)(from, to) {
-                let input = Box::new(Input::frame(from, frame));
-                self.later(HOP, to, Coming::Input { run: None, input });
+        for Outgoing { to, class, frame } in outgoing {
+            if (self.link)(from, to) {
+                self.send_to_relay(from, ClientFrame::Send { to, class, frame });
             }
+        }
+    }
+
+    fn send_to_relay(&mut self, id: NodeId, frame: ClientFrame) {
+        if let Some(&connection) = self.relay.connections.get(&id) {
+            self.relay.broker.handle(connection, frame).expect("no Hello is sent");
+            self.flush_relay();
         }
     }
 }

@@ -49,7 +49,7 @@ pub fn a_cluster_that_loses_one_after_the_other_never_has_fewer_than_three_voter
 }
 
 #[test]
-fn five_that_lose_two_at_once_go_on_and_prune_no_more_than_two() {
+fn five_survive_losing_two_at_once_and_prune_no_more_than_two() {
     let (mut cluster, nodes) = Cluster::of_servers(410, 5);
     let leader = cluster.leader().expect("a leader");
     let victims: Vec<NodeId> = nodes.into_iter().filter(|node| *node != leader).take(2).collect();
@@ -104,7 +104,7 @@ fn a_rolling_restart_of_five_keeps_the_cluster_whatever_its_pace() {
 /// Bug 21: a node that lost its disk but kept its id could found a second cluster, or vote twice in a term. It must
 /// return with a new id, and even with the old one it cannot form a quorum alone.
 #[test]
-fn a_wiped_node_is_not_its_own_quorum_and_comes_back_as_a_new_member() {
+fn a_wiped_node_is_not_its_own_quorum_and_rejoins_as_a_new_member() {
     let (mut cluster, nodes) = Cluster::of_servers(430, 3);
     let victim = cluster.follower();
     let leader = cluster.leader().expect("a leader");

@@ -7,7 +7,7 @@ use crate::testing::Cluster;
 use base::time::Duration;
 
 #[test]
-fn handovers_faults_and_changed_keys_name_who_asked_for_them() {
+fn handovers_faults_and_key_changes_name_their_author() {
     let mut cluster = at_newest_level(350, 3);
     let (leader, asked) = (cluster.leader().expect("a leader"), cluster.follower());
     let witness = cluster.running().find(|node| ![leader, asked].contains(node)).expect("a third server");

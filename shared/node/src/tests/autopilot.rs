@@ -151,7 +151,7 @@ fn no_machine_takes_the_majority_while_another_is_offline() {
 }
 
 #[test]
-fn nobody_gets_a_vote_by_invitation() {
+fn invited_members_never_vote() {
     check(&[
         ("S+L I+l I+l I+l", ""),
         ("S+L S+v S+v I+l I+l", ""),
@@ -199,7 +199,7 @@ fn five_servers_with_the_secret_vote_at_once_and_further_ones_after_a_trial() {
 }
 
 #[test]
-fn managers_choose_who_votes() {
+fn managers_choose_the_voters() {
     check(&[
         ("S+L S+v S+v C+l E+l", "S+v S+v S+l C+v E+l"),
         ("S+L S+v S+v S+v S+v S+v S+v C+l", "S+v S+v S+v S+v S+v S+v S+l C+v"),
@@ -208,7 +208,7 @@ fn managers_choose_who_votes() {
 }
 
 #[test]
-fn who_has_lost_a_part_of_its_log_does_not_vote() {
+fn a_member_that_lost_log_entries_does_not_vote() {
     check(&[
         ("S+L S+v S+v S!v S+v", "S+v S+v S+v S!l S+l"),
         ("S+L S+v S+v S!v S+v S+l", "S+v S+v S+v S!l S+v S+v"),
@@ -256,7 +256,7 @@ fn seven_vote_at_most() {
 }
 
 #[test]
-fn a_full_room_takes_those_who_are_there() {
+fn a_full_room_prefers_connected_members() {
     let line = |voters: usize, gone: usize, strangers: usize, roles: [&str; 4]| {
         let [leader, voter, learner, stranger] = roles;
         let others = [vec![voter; voters - 1], vec![learner; gone], vec![stranger; strangers]].concat();
@@ -272,7 +272,7 @@ fn a_full_room_takes_those_who_are_there() {
 }
 
 #[test]
-fn servers_come_first_then_tabs_that_are_seen() {
+fn servers_are_preferred_and_then_visible_tabs() {
     check(&[
         ("T+L T+v T+v S+l S+l S+l", "T+v T+v T+l S+v S+v S+v"),
         ("S+L S+v S+v T+l H+l T+l", "S+v S+v S+v T+v H+l T+v"),
@@ -312,14 +312,14 @@ fn dead_learners_are_removed_after_a_while() {
 }
 
 #[test]
-fn an_unwanted_member_goes_unless_too_few_would_be_left() {
+fn an_unwanted_member_is_dropped_unless_too_few_would_remain() {
     assert_eq!(plan("S+L S~v S+v S+l", &[1]), "S+v S~. S+v S+v");
     assert_eq!(plan("S+L S~v S+v", &[1]), "");
     assert_eq!(plan("S+L S~l S+l", &[1]), "S+v S~. S+l");
 }
 
 #[test]
-fn with_three_servers_among_the_voters_they_are_a_majority_whatever_came_before() {
+fn three_servers_among_the_voters_always_form_a_majority() {
     for servers in 3..=9 {
         for tabs in 0..=9 {
             for voters in 1..=3 {

@@ -52,7 +52,7 @@ fn a_founder_that_dies_before_its_disk_has_the_cluster_leaves_the_room_to_the_ne
 }
 
 #[test]
-fn a_founder_that_is_cut_off_before_the_relay_knows_serves_nobody() {
+fn a_founder_that_is_cut_off_before_confirmation_serves_nothing() {
     let mut cluster = Cluster::new(25);
     let cut_off = cluster.start(Kind::Server);
     cluster.run_for(Duration::from_millis(2));
@@ -74,7 +74,7 @@ fn a_founder_that_is_cut_off_before_the_relay_knows_serves_nobody() {
 }
 
 #[test]
-fn a_lost_leader_is_replaced_in_milliseconds_when_the_relay_tells() {
+fn a_lost_leader_is_replaced_in_milliseconds_when_the_relay_reports_it() {
     let (mut cluster, _) = Cluster::of_servers(4, 3);
     let former = cluster.leader().expect("a leader");
     let lost_at = cluster.now;
@@ -163,7 +163,7 @@ fn servers_take_over_from_tabs() {
 }
 
 #[test]
-fn a_node_cut_off_from_the_relay_disturbs_nobody_when_it_is_back() {
+fn a_node_that_was_cut_off_does_not_disrupt_the_leader_on_its_return() {
     let (mut cluster, _) = Cluster::of_servers(10, 3);
     let leader = cluster.leader().expect("a leader");
     let term = cluster.status(leader).term;
@@ -178,7 +178,7 @@ fn a_node_cut_off_from_the_relay_disturbs_nobody_when_it_is_back() {
 }
 
 #[test]
-fn the_relay_goes_away_and_everybody_comes_back() {
+fn all_members_reconnect_after_a_relay_outage() {
     let (mut cluster, nodes) = Cluster::of_servers(11, 3);
     for node in &nodes {
         cluster.disconnect(*node);
@@ -266,7 +266,7 @@ fn a_frozen_tab_loses_its_vote_and_gets_it_back() {
 }
 
 #[test]
-fn a_tab_that_nobody_looks_at_makes_room_for_one_that_is_seen() {
+fn a_hidden_tab_yields_its_vote_to_a_visible_one() {
     let (mut cluster, _) = Cluster::of_servers(16, 3);
     let seen = [cluster.start(Kind::Tab), cluster.start(Kind::Tab)];
     cluster.wait("tabs among the voters", |cluster| cluster.is_settled(5, 5));
@@ -293,7 +293,7 @@ fn a_new_name_reaches_everybody() {
 }
 
 #[test]
-fn the_same_seed_tells_the_same_story() {
+fn the_same_seed_gives_the_same_events() {
     let story = |seed| {
         let (mut cluster, nodes) = Cluster::of_servers(seed, 3);
         let tab = cluster.start(Kind::Tab);
@@ -309,7 +309,7 @@ fn the_same_seed_tells_the_same_story() {
 }
 
 #[test]
-fn a_leader_that_nobody_hears_gives_up_and_another_leads() {
+fn a_muted_leader_steps_down_and_another_leads() {
     let (mut cluster, _) = Cluster::of_servers(20, 3);
     let mute = cluster.leader().expect("a leader");
     cluster.link = Box::new(move |from, _| from != mute);
@@ -363,7 +363,7 @@ fn a_tab_that_leads_hands_over_when_seven_servers_have_come() {
 }
 
 #[test]
-fn who_was_there_before_and_after_a_cut_is_no_news() {
+fn a_reconnection_reports_no_joins_of_known_members() {
     let (mut cluster, _) = Cluster::of_servers(24, 3);
     let cut_off = cluster.follower();
     cluster.events.clear();

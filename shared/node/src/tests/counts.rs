@@ -28,7 +28,7 @@ fn a_text_that_came_in_at_one_node_is_counted_by_all_for_another() {
 }
 
 #[test]
-fn whoever_waits_for_a_job_hears_of_its_end() {
+fn a_job_waiter_is_answered_when_it_ends() {
     let (mut cluster, nodes) = with_servers(202, 3);
     let document = upload(&mut cluster, nodes[0], &text_of_words(2, TEXT_BYTES));
     let id = submit(&mut cluster, nodes[1], &[document.id], Mode::Unicode);
@@ -147,7 +147,7 @@ fn a_frozen_tab_loses_its_tasks() {
 }
 
 #[test]
-fn members_that_restart_find_their_blocks_and_the_job_goes_on() {
+fn a_job_continues_after_members_restart_with_their_blocks() {
     let (mut cluster, nodes) = with_servers(260, 3);
     let text = text_of_words(60, TEXT_BYTES);
     let document = upload(&mut cluster, nodes[0], &text);
@@ -180,7 +180,7 @@ fn several_jobs_share_the_members() {
 }
 
 #[test]
-fn a_cancelled_job_ends_and_occupies_nobody() {
+fn a_cancelled_job_ends_and_frees_its_workers() {
     let (mut cluster, nodes) = with_servers(280, 3);
     let document = upload(&mut cluster, nodes[0], &text_of_words(80, TEXT_BYTES));
     let id = submit(&mut cluster, nodes[0], &[document.id], Mode::Unicode);
@@ -196,7 +196,7 @@ fn a_cancelled_job_ends_and_occupies_nobody() {
 }
 
 #[test]
-fn progress_is_told_to_everybody() {
+fn progress_is_broadcast_to_all_members() {
     let (mut cluster, nodes) = with_servers(290, 3);
     let document = upload(&mut cluster, nodes[0], &text_of_words(90, 16 * TEXT_BYTES));
     let id = submit(&mut cluster, nodes[0], &[document.id], Mode::Unicode);

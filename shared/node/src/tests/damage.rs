@@ -33,7 +33,7 @@ fn view(cluster: &mut Cluster, at: NodeId) -> ClusterView {
 }
 
 #[test]
-fn what_nobody_reads_is_found_by_the_scrub_and_repaired_from_a_copy() {
+fn the_scrub_finds_and_repairs_unread_damaged_blocks() {
     let (mut cluster, nodes) = with_servers(401, 4);
     cluster.config.scrub_period = Duration::from_secs(20);
     let victim = cluster.follower();

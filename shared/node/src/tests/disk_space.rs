@@ -14,11 +14,11 @@ fn holds_all(cluster: &Cluster, node: NodeId, document: &Document) -> bool {
 }
 
 fn is_known_to_be_full(cluster: &Cluster, node: NodeId) -> bool {
-    cluster.running().all(|other| cluster.node(other).env.full.contains(&node))
+    cluster.running().all(|other| cluster.node(other).env.health.full.contains(&node))
 }
 
 #[test]
-fn texts_go_to_those_who_have_space() {
+fn texts_are_placed_on_members_with_space() {
     let (mut cluster, nodes) = with_servers(501, 4);
     let full = *nodes.iter().find(|node| Some(**node) != cluster.leader()).unwrap();
     cluster.fill(full, true);
@@ -34,7 +34,7 @@ fn texts_go_to_those_who_have_space() {
 }
 
 #[test]
-fn when_nobody_has_space_the_client_is_told_and_nothing_is_lost_and_it_goes_on_when_there_is_some() {
+fn a_full_cluster_refuses_uploads_loses_nothing_and_recovers() {
     let (mut cluster, nodes) = with_servers(502, 3);
     let before = upload(&mut cluster, nodes[0], &text_of_words(3, 20_000));
     nodes.iter().for_each(|node| cluster.fill(*node, true));
@@ -74,7 +74,7 @@ fn a_full_member_is_not_asked_again_and_again_and_gets_its_copies_when_it_has_sp
 }
 
 #[test]
-fn a_member_takes_no_more_than_it_was_told_to() {
+fn a_member_respects_its_storage_limit() {
     let (mut cluster, nodes) = with_servers(504, 3);
     cluster.config.store_bytes_max = 5 << 20;
     let small = cluster.follower();

@@ -26,7 +26,7 @@ fn get(cluster: &mut Cluster, node: NodeId) -> Option<bytes::Bytes> {
 }
 
 #[test]
-fn one_survivor_goes_on_with_what_it_knows_and_others_join_it() {
+fn one_survivor_recovers_the_cluster_and_others_join_it() {
     let (mut cluster, nodes) = Cluster::of_servers(901, 3);
     let survivor = nodes[0];
     let version = put(&mut cluster, survivor, "before");
@@ -102,7 +102,7 @@ fn a_leader_has_the_room_reserved_before_it_stores_anything() {
 
 #[cfg(feature = "mutations")]
 #[test]
-fn that_nobody_reserves_the_room_is_noticed() {
+fn storing_without_a_reservation_is_detected() {
     let mutation = Some(crate::Mutation::StoresUnreserved);
     let config = NodeConfig { mutation, ..NodeConfig::default() };
     assert!(std::panic::catch_unwind(|| nothing_is_stored_before_the_room_is_reserved(config)).is_err());

@@ -67,7 +67,7 @@ impl Cluster {
 }
 
 #[test]
-fn every_member_reads_what_any_member_wrote() {
+fn every_member_reads_any_members_writes() {
     let (mut cluster, nodes) = Cluster::of_servers(60, 3);
     for (n, node) in nodes.iter().enumerate() {
         let name = format!("key {n}");
@@ -141,7 +141,7 @@ fn a_change_without_a_quorum_has_an_unknown_outcome_or_has_not_happened() {
 }
 
 #[test]
-fn who_is_told_that_it_wrote_can_read_it_at_once() {
+fn an_acknowledged_write_is_readable_at_once() {
     let mut config = NodeConfig::default();
     config.raft.commit_delay = Duration::from_millis(50);
     let (mut cluster, _) = Cluster::of_servers_with(config, 80, 3);
@@ -191,7 +191,7 @@ fn a_member_that_lies_can_neither_use_nor_end_the_session_of_another() {
 }
 
 #[test]
-fn a_call_out_of_sequence_is_told_as_unknown_and_another_session_takes_the_next() {
+fn a_call_out_of_sequence_has_an_unknown_outcome_and_the_next_uses_a_new_session() {
     let (mut cluster, _) = Cluster::of_servers(79, 3);
     let client = cluster.follower();
     assert_eq!(cluster.ask(client, put("n", "1", Condition::Any)), stored(1, true));
@@ -236,7 +236,7 @@ fn many_changes_share_a_session_and_none_is_lost() {
 }
 
 #[test]
-fn a_change_that_was_asked_for_without_a_connection_is_sent_as_soon_as_there_is_one() {
+fn a_change_made_while_disconnected_is_sent_on_reconnection() {
     let (mut cluster, _) = Cluster::of_servers(75, 3);
     let client = cluster.follower();
     cluster.ask(client, put("first", "v", Condition::Any)).unwrap();
@@ -248,7 +248,7 @@ fn a_change_that_was_asked_for_without_a_connection_is_sent_as_soon_as_there_is_
 }
 
 #[test]
-fn a_key_goes_when_its_time_is_over() {
+fn a_key_expires_after_its_ttl() {
     let (mut cluster, nodes) = Cluster::of_servers(74, 3);
     assert_eq!(cluster.ask(nodes[0], put_for(5, "n")), stored(1, true));
     let ttl = cluster.read(nodes[1], "n").unwrap().ttl.unwrap();
@@ -265,7 +265,7 @@ fn a_key_goes_when_its_time_is_over() {
 }
 
 #[test]
-fn time_goes_on_after_a_leader_whose_clock_was_far_ahead() {
+fn time_continues_after_a_leader_whose_clock_was_far_ahead() {
     let (mut cluster, nodes) = Cluster::of_servers(80, 3);
     let early = cluster.follower();
     cluster.crash(early);
@@ -288,7 +288,7 @@ fn time_goes_on_after_a_leader_whose_clock_was_far_ahead() {
 }
 
 #[test]
-fn the_time_that_a_key_has_left_goes_by_where_nothing_happens() {
+fn a_ttl_counts_down_in_an_idle_cluster() {
     let (mut cluster, nodes) = Cluster::of_servers(81, 3);
     cluster.ask(nodes[0], put_for(60, "n")).unwrap();
     cluster.run_for(Duration::from_secs(10));
@@ -300,7 +300,7 @@ fn the_time_that_a_key_has_left_goes_by_where_nothing_happens() {
 }
 
 #[test]
-fn a_watch_tells_every_change_once_and_only_those_that_concern_it() {
+fn a_watch_reports_each_matching_change_once() {
     let (mut cluster, nodes) = Cluster::of_servers(75, 3);
     let all = cluster.watch(nodes[1], "", None);
     let some = cluster.watch(nodes[1], "a/", None);
@@ -325,7 +325,7 @@ fn a_watch_tells_every_change_once_and_only_those_that_concern_it() {
 }
 
 #[test]
-fn a_watcher_that_is_too_slow_is_told_that_it_missed_something() {
+fn a_slow_watcher_learns_that_it_missed_changes() {
     let (mut cluster, nodes) = Cluster::of_servers(76, 1);
     let value = Bytes::from(vec![7; 1 << 19]);
     let kept = limits::KEY_EVENTS_BYTES_MAX / value.len();

@@ -46,7 +46,7 @@ fn a_leading_tab_that_is_closed_costs_less_than_one_that_is_lost() {
 }
 
 #[test]
-fn what_the_closed_tab_had_sent_is_not_lost() {
+fn writes_sent_by_a_closing_tab_are_not_lost() {
     let (mut cluster, closed) = tabs(310, 3);
     let writer = cluster.follower();
     let writes: Vec<_> = (0..20).map(|n| add_document(&mut cluster, writer, &n.to_string())).collect();
@@ -165,7 +165,7 @@ fn a_server_that_stops_waits_until_another_leads_and_no_longer() {
 
 /// The sole voter promotes two more. Until that is committed, they cannot elect a leader without it.
 #[test]
-fn a_leader_finishes_what_it_changes_before_it_goes() {
+fn a_leader_finishes_its_membership_change_before_leaving() {
     for steps in 0..8 {
         let mut cluster = Cluster::new(318);
         for _ in 0..3 {
@@ -190,7 +190,7 @@ fn a_leader_finishes_what_it_changes_before_it_goes() {
 }
 
 #[test]
-fn a_leader_that_nobody_can_follow_goes_at_once() {
+fn a_leader_without_a_successor_leaves_at_once() {
     let (mut cluster, nodes) = Cluster::of_servers(315, 3);
     let leader = cluster.leader().expect("a leader");
     for node in nodes.into_iter().filter(|node| *node != leader) {
@@ -203,7 +203,7 @@ fn a_leader_that_nobody_can_follow_goes_at_once() {
 }
 
 #[test]
-fn who_may_go_would_rather_not_lead() {
+fn a_leaving_member_avoids_leadership() {
     let (mut cluster, leader) = tabs(316, 3);
     let shy = cluster.follower();
     cluster.handle(shy, Input::Leaving(true));
@@ -228,7 +228,7 @@ fn stop(cluster: &mut Cluster, nodes: &[NodeId]) {
 }
 
 #[test]
-fn whoever_stays_goes_on_when_most_voters_are_stopped_together() {
+fn the_remaining_members_continue_when_most_voters_stop_together() {
     for (seed, servers, stopped) in [(320, 3, 2), (321, 5, 3), (322, 5, 4), (323, 2, 1)] {
         let mut cluster = Cluster::new(seed);
         let nodes: Vec<NodeId> = (0..servers).map(|_| cluster.start(Kind::Server)).collect();
@@ -284,7 +284,7 @@ fn the_only_disk_keeps_its_vote_when_it_leaves() {
 }
 
 #[test]
-fn whoever_is_back_is_not_leaving_any_more() {
+fn a_member_that_returns_is_no_longer_leaving() {
     let (mut cluster, nodes) = Cluster::of_servers(327, 3);
     let leader = cluster.leader().expect("a leader");
     for node in nodes.into_iter().filter(|node| *node != leader) {

@@ -40,7 +40,7 @@ fn check_all_at(cluster: &mut Cluster, level: Level) {
 }
 
 #[test]
-fn the_cluster_goes_on_when_the_last_member_speaks_the_next_level() {
+fn the_level_rises_when_the_last_member_supports_it() {
     let (mut cluster, nodes) = old_cluster(400);
     for node in nodes.iter().copied() {
         check_all_at(&mut cluster, Level::FIRST);
@@ -68,7 +68,7 @@ fn a_member_that_is_away_is_waited_for() {
 }
 
 #[test]
-fn who_came_with_an_earlier_program_is_no_member() {
+fn a_node_with_an_outdated_program_is_not_added() {
     let (mut cluster, nodes) = Cluster::of_servers(402, 3);
     check_all_at(&mut cluster, Level::NEWEST);
     cluster.program = Program::up_to(Level::FIRST);
@@ -80,7 +80,7 @@ fn who_came_with_an_earlier_program_is_no_member() {
 }
 
 #[test]
-fn a_node_that_cannot_read_an_entry_stops_and_the_others_go_on() {
+fn a_node_that_cannot_read_an_entry_stops_and_the_others_continue() {
     let (mut cluster, nodes) = Cluster::of_servers(403, 3);
     check_all_at(&mut cluster, Level::NEWEST);
     cluster.install(nodes[0], Program::up_to(Level::FIRST));

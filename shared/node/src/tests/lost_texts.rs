@@ -42,7 +42,7 @@ fn has_trouble(cluster: &Cluster, kind: Option<TroubleCode>) -> bool {
 }
 
 #[test]
-fn a_text_that_nobody_has_whole_is_named_and_its_counts_fail() {
+fn an_incomplete_text_is_named_and_its_counts_fail() {
     let (mut cluster, nodes, _, document) = stored(530);
     let whole = upload(&mut cluster, nodes[0], &text_of_words(7, 5_000));
     lose_first_block(&mut cluster, &document, &nodes);

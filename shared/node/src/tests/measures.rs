@@ -16,7 +16,7 @@ fn change() -> Request {
 }
 
 #[test]
-fn every_member_counts_what_the_cluster_decides_and_a_restart_counts_nothing_twice() {
+fn every_member_counts_committed_events_and_a_restart_counts_none_twice() {
     let (mut cluster, nodes) = Cluster::of_servers(210, 3);
     let before = nodes.clone().into_iter().map(|node| measures(&cluster, node)).collect::<Vec<_>>();
     let changes = 20;
@@ -40,7 +40,7 @@ fn every_member_counts_what_the_cluster_decides_and_a_restart_counts_nothing_twi
 }
 
 #[test]
-fn a_change_of_leaders_is_counted_once_and_a_lost_connection_is_none() {
+fn a_leader_change_is_counted_once_and_a_lost_connection_not_at_all() {
     let (mut cluster, _) = Cluster::of_servers(211, 3);
     let witness = cluster.follower();
     let before = measures(&cluster, witness).leader_changes;
@@ -58,7 +58,7 @@ fn a_change_of_leaders_is_counted_once_and_a_lost_connection_is_none() {
 }
 
 #[test]
-fn the_leader_times_its_voters_and_not_those_who_are_away() {
+fn the_leader_times_only_connected_voters() {
     let (mut cluster, _) = Cluster::of_servers(212, 3);
     let (leader, away) = (cluster.leader().expect("a leader"), cluster.follower());
     cluster.run_for(Duration::from_secs(1));
@@ -75,7 +75,7 @@ fn the_leader_times_its_voters_and_not_those_who_are_away() {
 }
 
 #[test]
-fn changes_that_are_given_up_undecided_have_failed_and_refused_ones_have_not() {
+fn abandoned_changes_count_as_failed_and_refused_ones_do_not() {
     let (mut cluster, nodes) = Cluster::of_servers(213, 3);
     let survivor = cluster.follower();
     let unknown = DocumentId::from_bytes([9; 10]);
@@ -92,7 +92,7 @@ fn changes_that_are_given_up_undecided_have_failed_and_refused_ones_have_not() {
     assert!(without.quorum.online * 2 < without.quorum.voters, "{without:?}");
     cluster.handle(survivor, Input::Abandoned { id: impatient });
     assert_eq!(measures(&cluster, survivor).failed, 1);
-    cluster.wait("the end of patience", |cluster| cluster.is_answered(patient));
+    cluster.wait("the end of time_max", |cluster| cluster.is_answered(patient));
     let given_up = measures(&cluster, survivor);
     assert_eq!((given_up.pending, given_up.failed), (0, 2));
 }

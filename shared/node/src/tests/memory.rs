@@ -104,7 +104,7 @@ fn a_text_is_on_disks_before_it_is_acknowledged(config: NodeConfig) {
 }
 
 #[test]
-fn who_has_no_disk_neither_votes_nor_keeps_where_others_have_one() {
+fn a_diskless_member_neither_votes_nor_stores_if_others_have_disks() {
     memory_votes_only_where_nobody_has_a_disk(NodeConfig::default());
     a_server_takes_over_what_was_in_memory(NodeConfig::default());
     a_text_is_on_disks_before_it_is_acknowledged(NodeConfig::default());
@@ -134,7 +134,7 @@ fn memory_does_not_take_the_place_of_a_disk_that_is_away() {
 
 /// A new leader has never seen the former one, which may have a disk like itself: three voters do not become one.
 #[test]
-fn tabs_with_a_disk_keep_their_votes_when_their_leader_goes() {
+fn tabs_with_a_disk_keep_their_votes_when_their_leader_leaves() {
     let mut cluster = Cluster::new(503);
     for _ in 0..3 {
         cluster.start(Kind::Tab);
@@ -149,7 +149,7 @@ fn tabs_with_a_disk_keep_their_votes_when_their_leader_goes() {
 
 /// A tab that returns without its state is a new member, and the old one is removed.
 #[test]
-fn who_lost_its_memory_comes_back_as_somebody_else() {
+fn a_diskless_member_returns_with_a_new_id() {
     let (mut cluster, _) = Cluster::of_servers(504, 1);
     let tab = start_in_memory(&mut cluster);
     cluster.wait("the tab to be a member", |cluster| cluster.is_settled(1, 2));
@@ -184,7 +184,7 @@ fn close(cluster: &mut Cluster, tabs: &[NodeId]) {
 
 /// Of two phones the first one leaves, which had the only vote.
 #[test]
-fn who_is_left_in_memory_goes_on_with_what_was_acknowledged() {
+fn a_diskless_survivor_takes_over_with_all_acknowledged_writes() {
     let mut cluster = Cluster::new(505);
     let founder = start_in_memory(&mut cluster);
     wait_for_voters(&mut cluster, &[founder]);
@@ -212,7 +212,7 @@ fn who_is_left_in_memory_goes_on_with_what_was_acknowledged() {
 /// Two of three voters among five tabs close at once. The others' texts survive the takeover, and a server that connects
 /// in the meantime is admitted.
 #[test]
-fn all_who_are_left_in_memory_follow_one_of_them() {
+fn all_diskless_survivors_follow_one_of_them() {
     let mut cluster = Cluster::new(506);
     let tabs: Vec<NodeId> = (0..5).map(|_| start_in_memory(&mut cluster)).collect();
     cluster.wait("all to be members", |cluster| cluster.is_settled(5, 5));
@@ -239,7 +239,7 @@ fn all_who_are_left_in_memory_follow_one_of_them() {
 
 /// The new founder is closed too, before it has replicated anything.
 #[test]
-fn what_was_known_is_kept_until_somebody_else_has_it() {
+fn the_former_state_is_kept_until_the_successor_has_it() {
     let mut cluster = Cluster::new(508);
     let tabs: Vec<NodeId> = (0..5).map(|_| start_in_memory(&mut cluster)).collect();
     cluster.wait("all to be members", |cluster| cluster.is_settled(5, 5));

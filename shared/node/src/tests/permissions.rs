@@ -8,7 +8,7 @@ use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
 
 #[test]
-fn contributors_change_only_what_they_have_added() {
+fn contributors_change_only_their_own_texts_and_jobs() {
     let (mut cluster, nodes) = Cluster::of_servers(330, 3);
     let pupil = cluster.follower();
     cluster.show(pupil, |profile| profile.permission = Permission::Contribute);

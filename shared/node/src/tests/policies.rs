@@ -51,7 +51,7 @@ fn a_single_voter_gives_its_vote_to_another_server() {
 }
 
 #[test]
-fn who_is_blocked_is_disconnected_and_comes_back_only_when_it_may() {
+fn a_blocked_member_is_disconnected_until_it_is_unblocked() {
     let mut cluster = at_newest_level(342, 4);
     let (leader, blocked) = (cluster.leader().expect("a leader"), cluster.follower());
     set(&mut cluster, leader, blocked, Some(MemberPolicy::Blocked));
@@ -99,7 +99,7 @@ fn two_of_three_voters_that_are_blocked_together_leave_a_cluster_that_works() {
 }
 
 #[test]
-fn who_joined_by_invitation_is_not_chosen() {
+fn an_invited_member_is_not_chosen_as_a_voter() {
     let mut cluster = at_newest_level(345, 3);
     let (leader, pupil) = (cluster.leader().expect("a leader"), cluster.follower());
     cluster.show(pupil, |profile| profile.eligibility = Eligibility::Never);

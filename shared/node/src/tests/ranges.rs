@@ -63,7 +63,7 @@ fn no_machine_may_be_wiped_while_a_count_has_ranges_on_former_voters() {
 }
 
 #[test]
-fn a_table_in_ranges_is_the_same_whoever_puts_it_together() {
+fn a_table_in_ranges_does_not_depend_on_its_reducers() {
     let text = text(0, 20_000);
     let mut results = Vec::new();
     for (seed, servers) in [(300, 2), (301, 3), (302, 5)] {

@@ -44,7 +44,7 @@ fn names(reply: Reply) -> Vec<String> {
 const OPTIONS: JobOptions = JobOptions { mode: Mode::Unicode, top: 10, verify: 1 };
 
 #[test]
-fn what_one_node_acknowledged_every_node_reads() {
+fn every_node_reads_acknowledged_writes() {
     let (mut cluster, nodes) = Cluster::of_servers(20, 3);
     for (number, node) in nodes.iter().enumerate() {
         let name = format!("text {number}");
@@ -108,7 +108,7 @@ fn a_log_that_was_compacted_reaches_newcomers_as_a_snapshot() {
 }
 
 #[test]
-fn rejections_say_what_is_wrong() {
+fn rejections_give_their_reason() {
     let (mut cluster, nodes) = Cluster::of_servers(33, 3);
     let nothing = DocumentId::from_bytes([7; 10]);
     let no_job = JobId::from_bytes([7; 10]);
@@ -167,7 +167,7 @@ fn a_document_is_deleted_once_and_not_under_a_running_job() {
 }
 
 #[test]
-fn whoever_awaits_a_job_hears_of_its_end() {
+fn awaiting_a_job_ends_with_the_job() {
     let (mut cluster, nodes) = Cluster::of_servers(35, 3);
     let document = added(&mut cluster, nodes[0], "counted").id;
     let id = JobId::from_bytes([1; 10]);
@@ -226,7 +226,7 @@ fn a_cut_off_leader_does_not_answer_reads_from_its_past() {
 }
 
 #[test]
-fn leadership_goes_where_it_is_wanted() {
+fn leadership_is_transferred_on_request() {
     let (mut cluster, nodes) = Cluster::of_servers(39, 3);
     for to in nodes.clone() {
         for asked in &nodes {
@@ -306,7 +306,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_peer_brings_only_what_its_clients_may_ask_for() {
+fn a_peer_may_forward_only_client_commands() {
     let (mut cluster, nodes) = Cluster::of_servers(29, 3);
     let document = added(&mut cluster, nodes[0], "a text");
     let job = match cluster.ask(
@@ -353,7 +353,7 @@ fn a_peer_brings_only_what_its_clients_may_ask_for() {
 
 /// The relay still lists all members, so the target looks healthy. The test driver rejects deadlines in the past.
 #[test]
-fn whoever_waits_for_a_leader_to_hand_over_does_not_spin() {
+fn waiting_for_a_handover_does_not_spin() {
     let (mut cluster, nodes) = Cluster::of_servers(44, 3);
     cluster.link = Box::new(|_, _| false);
     cluster.wait("nobody to lead", |cluster| {

@@ -39,7 +39,7 @@ fn is_deleted(cluster: &Cluster, at: NodeId, id: JobId) -> bool {
 }
 
 #[test]
-fn the_oldest_results_make_way_for_texts_and_counts_within_the_bound() {
+fn the_oldest_results_are_evicted_to_stay_within_the_limit() {
     let (mut cluster, nodes) = cluster(520);
     let mut jobs = Vec::new();
     for number in 0..7 {

@@ -90,7 +90,7 @@ fn copies_that_cannot_be_made_lower_the_tolerance() {
 }
 
 #[test]
-fn a_voter_that_the_leader_does_not_reach_is_no_reserve() {
+fn an_unreachable_voter_adds_no_fault_tolerance() {
     let (mut cluster, nodes) = Cluster::of_servers(1103, 3);
     let (leader, cut) = (cluster.leader().expect("a leader"), cluster.follower());
     let third = *nodes.iter().find(|node| ![leader, cut].contains(node)).expect("three servers");

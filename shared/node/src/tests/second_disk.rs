@@ -25,7 +25,7 @@ fn write(cluster: &mut Cluster, at: NodeId, name: &str) {
 }
 
 #[test]
-fn what_a_lone_voter_acknowledges_outlives_its_disk() {
+fn writes_of_a_lone_voter_survive_the_loss_of_its_disk() {
     for seed in 600..620 {
         let (mut cluster, voter, other) = two_servers(seed);
         write(&mut cluster, voter, "kept");
@@ -40,7 +40,7 @@ fn what_a_lone_voter_acknowledges_outlives_its_disk() {
 }
 
 #[test]
-fn two_servers_are_told_that_a_third_is_missing() {
+fn two_servers_get_a_warning_that_a_third_is_missing() {
     let (mut cluster, voter, _) = two_servers(621);
     assert_eq!(cluster.node(voter).cluster_view().warning.as_deref(), Some(ONE_SERVER_VOTES));
     cluster.start(Kind::Server);

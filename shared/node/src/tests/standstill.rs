@@ -32,7 +32,7 @@ fn a_leader_that_slept_leads_no_more(config: NodeConfig) {
 }
 
 #[test]
-fn a_leader_that_slept_disturbs_nobody() {
+fn a_leader_that_slept_does_not_disrupt_its_successor() {
     a_leader_that_slept_leads_no_more(NodeConfig::default());
 }
 
@@ -45,7 +45,7 @@ fn without_its_doubts_it_would_lead_on() {
 }
 
 #[test]
-fn a_follower_that_woke_waits_for_its_leader_before_it_stands() {
+fn a_follower_that_woke_waits_for_its_leader_before_campaigning() {
     let (mut cluster, _) = Cluster::of_servers(326, 3);
     let sleeper = cluster.follower();
     cluster.freeze(sleeper);

@@ -113,7 +113,7 @@ fn an_empty_text_is_a_document_too() {
 }
 
 #[test]
-fn what_is_wrong_with_an_upload_is_told() {
+fn invalid_uploads_are_explained() {
     let (mut cluster, nodes) = with_servers(104, 3);
     let at = nodes[0];
     let nowhere = UploadId::from_bytes([9; 10]);
@@ -168,7 +168,7 @@ fn uploads_are_bounded_and_idle_ones_end() {
 }
 
 #[test]
-fn a_holder_that_goes_away_is_replaced_while_the_client_waits() {
+fn a_holder_that_leaves_is_replaced_while_the_client_waits() {
     let (mut cluster, nodes) = with_servers(106, 5);
     let upload = open(&mut cluster, nodes[0]);
     let requests: Vec<RequestId> = (0..8u32)
@@ -186,7 +186,7 @@ fn a_holder_that_goes_away_is_replaced_while_the_client_waits() {
 }
 
 #[test]
-fn an_upload_goes_on_when_the_leader_dies() {
+fn an_upload_continues_when_the_leader_dies() {
     let (mut cluster, _) = with_servers(107, 5);
     let (at, leader) = (cluster.follower(), cluster.leader().unwrap());
     let upload = open(&mut cluster, at);
@@ -251,7 +251,7 @@ fn a_lost_copy_is_made_again_elsewhere() {
 }
 
 #[test]
-fn members_that_come_later_take_copies_until_there_are_three() {
+fn later_members_take_copies_until_there_are_three() {
     let (mut cluster, nodes) = with_servers(109, 1);
     let document = upload(&mut cluster, nodes[0], &text_of_words(9, 5_000));
     cluster.start(Kind::Server);

@@ -71,7 +71,7 @@ fn a_node_that_is_refused_says_why() {
 }
 
 #[test]
-fn a_newcomer_without_a_leader_waits_to_be_let_in() {
+fn a_newcomer_without_a_leader_reports_waiting_for_admission() {
     let (mut cluster, leader, others) = three(203);
     for node in [leader, others[0], others[1]] {
         cluster.crash(node);
@@ -133,7 +133,7 @@ fn members_without_a_term_to_elect_a_leader_in_say_so() {
 }
 
 #[test]
-fn a_snapshot_on_its_way_is_told_in_percent() {
+fn a_snapshot_transfer_is_reported_in_percent() {
     let (mut cluster, nodes) = Cluster::of_servers(205, 1);
     let leader = nodes[0];
     for number in 0..80 {
@@ -157,7 +157,7 @@ fn a_snapshot_on_its_way_is_told_in_percent() {
 }
 
 #[test]
-fn a_lost_majority_names_who_must_come_back() {
+fn a_lost_majority_names_the_missing_voters() {
     let (mut cluster, witness, others) = three(206);
     others.into_iter().for_each(|node| cluster.crash(node));
     let lost = wait_for(&mut cluster, witness, TroubleCode::NoMajority);
@@ -217,7 +217,7 @@ fn a_link_that_carries_one_way_only_is_found_out() {
 }
 
 #[test]
-fn an_election_that_lasts_says_who_refuses_and_why() {
+fn a_long_election_names_the_refusing_voters_and_their_reasons() {
     let (mut cluster, leader, [cut_off, other]) = three(210);
     cluster.link = Box::new(move |from, to| ![[leader, cut_off], [cut_off, leader]].contains(&[from, to]));
     cluster.wait("a long election", |cluster| {
@@ -237,7 +237,7 @@ fn an_election_that_lasts_says_who_refuses_and_why() {
 }
 
 #[test]
-fn who_knows_more_than_the_one_that_wants_to_lead_is_named() {
+fn a_voter_with_a_newer_log_than_the_candidate_is_named() {
     let (mut cluster, leader, [behind, other]) = three(211);
     // The first change waits until the room is reserved.
     add_document(&mut cluster, leader, "known to all");
@@ -257,7 +257,7 @@ fn who_knows_more_than_the_one_that_wants_to_lead_is_named() {
 }
 
 #[test]
-fn a_disk_that_hangs_is_told_by_the_node_that_has_it() {
+fn a_node_reports_its_own_hung_disk() {
     let (mut cluster, leader, [victim, _]) = three(212);
     cluster.hang_disk(victim);
     add_document(&mut cluster, leader, "on two of three disks");
@@ -271,7 +271,7 @@ fn a_disk_that_hangs_is_told_by_the_node_that_has_it() {
 }
 
 #[test]
-fn a_leader_whose_entries_are_not_confirmed_names_those_who_lag() {
+fn a_leader_without_confirmations_names_the_lagging_voters() {
     let (mut cluster, leader, others) = three(213);
     others.into_iter().for_each(|node| cluster.hang_disk(node));
     let write = add_document(&mut cluster, leader, "waits");
@@ -294,7 +294,7 @@ fn a_leader_whose_entries_are_not_confirmed_names_those_who_lag() {
 }
 
 #[test]
-fn a_leader_that_takes_no_more_says_so() {
+fn an_overloaded_leader_is_reported() {
     let mut cluster = Cluster::new(214);
     // Allow only one uncommitted change.
     cluster.config.raft.max_uncommitted_bytes = 1;
@@ -313,7 +313,7 @@ fn a_leader_that_takes_no_more_says_so() {
 }
 
 #[test]
-fn leadership_on_its_way_is_told() {
+fn a_leadership_transfer_is_reported() {
     let (mut cluster, leader, [target, _]) = three(215);
     cluster.link = Box::new(move |from, to| (from, to) != (leader, target));
     cluster.request(leader, Request::Transfer { to: Some(target) });
@@ -339,7 +339,7 @@ fn members_whose_states_differ_are_both_named() {
 }
 
 #[test]
-fn what_is_shown_gets_older_by_itself_and_goes_away_by_itself() {
+fn a_trouble_ages_and_clears_without_further_input() {
     let (mut cluster, witness, others) = three(217);
     others.into_iter().for_each(|node| cluster.freeze(node));
     cluster.run_for(Duration::from_secs(8));

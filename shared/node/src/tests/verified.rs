@@ -35,7 +35,7 @@ fn wait_until_named(cluster: &mut Cluster, at: NodeId, liars: &[NodeId]) {
 }
 
 #[test]
-fn members_that_agree_give_the_same_result_as_one_and_nobody_is_named() {
+fn verified_counts_match_unverified_ones_and_blame_no_member() {
     let (mut cluster, nodes) = with_servers(401, 5);
     let text = text_of_words(1, TEXT_BYTES);
     let document = upload(&mut cluster, nodes[0], &text);
@@ -116,7 +116,7 @@ fn two_liars_of_five_lose_though_only_three_members_do_each_task() {
 }
 
 #[test]
-fn a_liar_is_shown_gets_no_more_tasks_and_comes_back_by_a_pardon() {
+fn a_liar_is_quarantined_until_it_is_pardoned() {
     let (mut cluster, nodes) = with_servers(440, 4);
     let text = text_of_words(40, TEXT_BYTES);
     let document = upload(&mut cluster, nodes[0], &text);
@@ -156,7 +156,7 @@ fn a_liar_is_shown_gets_no_more_tasks_and_comes_back_by_a_pardon() {
 }
 
 #[test]
-fn what_a_liar_counted_before_does_not_become_the_count_of_an_honest_member() {
+fn a_liars_earlier_partials_are_not_credited_to_an_honest_member() {
     let (mut cluster, nodes) = with_servers(450, 3);
     let text = text_of_words(50, TEXT_BYTES);
     let document = upload(&mut cluster, nodes[0], &text);
@@ -174,7 +174,7 @@ fn what_a_liar_counted_before_does_not_become_the_count_of_an_honest_member() {
 }
 
 #[test]
-fn what_a_liar_did_for_jobs_that_nobody_verifies_is_taken_back_while_they_run() {
+fn a_liars_work_on_running_unverified_jobs_is_redone() {
     let (mut cluster, nodes) = with_servers(460, 4);
     let texts = [text_of_words(60, 10 * TEXT_BYTES), text_of_words(61, 3_000)];
     let documents = [upload(&mut cluster, nodes[0], &texts[0]), upload(&mut cluster, nodes[0], &texts[1])];
@@ -247,7 +247,7 @@ fn two_that_disagree_wait_for_a_third_and_give_up_without_one() {
 }
 
 #[test]
-fn a_frozen_member_does_not_hold_up_those_who_agree() {
+fn a_frozen_member_does_not_delay_an_agreeing_majority() {
     let (mut cluster, nodes) = with_servers(495, 3);
     let tab = cluster.start(Kind::Tab);
     cluster.wait("the tab to be a member", |cluster| cluster.is_settled(3, 4));

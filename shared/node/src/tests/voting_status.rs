@@ -69,7 +69,7 @@ fn only_tabs_and_servers_after_the_fifth_are_on_trial() {
 }
 
 #[test]
-fn nobody_stays_new() {
+fn no_member_keeps_the_status_new() {
     for (servers, tabs) in (0..=4).flat_map(|servers| (1..=4).map(move |tabs| (servers, tabs))) {
         let mut cluster = Cluster::new(901);
         let kinds = [vec![Kind::Server; servers], vec![Kind::Tab; tabs]].concat();

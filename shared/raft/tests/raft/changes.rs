@@ -86,7 +86,7 @@ fn impossible_configurations_are_refused() {
 }
 
 #[test]
-fn of_two_members_the_leader_can_leave_even_if_the_news_is_lost_at_first() {
+fn the_leader_of_two_can_leave_despite_lost_messages() {
     let mut cluster = Cluster::new(2);
     let leader = cluster.elect();
     let other = cluster.followers()[0];
@@ -114,7 +114,7 @@ fn a_leader_that_removed_itself_and_crashed_before_anybody_knew_can_still_finish
 }
 
 #[test]
-fn a_removed_member_with_a_high_term_disturbs_nobody() {
+fn a_removed_member_with_a_high_term_is_not_disruptive() {
     let mut cluster = Cluster::new(4);
     let leader = cluster.elect();
     let removed = cluster.followers()[0];
@@ -133,7 +133,7 @@ fn a_removed_member_with_a_high_term_disturbs_nobody() {
 
 /// The leader keeps notifying a removed member, whose responses carry its own term.
 #[test]
-fn a_member_that_is_being_told_of_its_removal_disturbs_nobody() {
+fn a_member_that_is_learning_of_its_removal_is_not_disruptive() {
     let mut cluster = Cluster::new(4);
     let leader = cluster.elect();
     let removed = cluster.followers()[0];

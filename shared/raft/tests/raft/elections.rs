@@ -77,7 +77,7 @@ fn pre_vote_with_a_stale_log_is_refused() {
 }
 
 #[test]
-fn a_learner_never_stands_unasked() {
+fn a_learner_never_campaigns_unasked() {
     let mut cluster = Cluster::from_disks(Config::default(), [(1, Stored::default())]);
     cluster.run_for(ms(10_000));
     assert_eq!(cluster.role(n(1)), Role::Learner);
@@ -201,7 +201,7 @@ fn a_wrong_notice_leaves_no_haste_behind() {
 }
 
 #[test]
-fn a_leader_that_was_elected_in_haste_has_none_when_it_leads_no_more() {
+fn an_immediate_transfer_leaves_no_urgency_after_leadership_ends() {
     let mut cluster = Cluster::new(3);
     fail_over(&mut cluster);
     let leader = cluster.leader().unwrap();
@@ -255,7 +255,7 @@ fn a_notice_counts_against_what_a_leader_said_before_it() {
         let leader = cluster.elect();
         let [told, other] = [cluster.followers()[0], cluster.followers()[1]];
         let term = cluster.status(leader).term;
-        let is_haste_right = |patience| (patience < timeout) != comes_back;
+        let is_haste_right = |time_max| (time_max < timeout) != comes_back;
         let notice = |cluster: &mut Cluster, peer| {
             cluster.with(told, |raft, now| raft.peer_lost(now, peer));
             if comes_back {
@@ -266,12 +266,12 @@ fn a_notice_counts_against_what_a_leader_said_before_it() {
         cluster.network.isolate(told, [1, 2, 3].map(n));
         cluster.run_until("it stands", |cluster| cluster.role(told) == Role::PreCandidate);
         notice(&mut cluster, leader);
-        let patience = timeout_after_last_heartbeat(&mut cluster, told, leader, term);
-        assert!(is_haste_right(patience), "the old leader's last word: {patience:?}");
+        let time_max = timeout_after_last_heartbeat(&mut cluster, told, leader, term);
+        assert!(is_haste_right(time_max), "the old leader's last word: {time_max:?}");
 
         notice(&mut cluster, other);
-        let patience = timeout_after_last_heartbeat(&mut cluster, told, other, term.next());
-        assert!(is_haste_right(patience), "a new leader's first word: {patience:?}");
+        let time_max = timeout_after_last_heartbeat(&mut cluster, told, other, term.next());
+        assert!(is_haste_right(time_max), "a new leader's first word: {time_max:?}");
     }
 }
 

@@ -228,7 +228,7 @@ fn a_term_out_of_reach_is_not_followed() {
 }
 
 #[test]
-fn whoever_is_new_follows_a_leader_of_any_term() {
+fn a_new_member_follows_a_leader_of_any_term() {
     let far = Term::new(3 * limits::RAFT_TERM_JUMP_MAX);
     let mut cluster = Cluster::new(1);
     cluster.add(n(9), Stored::default());
@@ -265,7 +265,7 @@ fn a_joint_configuration_that_would_be_left_for_a_larger_one_than_allowed_is_ref
 }
 
 #[test]
-fn a_disk_that_holds_what_cannot_be_is_refused() {
+fn an_impossible_stored_state_is_refused() {
     let founder = || Stored::founder(n(1));
     let with_snapshot = |last, membership| {
         let snapshot = Snapshot { meta: SnapshotMeta { last, membership }, data: Bytes::new() };
@@ -308,7 +308,7 @@ fn a_disk_that_holds_what_cannot_be_is_refused() {
 /// Repeated forged terms can push a cluster to `Term::MAX`. It must keep running without exceeding it: peers would
 /// reject a higher term, and the member could not restart after persisting one.
 #[test]
-fn after_the_last_term_nobody_stands() {
+fn no_member_campaigns_after_the_last_term() {
     let at = |term| {
         let mut stored = Stored { entries: Stored::founder(n(1)).entries, ..Stored::default() };
         stored.entries[0].payload = Payload::Membership(Membership::of_voters([1, 2, 3].map(n)).into());
@@ -335,7 +335,7 @@ fn after_the_last_term_nobody_stands() {
 }
 
 #[test]
-fn strangers_that_come_and_go_leave_nothing_behind() {
+fn unknown_peers_leave_no_state_behind() {
     let mut cluster = Cluster::new(3);
     cluster.elect();
     let follower = cluster.followers()[0];
@@ -385,7 +385,7 @@ fn settings_that_cannot_work_are_refused() {
 
 /// A snapshot of the resulting log could not be restored.
 #[test]
-fn nobody_takes_away_the_configuration_that_a_log_begins_with() {
+fn the_initial_configuration_cannot_be_truncated() {
     let mut cluster = Cluster::new(3);
     let entry = Entry { term: Term::new(2), index: Index::new(1), payload: Payload::Noop };
     let (previous, commit) = (Position::ZERO, Index::new(1));

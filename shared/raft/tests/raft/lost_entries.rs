@@ -19,7 +19,7 @@ fn loss(cluster: &Cluster, leader: NodeId, peer: NodeId) -> Option<Loss> {
 }
 
 #[test]
-fn what_was_lost_is_told_until_it_is_there_again() {
+fn lost_entries_are_reported_until_they_are_restored() {
     let (mut cluster, leader, follower, _) = with_one_down(20);
     let before = cluster.status(leader).last.index;
     cluster.nodes.get_mut(&follower).unwrap().disk.entries.truncate(8);
@@ -83,7 +83,7 @@ fn a_copy_from_before_its_end_was_replaced_commits_nothing_of_it() {
 
 /// A healthy follower restarts unnoticed, and still learns the commit index from an idle leader.
 #[test]
-fn a_start_that_nobody_noticed_is_no_loss() {
+fn an_unnoticed_restart_is_not_reported_as_a_loss() {
     let (mut cluster, leader, follower, _) = with_one_down(3);
     cluster.restart(follower);
     cluster.run_until("it knows what is committed", |cluster| {
@@ -94,7 +94,7 @@ fn a_start_that_nobody_noticed_is_no_loss() {
 
 /// A delayed rejection triggers one log check. Duplicate responses to that check are ignored.
 #[test]
-fn late_refusals_and_doubled_answers_are_no_loss() {
+fn late_rejections_and_duplicate_answers_are_not_reported_as_a_loss() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     let follower = cluster.followers()[0];

@@ -33,7 +33,7 @@ fn a_leader_alone_answers_at_once() {
 }
 
 #[test]
-fn a_follower_says_who_leads() {
+fn a_follower_names_the_leader() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     let follower = cluster.followers()[0];

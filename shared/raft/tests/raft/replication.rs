@@ -97,7 +97,7 @@ fn followers_hear_of_a_commit_with_the_next_append_or_after_the_delay() {
 }
 
 #[test]
-fn a_leader_commits_what_others_wrote_before_its_own_disk_did() {
+fn a_leader_commits_entries_that_followers_persisted_before_it_did() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     cluster.nodes.get_mut(&leader).unwrap().disk_hangs = true;
@@ -107,7 +107,7 @@ fn a_leader_commits_what_others_wrote_before_its_own_disk_did() {
 }
 
 #[test]
-fn a_leader_does_not_count_what_its_disk_has_not_taken() {
+fn a_leader_does_not_count_its_own_unpersisted_entries() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     let [one, other] = cluster.followers()[..] else { panic!() };
@@ -184,7 +184,7 @@ fn a_command_that_is_too_large_is_refused() {
 
 /// Each entry's size includes 24 bytes of overhead.
 #[test]
-fn only_a_single_command_may_go_beyond_what_may_wait() {
+fn only_a_single_command_may_exceed_the_uncommitted_limit() {
     let config = Config { max_uncommitted_bytes: 1_000, ..Config::default() };
     let mut cluster = Cluster::with_config(3, config);
     let leader = cluster.elect();

@@ -131,7 +131,7 @@ fn a_transfer_begins_again_when_the_follower_restarts_in_the_middle() {
 }
 
 #[test]
-fn a_transfer_goes_on_under_another_leader_with_the_same_snapshot() {
+fn a_snapshot_transfer_resumes_under_another_leader() {
     let (mut cluster, leader, behind) =
         one_behind_with(Config { snapshot_chunk_bytes: 8, ..small(Config::default()) });
     let other = cluster.followers().into_iter().find(|id| *id != behind).unwrap();

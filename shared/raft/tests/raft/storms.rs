@@ -248,7 +248,7 @@ fn a_hundred_storms_make_no_lease_read_stale() {
 }
 
 #[test]
-fn the_same_seed_tells_the_same_story() {
+fn the_same_seed_gives_the_same_transcript() {
     let (one, other) = (weather(7), weather(7));
     assert!(!one.cluster.story.is_empty());
     assert_eq!(one.cluster.story, other.cluster.story);

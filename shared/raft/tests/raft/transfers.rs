@@ -44,7 +44,7 @@ fn only_voters_can_be_handed_leadership() {
 }
 
 #[test]
-fn a_target_whose_disk_hangs_unseats_nobody() {
+fn a_target_whose_disk_hangs_does_not_depose_the_leader() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     let target = cluster.followers()[0];
@@ -77,7 +77,7 @@ fn a_leader_in_haste_is_followed_by_a_target_that_has_not_acknowledged_everythin
 
 /// One is being probed after its connection closed, another's window is full.
 #[test]
-fn a_leader_in_haste_hands_over_to_nobody_that_cannot_win() {
+fn an_immediate_transfer_skips_targets_that_cannot_win() {
     let config = Config { max_append_bytes: 1, max_inflight_messages: 2, ..Config::default() };
     let mut cluster = Cluster::with_config(4, config);
     let leader = cluster.elect();
@@ -102,7 +102,7 @@ fn a_leader_in_haste_hands_over_to_nobody_that_cannot_win() {
 }
 
 #[test]
-fn a_leader_in_haste_hands_over_to_nobody_that_is_silent() {
+fn an_immediate_transfer_skips_silent_targets() {
     let mut cluster = Cluster::new(3);
     let leader = cluster.elect();
     cluster.settle();

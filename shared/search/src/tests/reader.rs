@@ -7,7 +7,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(300))]
 
     #[test]
-    fn a_text_is_read_in_order_and_counted_whatever_the_cuts(
+    fn a_text_is_read_in_order_and_counted_for_any_chunking(
         text in text(), mode in mode(),
         cuts in prop::collection::vec(any::<u16>(), 0..8), is_reversed: bool,
     ) {
@@ -29,7 +29,7 @@ proptest! {
 }
 
 #[test]
-fn words_have_the_same_hash_wherever_they_stand() {
+fn word_hashes_do_not_depend_on_position() {
     let reader = Reader::new(Mode::Words, Vec::new());
     let span = Span { left: 0, right: 0 };
     let text = "The sea, the SEA: don’t see-saw. Don't!\n";

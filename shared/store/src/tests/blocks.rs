@@ -60,7 +60,7 @@ fn an_index_in_a_plain_backend_survives_a_crash_at_any_sync() {
 }
 
 #[test]
-fn blocks_come_back_whole_or_in_parts() {
+fn blocks_are_read_whole_or_in_parts() {
     let disks = Disks::default();
     let (store, inventory) = disks.open().unwrap();
     assert!(inventory.is_empty());
@@ -117,7 +117,7 @@ fn a_block_that_rotted_is_dropped_and_can_be_stored_again() {
 }
 
 #[test]
-fn what_rotted_where_it_lies_is_written_again() {
+fn a_corrupt_block_is_written_again() {
     let disks = Disks::default();
     let store = disks.store();
     let (name, bytes) = block(5, 200_000);
@@ -166,7 +166,7 @@ fn store_of(format: u64, rows: &[(u8, &[u8], Hash)], disk: &MemoryDisk) {
 }
 
 #[test]
-fn blocks_of_earlier_formats_are_brought_over_whenever_the_power_goes() {
+fn earlier_formats_migrate_despite_power_loss_at_any_point() {
     let (long, long_bytes) = block(1, 200_000);
     let (short, short_bytes) = block(2, 10);
     let (rotten, _) = block(3, 10);

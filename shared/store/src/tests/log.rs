@@ -89,7 +89,7 @@ fn compaction_keeps_a_tail_and_a_leaders_snapshot_keeps_nothing() {
 }
 
 #[test]
-fn what_the_store_holds_is_what_raft_means_by_each_write() {
+fn the_store_applies_each_write_as_raft_defines_it() {
     for seed in 0..20 {
         let mut rng = Rng::from_u64(seed);
         let disk = MemoryDisk::new();
@@ -238,7 +238,7 @@ fn a_hole_in_the_middle_is_not_taken_for_the_end() {
 }
 
 #[test]
-fn a_crash_while_the_log_is_written_anew_leaves_the_old_or_the_new_one() {
+fn a_crash_during_a_log_rewrite_leaves_the_old_or_the_new_log() {
     let entries: Vec<Entry> = (1..=9).map(|index| entry(index, 2, "kept")).collect();
     let mut found = [0, 0];
     for seed in 0..200 {
@@ -287,7 +287,7 @@ fn one_slot_that_rotted_costs_nothing() {
 }
 
 #[test]
-fn a_log_whose_front_is_gone_is_no_new_log() {
+fn a_log_with_a_lost_beginning_is_not_taken_for_a_new_one() {
     let disk = MemoryDisk::new();
     let (mut log, _, _) = open_log(&disk);
     log.apply(&[append(&[entry(1, 1, "a"), entry(2, 1, "b")])]).unwrap();
@@ -376,7 +376,7 @@ fn a_file_of_something_else_is_refused() {
 }
 
 #[test]
-fn a_full_disk_is_told_as_such() {
+fn a_full_disk_is_reported() {
     let disk = MemoryDisk::new();
     let (mut log, _, _) = open_log(&disk);
     disk.limit(disk.bytes() as u64);

@@ -54,7 +54,7 @@ fn the_cascade_decides_between_rules() {
 }
 
 #[test]
-fn styles_do_not_lose_or_split_what_a_reader_sees() {
+fn styles_do_not_lose_or_split_visible_text() {
     assert_eq!(words("[v-cloak]{display:none}", "<div v-cloak>a</div>"), "a");
     assert_eq!(words("b{float:left;display:block}", "<p><b>T</b>he <b>A</b><b>B</b>"), "The A B");
     let deep = format!("<div class=menu>{}</div><p>a", "<font>".repeat(70));

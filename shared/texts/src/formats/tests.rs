@@ -179,7 +179,7 @@ fn latex_gives_its_prose() {
 }
 
 #[test]
-fn pages_and_notes_give_what_is_displayed() {
+fn pages_and_notes_yield_their_displayed_text() {
     check("a", "<!-- x --><html><x:y>Ann</x:y>'s claim<sup>12</sup> CO<sub>2</sub>", "Ann's claim¹² CO₂");
     let style = "<style>.a,#b{display:none}.a.on,.x .c{display:block}@media print{p{display:none}}</style>";
     check(

@@ -15,7 +15,7 @@ use hayro_interpret::hayro_syntax::object::{
 };
 use hayro_interpret::hayro_syntax::page::{Page, Resources};
 use hayro_interpret::hayro_syntax::{Filter, Pdf};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::rc::Rc;
 
@@ -144,8 +144,8 @@ fn run_length(mut data: &[u8]) -> usize {
 struct Drawing {
     bytes: u64,
     /// The cost of the forms with their own resources, by the depth at which they are drawn.
-    costs: HashMap<(ObjectIdentifier, usize), u64>,
-    contents: HashMap<ObjectIdentifier, Rc<[u8]>>,
+    costs: BTreeMap<(ObjectIdentifier, usize), u64>,
+    contents: BTreeMap<ObjectIdentifier, Rc<[u8]>>,
 }
 
 impl Drawing {

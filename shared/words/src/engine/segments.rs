@@ -423,7 +423,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn characters_are_what_their_first_bytes_say() {
+    fn characters_are_classified_by_their_first_bytes() {
         for character in (char::MIN..=char::MAX).filter(|character| !character.is_ascii()) {
             let mut block = [b' '; LANES];
             character.encode_utf8(&mut block);

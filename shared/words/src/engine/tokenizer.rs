@@ -103,7 +103,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(800))]
 
         #[test]
-        fn words_are_where_they_are_without_batches(texts in prop::collection::vec(text(60), 1..4), mode in mode()) {
+        fn batched_tokenizing_gives_the_same_offsets(texts in prop::collection::vec(text(60), 1..4), mode in mode()) {
             let mut reader = Tokenizer::new(mode);
             for text in texts {
                 let (mut found, mut expected) = (Vec::new(), Vec::new());

@@ -60,7 +60,7 @@ mod tests {
     use base::rng::Rng;
 
     #[test]
-    fn ranks_come_as_often_as_the_law_says() {
+    fn rank_frequencies_follow_zipfs_law() {
         let zipf = Zipf::new(1_000);
         let mut rng = Rng::from_u64(1);
         let mut counts = vec![0_f64; 1_000];

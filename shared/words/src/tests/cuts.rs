@@ -167,7 +167,7 @@ fn partials_of_different_modes_do_not_join() {
 }
 
 #[test]
-fn an_edge_is_what_lies_beyond_the_outermost_cuts() {
+fn edges_are_the_text_beyond_the_outermost_cuts() {
     let check = |text: &[u8], expected: Edges| {
         assert_eq!(ThreadCounter::new(Mode::Unicode).count(text).unwrap(), expected, "{text:?}");
     };

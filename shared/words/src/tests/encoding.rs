@@ -34,7 +34,7 @@ proptest! {
     }
 
     #[test]
-    fn a_part_of_an_encoding_is_none(text in text(30), mode in mode()) {
+    fn a_truncated_encoding_is_rejected(text in text(30), mode in mode()) {
         let partial = Partial::of(mode, &text).unwrap();
         let encoded = partial.encode();
         let table = partial.close().encode();

@@ -21,7 +21,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
-    fn a_summary_tells_what_sorting_finds(text in text(80), mode in mode(), limit in 0usize..8) {
+    fn a_summary_matches_sorting(text in text(80), mode in mode(), limit in 0usize..8) {
         let table = table_of(mode, &text);
         let (summary, ranked) = (Summary::of(&table, limit), ranked(&table));
         let pairs = |words: &[CountedWord]| words.iter().map(|w| (w.word.clone(), w.count)).collect::<Vec<_>>();
@@ -127,7 +127,7 @@ fn summaries_travel_in_the_log() {
 }
 
 #[test]
-fn csv_quotes_what_needs_it_and_keeps_bytes() {
+fn csv_quotes_where_needed_and_keeps_bytes() {
     let mut csv = CSV_HEADER.to_vec();
     for word in [&b"plain"[..], b"3,4", b"say \"hi\"", b"\xe9", b"a\nb"] {
         put_csv_line(&mut csv, word, 2);
@@ -137,7 +137,7 @@ fn csv_quotes_what_needs_it_and_keeps_bytes() {
 }
 
 #[test]
-fn modes_read_back_what_they_print() {
+fn modes_round_trip_through_text() {
     let modes = (0..=u8::MAX).filter_map(Mode::from_byte);
     assert_eq!(modes.clone().count(), Mode::ALL.len() + 63 + 16, "with options, and with the legacy rules");
     for mode in modes {
@@ -150,7 +150,7 @@ fn modes_read_back_what_they_print() {
 }
 
 #[test]
-fn threads_come_to_the_same_table_and_overview_as_one() {
+fn threads_give_the_same_table_and_overview_as_one() {
     // Some words occur in one thread only, others in all, and some are hyphenated at line ends.
     let word = |n: u64| match n % 5 {
         0 => format!("w{n:x}"),

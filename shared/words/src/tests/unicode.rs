@@ -30,7 +30,7 @@ fn digest(mut describe: impl FnMut(char, &mut Vec<u8>)) -> String {
 }
 
 #[test]
-fn words_are_told_by_the_tables_of_one_version() {
+fn word_rules_use_one_unicode_version() {
     let white_space = CodePointSetData::new::<WhiteSpace>();
     let found = digest(|character, bytes| {
         assert_eq!(is_white_space(character), white_space.contains(character), "{character:?}");
@@ -54,7 +54,7 @@ fn words_are_told_by_the_tables_of_one_version() {
 }
 
 #[test]
-fn letters_of_a_summary_are_told_by_the_same_tables_as_ever() {
+fn summary_letters_use_the_pinned_unicode_tables() {
     let found = digest(|character, bytes| {
         let mut letters = Letters::default();
         letters.add(character.encode_utf8(&mut [0; 4]).as_bytes(), 1);

@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[wasm_bindgen_test]
-    fn what_was_deleted_is_not_asked_about() {
+    fn deleted_texts_are_dropped_from_the_selection() {
         let ids = [1, 2, 3].map(|id| DocumentId::from_bytes([id; 10]));
         let there = |chosen: &str| still_there(chosen, |id| *id != ids[1]);
         assert_eq!(there(&written(&ids.into())), written(&[ids[0], ids[2]].into()));

@@ -21,7 +21,6 @@ mod word;
 pub use chosen::Chosen;
 pub use question::{Question, hidden_of_address, mode_of_address};
 
-use super::answer::ADDRESS_BYTES_MAX;
 use super::controller::Controller;
 use super::copyable::{CopyButton, Copyable};
 use super::delay::Later;
@@ -80,7 +79,7 @@ pub fn Ask(props: &Props) -> Html {
     let links = use_links(props.connected && !place::only_watches());
     let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
     let query = model.asked.as_ref().map(|question| question.query(*mode, &hidden.parameters()[0]));
-    let query = query.filter(|query| query.len() <= ADDRESS_BYTES_MAX);
+    let query = query.filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let link = RoomAddress::here().ok().zip(query).and_then(|(place, query)| {
         let address = place.addresses(&links).into_iter().next()?;
         Some(address.link_to(&query, place.pass()))

@@ -1,6 +1,6 @@
 //! The current question, and its encoding in the page's URL.
 
-use super::super::answer::{ADDRESS_BYTES_MAX, parameters};
+use super::super::answer::parameters;
 use super::super::navigation::View;
 use super::super::{link, place};
 use super::tabular::TABLES;
@@ -180,7 +180,7 @@ impl Question {
         let search = if others.is_empty() { String::new() } else { format!("?{}", others.join("&")) };
         let fragment = link::fragment_of_address();
         let query = question.map(|question| question.query(mode, hidden)).unwrap_or_default();
-        let is_shown = question.is_some() && query.len() <= ADDRESS_BYTES_MAX && !link::leaves_no_history();
+        let is_shown = question.is_some() && query.len() <= api::PATH_BYTES_MAX && !link::leaves_no_history();
         let fragment = if is_shown { fragment.with_question(&query) } else { fragment.to_string() };
         let step = if is_shown { JsValue::NULL } else { step_to(query) };
         let address = format!("{}{search}{fragment}", path.unwrap_or_default());

@@ -4,7 +4,7 @@
 use super::super::ask::Question;
 use super::super::controller::Controller;
 use super::super::place::RoomAddress;
-use super::super::reading::BroughtFile;
+use super::super::reading::InputFile;
 use super::super::rules::use_mode;
 use crate::example::{ExampleText, parse};
 use node::state_machine::TextFields;
@@ -76,7 +76,7 @@ impl Controller {
         let texts = parse(example).map(|ExampleText { title, author, year, text }| {
             let fields =
                 [("author", author), ("year", year)].map(|(name, value)| (name.to_owned(), value.to_owned()));
-            (BroughtFile::of(&format!("Invented example/{title}"), text.as_bytes()), TextFields::from(fields))
+            (InputFile::of(&format!("Invented example/{title}"), text.as_bytes()), TextFields::from(fields))
         });
         let (files, fields) = texts.unzip();
         self.count_with_fields(files, fields, mode).await;
@@ -90,7 +90,7 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test;
 
     #[wasm_bindgen_test]
-    fn the_example_is_what_the_page_promises() {
+    fn the_example_matches_its_description() {
         let example = include_str!("../../../example.txt");
         let authors: std::collections::BTreeSet<_> = parse(example).map(|text| text.author).collect();
         assert_eq!((parse(example).count(), authors.len()), (30, 6));

@@ -5,7 +5,7 @@ use super::super::dropped::brought;
 use super::super::encoding::EncodingQuestion;
 use super::super::format::{bytes, count, percent};
 use super::super::model::{Model, Upload};
-use super::super::reading::BroughtFile;
+use super::super::reading::InputFile;
 use super::super::rules::use_mode;
 use std::cell::RefCell;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
@@ -56,7 +56,7 @@ pub fn Intake(props: &Props) -> Html {
             if !text.trim().is_empty() {
                 DRAFT.set(None);
                 pasting.set(false);
-                controller.count(vec![BroughtFile::of(&name_of(&text), text.as_bytes())], *mode);
+                controller.count(vec![InputFile::of(&name_of(&text), text.as_bytes())], *mode);
             }
         }
     };
@@ -98,7 +98,7 @@ pub struct UploadsProps {
 /// Floats above the view, so that nothing moves while files arrive.
 #[component]
 pub fn Uploads(props: &UploadsProps) -> Html {
-    let Model { uploads, questions, files: [done, all], .. } = &*props.model;
+    let Model { uploads, questions, files_done: done, files_added: all, .. } = &*props.model;
     html! {
         <div class="uploads">
             if *all > 1 {

@@ -65,7 +65,7 @@ pub fn Suggestion(props: &Props) -> Html {
         let fields = suggest(&bare.iter().map(|text| text.name.as_str()).collect::<Vec<_>>());
         bare.iter().cloned().zip(fields).filter(|(_, fields)| !fields.is_empty()).collect::<Vec<_>>()
     });
-    let is_settled = model.uploads.is_empty() && model.files[1] == 0;
+    let is_settled = model.uploads.is_empty() && model.files_added == 0;
     let Some((text, fields)) =
         suggested.iter().max_by_key(|(_, fields)| fields.len()).filter(|_| is_settled && !*is_dismissed)
     else {

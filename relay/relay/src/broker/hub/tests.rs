@@ -98,7 +98,7 @@ async fn a_room_that_no_disk_has_is_remembered_until_its_last_member_leaves() {
 }
 
 #[tokio::test]
-async fn what_could_not_be_recorded_is_recorded_by_the_next_who_comes() {
+async fn a_failed_save_is_retried_at_the_next_admission() {
     let directory = tempfile::tempdir().unwrap();
     let obstacle = directory.path().join("rooms-in-memory.json");
     let relay = hub_in(directory.path(), false);
@@ -112,7 +112,7 @@ async fn what_could_not_be_recorded_is_recorded_by_the_next_who_comes() {
 }
 
 #[tokio::test]
-async fn nobody_is_told_whose_a_room_is_before_that_is_recorded() {
+async fn no_member_is_welcomed_before_the_owner_is_saved() {
     let directory = tempfile::tempdir().unwrap();
     let hub = hub_in(directory.path(), false);
     let room = RoomName::default();

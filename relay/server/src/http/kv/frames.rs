@@ -1,6 +1,6 @@
 //! Encodes the server-sent events of a watch. A value is encoded once, and all its watchers share the result.
 
-use crate::api::KeyEventView;
+use crate::api::{KeyChange, view};
 use crate::http::event_schemas::WatchPosition;
 use crate::quotas;
 use base::limits;
@@ -86,7 +86,7 @@ pub fn keep_alive(position: Option<Version>) -> Bytes {
 
 fn encode_change(event: KeyEvent, with_value: bool) -> Vec<u8> {
     let version = event.version;
-    let (name, view) = KeyEventView::of(event, with_value);
+    let KeyChange { event: name, data: view } = view::key_change(event, with_value);
     encode(name, &view, Some(version))
 }
 

@@ -11,8 +11,10 @@ use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::event_schemas::KeyEvent;
 use super::query::{NoParameters, Query};
-use crate::api::{KeyChanged, KeyList, KeyRow, Ttl, url_part};
+use crate::api::view;
+use crate::api::{KeyChanged, KeyList, Ttl, url_part};
 use crate::service::{KeyConflict, KeyPage, KeyPut};
+use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::FromRequestParts;
@@ -207,7 +209,7 @@ fn precondition_failed(KeyConflict { current }: KeyConflict) -> ApiError {
         Some(version) => format!("the key has version {version}: the condition does not hold"),
         None => "there is no such key: the condition does not hold".to_owned(),
     };
-    let error = ApiError::new(StatusCode::PRECONDITION_FAILED, "conflict", message)
+    let error = ApiError::new(StatusCode::PRECONDITION_FAILED, code::CONFLICT, message)
         .hint("read the key again, and change what it holds now");
     match current {
         Some(version) => error.header(header::ETAG, tag(version)),
@@ -276,7 +278,7 @@ pub async fn list(
     }
     let query = KeyQuery { prefix, after: cursor, limit, values };
     let KeyPage { keys, next, version } = access.node.keys(query, consistency).await?;
-    let keys = keys.into_iter().map(KeyRow::from).collect();
+    let keys = keys.into_iter().map(view::key_row).collect();
     Ok(Json(KeyList { keys, cursor: next, version }).into_response())
 }
 

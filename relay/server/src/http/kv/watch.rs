@@ -3,7 +3,8 @@
 
 use super::frames;
 use super::{LAST_EVENT, NO_SUCH_VERSION, check_prefix, last_event};
-use crate::api::{KeyChange, KeyChangeList};
+use crate::api::KeyChangeList;
+use crate::api::view;
 use crate::driver::NodeHandle;
 use crate::http::access::{Access, link_expiry};
 use crate::http::error::{ApiError, ApiResult};
@@ -11,6 +12,7 @@ use crate::http::event_schemas::KeyEvent;
 use crate::http::query::Query;
 use crate::quotas;
 use crate::service::KeyChanges;
+use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -115,7 +117,7 @@ pub async fn changes(
     };
     Ok(Json(match changes {
         KeyChanges::Known { events, next } => {
-            let changes = events.into_iter().map(|event| KeyChange::of(event, values)).collect();
+            let changes = events.into_iter().map(|event| view::key_change(event, values)).collect();
             KeyChangeList { changes, version: next, missed: false }
         }
         KeyChanges::Missed { version } => KeyChangeList { changes: Vec::new(), version, missed: true },
@@ -188,7 +190,7 @@ async fn known(node: &NodeHandle, after: Version) -> ApiResult<Version> {
         return Ok(after);
     }
     let message = format!("there is no change {after} of keys here: the latest is {latest}");
-    Err(ApiError::new(StatusCode::CONFLICT, "conflict", message)
+    Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
         .hint("list the keys, and watch from the version of the list"))
 }
 

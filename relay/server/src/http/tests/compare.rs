@@ -46,7 +46,7 @@ async fn stored_counts_are_compared_as_tables_in_memory_are() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_compared_says_why() {
+async fn invalid_comparisons_are_explained() {
     let server = Server::start().await;
     let refusal = async |query: &str| error_of(server.get(&format!("compare?{query}")).await).await;
     assert_eq!(refusal("b=x").await, (400, "bad_request".to_owned()));

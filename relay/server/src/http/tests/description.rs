@@ -90,7 +90,7 @@ async fn methods_and_parameters_are_those_of_the_routes() {
 }
 
 #[tokio::test]
-async fn what_the_description_refers_to_is_in_it() {
+async fn every_reference_in_the_description_resolves() {
     let description = description(&Server::start().await).await;
     let text = description.to_string();
     let references = text.split("\"#").skip(1).map(|rest| rest.split('"').next().unwrap());

@@ -1,4 +1,4 @@
-//! Stories of clients, told over real sockets to a node that is made up.
+//! Tests of the routes, over real sockets and against a mock node.
 
 mod compare;
 mod description;
@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use words::{ByCount, CSV_HEADER, CountReport, Mode, count_all, put_csv_line};
 
 /// Longer than anything here takes on a busy machine.
-const PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
+const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// A server on a free port, and a client that talks to its room.
 struct Server {
@@ -126,7 +126,7 @@ fn long_text() -> String {
 }
 
 #[tokio::test]
-async fn a_text_sent_to_count_comes_back_as_its_report() {
+async fn counting_a_text_returns_its_report() {
     let server = Server::start().await;
     let text = long_text();
     let response =
@@ -207,7 +207,7 @@ async fn a_table_is_read_page_by_page_in_either_order() {
 }
 
 #[tokio::test]
-async fn a_table_in_ranges_is_searched_and_says_what_each_document_has() {
+async fn a_table_in_ranges_is_searchable_and_has_totals_per_document() {
     let server = Server::start().await;
     let text = long_text();
     let job = server.count(&[&text, "other words, other words"], "unicode").await;
@@ -311,7 +311,7 @@ async fn a_top_longer_than_a_summary_comes_from_the_table() {
 }
 
 #[tokio::test]
-async fn wrong_requests_are_told_what_is_wrong() {
+async fn invalid_requests_are_explained() {
     let server = Server::start().await;
     let check = async |method: Method, path: &str, body: &'static str, expected: (u16, &str)| {
         let url = format!("{}{path}", server.origin);
@@ -395,13 +395,13 @@ async fn streams_of_events_end_with_their_node() {
     let of_cluster = server.get("cluster/events").await;
     node.shutdown().await;
     for (stream, told) in [(of_job, "event: job"), (of_cluster, "event: cluster")] {
-        let told_all = tokio::time::timeout(PATIENCE, stream.text()).await.expect("the stream ends").unwrap();
+        let told_all = tokio::time::timeout(TIMEOUT, stream.text()).await.expect("the stream ends").unwrap();
         assert!(told_all.contains(told), "{told_all}");
     }
 }
 
 #[tokio::test]
-async fn a_lost_quorum_is_told_and_costs_readiness_but_not_life() {
+async fn a_lost_quorum_fails_readiness_but_not_liveness() {
     let server = Server::with(None, Some(fake::node(false))).await;
     let lost = server.get("documents").await;
     assert_eq!(lost.headers()["retry-after"], "1");

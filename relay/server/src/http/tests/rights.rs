@@ -18,12 +18,12 @@ async fn refusal(server: &Server, method: &str, path: &str, shown: Option<&str>)
     if !matches!(answer.status(), StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) {
         return None;
     }
-    // What the server was not started with is refused to everybody.
+    // Without --chaos, the fault routes refuse every permission.
     Some(error_of(answer).await.1).filter(|code| code != "no_chaos")
 }
 
 #[tokio::test]
-async fn every_route_asks_for_what_it_says() {
+async fn every_route_requires_its_documented_permission() {
     let token = RoomToken::member("correct horse");
     let server = Server::with(Some(token.clone()), Some(fake::node(true))).await;
     let invitation = |token: &RoomToken, room: &str, right, until| {
@@ -161,7 +161,7 @@ async fn the_scheme_of_a_token_is_the_same_in_capitals() {
 }
 
 #[tokio::test]
-async fn contributors_change_only_what_they_have_added() {
+async fn contributors_change_only_their_own_texts_and_jobs() {
     let token = RoomToken::member("correct horse");
     let server = Server::with(Some(token.clone()), Some(fake::node(true))).await;
     let link = Invitation::new(&token, &RoomName::default(), Permission::Contribute, None).to_string();

@@ -15,7 +15,7 @@ fn long_text() -> String {
 }
 
 #[tokio::test]
-async fn a_concordance_comes_page_by_page() {
+async fn a_concordance_is_paginated() {
     let server = Server::start().await;
     let long = server.add("b long", long_text()).await;
     server.add("a short", "The deep\nSEA, the see.").await;
@@ -100,7 +100,7 @@ async fn collocates_are_the_same_with_a_count_and_without() {
 }
 
 #[tokio::test]
-async fn dispersion_tells_where_a_word_is_in_each_text() {
+async fn dispersion_lists_positions_per_text() {
     let server = Server::start().await;
     for (name, words, hits) in [("1", 1000, 5), ("2", 2000, 5), ("3", 3000, 10), ("4", 4000, 0)] {
         server.add(name, "sea ".repeat(hits) + &"word ".repeat(words - hits)).await;
@@ -117,7 +117,7 @@ async fn dispersion_tells_where_a_word_is_in_each_text() {
 }
 
 #[tokio::test]
-async fn trends_tell_how_often_a_word_comes_in_each_group_of_texts() {
+async fn trends_list_frequencies_per_group() {
     let server = Server::start().await;
     for (name, text) in [("a", "a sea"), ("b", "the sea, the sea"), ("c", "hills"), ("d", "a sea of hills")] {
         server.add(name, text).await;
@@ -182,7 +182,7 @@ async fn variety_is_the_same_with_a_count_and_without() {
 }
 
 #[tokio::test]
-async fn questions_that_make_no_sense_are_told_why() {
+async fn invalid_questions_are_explained() {
     let server = Server::start().await;
     server.add("text", "a sea").await;
     for (question, status) in [

@@ -1,6 +1,6 @@
 //! Tests of resumable uploads.
 
-use super::{PATIENCE, Server, error_of, fake, long_text};
+use super::{Server, TIMEOUT, error_of, fake, long_text};
 use crate::driver::NodeHandle;
 use crate::http::uploads::BYTES_MAX;
 use base::limits;
@@ -80,7 +80,7 @@ async fn parts_that_do_not_fit_are_refused_and_nothing_is_lost() {
 }
 
 #[tokio::test]
-async fn a_part_that_stands_still_gives_way_when_it_is_sent_again() {
+async fn a_resent_part_replaces_a_stalled_one() {
     let server = Server::start().await;
     assert_eq!(received(put(&server, "a", "bytes 0-2/6", "one").await).await, 3);
     let (begun, has_begun) = tokio::sync::oneshot::channel();
@@ -102,7 +102,7 @@ async fn a_part_that_stands_still_gives_way_when_it_is_sent_again() {
 }
 
 #[tokio::test]
-async fn one_upload_more_than_there_may_be_is_told_to_wait() {
+async fn an_upload_over_the_limit_gets_busy() {
     let server = Server::start().await;
     for number in 0..limits::UPLOADS_MAX {
         received(put(&server, &number.to_string(), "bytes 0-2/6", "one").await).await;
@@ -177,7 +177,7 @@ async fn received_of(response: Response) -> usize {
 }
 
 #[tokio::test]
-async fn what_a_file_is_to_become_is_remembered_and_so_is_what_it_became() {
+async fn an_upload_remembers_its_parameters_and_its_result() {
     let node = fake::node(true);
     let server = Server::with(None, Some(node.clone())).await;
     let first = server.request(Method::PUT, "uploads/a?name=page.html&keep=false");
@@ -246,7 +246,7 @@ async fn an_archive_that_broke_off_may_be_sent_again_under_its_key() {
 }
 
 #[tokio::test]
-async fn one_file_more_than_are_read_at_a_time_is_told_to_wait() {
+async fn a_file_over_the_limit_of_readers_gets_busy() {
     let server = Server::start().await;
     let add = |body: Body| server.request(Method::POST, "documents").body(body).send();
     let endless = || {
@@ -254,7 +254,7 @@ async fn one_file_more_than_are_read_at_a_time_is_told_to_wait() {
         Body::wrap_stream(first.chain(futures_util::stream::pending()))
     };
     let requests = (0..=limits::FILES_READ_MAX).map(|_| tokio::spawn(add(endless())));
-    let (refused, _, others) = timeout(PATIENCE, select_all(requests)).await.expect("one has no place");
+    let (refused, _, others) = timeout(TIMEOUT, select_all(requests)).await.expect("one has no place");
     assert_eq!(error_of(refused.unwrap().unwrap()).await, (429, "busy".to_owned()));
     others.iter().for_each(|request| request.abort());
     let free = async {
@@ -262,5 +262,5 @@ async fn one_file_more_than_are_read_at_a_time_is_told_to_wait() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    timeout(PATIENCE, free).await.expect("places are free again");
+    timeout(TIMEOUT, free).await.expect("places are free again");
 }

@@ -7,7 +7,6 @@ mod upload;
 #[cfg(test)]
 pub use super::body::FILE_BYTES_MAX as BYTES_MAX;
 pub use open::OpenUploads;
-pub use upload::GAP_HINT;
 
 use super::access::{Access, path_text};
 use super::body::{check_announced, text};
@@ -17,26 +16,17 @@ use super::error::{ApiError, ApiResult};
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use super::{Shared, keep_alive};
-use crate::api::AddedFile;
+use crate::api::{AddedFile, Received};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use serde::Serialize;
 use tokio::sync::oneshot;
 use upload::{File, Part};
-use utoipa::ToSchema;
 
 const NAME: &str = "A name that the client chooses for the upload, ideally a random UUID";
-
-/// The progress of an upload
-#[derive(Serialize, ToSchema)]
-pub struct Received {
-    /// Bytes received so far. The next part may start at this offset or earlier
-    received: u64,
-}
 
 /// Upload a file in parts
 ///

@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_committed_is_found_again() {
+    fn only_committed_bytes_are_recovered() {
         let folder = tempfile::tempdir().unwrap();
         let (path, mut spool) = begun(folder.path());
         assert_eq!(Spool::find(&path).unwrap().spool.written(), 0);
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_become_a_text_keeps_no_file_open() {
+    fn a_stored_upload_keeps_no_file_open() {
         let folder = tempfile::tempdir().unwrap();
         let (path, mut spool) = begun(folder.path());
         spool.add(0, TEXT).unwrap();
@@ -289,7 +289,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn nobody_else_reads_them() {
+    fn spool_files_are_private() {
         use std::os::unix::fs::PermissionsExt as _;
         let folder = tempfile::tempdir().unwrap();
         let (path, _kept) = begun(folder.path());

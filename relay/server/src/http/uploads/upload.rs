@@ -1,10 +1,11 @@
 //! One upload. Requests append parts to the spool, while a storing task reads it and sends the text to the cluster.
 
 use super::spool::{self, Spool};
-use crate::api::AddedFile;
+use crate::api::{AddedFile, GAP_HINT};
 use crate::http::body::check_file_length;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
+use api::code;
 use axum::body::Bytes;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -20,9 +21,6 @@ use tokio::io::AsyncReadExt as _;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
-
-/// Tells a gap from other conflicts. Released clients expect the code `conflict` for it, and released servers send these words.
-pub const GAP_HINT: &str = "resume at byte";
 
 /// The most body chunks in one write.
 const PIECES_AT_ONCE: usize = 16;
@@ -62,7 +60,7 @@ pub fn spool_error(error: &io::Error) -> ApiError {
 }
 
 fn had_its_last_part() -> ApiError {
-    ApiError::new(StatusCode::CONFLICT, "conflict", "this upload is already complete")
+    ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "this upload is already complete")
         .hint("use a new upload name for each file")
 }
 
@@ -159,7 +157,7 @@ impl Upload {
         tokio::select! {
             biased;
             () = async { drop(requests.wait_for(|newest| *newest != this).await) } => {
-                Err(ApiError::new(StatusCode::CONFLICT, "conflict", "this part is being sent again"))
+                Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "this part is being sent again"))
             }
             taken = self.take_in_turn(part, text) => taken,
         }
@@ -190,9 +188,8 @@ impl Upload {
         if part.first > here {
             let message =
                 format!("this part begins with byte {}, and only {here} bytes are here", part.first);
-            return Err(
-                ApiError::new(StatusCode::CONFLICT, "conflict", message).hint(format!("{GAP_HINT} {here}"))
-            );
+            return Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
+                .hint(format!("{GAP_HINT} {here}")));
         }
         if part.total.is_some_and(|total| total < here) {
             return Err(ApiError::bad_request(format!(
@@ -276,10 +273,12 @@ impl File {
             }
             let error = match timeout(limits::UPLOAD_IDLE_MAX, self.arrived.changed()).await {
                 Ok(Ok(())) => continue,
-                Ok(Err(_gone)) => ApiError::new(StatusCode::CONFLICT, "conflict", "the upload was restarted"),
+                Ok(Err(_gone)) => {
+                    ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "the upload was restarted")
+                }
                 Err(_elapsed) => {
                     let message = format!("no further part came for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
-                    ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", message)
+                    ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, message)
                 }
             };
             return Err(error.hint("resume at the first missing byte"));
@@ -352,7 +351,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_that_nobody_stores_takes_no_place() {
+    fn an_upload_without_a_storing_task_does_not_count_against_the_limit() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("uploads/a");
         let parameters: AddParameters = serde_json::from_str("{}").unwrap();

@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn what_repeats_is_counted_and_others_are_still_heard() {
+    fn repeated_messages_are_counted_and_others_still_logged() {
         let (rate_limit, written) = (RateLimit::default(), Written::default());
         let subscriber = tracing_subscriber::registry().with(rate_limit.clone()).with(written.clone());
         let count = || written.0.swap(0, Ordering::Relaxed);

@@ -7,7 +7,7 @@ use reqwest::header::{ETAG, IF_MATCH};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
-use testkit::cluster::PATIENCE;
+use testkit::cluster::TIMEOUT;
 use testkit::{Http, until};
 use tokio::task::JoinHandle;
 
@@ -61,7 +61,7 @@ impl Clients {
     pub async fn progress(&self, operations: u64, what: &str) -> Duration {
         let (began, before) = (Instant::now(), self.answered());
         let more = async |wanted: u64| {
-            until(&format!("{wanted} answers while {what}"), PATIENCE, async || {
+            until(&format!("{wanted} answers while {what}"), TIMEOUT, async || {
                 let done = self.answered() - before;
                 if done >= wanted { Ok(()) } else { Err(done) }
             })
@@ -84,7 +84,7 @@ impl Clients {
             task.await.expect("no client panics");
         }
         for key in 0..KEYS {
-            until("a last look at a key", PATIENCE, async || {
+            until("a last look at a key", TIMEOUT, async || {
                 self.common.attempt(CLIENTS, 0, key, Request::Get).await.ok_or("no answer")
             })
             .await;

@@ -9,7 +9,7 @@ use std::process::Command;
 use std::time::Instant;
 use tempfile::TempDir;
 use testkit::cli::wordraft_binary;
-use testkit::cluster::{PATIENCE, members};
+use testkit::cluster::{TIMEOUT, members};
 use testkit::network::{CENTRE, Host, Loss, Network, Way};
 use testkit::{Http, Process, until};
 
@@ -82,7 +82,7 @@ impl World {
 
     /// Whom most of the servers follow.
     pub async fn leader(&self) -> usize {
-        until("a leader that is known to most", PATIENCE, async || {
+        until("a leader that is known to most", TIMEOUT, async || {
             let mut votes = vec![0; self.servers.len()];
             for server in &self.servers {
                 let view = server.http.get("cluster").await.map_err(|error| error.to_string())?.json();

@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_is_bounded() {
+    fn announcements_are_bounded() {
         let manifest = Manifest::Partials(JobId::from_bytes([1; 10]));
         let mut map = HolderMap::default();
         map.set(node(1), manifest, &vec![1; HOLDINGS_BYTES_MAX + 1]);
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn manifests_that_nobody_made_do_not_crowd_out_the_others() {
+    fn unknown_manifests_do_not_crowd_out_known_ones() {
         let (mut map, mut state) = (HolderMap::default(), State::default());
         let document = |n: u16| {
             let mut id = [0; 10];

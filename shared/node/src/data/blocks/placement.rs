@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_come_before_tabs_and_other_domains_before_the_same() {
+    fn placement_prefers_servers_and_other_failure_domains() {
         use Rank::*;
         let apart = [
             place(1, Tab, 1),
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_held_already_counts() {
+    fn existing_copies_count_towards_placement() {
         use Rank::*;
         let places = [place(1, Server, 1), place(2, Server, 1), place(3, Tab, 2), place(4, Tab, 3)];
         for n in 0..50 {
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_no_room_is_not_asked_and_not_waited_for() {
+    fn full_members_are_neither_asked_nor_awaited() {
         use Rank::*;
         let mut places: Vec<Place> = (1..6).map(|n| place(n, Server, n.into())).collect();
         places[1].is_full = true;

@@ -57,9 +57,12 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
             .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker));
         let Some((node, worker)) = best else { continue };
         let blocks = run.slice(task).map_or(0, |slice| slice.blocks.len() as u32);
-        if is_cached(run, map, task, *node) || local.get(node).is_some_and(|held| *held == blocks) {
+        let needs_no_transfer =
+            is_cached(run, map, task, *node) || local.get(node).is_some_and(|held| *held == blocks);
+        if needs_no_transfer {
             return Some((task, *node));
         }
+        // Fetching blocks can cost more than counting them, so it pays only for a worker that would otherwise do nothing.
         if elsewhere.is_none() && worker.is_idle() {
             elsewhere = Some((task, *node));
         }
@@ -83,19 +86,20 @@ pub(super) fn second(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -
 /// Chooses a reducer with fewer than `at_once` ranges, preferring free space, few ranges and many local partials. Jobs
 /// with several ranges are too large for tabs, and go to servers if there are any.
 pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> Option<NodeId> {
-    let is_left = |node: NodeId| {
-        let is_at_it = || run.running.values().any(|running| running.task == task && running.node == node);
-        !run.states[task as usize].votes.has_voted(node) && (run.verify() == 1 || !is_at_it())
+    // A verified range needs different members. If all servers have had their turn, tabs must do.
+    let is_available = |node: NodeId| {
+        let is_running = || run.running.values().any(|running| running.task == task && running.node == node);
+        !run.states[task as usize].votes.has_voted(node) && (run.verify() == 1 || !is_running())
     };
     let is_server = |worker: &WorkerSlots| worker.rank == Rank::Server && worker.is_trusted && !worker.stuck;
-    let has_servers = workers.iter().any(|(node, worker)| is_server(worker) && is_left(*node));
+    let has_servers = workers.iter().any(|(node, worker)| is_server(worker) && is_available(*node));
     let is_for_servers = run.reduction.ranges().len() > 1 && has_servers;
     let fits = |worker: &WorkerSlots| !is_for_servers || worker.rank == Rank::Server;
     let mut ranges: BTreeMap<NodeId, u32> = BTreeMap::new();
     for running in run.running.values().filter(|running| run.range_of(running.task).is_some()) {
         *ranges.entry(running.node).or_default() += 1;
     }
-    let at = |node: &NodeId| ranges.get(node).copied().unwrap_or_default();
+    let load = |node: &NodeId| ranges.get(node).copied().unwrap_or_default();
     let mut bytes: BTreeMap<NodeId, u64> = BTreeMap::new();
     for (slice, state) in run.cut.slices.iter().zip(&run.states) {
         for holder in &state.holders {
@@ -103,11 +107,11 @@ pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> 
         }
     }
     candidates(run, workers, task, fits)
-        .filter(|(node, worker)| !worker.stuck && at(node) < at_once)
+        .filter(|(node, worker)| !worker.stuck && load(node) < at_once)
         .max_by_key(|(node, worker)| {
             let held = bytes.get(node).copied().unwrap_or_default();
-            let is_seen = worker.rank != Rank::HiddenTab;
-            (!worker.is_full, is_seen, Reverse(at(node)), held, Reverse(worker.rank), Reverse(**node))
+            let is_visible = worker.rank != Rank::HiddenTab;
+            (!worker.is_full, is_visible, Reverse(load(node)), held, Reverse(worker.rank), Reverse(**node))
         })
         .map(|(node, _)| *node)
 }
@@ -121,21 +125,23 @@ fn candidates<'a>(
     fits: impl Fn(&WorkerSlots) -> bool,
 ) -> impl Iterator<Item = (&'a NodeId, &'a WorkerSlots)> {
     let state = &run.states[task as usize];
-    let at_it = run.running.values().filter(|running| running.task == task).map(|running| running.node);
-    let at_it: BTreeSet<NodeId> = at_it.collect();
-    let is_free = |node: &NodeId| !at_it.contains(node) && !state.votes.has_voted(*node);
+    let busy = run.running.values().filter(|running| running.task == task).map(|running| running.node);
+    let busy: BTreeSet<NodeId> = busy.collect();
+    let is_free = |node: &NodeId| !busy.contains(node) && !state.votes.has_voted(*node);
     let mut free: Vec<(&NodeId, &WorkerSlots)> =
         workers.iter().filter(|(node, worker)| worker.is_trusted && is_free(node) && fits(worker)).collect();
+    // The worker that failed is still better than none.
     if let Some(avoid) = state.avoid
         && free.iter().any(|(node, worker)| **node != avoid && !worker.stuck)
     {
         free.retain(|(node, _)| **node != avoid);
     }
+    // Two members on one faulty machine could agree on the same wrong result.
     if run.verify() > 1 {
-        let domains = at_it.iter().filter_map(|node| workers.get(node)).map(|worker| worker.domain);
-        let heard: BTreeSet<u64> = domains.chain(state.votes.domains()).collect();
-        if free.iter().any(|(_, worker)| !worker.stuck && !heard.contains(&worker.domain)) {
-            free.retain(|(_, worker)| !heard.contains(&worker.domain));
+        let domains = busy.iter().filter_map(|node| workers.get(node)).map(|worker| worker.domain);
+        let used: BTreeSet<u64> = domains.chain(state.votes.domains()).collect();
+        if free.iter().any(|(_, worker)| !worker.stuck && !used.contains(&worker.domain)) {
+            free.retain(|(_, worker)| !used.contains(&worker.domain));
         }
     }
     free.into_iter()

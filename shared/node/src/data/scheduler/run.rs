@@ -132,7 +132,7 @@ impl Run {
 
     /// Checks that an output is plausible. `None`: it does not belong to this task.
     pub fn validate(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
-        let are_of = |documents: &[Totals], pack: &Slice| {
+        let match_pack = |documents: &[Totals], pack: &Slice| {
             let sizes = pack.blocks.iter().map(|block| u64::from(block.bytes));
             pack.is_pack && documents.iter().map(|totals| totals.bytes).eq(sizes)
         };
@@ -142,7 +142,7 @@ impl Run {
             {
                 Some(Err("the answer is about other bytes"))
             }
-            (TaskOutput::CountedPack { documents, .. }, Some(slice)) if !are_of(documents, slice) => {
+            (TaskOutput::CountedPack { documents, .. }, Some(slice)) if !match_pack(documents, slice) => {
                 Some(Err("the answer is about other documents"))
             }
             (
@@ -241,6 +241,7 @@ impl Run {
     pub fn reduce_again(&mut self) -> Vec<(u32, Running)> {
         self.states.truncate(self.cut.slices.len());
         self.reduction.reopen_all();
+        // Running reducers have read the discarded partial, so their answers must not count.
         self.outdated = self.attempts;
         self.end_reducing()
     }
@@ -269,6 +270,7 @@ impl Run {
         let state = &mut self.states[task as usize];
         let is_first = state.holders.is_empty();
         state.holders.extend(holders);
+        // A backup attempt may finish too. It adds a holder, but the progress counts once.
         if is_first {
             self.waiting.remove(&task);
             let bytes = self.cut.slices[task as usize].bytes;

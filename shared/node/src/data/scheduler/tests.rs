@@ -140,7 +140,7 @@ fn every_hand_gets_a_task_more_than_it_has_threads() {
 }
 
 #[test]
-fn tasks_go_to_whoever_holds_their_blocks_and_else_only_to_the_idle() {
+fn tasks_go_to_holders_of_their_blocks_or_else_to_idle_members() {
     let mut story = Story::new();
     story.job(1, 6, &[1]);
     let given = story.give();
@@ -150,7 +150,7 @@ fn tasks_go_to_whoever_holds_their_blocks_and_else_only_to_the_idle() {
 }
 
 #[test]
-fn blocks_that_nobody_here_holds_are_waited_for() {
+fn blocks_without_a_connected_holder_are_awaited() {
     let mut story = Story::new();
     let job = story.job(1, 2, &[]);
     assert_eq!(story.give(), []);
@@ -194,7 +194,7 @@ fn when_all_is_counted_one_puts_it_together_and_the_result_is_committed() {
 }
 
 #[test]
-fn a_result_about_other_bytes_is_none() {
+fn a_result_for_other_bytes_is_rejected() {
     let mut story = Story::new();
     story.job(1, 2, &[1]);
     let given = story.give();
@@ -209,7 +209,7 @@ fn a_result_about_other_bytes_is_none() {
 }
 
 #[test]
-fn what_a_lost_member_was_at_or_alone_had_done_is_done_by_others() {
+fn the_work_of_a_lost_member_is_reassigned() {
     let mut story = Story::new();
     story.job(1, 8, &[0, 1, 2, 3]);
     let given = story.give();
@@ -245,7 +245,7 @@ fn a_slow_task_gets_a_second_hand_and_the_first_answer_counts() {
 }
 
 #[test]
-fn progress_tells_the_rate_and_the_time_left() {
+fn progress_reports_the_rate_and_the_time_left() {
     let mut story = Story::new();
     story.job(1, 4, &[0, 1, 2, 3]);
     let given = story.give();
@@ -260,7 +260,7 @@ fn progress_tells_the_rate_and_the_time_left() {
 }
 
 #[test]
-fn who_does_not_answer_loses_its_tasks_and_gets_no_more() {
+fn an_unresponsive_member_loses_its_tasks_and_gets_no_more() {
     let mut story = Story::new();
     story.job(1, 4, &[0, 1, 2, 3]);
     let given = story.give();
@@ -343,21 +343,21 @@ fn partials_that_go_missing_do_not_fail_the_reduce() {
 #[test]
 fn a_task_waits_for_the_one_member_with_room() {
     let mut story = Story::new();
-    story.desk.env.full = [0, 1, 2].map(node).into();
+    story.desk.env.health.full = [0, 1, 2].map(node).into();
     story.job(1, 1, &[0, 1, 2]);
     assert_eq!(story.give()[0].0, 3, "though it holds nothing of it");
 
     let mut story = Story::new();
     story.leave(3);
     story.job(1, 1, &[0, 1]);
-    story.desk.env.full = [0, 1].map(node).into();
+    story.desk.env.health.full = [0, 1].map(node).into();
     story.scheduler.silent.insert(node(2), story.desk.env.now + Duration::from_secs(100_000));
     for (n, has_space) in (0..2 * limits::TASK_FAILURES_MAX).map(|n| (n, true)).chain([(0, false)]) {
         story.pass(10);
         // The only member with space is busy.
         let given = story.give();
         if !has_space {
-            story.desk.env.full.insert(node(2));
+            story.desk.env.health.full.insert(node(2));
         }
         assert_eq!(story.submitted(), [], "failure {n}");
         story.failed(given[0], TaskFailure::Full);
@@ -383,7 +383,7 @@ fn answers_of_another_term_or_about_nothing_change_nothing() {
 }
 
 #[test]
-fn a_job_without_text_goes_straight_to_its_end() {
+fn a_job_without_text_finishes_at_once() {
     let mut story = Story::new();
     let job = story.job(1, 0, &[]);
     let given = story.give();
@@ -427,7 +427,7 @@ fn the_only_server_tries_a_range_again_although_there_are_tabs() {
 
 /// An outvoted reducer also produced partials, which invalidates every table built from them, even in other jobs.
 #[test]
-fn tables_of_partials_that_are_not_believed_any_more_are_no_results() {
+fn tables_from_distrusted_partials_are_discarded() {
     let mut story = Story::new();
     let jobs = [1, 2].map(|n| story.verified_job(n, 1, &[0, 1], 2));
     let given = story.give();
@@ -484,7 +484,7 @@ impl Story {
 }
 
 #[test]
-fn a_slow_job_goes_to_each_member_in_turn_whoever_has_its_blocks_or_partials() {
+fn a_slow_job_uses_each_member_in_turn_regardless_of_holdings() {
     let mut story = Story::new();
     let job = story.lead_slow_job();
     (0..25).for_each(|task| story.map.add(node(1), Manifest::Partials(job), task));

@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_goes_away_or_is_late_is_replaced() {
+    fn a_holder_that_leaves_or_is_late_is_replaced() {
         let (mut chunk, mut places) = (chunk(), servers(5));
         let asked = ask(&mut chunk, &places);
         chunk.answered(asked[0], Some(Ticket(7)), &Ok(()), NOW);
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_one_is_asked_again_where_there_is_no_other() {
+    fn a_late_holder_is_asked_again_if_there_is_no_other() {
         let (mut chunk, places) = (chunk(), servers(3));
         let asked = ask(&mut chunk, &places);
         chunk.expire(|_| true, NOW + PUT_TIMEOUT);

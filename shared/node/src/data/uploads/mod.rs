@@ -8,7 +8,7 @@ mod tests;
 
 use super::blocks::{Blocks, placement};
 use super::results;
-use crate::api::{Reply, Request, RequestError};
+use crate::api::{Reply, RequestError};
 use crate::context::Context;
 use crate::contract::{RequestId, Ticket};
 use crate::state_machine::{BlockRef, Command, Origin, Retention};
@@ -43,30 +43,37 @@ struct Asked {
     at: Time,
 }
 
+/// The steps of an upload, as [`Request`](crate::api::Request) describes them.
+pub(crate) enum UploadRequest {
+    Open { name: String, retention: Retention, document: Option<DocumentId> },
+    Chunk { upload: UploadId, position: u32, hash: Hash, bytes: bytes::Bytes },
+    Keep(UploadId),
+    Finish { upload: UploadId, origin: Option<Origin> },
+    Abort(UploadId),
+}
+
 type Answer = Result<Option<Reply>, RequestError>;
 
 impl Uploads {
-    /// Handles `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload` and `AbortUpload`.
     pub fn request(
         &mut self,
         context: &mut Context<'_>,
         blocks: &mut Blocks,
         id: RequestId,
-        request: Request,
+        request: UploadRequest,
     ) {
         let answer = match request {
-            Request::OpenUpload { name, retention, document } => {
+            UploadRequest::Open { name, retention, document } => {
                 self.open(context, name, retention, document)
             }
-            Request::UploadChunk { upload, position, hash, bytes } => {
+            UploadRequest::Chunk { upload, position, hash, bytes } => {
                 let block = BlockRef { hash, bytes: u32::try_from(bytes.len()).unwrap_or(u32::MAX) };
                 let chunk = Chunk::new(block, bytes, id, context.now);
                 self.take(context, blocks, upload, position, chunk)
             }
-            Request::KeepUpload { upload } => self.keep(context, upload),
-            Request::FinishUpload { upload, origin } => self.finish(context, id, upload, origin),
-            Request::AbortUpload { upload } => self.abort(context, upload),
-            _ => return,
+            UploadRequest::Keep(upload) => self.keep(context, upload),
+            UploadRequest::Finish { upload, origin } => self.finish(context, id, upload, origin),
+            UploadRequest::Abort(upload) => self.abort(context, upload),
         };
         match answer {
             Ok(Some(reply)) => context.reply(id, Ok(reply)),

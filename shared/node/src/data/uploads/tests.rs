@@ -30,12 +30,12 @@ impl Story {
 
     fn open(&mut self, document: Option<DocumentId>) -> UploadId {
         let (name, retention) = ("a text".into(), Retention::Keep);
-        self.ask(1, Request::OpenUpload { name, retention, document });
+        self.ask(1, UploadRequest::Open { name, retention, document });
         let upload = match self.replies().as_slice() {
             [(RequestId(1), Ok(Reply::UploadOpened { upload }))] => *upload,
             other => panic!("{other:?}"),
         };
-        self.ask(2, Request::UploadChunk { upload, position: 0, hash: Hash::of(&CHUNK), bytes: CHUNK });
+        self.ask(2, UploadRequest::Chunk { upload, position: 0, hash: Hash::of(&CHUNK), bytes: CHUNK });
         upload
     }
 
@@ -51,7 +51,7 @@ impl Story {
         document
     }
 
-    fn ask(&mut self, id: u64, request: Request) {
+    fn ask(&mut self, id: u64, request: UploadRequest) {
         self.uploads.request(&mut self.desk.context(), &mut self.blocks, RequestId(id), request);
     }
 
@@ -81,16 +81,16 @@ impl Story {
 }
 
 #[test]
-fn an_upload_that_became_its_document_is_over() {
+fn a_committed_upload_is_closed() {
     let mut story = Story::new();
     let upload = story.upload;
     let document = story.store(upload);
-    story.ask(3, Request::FinishUpload { upload, origin: None });
+    story.ask(3, UploadRequest::Finish { upload, origin: None });
     let [submission] = story.desk.env.submissions.drain(..).collect::<Vec<_>>().try_into().unwrap();
     story.desk.apply(submission.command);
     story.uploads.document_added(&mut story.desk.context(), document);
     assert_eq!(story.replies(), [], "the log answers");
-    story.ask(4, Request::FinishUpload { upload, origin: None });
+    story.ask(4, UploadRequest::Finish { upload, origin: None });
     assert!(matches!(&story.replies()[..], [(_, Ok(Reply::Document(found)))] if found.id == document));
 }
 
@@ -100,7 +100,7 @@ fn chunks_may_overtake_a_slow_one_but_not_leave_the_window() {
     let (upload, window) = (story.upload, 2 * limits::UPLOAD_WINDOW_CHUNKS as u32);
     story.store(upload);
     let mut send = |position: u32, bytes: Bytes| {
-        story.ask(3, Request::UploadChunk { upload, position, hash: Hash::of(&bytes), bytes });
+        story.ask(3, UploadRequest::Chunk { upload, position, hash: Hash::of(&bytes), bytes });
         story.replies().pop().map(|(_, reply)| reply.map_err(|error| error.code))
     };
     assert_eq!(send(1, Bytes::from_static(b"its holders are slow")), None);
@@ -115,7 +115,7 @@ fn chunks_may_overtake_a_slow_one_but_not_leave_the_window() {
 }
 
 #[test]
-fn somebody_elses_document_does_not_finish_an_upload() {
+fn another_members_document_does_not_finish_an_upload() {
     let mut story = Story::new();
     let (puts, document) = story.puts();
     assert!(!puts.is_empty() && story.uploads.waiting_bytes == CHUNK.len());
@@ -127,25 +127,25 @@ fn somebody_elses_document_does_not_finish_an_upload() {
     );
     assert_eq!((story.uploads.waiting_bytes, story.uploads.asked.len()), (0, 0));
     let upload = story.upload;
-    story.ask(3, Request::FinishUpload { upload, origin: None });
+    story.ask(3, UploadRequest::Finish { upload, origin: None });
     assert!(matches!(&story.replies()[..], [(_, Err(error))] if error.code == ErrorCode::NotFound));
 }
 
 #[test]
-fn a_text_that_is_sent_again_before_the_first_is_there_comes_to_the_same() {
+fn a_concurrent_retry_of_an_upload_gives_the_same_document() {
     let document = DocumentId::from_bytes([9; 10]);
     let mut story = Story::of(Some(document));
     let first = story.upload;
     assert_eq!(story.store(first), document);
     let again = story.open(Some(document));
-    story.ask(3, Request::FinishUpload { upload: first, origin: None });
+    story.ask(3, UploadRequest::Finish { upload: first, origin: None });
     let [submission] = story.desk.env.submissions.drain(..).collect::<Vec<_>>().try_into().unwrap();
     let command = submission.command.clone();
     story.desk.apply(submission.command);
     story.uploads.document_added(&mut story.desk.context(), document);
     assert_eq!(story.replies(), [], "the second goes on");
     assert_eq!(story.store(again), document);
-    story.ask(4, Request::FinishUpload { upload: again, origin: None });
+    story.ask(4, UploadRequest::Finish { upload: again, origin: None });
     assert_eq!(story.replies(), [], "the log answers");
     let [submission] = story.desk.env.submissions.drain(..).collect::<Vec<_>>().try_into().unwrap();
     assert_eq!((submission.command, submission.request), (command, Some(RequestId(4))));
@@ -162,7 +162,7 @@ fn all_uploads_that_became_one_document_are_over() {
     }];
     story.store(uploads[1]);
     for upload in uploads {
-        story.ask(3, Request::FinishUpload { upload, origin: None });
+        story.ask(3, UploadRequest::Finish { upload, origin: None });
     }
     story.uploads.document_added(&mut story.desk.context(), document);
     assert!(story.uploads.uploads.is_empty() && story.uploads.finished.len() == 2);

@@ -80,7 +80,7 @@ impl Story {
 }
 
 #[test]
-fn tasks_come_from_the_leader() {
+fn tasks_are_accepted_only_from_the_leader() {
     let mut story = Story::new();
     story.receive(LIAR, assign(attempt(1, 1), &[1]));
     story.receive(LEADER, assign(attempt(1, 0), &[1]));
@@ -190,7 +190,7 @@ fn computed(story: &mut Story, result: Result<TaskOutput, ComputeError>) {
 }
 
 #[test]
-fn what_the_pool_wrote_for_a_running_job_is_no_spare_space() {
+fn output_for_a_running_job_is_not_evictable() {
     let mut story = Story::new();
     count(&mut story, true);
     let output = TaskOutput::Counted {
@@ -223,7 +223,7 @@ fn a_pool_that_finds_no_space_closes_the_store() {
 }
 
 #[test]
-fn a_receipt_goes_when_its_partial_turns_out_to_be_gone() {
+fn a_receipt_is_dropped_if_its_partial_is_missing() {
     let mut story = Story::new();
     let (job, receipt) = count(&mut story, false);
     story.blocks.announcements(&story.desk.context());

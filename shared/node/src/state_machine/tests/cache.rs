@@ -15,7 +15,7 @@ fn set(value: &'static str, flags: u32, until: Until) -> CacheOperation {
 }
 
 #[test]
-fn values_change_where_they_are_and_keep_their_flags() {
+fn values_are_modified_in_place_and_keep_their_flags() {
     let mut store = Store::new();
     let no_key = Outcome::Rejected(Rejection::NoKey);
     let counted = |number, version| Outcome::Counted { number, version: Version::new(version) };
@@ -32,7 +32,7 @@ fn values_change_where_they_are_and_keep_their_flags() {
 }
 
 #[test]
-fn times_end_when_they_are_told_to() {
+fn values_expire_as_requested() {
     let mut store = Store::new();
     let (start, later) = (store.now, store.now + Duration::from_secs(100));
     cache(&mut store, "a", set("x", 0, Until::At(Time::ZERO)));

@@ -29,7 +29,7 @@ fn shown(machine: &StateMachine) -> String {
 }
 
 #[test]
-fn fields_are_set_one_by_one_and_go_with_their_text() {
+fn fields_are_set_individually_and_deleted_with_their_text() {
     let mut machine = store();
     let first = set(1, &[(1, "author", "Ada"), (2, "author", "Bo"), (2, "year", "1813")]);
     run(&mut machine, vec![first.clone()]);
@@ -64,7 +64,7 @@ fn fields_that_cannot_be_are_refused_and_nothing_is_changed() {
 }
 
 #[test]
-fn who_watches_is_told_what_is_described_anew() {
+fn changed_fields_are_reported_to_watchers() {
     let mut machine = store();
     let (at, mut changes) = (machine.state().now, Vec::new());
     let said = set(1, &[(1, "author", "Ada"), (2, "author", "Bo")]);

@@ -168,7 +168,7 @@ fn a_key_whose_time_is_over_is_gone_before_it_is_taken_out() {
 }
 
 #[test]
-fn a_key_that_is_put_again_after_its_time_is_told_as_expired_first() {
+fn overwriting_an_expired_key_reports_the_expiry_first() {
     let mut store = Store::new();
     store.change(&key("k"), Condition::Any, put("v", Some(10)));
     store.now = store.now + Duration::from_secs(10);
@@ -187,7 +187,7 @@ fn a_key_that_is_put_again_after_its_time_is_told_as_expired_first() {
 }
 
 #[test]
-fn an_older_clock_brings_nothing_back() {
+fn an_older_timestamp_does_not_revive_keys() {
     let mut store = Store::new();
     store.change(&key("k"), Condition::Any, put("v", Some(10)));
     store.now = store.now + Duration::from_secs(10);
@@ -255,7 +255,7 @@ fn keys_and_values_are_bounded() {
 }
 
 #[test]
-fn a_full_state_takes_what_makes_it_smaller() {
+fn a_full_state_accepts_changes_that_shrink_it() {
     let mut store = Store::new();
     let value = Bytes::from(vec![7; limits::VALUE_BYTES_MAX]);
     let large = || KeyOperation::Put { value: value.clone(), ttl: None };
@@ -378,7 +378,7 @@ fn condition(number: u8) -> Condition {
 
 proptest! {
     #[test]
-    fn any_run_of_changes_comes_to_what_the_model_says(steps in prop::collection::vec(step(), 1..60)) {
+    fn any_sequence_of_changes_matches_the_model(steps in prop::collection::vec(step(), 1..60)) {
         let mut store = Store::new();
         let mut model = Model::default();
         for step in steps {

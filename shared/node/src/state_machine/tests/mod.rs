@@ -97,7 +97,7 @@ fn a_document_that_a_job_counts_stays_until_the_job_ends() {
 }
 
 #[test]
-fn only_what_was_meant_to_go_expires() {
+fn only_temporary_texts_expire() {
     let mut machine = StateMachine::default();
     run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Transient), Expire]);
     assert_eq!(machine.state().documents.len(), 2);
@@ -137,7 +137,7 @@ fn the_oldest_finished_job_gives_way_at_the_limit() {
 }
 
 #[test]
-fn a_late_copy_does_not_bring_a_deleted_document_back() {
+fn a_late_duplicate_does_not_restore_a_deleted_document() {
     let mut machine = StateMachine::default();
     run(&mut machine, vec![add(1, Retention::Keep), DeleteDocument { id: document(1) }]);
     let mut machine = StateMachine::restore(&machine.snapshot()).unwrap();
@@ -205,7 +205,7 @@ fn a_restored_snapshot_is_the_same_state_with_the_same_digest() {
 }
 
 #[test]
-fn garbage_is_no_snapshot_and_no_command() {
+fn garbage_does_not_decode_as_a_snapshot_or_command() {
     for bytes in [&b""[..], b"\x00", b"\x01", b"\x01\xff\xff\xff\xff\xff", &[1; 100]] {
         let _ = StateMachine::restore(bytes);
         let _ = Stamped::decode(bytes);
@@ -217,7 +217,7 @@ fn garbage_is_no_snapshot_and_no_command() {
 }
 
 #[test]
-fn what_a_member_says_of_itself_is_bounded() {
+fn member_records_are_bounded() {
     let record = |name: usize, http: usize| MemberRecord {
         name: "n".repeat(name),
         kind: Kind::Server,
@@ -237,7 +237,7 @@ fn what_a_member_says_of_itself_is_bounded() {
 }
 
 #[test]
-fn a_new_cluster_goes_on_with_everything_but_members_and_versions() {
+fn a_successor_cluster_keeps_everything_but_members_and_versions() {
     let mut machine = StateMachine::default();
     let record = MemberRecord { name: "Ada".to_owned(), kind: Kind::Server, http: None, domain: 1 };
     run(

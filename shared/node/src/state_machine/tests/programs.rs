@@ -33,7 +33,7 @@ fn a_snapshot_has_the_version_of_its_level() {
 }
 
 #[test]
-fn what_a_job_counts_is_known_from_its_level_on() {
+fn job_kinds_are_available_from_their_level_on() {
     let three = JobKind::of_sequence(3).unwrap();
     let SubmitJob { documents, options, .. } = submit(1, &[1]) else { unreachable!() };
     let mut machine = StateMachine::default();
@@ -55,7 +55,7 @@ fn what_a_job_counts_is_known_from_its_level_on() {
 }
 
 #[test]
-fn where_a_text_comes_from_is_known_and_kept() {
+fn the_origin_of_a_text_is_stored() {
     let AddDocument { id, name, blocks, retention } = add(1, Retention::Keep) else { unreachable!() };
     let (kind, encoding) = ("plain text".to_owned(), Some("windows-1251".to_owned()));
     let origin =

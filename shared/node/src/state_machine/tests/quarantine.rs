@@ -14,7 +14,7 @@ fn names(machine: &StateMachine) -> Vec<NodeId> {
 }
 
 #[test]
-fn who_counted_wrong_stays_in_quarantine_with_the_first_reason_until_it_is_pardoned() {
+fn quarantine_keeps_its_first_reason_until_a_pardon() {
     let mut machine = StateMachine::default();
     let clean = machine.digest();
     run(&mut machine, vec![Quarantine { node: LIAR, job: job(1) }, Quarantine { node: LIAR, job: job(2) }]);
@@ -31,7 +31,7 @@ fn who_counted_wrong_stays_in_quarantine_with_the_first_reason_until_it_is_pardo
 }
 
 #[test]
-fn nobody_in_quarantine_pardons_anybody() {
+fn a_quarantined_member_cannot_pardon() {
     let mut machine = StateMachine::default();
     for node in [LIAR, OTHER_LIAR] {
         run(&mut machine, vec![Quarantine { node, job: job(1) }]);

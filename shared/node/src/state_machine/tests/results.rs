@@ -100,7 +100,7 @@ fn a_text_whose_time_is_over_leaves_its_results() {
 }
 
 #[test]
-fn a_result_that_made_way_is_counted_again_for_whoever_asks_again() {
+fn an_evicted_result_is_counted_again_on_request() {
     let mut machine = counted(Level::RETENTION);
     let jobs = vec![job(1), job(9), job(3)];
     let changes = apply(&mut machine, DeleteResults { jobs: jobs.clone() });

@@ -88,7 +88,7 @@ fn a_session_is_not_further_ahead_than_it_may_be() {
 }
 
 #[test]
-fn an_idle_session_goes_and_its_late_commands_change_nothing() {
+fn an_idle_session_expires_and_its_late_commands_change_nothing() {
     let mut machine = StateMachine::default();
     let (idle, used) = (open(&mut machine, START), open(&mut machine, START));
     apply(&mut machine, START, put(call(idle, 0, 0)));
@@ -106,7 +106,7 @@ fn an_idle_session_goes_and_its_late_commands_change_nothing() {
 }
 
 #[test]
-fn one_session_too_many_takes_the_place_of_the_least_used() {
+fn the_least_used_session_is_evicted_at_the_limit() {
     let mut machine = StateMachine::default();
     let first = open(&mut machine, START);
     let later = START + Duration::from_secs(5);
@@ -126,7 +126,7 @@ fn one_session_too_many_takes_the_place_of_the_least_used() {
 }
 
 #[test]
-fn a_session_of_another_member_is_none() {
+fn another_members_session_is_rejected() {
     let mut machine = StateMachine::default();
     let session = open(&mut machine, START);
     let first = apply(&mut machine, START, put(call(session, 0, 0)));
@@ -139,7 +139,7 @@ fn a_session_of_another_member_is_none() {
 }
 
 #[test]
-fn one_session_too_many_of_a_member_takes_the_place_of_its_own() {
+fn a_member_over_its_session_limit_evicts_its_own() {
     let mut machine = StateMachine::default();
     let others = open_of(OTHER, &mut machine, START);
     let own: Vec<SessionId> = (0..=limits::SESSIONS_OF_A_MEMBER_MAX as u64)

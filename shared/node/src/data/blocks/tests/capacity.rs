@@ -22,7 +22,7 @@ fn is_refused(story: &mut Story, bytes: usize) -> bool {
 }
 
 #[test]
-fn no_more_is_taken_than_the_bound_says() {
+fn the_store_respects_its_limit() {
     let mut story = bounded(1000);
     assert_eq!(story.status().room, Some(1000));
     assert!(!is_refused(&mut story, 600));
@@ -38,7 +38,7 @@ fn no_more_is_taken_than_the_bound_says() {
 }
 
 #[test]
-fn partials_that_nobody_uses_make_space_for_texts_and_others_stay() {
+fn unused_partials_are_evicted_for_texts() {
     let mut story = bounded(1000);
     let partial = |n: u8| BlockName::Partial(Hash::of(&[n]));
     for n in 0..4 {
@@ -58,7 +58,7 @@ fn partials_that_nobody_uses_make_space_for_texts_and_others_stay() {
 /// Whether the leader, given this node's status, places one of four copies on it.
 fn is_chosen(story: &mut Story) -> bool {
     let status = NodeStatus { store: story.status(), ..NodeStatus::default() };
-    gossip::note_full(&mut story.desk.env, node(0), &status);
+    gossip::note_full(&mut story.desk.env.observing(), node(0), &status);
     let places = placement::places(&story.desk.context());
     let copies = Copies { min: 1, wanted: 4, on_voters: [0, 0] };
     placement::choose(Hash::of(SMALL), &places, &[], copies).contains(&node(0))
@@ -116,7 +116,7 @@ fn a_store_asks_for_space_before_it_is_full_and_not_because_it_fails() {
 }
 
 #[test]
-fn a_full_disk_lets_partials_go_and_stays_open() {
+fn a_full_disk_evicts_partials_and_stays_open() {
     let mut story = bounded(limits::UNBOUNDED);
     let partial = BlockName::Partial(Hash::of(&[1]));
     story.blocks.written(partial, 10, story.desk.env.now);

@@ -126,7 +126,7 @@ impl Story {
 }
 
 #[test]
-fn a_large_block_comes_in_ranges_and_is_kept() {
+fn a_large_block_is_fetched_in_ranges_and_kept() {
     let mut story = Story::new();
     let bytes = vec![7; 2 * limits::FETCH_BYTES + 10];
     let ranges = story.fetch_in_ranges(&bytes, Duration::ZERO);
@@ -204,7 +204,7 @@ fn a_busy_source_is_asked_again_a_bounded_number_of_times() {
 }
 
 #[test]
-fn a_reader_gets_only_what_the_hash_names_and_nothing_is_kept() {
+fn a_reader_gets_only_verified_bytes_and_nothing_is_cached() {
     let mut story = Story::new();
     let block = BlockRef { hash: Hash::of(SMALL), bytes: SMALL.len() as u32 };
     let total = SMALL.len() as u64;
@@ -254,7 +254,7 @@ fn peers_put_and_get() {
 }
 
 #[test]
-fn what_cannot_be_put_is_refused_with_the_reason() {
+fn a_refused_put_gives_its_reason() {
     let mut story = Story::new();
     let (ticket, hash) = (Ticket(9), Hash::of(SMALL));
     let refused = |refusal| [BlockMessage::Refused { ticket, refusal }];
@@ -302,7 +302,7 @@ fn a_copy_is_fetched_from_its_sources_and_acknowledged() {
 }
 
 #[test]
-fn what_a_copy_costs_is_bounded_whatever_its_asker_names() {
+fn the_cost_of_a_copy_is_bounded_for_any_request() {
     let mut story = Story::new();
     let hash = Hash::of(SMALL);
     let stranger = |n: u32| {
@@ -352,7 +352,7 @@ fn shared_block() -> (Story, [BlockName; 2]) {
 }
 
 #[test]
-fn a_block_goes_with_its_manifest_unless_an_upload_counts_on_it() {
+fn a_block_is_deleted_with_its_manifest_unless_an_upload_needs_it() {
     let (mut story, names) = shared_block();
     assert_eq!(story.sweep(Duration::from_secs(10)), [names[0]]);
     assert_eq!(
@@ -364,7 +364,7 @@ fn a_block_goes_with_its_manifest_unless_an_upload_counts_on_it() {
 }
 
 #[test]
-fn after_a_restart_nobody_knows_what_an_upload_counts_on() {
+fn a_restart_forgets_which_blocks_uploads_need() {
     let (story, mut names) = shared_block();
     names.sort_unstable();
     let Story { desk, .. } = story;
@@ -376,7 +376,7 @@ fn after_a_restart_nobody_knows_what_an_upload_counts_on() {
 }
 
 #[test]
-fn without_a_leader_nothing_goes_that_the_log_may_still_name() {
+fn without_a_leader_no_block_that_the_log_may_name_is_deleted() {
     let mut story = Story::new();
     story.blocks.written(content(SMALL), 10, story.desk.env.now);
     story.blocks.claim(&story.desk.context(), content(SMALL), TO_COME);
@@ -386,7 +386,7 @@ fn without_a_leader_nothing_goes_that_the_log_may_still_name() {
 }
 
 #[test]
-fn partials_that_nobody_used_for_longest_give_way() {
+fn least_recently_used_partials_are_evicted_first() {
     let mut story = Story::new();
     let partial = |n: u8| BlockName::Partial(Hash::of(&[n]));
     let each = limits::PARTIALS_BYTES_MAX / 4;

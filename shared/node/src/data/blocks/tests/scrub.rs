@@ -71,7 +71,7 @@ fn the_scrub_is_slow_where_much_is_held_and_waits_for_a_store_that_is_at_work() 
 }
 
 #[test]
-fn what_the_scrub_finds_damaged_is_dropped_and_counts_as_repaired_when_it_is_back() {
+fn the_scrub_drops_a_damaged_block_and_counts_its_repair() {
     let mut story = Story::new();
     story.desk.env.config.scrub_period = Duration::from_secs(1);
     hold(&mut story, content(SMALL), 10);

@@ -1,20 +1,18 @@
 //! The JSON types for stored texts.
 
-use crate::intake::Unreadable;
-use crate::service::{Taken, TakenText};
 use base::ids::DocumentId;
 use base::time::Time;
-use node::api::IncompleteView;
-use node::state_machine::{Document, TextFields};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
-use utoipa::ToSchema;
 use words::CountReport;
 
+type TextFields = BTreeMap<String, String>;
+
 /// A stored text. Times are in microseconds since the Unix epoch.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct DocumentView {
     /// The text's id.
     pub id: DocumentId,
@@ -41,7 +39,7 @@ pub struct DocumentView {
     #[serde(default, skip_serializing_if = "is_false")]
     pub encoding_guessed: bool,
     /// User-defined fields, such as `"author": "Jane Austen"`.
-    #[schema(value_type = BTreeMap<String, String>)]
+    #[cfg_attr(feature = "schema", schema(value_type = BTreeMap<String, String>))]
     #[serde(default)]
     pub fields: TextFields,
     /// Present if some chunks are not on any connected member.
@@ -50,7 +48,8 @@ pub struct DocumentView {
 }
 
 /// The parts of a text that are unavailable.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct MissingChunks {
     /// The number of chunks that no connected member has.
     pub missing: u32,
@@ -60,14 +59,9 @@ pub struct MissingChunks {
     pub members: Vec<String>,
 }
 
-impl From<&IncompleteView> for MissingChunks {
-    fn from(text: &IncompleteView) -> MissingChunks {
-        MissingChunks { missing: text.missing, lost: text.lost, members: text.members.clone() }
-    }
-}
-
 /// A request to set fields of texts.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Description {
     /// The texts to update, each with its fields.
@@ -75,13 +69,14 @@ pub struct Description {
 }
 
 /// A text, and the fields to set on it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DescribedText {
     /// The text's name or id.
     pub text: String,
     /// The fields to set; all others are kept. An empty value removes a field.
-    #[schema(value_type = BTreeMap<String, String>)]
+    #[cfg_attr(feature = "schema", schema(value_type = BTreeMap<String, String>))]
     #[serde(deserialize_with = "as_written")]
     pub fields: TextFields,
 }
@@ -98,21 +93,24 @@ fn as_written<'de, D: Deserializer<'de>>(fields: D) -> Result<TextFields, D::Err
 }
 
 /// The response to setting fields.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Described {
     /// The number of texts updated.
     pub described: usize,
 }
 
 /// The texts of a room.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct DocumentList {
     /// The stored texts.
     pub documents: Vec<DocumentView>,
 }
 
 /// A document that was just stored.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct AddedDocument {
     #[serde(flatten)]
     pub document: DocumentView,
@@ -122,7 +120,8 @@ pub struct AddedDocument {
 }
 
 /// The response to an upload: the file's text, or the first of several.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct AddedFile {
     #[serde(flatten)]
     pub first: AddedDocument,
@@ -135,7 +134,8 @@ pub struct AddedFile {
 }
 
 /// A file in an archive that cannot be read.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct RefusedFile {
     /// The file's name.
     pub name: String,
@@ -146,7 +146,8 @@ pub struct RefusedFile {
 }
 
 /// The response to uploading and counting a file in one request.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct CountedFile {
     #[serde(flatten)]
     pub report: CountReport,
@@ -159,64 +160,16 @@ fn is_false(flag: &bool) -> bool {
     !flag
 }
 
-impl From<&TakenText> for AddedDocument {
-    fn from(TakenText { document, notes, fields }: &TakenText) -> AddedDocument {
-        let fields = fields.iter().cloned().collect();
-        AddedDocument { document: DocumentView { fields, ..document.into() }, notes: notes.clone() }
-    }
-}
-
-impl RefusedFile {
-    pub fn new(name: &str, why: &Unreadable) -> RefusedFile {
-        RefusedFile { name: name.to_owned(), message: why.to_string(), hint: why.hint.clone() }
-    }
-
-    /// Lists the unreadable files of an archive.
-    pub fn all(taken: &Taken) -> Vec<RefusedFile> {
-        taken.refused.iter().map(|(name, why)| RefusedFile::new(name, why)).collect()
-    }
-}
-
 impl AddedFile {
-    /// Returns `None` if no text was stored.
-    pub fn new(taken: &Taken) -> Option<AddedFile> {
-        let mut documents: Vec<AddedDocument> = taken.texts.iter().map(AddedDocument::from).collect();
-        let first = documents.first()?.clone();
-        let refused = RefusedFile::all(taken);
-        if documents.len() == 1 && refused.is_empty() {
-            documents.clear();
-        }
-        Some(AddedFile { first, documents, refused })
-    }
-
     pub fn into_documents(self) -> Vec<AddedDocument> {
         if self.documents.is_empty() { vec![self.first] } else { self.documents }
     }
 }
 
-impl From<Document> for AddedFile {
-    fn from(document: Document) -> AddedFile {
-        let first = AddedDocument { document: (&document).into(), notes: Vec::new() };
-        AddedFile { first, documents: Vec::new(), refused: Vec::new() }
-    }
-}
-
-impl From<&Document> for DocumentView {
-    fn from(document: &Document) -> DocumentView {
-        let origin = document.origin.as_ref();
-        DocumentView {
-            id: document.id,
-            name: document.name.clone(),
-            bytes: document.bytes,
-            chunks: document.blocks.len() as u64,
-            added_at: document.added_at,
-            added_by: document.by.as_ref().map(|by| by.name.clone()),
-            expires_at: document.expires_at,
-            kind: origin.map(|origin| origin.kind.clone()),
-            encoding: origin.and_then(|origin| origin.encoding.clone()),
-            encoding_guessed: origin.is_some_and(|origin| origin.is_guess),
-            fields: TextFields::new(),
-            incomplete: None,
-        }
-    }
+/// The progress of an upload
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct Received {
+    /// Bytes received so far. The next part may start at this offset or earlier
+    pub received: u64,
 }

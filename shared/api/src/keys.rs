@@ -1,16 +1,15 @@
 //! JSON types and URL encoding for the key-value store.
 
+use base::key::{Key, Version};
 use base::time::Duration;
 use data_encoding::BASE64;
-use node::api::KeyView;
-use node::state_machine::{Key, KeyEvent, KeyHappened, Version};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Deserializer, Serialize};
 use std::str::FromStr;
-use utoipa::ToSchema;
 
 /// The response to setting a key.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct KeyChanged {
     /// The key that was set.
     pub key: Key,
@@ -19,7 +18,8 @@ pub struct KeyChanged {
 }
 
 /// A page of keys. Watch from `version` to get every later change.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct KeyList {
     /// The keys of this page, sorted by their bytes.
     pub keys: Vec<KeyRow>,
@@ -30,7 +30,8 @@ pub struct KeyList {
 }
 
 /// A key in a list.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct KeyRow {
     /// The key's name.
     pub key: Key,
@@ -44,13 +45,14 @@ pub struct KeyRow {
     /// Who set the value. Missing if that was before the cluster reached level 4
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changed_by: Option<String>,
-    #[schema(value_type = ValueFields)]
+    #[cfg_attr(feature = "schema", schema(value_type = ValueFields))]
     #[serde(flatten)]
     pub value: Option<ValueView>,
 }
 
 /// The value as text if it is valid UTF-8, otherwise in Base64.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum ValueView {
     Value(String),
@@ -58,7 +60,8 @@ pub enum ValueView {
 }
 
 /// The value, if requested. At most one of these fields is present.
-#[derive(ToSchema)]
+#[cfg(feature = "schema")]
+#[derive(utoipa::ToSchema)]
 #[expect(dead_code, reason = "only used for the OpenAPI schema")]
 struct ValueFields {
     /// The value, if it is valid UTF-8.
@@ -70,7 +73,8 @@ struct ValueFields {
 }
 
 /// The data of an event; its name says what happened.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct KeyEventView {
     /// The key that changed.
     pub key: Key,
@@ -79,13 +83,14 @@ pub struct KeyEventView {
     /// Who changed it. Missing if the key expired
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
-    #[schema(value_type = ValueFields)]
+    #[cfg_attr(feature = "schema", schema(value_type = ValueFields))]
     #[serde(flatten)]
     pub value: Option<ValueView>,
 }
 
 /// The response to `GET keys/changes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct KeyChangeList {
     /// The changes, oldest first. Empty if there were none in time.
     pub changes: Vec<KeyChange>,
@@ -97,19 +102,13 @@ pub struct KeyChangeList {
 }
 
 /// A change of a key.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct KeyChange {
     /// What happened to the key: `put`, `delete` or `expire`.
     pub event: &'static str,
     #[serde(flatten)]
     pub data: KeyEventView,
-}
-
-impl KeyChange {
-    pub fn of(event: KeyEvent, with_value: bool) -> KeyChange {
-        let (event, data) = KeyEventView::of(event, with_value);
-        KeyChange { event, data }
-    }
 }
 
 impl ValueView {
@@ -118,26 +117,6 @@ impl ValueView {
             Ok(text) => ValueView::Value(text.to_owned()),
             Err(_) => ValueView::Base64(BASE64.encode(bytes)),
         }
-    }
-}
-
-impl From<KeyView> for KeyRow {
-    fn from(view: KeyView) -> KeyRow {
-        let KeyView { key, version, bytes, ttl, value, flags: _, by: changed_by } = view;
-        let value = value.as_deref().map(ValueView::of);
-        KeyRow { key, version, bytes, ttl: ttl.map(|ttl| Ttl(ttl).seconds()), changed_by, value }
-    }
-}
-
-impl KeyEventView {
-    pub fn of(event: KeyEvent, with_value: bool) -> (&'static str, KeyEventView) {
-        let KeyEvent { key, version, happened, by } = event;
-        let (name, value) = match &happened {
-            KeyHappened::Put { value, .. } => ("put", with_value.then(|| ValueView::of(value))),
-            KeyHappened::Deleted => ("delete", None),
-            KeyHappened::Expired => ("expire", None),
-        };
-        (name, KeyEventView { key, version, by: by.map(|by| by.name.clone()), value })
     }
 }
 
@@ -214,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_stand_in_paths_and_values_in_json() {
+    fn keys_are_encoded_in_paths_and_values_in_json() {
         assert_eq!(key_path(&"a/ü b".parse().unwrap()), "kv/a%2F%C3%BC%20b");
         let row = KeyRow {
             key: "k".parse().unwrap(),

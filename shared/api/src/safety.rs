@@ -2,17 +2,18 @@
 
 use base::ids::{NodeId, RelayId};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 /// The machines of a cluster: `GET cluster/safety`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct MachineList {
     /// Every machine that runs a server or a relay.
     pub machines: Vec<MachineSafety>,
 }
 
 /// Whether a machine may be stopped or wiped now: `safe-to --json`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct MachineSafety {
     /// The `machine` of its members; `null` if it is not known.
     pub machine: Option<String>,

@@ -2,14 +2,12 @@
 
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
-use node::state_machine::{DeletedResult, Deletion, Job, JobState};
-use node::wire::peer::{JobProgress, Stage, WorkerProgress};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-use words::{CountReport, Mode, ReportWord, Totals};
+use words::{CountReport, Mode, ReportWord};
 
 /// A counting job. Times are in microseconds since the Unix epoch.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct JobView {
     /// The job's id.
     pub id: JobId,
@@ -48,7 +46,8 @@ pub struct JobView {
 }
 
 /// The state of a job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum StateView {
     Running,
@@ -58,7 +57,8 @@ pub enum StateView {
 }
 
 /// When and why a job's result was deleted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct DeletedView {
     /// When the result was deleted.
     pub at: Time,
@@ -67,7 +67,8 @@ pub struct DeletedView {
 }
 
 /// `text_deleted`: one of the job's texts was deleted. `space_needed`: members needed the disk space.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum WhyDeleted {
     /// One of its texts was deleted.
@@ -86,18 +87,9 @@ impl WhyDeleted {
     }
 }
 
-impl From<&DeletedResult> for DeletedView {
-    fn from(deleted: &DeletedResult) -> DeletedView {
-        let why = match deleted.why {
-            Deletion::WithText(_) => WhyDeleted::TextDeleted,
-            Deletion::ForSpace => WhyDeleted::SpaceNeeded,
-        };
-        DeletedView { at: deleted.at, why }
-    }
-}
-
 /// The totals of a finished job.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Figures {
     /// The total size of the texts.
     pub bytes: u64,
@@ -110,87 +102,49 @@ pub struct Figures {
 }
 
 /// The jobs of a room.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct JobList {
     /// The running and finished jobs, without their reports.
     pub jobs: Vec<JobView>,
 }
 
-impl From<&Job> for JobView {
-    fn from(job: &Job) -> JobView {
-        let (state, reason, figures) = match &job.state {
-            JobState::Running => (StateView::Running, None, None),
-            JobState::Cancelled { .. } => (StateView::Cancelled, None, None),
-            JobState::Failed { reason, .. } => (StateView::Failed, Some(reason.clone()), None),
-            JobState::Done(result) => {
-                (StateView::Done, None, Some(Figures::new(&result.summary.totals, result.micros)))
-            }
-            // Older clients know no separate state for deleted results.
-            JobState::Deleted(result) => {
-                (StateView::Done, None, Some(Figures::new(&result.totals, result.micros)))
-            }
-        };
-        let deleted = match &job.state {
-            JobState::Deleted(result) => Some(result.into()),
-            _ => None,
-        };
-        JobView {
-            id: job.id,
-            state,
-            mode: job.options.mode,
-            sequence: job.kind.sequence(),
-            documents: job.documents.clone(),
-            submitted_at: job.submitted_at,
-            submitted_by: job.by.as_ref().map(|by| by.name.clone()),
-            verify: job.options.verified(),
-            reason,
-            figures,
-            deleted,
-            waiting_for: Vec::new(),
-            result: None,
-        }
-    }
-}
-
-impl Figures {
-    fn new(&Totals { bytes, total, unique, .. }: &Totals, micros: u64) -> Figures {
-        Figures { bytes, total, unique, seconds: micros as f64 / 1e6 }
-    }
-}
-
 /// The body of `POST jobs`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Submission {
     /// The ids of the texts to count together.
-    #[schema(min_items = 1, max_items = 10_000)]
+    #[cfg_attr(feature = "schema", schema(min_items = 1, max_items = 10_000))]
     pub documents: Vec<DocumentId>,
     #[serde(flatten)]
     pub options: Options,
 }
 
 /// The response to `POST jobs`.
-#[derive(Clone, Copy, Debug, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Submitted {
     /// The id of the new job.
     pub id: JobId,
 }
 
 /// How to count: fields of `POST jobs`, parameters of `POST count`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Options {
     /// The word rules. Earlier releases do not support the default, `words`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub mode: Mode,
     /// How many of the most frequent words the report lists.
-    #[schema(maximum = 100_000, default = 10)]
+    #[cfg_attr(feature = "schema", schema(maximum = 100_000, default = 10))]
     #[serde(default = "top_default")]
     pub top: u32,
     /// How many members must count each part and agree. 1 means no verification.
-    #[schema(minimum = 1, maximum = 9, default = 1)]
+    #[cfg_attr(feature = "schema", schema(minimum = 1, maximum = 9, default = 1))]
     #[serde(default = "verify_default")]
     pub verify: u8,
     /// The n-gram length: 3 counts phrases of three words.
-    #[schema(minimum = 1, maximum = 5, default = 1)]
+    #[cfg_attr(feature = "schema", schema(minimum = 1, maximum = 5, default = 1))]
     #[serde(default = "sequence_default", skip_serializing_if = "is_one")]
     pub sequence: u8,
 }
@@ -216,7 +170,8 @@ fn is_one(sequence: &u8) -> bool {
 }
 
 /// The progress of a running job, sent as the event `progress`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct ProgressView {
     /// The job's id.
     pub job: JobId,
@@ -243,7 +198,8 @@ pub struct ProgressView {
 }
 
 /// One member's share of a running job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct WorkerView {
     /// The member's id.
     pub node: NodeId,
@@ -257,33 +213,20 @@ pub struct WorkerView {
     pub bytes_per_second: u64,
 }
 
-impl From<&JobProgress> for ProgressView {
-    fn from(progress: &JobProgress) -> ProgressView {
-        ProgressView {
-            job: progress.job,
-            stage: progress.stage,
-            tasks: progress.tasks,
-            tasks_done: progress.tasks_done,
-            bytes: progress.bytes,
-            bytes_done: progress.bytes_done,
-            bytes_per_second: progress.bytes_per_second,
-            seconds_left: progress.seconds_left,
-            reassigned: progress.reassigned,
-            lacking: progress.lacking,
-            workers: progress.workers.iter().map(WorkerView::from).collect(),
-        }
-    }
-}
-
-impl From<&WorkerProgress> for WorkerView {
-    fn from(worker: &WorkerProgress) -> WorkerView {
-        let &WorkerProgress { node, running, tasks_done, bytes_done, bytes_per_second } = worker;
-        WorkerView { node, running, tasks_done, bytes_done, bytes_per_second }
-    }
+/// The stage of a running job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum Stage {
+    Waiting,
+    Counting,
+    Reducing,
+    Committing,
 }
 
 /// A page of a word list. Use `cursor` to get the next page.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct WordList {
     /// The words of this page.
     pub words: Vec<ReportWord>,
@@ -292,14 +235,16 @@ pub struct WordList {
 }
 
 /// The languages that have a stop word list.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct StopWordLists {
     /// One entry for each built-in list.
     pub languages: Vec<StopWordList>,
 }
 
 /// A built-in list of stop words.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct StopWordList {
     /// The list's language, as accepted by the parameter `stop_words`.
     pub name: String,

@@ -1,0 +1,66 @@
+//! Repeats requests while the relay restarts, or while its cluster has no leader.
+
+use super::{Client, Transport};
+use crate::{Cause, Error, code};
+use base::time::Duration;
+
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// Longer than a new cluster takes to agree on its protocol level.
+const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
+const LEVEL_DELAY: Duration = Duration::from_millis(500);
+
+impl<T: Transport> Client<T> {
+    /// Repeats an idempotent request until it succeeds or fails for good, and tells `waiting` what it waits for. Unless the work
+    /// `has_begun`, a cluster that cannot serve at all is not waited for: the link is probably wrong.
+    pub async fn retry<R>(
+        &self,
+        has_begun: bool,
+        waiting: &dyn Fn(Option<&str>),
+        mut request: impl AsyncFnMut() -> Result<R, Error>,
+    ) -> Result<R, Error> {
+        let (transport, time_max) = (&self.0.transport, self.0.timeouts.retry);
+        let (mut failing_since, mut refusals) = (None, 0);
+        loop {
+            let error = match request().await {
+                Err(error) if self.moves_for_secret(&error, &mut refusals) => continue,
+                Err(error) if error.is_temporary() => error,
+                answer => {
+                    waiting(None);
+                    return answer;
+                }
+            };
+            let was_served = error.is_timeout() || error.cause == Cause::Interrupted || error.is(code::BUSY);
+            let is_first = failing_since.is_none();
+            if is_first && !has_begun && !was_served && !self.0.hosts.choose(transport).await.1 {
+                return Err(error);
+            }
+            if transport.now().since(*failing_since.get_or_insert(transport.now())) >= time_max {
+                let message =
+                    format!("{}; it has been like this for {} s", error.message, time_max.as_secs());
+                return Err(Error { message, ..error });
+            }
+            waiting(Some(match error.cause {
+                Cause::Relay(_) => "waiting for the cluster to be ready",
+                _ => "waiting for the relay to return",
+            }));
+            transport.sleep(RETRY_DELAY).await;
+        }
+    }
+
+    /// Repeats a request while a new cluster is about to reach the protocol level that it needs.
+    pub async fn when_ready<R, F: Future<Output = Result<R, Error>>>(
+        &self,
+        request: impl Fn() -> F,
+    ) -> Result<R, Error> {
+        let transport = &self.0.transport;
+        let start = transport.now();
+        loop {
+            match request().await {
+                Err(error) if error.is(code::NOT_READY) && transport.now().since(start) < LEVEL_TIMEOUT => {}
+                answer => return answer,
+            }
+            transport.sleep(LEVEL_DELAY).await;
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! Uploads a file. Timeouts measure stalls rather than total time, so that large files and slow pipes work.
+
+use super::{Body, Client, Request, STATUS_HINT, Transport, race};
+use crate::{AddedFile, Cause, Error, code, idempotency};
+use base::limits;
+use base::time::Duration;
+use bytes::Bytes;
+use futures_channel::mpsc::{self, UnboundedReceiver, UnboundedSender};
+use futures_util::StreamExt as _;
+use futures_util::stream::{self, BoxStream};
+use http::{Method, StatusCode};
+use serde::de::DeserializeOwned;
+use session::host::is_loopback;
+use std::io::{self, Read};
+use std::task::Poll;
+
+/// Small enough for a slow connection to send within the timeout.
+const PIECE_BYTES: usize = 64 << 10;
+
+/// A part stays in memory until it is acknowledged. Cloudflare allows 100 MB, other proxies less.
+const PART_BYTES: usize = 4 << 20;
+
+pub type Pieces = BoxStream<'static, Result<Bytes, Error>>;
+
+/// Reads the next piece of a file. Short reads are returned at once, since the cluster aborts idle uploads.
+pub fn read_piece(source: &mut dyn Read) -> io::Result<Option<Bytes>> {
+    let mut buffer = [0; PIECE_BYTES];
+    loop {
+        match source.read(&mut buffer) {
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            read => return read.map(|bytes| (bytes > 0).then(|| Bytes::copy_from_slice(&buffer[..bytes]))),
+        }
+    }
+}
+
+/// A file to store.
+pub struct Upload<'a> {
+    /// Its name in messages.
+    pub name: &'a str,
+    /// Those of `POST documents`.
+    pub parameters: Vec<(&'static str, String)>,
+    /// Whether `open` can be called more than once, unlike for a pipe.
+    pub is_rereadable: bool,
+    pub open: &'a dyn Fn() -> Result<Pieces, Error>,
+    /// As for [`Client::retry`].
+    pub waiting: &'a dyn Fn(Option<&str>),
+}
+
+/// An upload in progress.
+pub(super) struct Transfer<'a, T> {
+    pub client: &'a Client<T>,
+    pub file: Upload<'a>,
+    /// The idempotency key, which makes retries safe.
+    pub key: String,
+}
+
+#[derive(Debug, PartialEq)]
+enum Stage {
+    /// The connection has a piece, and has not asked for the next one.
+    Sending,
+    /// Waiting for the input, such as a slow pipe.
+    Reading,
+    /// All of the text was handed over.
+    Sent,
+    Unreadable(Error),
+}
+
+impl<T: Transport> Client<T> {
+    /// Stores a file once, however often it has to be sent.
+    pub async fn upload(&self, file: Upload<'_>) -> Result<AddedFile, Error> {
+        let transfer = Transfer { client: self, file, key: self.unique_name() };
+        let is_near = self
+            .0
+            .hosts
+            .origins
+            .iter()
+            .filter_map(|origin| origin.split_once("://"))
+            .all(|(_, host)| is_loopback(host));
+        let added = if T::STREAMS && is_near && transfer.file.is_rereadable {
+            // No proxy limits the request, resending is cheap, and a resumable upload takes 50% longer.
+            let send = async || transfer.send_whole((transfer.file.open)()?).await;
+            self.retry(false, transfer.file.waiting, send).await
+        } else {
+            transfer.send_in_parts(PART_BYTES).await
+        };
+        match added {
+            // Without a cluster, nothing can be deleted.
+            Err(error) if !error.is_temporary() || error.is_timeout() => match transfer.roll_back().await {
+                Ok(()) => Err(error),
+                Err(_) => {
+                    Err(Error { message: format!("{}; a part of it may be stored", error.message), ..error })
+                }
+            },
+            added => added,
+        }
+    }
+}
+
+impl<T: Transport> Transfer<'_, T> {
+    pub async fn send_whole(&self, pieces: Pieces) -> Result<AddedFile, Error> {
+        self.send(Request::new(Method::POST, "documents").header(idempotency::HEADER, &self.key), pieces)
+            .await
+    }
+
+    /// Sends the pieces as the body of a request.
+    pub async fn send<A: DeserializeOwned>(&self, request: Request, pieces: Pieces) -> Result<A, Error> {
+        let (client, request) = (self.client, request.query(&self.file.parameters));
+        let (origin, _) = client.0.hosts.choose(&client.0.transport).await;
+        let (stage, stages) = mpsc::unbounded();
+        let sending = async {
+            let response = client.send_to(origin, &request, body(pieces, stage)).await;
+            response.map_err(|broken| {
+                let may_have_arrived = !matches!(broken, super::Broken::Unsent(_));
+                client.explain(origin, broken, may_have_arrived)
+            })
+        };
+        // A read error comes first: it also breaks the request.
+        let mut response = race(async { Err(self.stalled(stages).await) }, sending).await?.checked().await?;
+        // Storing may take hours, as long as keep-alives arrive.
+        response.silence_max = client.0.timeouts.upload_answer;
+        let answer = response.bytes().await?;
+        response.parse(&answer)
+    }
+
+    /// Returns when the relay stalls, or the file cannot be read. Time spent waiting for the input does not count.
+    async fn stalled(&self, mut stages: UnboundedReceiver<Stage>) -> Error {
+        let (timeouts, name) = (self.client.0.timeouts, self.file.name);
+        let mut stage = Stage::Sending;
+        loop {
+            let time_max = match stage {
+                Stage::Reading => Duration::MAX,
+                Stage::Sending => timeouts.upload_piece,
+                Stage::Sent => timeouts.upload_answer,
+                Stage::Unreadable(error) => return error,
+            };
+            // The channel closes when the connection drops the body.
+            let next = async {
+                match stages.next().await {
+                    Some(next) => next,
+                    None => std::future::pending().await,
+                }
+            };
+            let Some(next) = self.client.timeout(time_max, next).await else {
+                self.client.distrust_relay();
+                let message = match stage {
+                    Stage::Sent => format!("the relay has received {name}, but does not answer"),
+                    _ => format!("the relay has stopped receiving {name}"),
+                };
+                return Error::without_answer(Cause::Unanswered, message, STATUS_HINT);
+            };
+            stage = next;
+        }
+    }
+
+    /// Deletes the texts of an archive that failed half-way: the next attempt would store them a second time.
+    pub async fn roll_back(&self) -> Result<(), Error> {
+        for route in ["documents", "uploads"] {
+            let mut missing = 0;
+            for number in 0.. {
+                let document = idempotency::document(&self.key, route, number);
+                match self.client.delete(&format!("documents/{document}")).await {
+                    Ok(()) => missing = 0,
+                    // Texts after the first are stored concurrently, so their numbers can have gaps.
+                    Err(error)
+                        if error.is(code::NOT_FOUND)
+                            && number > 0
+                            && missing + 1 < limits::SMALL_TEXTS_MAX =>
+                    {
+                        missing += 1
+                    }
+                    // A link that cannot delete texts cannot have stored any.
+                    Err(error)
+                        if matches!(
+                            error.status(),
+                            Some(StatusCode::NOT_FOUND | StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)
+                        ) =>
+                    {
+                        break;
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Wraps the pieces in a request body that reports its [`Stage`].
+fn body(mut pieces: Pieces, stage: UnboundedSender<Stage>) -> Body {
+    let reporting = stream::poll_fn(move |context| {
+        let polled = pieces.poll_next_unpin(context);
+        let _request_has_ended = stage.unbounded_send(match &polled {
+            Poll::Pending => Stage::Reading,
+            Poll::Ready(Some(Ok(_))) => Stage::Sending,
+            Poll::Ready(Some(Err(error))) => Stage::Unreadable(error.clone()),
+            Poll::Ready(None) => Stage::Sent,
+        });
+        polled.map_err(io::Error::other)
+    });
+    Body::Stream(reporting.boxed())
+}

@@ -1,0 +1,138 @@
+//! Hands each client request to the component that answers it.
+
+use super::api::{Reply, Request, RequestError};
+use super::contract::{Ready, RequestId};
+use super::data::UploadRequest;
+use super::proposals::Query;
+use super::{Node, errors, permissions, requests};
+use crate::state_machine::{Command, Rejection};
+use base::limits;
+use base::time::Duration;
+
+/// A normal election takes far less.
+const ELECTION_TIME_MAX: Duration = Duration::from_secs(1);
+
+impl Node {
+    pub(super) fn request(&mut self, id: RequestId, request: Request, ready: &mut Ready) {
+        let waiting = self.proposals.len()
+            + self.requests.waiting()
+            + self.membership_requests.len()
+            + self.inquiries.len();
+        let begun = match waiting < limits::REQUESTS_WAITING_MAX {
+            true => self.begin(id, request, ready),
+            false => Err(errors::too_many_waiting()),
+        };
+        ready.replies.extend(begun.err().map(|error| (id, Err(error))));
+    }
+
+    /// Unless this fails, a component has replied or will reply.
+    #[expect(clippy::too_many_lines, reason = "one flat match, so that no request can be forgotten")]
+    fn begin(&mut self, id: RequestId, request: Request, ready: &mut Ready) -> Result<(), RequestError> {
+        let (env, proposals) = (&mut self.env.acting(), &mut self.proposals);
+        match request {
+            Request::For { client, request } => {
+                self.env.clients.insert(id, client);
+                self.begin(id, *request, ready)?;
+            }
+
+            Request::ListDocuments => proposals.read(env, id, Query::Documents),
+            Request::GetDocument { document } => proposals.read(env, id, Query::Document(document)),
+            Request::ListJobs => proposals.read(env, id, Query::Jobs),
+            Request::GetJob { job } => proposals.read(env, id, Query::Job(job)),
+            Request::AwaitJob { job } => proposals.read(env, id, Query::EndOfJob(job)),
+            Request::TakeState => proposals.read(env, id, Query::State),
+            Request::ListFields { document } => proposals.read(env, id, Query::Fields(document)),
+            Request::GetKey { key, consistency } => {
+                self.requests.read(env, proposals, id, Query::Key(key), consistency, ready)?;
+            }
+            Request::ListKeys { query, consistency } => {
+                self.requests.read(env, proposals, id, Query::Keys(query), consistency, ready)?;
+            }
+            Request::WatchKeys { prefix, after } => {
+                self.requests.watch(env, proposals, id, prefix, after, ready)?
+            }
+
+            Request::ChangeKey { change } => requests::change_key(env, proposals, id, change)?,
+            Request::SetFields { texts } => requests::set_fields(env, proposals, id, texts)?,
+            Request::DeleteDocument { document } => {
+                requests::submit(env, proposals, id, Command::DeleteDocument { id: document })?
+            }
+            Request::DeleteDocumentOnly { document } => requests::delete_only(env, proposals, id, document)?,
+            Request::SubmitJob { job, documents, options, kind } => {
+                let command = requests::job_command(env, job, documents, options, kind)?;
+                requests::submit(env, proposals, id, command)?;
+            }
+            Request::CancelJob { job } => {
+                requests::submit(env, proposals, id, Command::CancelJob { id: job })?
+            }
+            Request::ForgetJob { job } => {
+                requests::submit(env, proposals, id, Command::ForgetJob { id: job })?
+            }
+            Request::Pardon { node } => requests::submit(env, proposals, id, Command::Pardon { node })?,
+            Request::SetPolicy { node, policy } => requests::set_policy(env, proposals, id, node, policy)?,
+            Request::Report { action } => requests::submit(env, proposals, id, Command::Report { action })?,
+
+            Request::Cluster => ready.replies.push((id, Ok(Reply::Cluster(Box::new(self.cluster_view()))))),
+            Request::AskMembers => {
+                let own = self.own_view();
+                self.inquiries.ask(&mut self.env.acting(), id, own, ready);
+            }
+            Request::Transfer { .. } | Request::RemoveMember { .. } if !permissions::manages(env, env.me) => {
+                return Err(errors::rejected(Rejection::NotPermitted));
+            }
+            Request::Transfer { to } => self.membership_requests.transfer(env, id, to)?,
+            Request::RemoveMember { node } => self.membership_requests.remove(env, id, node)?,
+            Request::Leave { returns } => {
+                self.leaving(true);
+                self.env.leaving_for_good = !returns;
+                self.membership_requests.leave(&self.env, id, returns, ready);
+            }
+
+            Request::ReadBlock { block } => self.data.read_block(&mut env.context(ready), id, block),
+            Request::OpenUpload { name, retention, document } => {
+                self.lasting_lack_of_majority().map_or(Ok(()), Err)?;
+                self.data.upload(
+                    &mut self.env.context(ready),
+                    id,
+                    UploadRequest::Open { name, retention, document },
+                );
+            }
+            Request::UploadChunk { upload, position, hash, bytes } => {
+                self.data.upload(
+                    &mut env.context(ready),
+                    id,
+                    UploadRequest::Chunk { upload, position, hash, bytes },
+                );
+            }
+            Request::KeepUpload { upload } => {
+                self.data.upload(&mut env.context(ready), id, UploadRequest::Keep(upload))
+            }
+            Request::FinishUpload { upload, origin } => {
+                self.data.upload(&mut env.context(ready), id, UploadRequest::Finish { upload, origin });
+            }
+            Request::AbortUpload { upload } => {
+                self.data.upload(&mut env.context(ready), id, UploadRequest::Abort(upload))
+            }
+        }
+        Ok(())
+    }
+
+    /// It makes new uploads fail at once. Those that have begun wait for the members.
+    fn lasting_lack_of_majority(&self) -> Option<RequestError> {
+        if self.env.leader.is_some() {
+            return None;
+        }
+        let since = self.consensus.raft.status().campaign?.since;
+        let is_lasting = self.env.now.since(since) >= ELECTION_TIME_MAX;
+        errors::no_majority(&self.diagnosis()?).filter(|_| is_lasting)
+    }
+
+    pub(super) fn abandoned(&mut self, id: RequestId, ready: &mut Ready) {
+        self.env.clients.remove(&id);
+        self.proposals.abandon(id);
+        self.requests.abandon(id);
+        self.membership_requests.abandon(id);
+        self.inquiries.abandon(id);
+        self.data.abandoned(&mut self.env.context(ready), id);
+    }
+}
