@@ -19,7 +19,7 @@ use std::task::{Context, Poll};
 /// The body limit of axum's extractors.
 const BYTES_MAX: usize = 2 << 20;
 
-/// Twice the longest text, since a file may have markup or several texts.
+/// Twice the longest text, since a file may have markup or two bytes for each letter.
 pub const FILE_BYTES_MAX: u64 = 32 << 30;
 
 /// Buffers the body within the memory budget, and then runs the extractor `T`.
@@ -80,9 +80,11 @@ fn broken_off(error: &io::Error) -> ApiError {
     }
 }
 
-/// Refuses a file before it is sent, if it is announced as too large.
-pub fn check_announced(headers: &HeaderMap) -> ApiResult<()> {
-    check_file_length(announced_length(headers).unwrap_or(0))
+/// Refuses a file before it is sent, if it is announced as too large. An archive's length says nothing about its texts.
+pub fn check_announced(headers: &HeaderMap, name: Option<&str>) -> ApiResult<()> {
+    let ending = name.and_then(|name| name.rsplit('.').next()).unwrap_or_default().to_ascii_lowercase();
+    let is_archive = ["tar", "zip", "mbox", "gz", "tgz", "bz2", "xz", "zst"].contains(&ending.as_str());
+    check_file_length(announced_length(headers).filter(|_| !is_archive).unwrap_or(0))
 }
 
 fn announced_length(headers: &HeaderMap) -> Option<u64> {

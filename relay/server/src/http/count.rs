@@ -89,7 +89,7 @@ pub async fn count(
 ) -> Response {
     let is_proxied = access.is_proxied;
     let count = |reading| async move {
-        check_announced(&headers)?;
+        check_announced(&headers, Some(&parameters.name))?;
         let _permit = access.admit_upload()?;
         counted(&access.node, parameters, key, text(body, reading))
             .await

@@ -149,8 +149,8 @@ pub async fn add(
     headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Response> {
+    check_announced(&headers, Some(&parameters.name))?;
     let mut adding = parameters.check()?;
-    check_announced(&headers)?;
     let permit = access.admit_upload()?;
     if sender.expects_one_text {
         adding.expect_one_text();

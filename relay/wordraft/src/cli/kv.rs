@@ -278,8 +278,10 @@ async fn follow(
     let request =
         Request::get("kv?watch=true&values=true").query(&[("prefix", prefix)]).query(&[("after", after)]);
     let mut events = client.events(consistency(request, stale), false);
+    let bar = indicatif::ProgressBar::hidden();
+    let waiting = super::upload::show_waiting(&bar);
     loop {
-        print_event(&events.next().await?, output)?;
+        print_event(&events.next_or_wait(&waiting).await?, output)?;
         output.flush()?;
     }
 }

@@ -38,6 +38,7 @@ mod size;
 mod stores;
 mod texts;
 mod tiny_page;
+mod unusual;
 mod upgrade;
 mod uploads;
 mod views;

@@ -24,7 +24,7 @@ const MAY_HAVE_HAPPENED: i32 = 6;
 
 const OPERATIONS: [&str; 5] = ["read", "write", "watch", "upload", "count"];
 
-/// `docs/keys.md` has this table. Without a leader, the last three wait until there is one again.
+/// `docs/relays.md` has this table. Without a leader, the last three wait until there is one again.
 const TABLE: [(Fault, [i32; 5]); 5] = [
     (Fault::Refused, [DONE; 5]),
     (Fault::Killed, [DONE, MAY_HAVE_HAPPENED, DONE, DONE, DONE]),
@@ -94,7 +94,8 @@ impl Cell {
     async fn outcome(&mut self, survivor: &Machine, text: &Text) -> i32 {
         if self.operation == "watch" {
             self.shows("= after").await;
-            let log = self.process.log();
+            let log: Vec<String> =
+                self.process.log().into_iter().filter(|line| line.contains(" = ")).collect();
             assert!(log.len() == 2 && log[0].ends_with("= before"), "{}: {log:?}", self.name);
             return DONE;
         }

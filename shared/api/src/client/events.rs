@@ -1,12 +1,12 @@
 //! Follows streams of server-sent events, and resumes them after a relay's failure or a change of leader.
 
 use super::{Client, Request, Response, Transport};
-use crate::{Cause, Error};
+use crate::{Cause, Error, code};
 use base::time::{Duration, Time};
 use http::StatusCode;
 use serde::de::DeserializeOwned;
 
-/// How long the cluster may be out of reach.
+/// How long all relays may be out of reach.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Between two attempts to reach it.
@@ -51,16 +51,27 @@ impl<T: Transport> Client<T> {
 
 impl<T: Transport> Events<T> {
     pub async fn next(&mut self) -> Result<Event, Error> {
+        self.next_or_wait(&|_| {}).await
+    }
+
+    /// `waiting` is as for [`Client::retry`].
+    pub async fn next_or_wait(&mut self, waiting: &dyn Fn(Option<&str>)) -> Result<Event, Error> {
         // Counts from the failure, since a stream may be quiet for days.
         let mut failing_since: Option<Time> = None;
         loop {
             if let Some(event) = self.parser.next_event() {
                 self.has_begun = true;
+                waiting(None);
                 return Ok(event);
             }
             let Err(error) = self.receive().await else { continue };
             self.response = None;
             let transport = &self.client.0.transport;
+            // As long as a relay answers, the stream waits for a leader.
+            if self.has_begun && error.is(code::NO_QUORUM) {
+                waiting(Some("waiting for the cluster to have a leader"));
+                failing_since = None;
+            }
             let failing_for = transport.now().since(*failing_since.get_or_insert(transport.now()));
             if !error.is_temporary() || !self.has_begun || failing_for > UNREACHABLE_TIMEOUT {
                 return Err(error);

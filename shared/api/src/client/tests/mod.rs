@@ -260,6 +260,20 @@ fn a_stream_resumes_after_its_last_complete_event() {
 }
 
 #[test]
+fn a_stream_waits_for_a_leader_but_not_for_ever_for_a_relay() {
+    run(async {
+        let survives = async |fault: Reply| {
+            let event = || Ok((200, [(Duration::ZERO, Ok("data: 1\n\n".into()))].into()));
+            let (client, _) =
+                client("a", move |_, earlier| if earlier.len() < 1000 { fault.clone() } else { event() });
+            client.events(Request::get("keys/events"), true).next().await.is_ok()
+        };
+        assert!(survives(refusal(503, code::NO_QUORUM, "")).await);
+        assert!(!survives(Err(lost())).await);
+    });
+}
+
+#[test]
 fn a_text_in_parts_arrives_whole() {
     run(async {
         let (client, _) = client("a", |seen, earlier| match seen.method {
