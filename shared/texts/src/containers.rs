@@ -88,7 +88,11 @@ impl Reader<'_> {
             names.iter().enumerate().filter(|(_, inner)| is_user_file(inner) && !pages.is_part(inner))
         {
             let full = format!("{name}/{inner}");
-            let read = package.open_at(at).and_then(|mut file| self.read(&full, &mut file));
+            let read = package.open_at(at).and_then(|mut file| {
+                self.read(&full, &mut file)?;
+                // The checksum is verified at the end, and some readers stop before it.
+                Ok(std::io::copy(&mut file, &mut std::io::sink()).map(drop)?)
+            });
             // Zip entries are compressed independently, so a corrupt one does not affect the rest.
             let read = read.map_err(|refusal| match refusal {
                 Refusal::Io(error) if error.kind() == ErrorKind::InvalidData => {

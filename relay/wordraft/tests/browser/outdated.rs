@@ -1,11 +1,11 @@
-//! A tab whose page is too old for its cluster loads it anew, once, and then says what is wrong.
+//! A tab whose page is too old for its cluster reloads once, and then says what is wrong.
 
 use crate::kit::{TIMEOUT, TestRelay};
 use crate::peer::{Peer, Read, cluster, profile};
 use node::program::{Level, Program};
 use node::wire::session::{Claim, ClientFrame, Hello, Profile, RelayFrame};
 use std::time::Duration;
-use testkit::Browser;
+use testkit::{Browser, until};
 
 const REFUSED: &str = "document.querySelector('#refused')?.textContent.includes('reload the page')";
 
@@ -18,15 +18,18 @@ async fn an_outdated_page_reloads_once() {
     tab.joined().await;
     tab.run("window.isFirst = true").await;
 
-    // A member with a program that does not exist yet says that the cluster has gone on.
-    let mut newer = Peer::dial(&relay, 9).await;
+    // A member with a later program reports that the cluster has reached its level. It is refused until the founding is recorded.
     let level = Level::NEWEST.next();
-    let program = Program { version: "next".to_owned(), from: Level::FIRST, to: level };
-    let profile = Profile { program, level, ..profile("newer") };
-    let claim = Claim::Fresh { proposed: cluster(9) };
-    let hello = Hello { claim, profile, ..newer.hello_frame(None).await };
-    newer.send(&ClientFrame::Hello(hello)).await;
-    assert!(matches!(newer.read().await, Read::Frame(RelayFrame::Welcome(_))));
+    let join = async || {
+        let mut newer = Peer::dial(&relay, 9).await;
+        let program = Program { version: "next".to_owned(), from: Level::FIRST, to: level };
+        let profile = Profile { program, level, ..profile("newer") };
+        let claim = Claim::Fresh { proposed: cluster(9) };
+        let hello = Hello { claim, profile, ..newer.hello_frame(None).await };
+        newer.send(&ClientFrame::Hello(hello)).await;
+        matches!(newer.read().await, Read::Frame(RelayFrame::Welcome(_))).then_some(newer).ok_or("refused")
+    };
+    let _newer = until("a welcome", TIMEOUT, join).await;
 
     tab.until(&format!("!window.isFirst && {REFUSED}"), TIMEOUT).await;
     tab.run("window.isSecond = true").await;

@@ -1,5 +1,6 @@
 //! Commands that last follow a failover, whatever has happened to their relay.
 
+use futures_util::future::join_all;
 use std::process::Command;
 use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, SECRET, leader, start_all};
@@ -25,16 +26,17 @@ async fn watch(link: &str) -> Process {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_watch_and_an_upload_leave_a_relay_that_hangs() {
     let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
-    let gate = Gate::start(machines[0].address.port()).await;
-    let others = format!(",{},{}/r/lobby#{SECRET}", machines[1].address, machines[2].address);
-    let link = gate.link().replace("/r/lobby", &others);
+    let gates = join_all(machines.iter().map(|machine| Gate::to(machine.address))).await;
+    let hosts: Vec<String> = gates.iter().map(Gate::host).collect();
+    let link = format!("http://{}/r/lobby#{SECRET}", hosts.join(","));
+    // Both commands have to begin at the first relay.
+    gates.iter().zip([1_000_000, 0, 0]).for_each(|(gate, bytes)| gate.hold(Hold::After(bytes)));
     let mut watch = watch(&link).await;
     let text = Text::generate(6_000_000, 1);
-    gate.hold(Hold::After(gate.bytes() + 1_000_000));
     let hang = async {
-        // If the first relay is slow to answer the probe, the upload begins at another.
-        gate.reached().await;
+        gates[0].reached().await;
         machines[0].process().pause();
+        gates.iter().for_each(Gate::open);
         machines[1].cluster().put("started", "again").await;
     };
     let arguments = ["count", "--csv", &text.name(), "--relay", &link];

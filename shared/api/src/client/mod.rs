@@ -34,6 +34,7 @@ use base::ids::RoomName;
 use base::time::Duration;
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
+use futures_util::FutureExt as _;
 use hosts::Hosts;
 use http::header::{AUTHORIZATION, RETRY_AFTER};
 use serde::de::DeserializeOwned;
@@ -201,16 +202,12 @@ impl<T: Transport> Client<T> {
         Ok(Response { status, headers, client, origin, is_change, silence_max: timeouts.answer, body })
     }
 
-    async fn unless_hung<R>(
+    fn unless_hung<R>(
         &self,
         origin: &str,
         work: impl Future<Output = Result<R, Broken>>,
-    ) -> Result<R, Broken> {
-        race(work, async {
-            self.0.hosts.until_hung(&self.0.transport, origin).await;
-            Err(Broken::Silent)
-        })
-        .await
+    ) -> impl Future<Output = Result<R, Broken>> {
+        race(work, self.0.hosts.until_hung(&self.0.transport, origin).map(|()| Err(Broken::Silent)))
     }
 
     /// Also makes the next request check that its relay is ready.
@@ -245,8 +242,12 @@ impl<T: Transport> Client<T> {
     }
 
     /// `None` if the work takes longer.
-    pub async fn timeout<R>(&self, time: Duration, work: impl Future<Output = R>) -> Option<R> {
-        transport::timeout(&self.0.transport, time, work).await
+    pub fn timeout<R>(
+        &self,
+        time: Duration,
+        work: impl Future<Output = R>,
+    ) -> impl Future<Output = Option<R>> {
+        transport::timeout(&self.0.transport, time, work)
     }
 
     /// A name that nobody else will choose.

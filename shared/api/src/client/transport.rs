@@ -4,10 +4,9 @@ use crate::Cause;
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
-use futures_util::future::{Either, select};
+use futures_util::future::{FutureExt as _, select};
 use futures_util::stream::BoxStream;
 use http::{HeaderMap, Method, StatusCode};
-use std::pin::pin;
 
 /// Dropping a future or a body must cancel its work. Timeouts and retries are the client's business.
 pub trait Transport {
@@ -77,22 +76,16 @@ pub enum Broken {
 }
 
 /// The output of the future that is ready first, or of `one` if both are.
-pub async fn race<T>(one: impl Future<Output = T>, other: impl Future<Output = T>) -> T {
-    match select(pin!(one), pin!(other)).await {
-        Either::Left((output, _)) => output,
-        Either::Right((output, _)) => output,
-    }
+// Neither function is `async`, and both box their work: each level of nesting would otherwise double the size of the future.
+pub fn race<T>(one: impl Future<Output = T>, other: impl Future<Output = T>) -> impl Future<Output = T> {
+    select(Box::pin(one), Box::pin(other)).map(|first| first.factor_first().0)
 }
 
 /// `None` if the work takes longer.
-pub async fn timeout<T>(
+pub fn timeout<T>(
     transport: &impl Transport,
     time: Duration,
     work: impl Future<Output = T>,
-) -> Option<T> {
-    race(async { Some(work.await) }, async {
-        transport.sleep(time).await;
-        None
-    })
-    .await
+) -> impl Future<Output = Option<T>> {
+    race(work.map(Some), transport.sleep(time).map(|()| None))
 }

@@ -187,8 +187,13 @@ impl<T: Transport> Transfer<'_, T> {
 
 /// Wraps the pieces in a request body that reports its [`Stage`].
 fn body(mut pieces: Pieces, stage: UnboundedSender<Stage>) -> Body {
+    let mut was_pending = false;
     let reporting = stream::poll_fn(move |context| {
         let polled = pieces.poll_next_unpin(context);
+        // A report wakes the task, which may be the one that polls this body.
+        if std::mem::replace(&mut was_pending, polled.is_pending()) && polled.is_pending() {
+            return Poll::Pending;
+        }
         let _request_has_ended = stage.unbounded_send(match &polled {
             Poll::Pending => Stage::Reading,
             Poll::Ready(Some(Ok(_))) => Stage::Sending,

@@ -162,13 +162,13 @@ impl Cluster {
 
     /// Starts a node that founds an empty cluster in another room, then disconnects.
     pub fn start_elsewhere(&mut self, kind: Kind) -> NodeId {
-        let room = std::mem::replace(&mut self.relay, Relay::new(self.now));
+        let room = std::mem::replace(&mut self.relay.room, "elsewhere".parse().expect("a name"));
         let node = self.start(kind);
         self.wait("a cluster of its own", |cluster| {
             cluster.node(node).state().programs.level() == Level::NEWEST
         });
-        self.relay = room;
-        self.handle(node, Input::Disconnected);
+        self.relay.room = room;
+        self.disconnect(node);
         node
     }
 
@@ -201,6 +201,12 @@ impl Cluster {
         self.crash(id);
         self.members.get_mut(&id).expect("a member of this test").profile.program = program;
         self.restart(id);
+    }
+
+    /// Like [`Cluster::install`], but the relay does not keep an outdated program out.
+    pub fn install_unnoticed(&mut self, id: NodeId, program: Program) {
+        self.relay.is_deceived = true;
+        self.install(id, program);
     }
 
     /// The process is killed: the relay notices at once, and what was not synced is lost.
@@ -288,6 +294,14 @@ impl Cluster {
         change(&mut member.profile);
         let profile = member.profile.clone();
         self.handle(id, Input::Profile(profile));
+    }
+
+    /// A node reconnects with another link, which changes the relay's statement about it.
+    pub fn relink(&mut self, id: NodeId, change: impl FnOnce(&mut Profile)) {
+        self.disconnect(id);
+        self.show(id, change);
+        self.connect(id);
+        self.run_for(RECONNECT);
     }
 
     pub fn request(&mut self, id: NodeId, request: Request) -> RequestId {

@@ -1,7 +1,8 @@
 //! Drives the real broker as the test cluster's relay.
 
 use super::{Cluster, Coming, HOP, RECONNECT};
-use crate::wire::session::{Attempt, Claim, Class, ClientFrame, Refusal, RelayFrame};
+use crate::program::Program;
+use crate::wire::session::{Attempt, Claim, Class, ClientFrame, Profile, Refusal, RelayFrame};
 use crate::{Input, Outgoing, RelayNotice};
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::time::Time;
@@ -17,6 +18,10 @@ pub(super) struct Relay {
     outbox: (Sender<Addressed>, Receiver<Addressed>),
     /// Requests to reserve the room are lost.
     pub is_withheld: bool,
+    /// The room that nodes connect to.
+    pub room: RoomName,
+    /// All nodes seem to run the newest program, so that the relay admits them.
+    pub is_deceived: bool,
 }
 
 #[derive(Debug)]
@@ -38,7 +43,19 @@ impl Link<RelayFrame> for Socket {
 impl Relay {
     pub fn new(now: Time) -> Relay {
         let broker = Broker::new(Config::new(RelayId::from_bytes([1; 10])), Records::default(), now);
-        Relay { broker, ticked_at: now, connections: BTreeMap::new(), outbox: channel(), is_withheld: false }
+        Relay {
+            broker,
+            ticked_at: now,
+            connections: BTreeMap::new(),
+            outbox: channel(),
+            is_withheld: false,
+            room: RoomName::default(),
+            is_deceived: false,
+        }
+    }
+
+    fn perceive(&self, profile: Profile) -> Profile {
+        if self.is_deceived { Profile { program: Program::this(), ..profile } } else { profile }
     }
 }
 
@@ -49,11 +66,16 @@ impl Cluster {
         let fresh = || Claim::Fresh { proposed: ClusterId::random(&mut self.rng) };
         let claim = member.disk.cluster.map_or_else(fresh, Claim::Member);
         let attempt = Attempt { run: Time::from_micros(run.into()), number: self.sequence as u32 };
-        let admitted =
-            Admitted { node: id, claim, profile: node.introduction().clone(), attempt, evidence: None };
+        let admitted = Admitted {
+            node: id,
+            claim,
+            profile: self.relay.perceive(node.introduction().clone()),
+            attempt,
+            evidence: None,
+        };
         let admit = |cluster: &mut Cluster| {
             let socket = Socket(id, cluster.relay.outbox.0.clone());
-            let admission = cluster.relay.broker.admit(&RoomName::default(), admitted.clone(), socket);
+            let admission = cluster.relay.broker.admit(&cluster.relay.room, admitted.clone(), socket);
             cluster.relay.connections.extend(admission.iter().map(|connection| (id, *connection)));
             cluster.flush_relay();
             admission
@@ -103,8 +125,12 @@ impl Cluster {
     }
 
     pub(super) fn notice(&mut self, id: NodeId, notice: RelayNotice) {
-        if !(self.relay.is_withheld && notice == RelayNotice::Reserve) {
-            self.send_to_relay(id, notice.into());
+        match notice {
+            RelayNotice::Reserve if self.relay.is_withheld => {}
+            RelayNotice::Profile(profile) => {
+                self.send_to_relay(id, ClientFrame::Profile(self.relay.perceive(profile)))
+            }
+            notice => self.send_to_relay(id, notice.into()),
         }
     }
 

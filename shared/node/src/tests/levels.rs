@@ -83,7 +83,7 @@ fn a_node_with_an_outdated_program_is_not_added() {
 fn a_node_that_cannot_read_an_entry_stops_and_the_others_continue() {
     let (mut cluster, nodes) = Cluster::of_servers(403, 3);
     check_all_at(&mut cluster, Level::NEWEST);
-    cluster.install(nodes[0], Program::up_to(Level::FIRST));
+    cluster.install_unnoticed(nodes[0], Program::up_to(Level::FIRST));
     cluster.run_for(LONG);
     let fatal = cluster.events.iter().find_map(|(node, event)| match event {
         Event::Fatal(reason) if *node == nodes[0] => Some(reason.as_str()),

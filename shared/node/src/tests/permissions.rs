@@ -11,7 +11,7 @@ use crate::wire::invitation::Permission;
 fn contributors_change_only_their_own_texts_and_jobs() {
     let (mut cluster, nodes) = Cluster::of_servers(330, 3);
     let pupil = cluster.follower();
-    cluster.show(pupil, |profile| profile.permission = Permission::Contribute);
+    cluster.relink(pupil, |profile| profile.permission = Permission::Contribute);
     let level = |cluster: &Cluster| cluster.node(pupil).env.machine.state().programs.level();
     cluster.wait("authors", |cluster| level(cluster) == Level::NEWEST);
     let teacher = nodes.into_iter().find(|node| *node != pupil).expect("another member");

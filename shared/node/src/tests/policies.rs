@@ -102,7 +102,7 @@ fn two_of_three_voters_that_are_blocked_together_leave_a_cluster_that_works() {
 fn an_invited_member_is_not_chosen_as_a_voter() {
     let mut cluster = at_newest_level(345, 3);
     let (leader, pupil) = (cluster.leader().expect("a leader"), cluster.follower());
-    cluster.show(pupil, |profile| profile.eligibility = Eligibility::Never);
+    cluster.relink(pupil, |profile| profile.eligibility = Eligibility::Never);
     cluster.run_for(Duration::from_secs(1));
     let request = Request::SetPolicy { node: pupil, policy: Some(MemberPolicy::Voter) };
     let error = cluster.ask(leader, request).expect_err("it never votes");

@@ -204,6 +204,7 @@ fn without_a_majority_requests_end_in_no_quorum() {
 #[test]
 fn a_node_outside_of_the_cluster_says_so() {
     let (mut cluster, nodes) = Cluster::of_servers(37, 1);
+    added(&mut cluster, nodes[0], "it keeps the room");
     cluster.crash(nodes[0]);
     let outside = cluster.start(crate::wire::session::Kind::Tab);
     let error = cluster.ask(outside, Request::ListDocuments).expect_err("not ready");

@@ -73,6 +73,7 @@ fn a_node_that_is_refused_says_why() {
 #[test]
 fn a_newcomer_without_a_leader_reports_waiting_for_admission() {
     let (mut cluster, leader, others) = three(203);
+    super::requests::added(&mut cluster, leader, "it keeps the room");
     for node in [leader, others[0], others[1]] {
         cluster.crash(node);
     }

@@ -281,8 +281,9 @@ fn a_stored_value_replaces_a_stale_appearance() {
 fn a_page_continues_after_syntax_errors() {
     let read = |errors: &str| text(&format!("BT /F 12 Tf 50 400 Td (one) Tj {errors} ( two) Tj ET"));
     assert_eq!(read("]\n"), "one two\n");
-    assert_eq!(read(&"x) Tj ".repeat(repair::ERRORS_MAX)), "one two\n");
-    assert_eq!(read(&"x) Tj ".repeat(repair::ERRORS_MAX + 1)), "one\n");
+    assert_eq!(read(&"x) Tj ".repeat(100)), "one two\n", "hayro skips these itself");
+    assert_eq!(read(&"x>> Tj ".repeat(repair::ERRORS_MAX)), "one two\n");
+    assert_eq!(read(&"x>> Tj ".repeat(repair::ERRORS_MAX + 1)), "one\n");
 }
 
 #[test]
