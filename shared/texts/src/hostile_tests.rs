@@ -50,7 +50,7 @@ fn no_flipped_bit_changes_a_packed_text_unnoticed() {
         ),
     ];
     for (name, file) in files {
-        let whole = read_all(name, &file).unwrap().all();
+        let whole = read_all(name, &file).unwrap();
         // The first bytes are the signature, without which it is another kind of file.
         for bit in (12 * 8..file.len() * 8).step_by(7) {
             let mut damaged = file.clone();
@@ -58,9 +58,9 @@ fn no_flipped_bit_changes_a_packed_text_unnoticed() {
             if let Ok(read) = read_all(name, &damaged)
                 && read.refused.is_empty()
             {
-                // No checksum covers names. With another, the same words are laid out as another kind of file.
-                let has_same_words = read.all().split_whitespace().eq(whole.split_whitespace());
-                assert!(has_same_words || read.texts.is_empty(), "{name}, bit {bit}");
+                // No checksum covers the names in an archive, and they decide how an entry is read.
+                let is_same_kind = read.texts.first().is_some_and(|text| text.1 == whole.texts[0].1);
+                assert!(read.all() == whole.all() || !is_same_kind, "{name}, bit {bit}");
             }
         }
     }

@@ -39,7 +39,7 @@ async fn a_watch_and_an_upload_leave_a_relay_that_hangs() {
         gates.iter().for_each(Gate::open);
         machines[1].cluster().put("started", "again").await;
     };
-    let arguments = ["count", "--csv", &text.name(), "--relay", &link];
+    let arguments = ["count", "--csv", text.path().to_str().unwrap(), "--relay", &link];
     let (counted, ()) = tokio::join!(wordraft(&arguments, b""), hang);
     assert_eq!(counted.output(), text.csv());
     shows(&mut watch, "= again").await;

@@ -65,7 +65,9 @@ impl Cell {
             "read" => ("kv get started".to_owned(), Hold::Requests("GET /api/v1/rooms/lobby/kv/")),
             "write" => (format!("kv put {name} written"), Hold::Requests("PUT ")),
             "watch" => (format!("kv watch {fault:?}/ --after 0"), Hold::Requests("NONE")),
-            "upload" => (format!("documents add {} --name {name}", text.name()), Hold::After(5 << 20)),
+            "upload" => {
+                (format!("documents add {} --name {name}", text.path().display()), Hold::After(5 << 20))
+            }
             _ => (
                 "count --csv --documents counted".to_owned(),
                 Hold::Requests("GET /api/v1/rooms/lobby/jobs/"),

@@ -6,8 +6,8 @@ use base::limits;
 use base::time::Duration;
 use bytes::Bytes;
 use futures_channel::mpsc::{self, UnboundedReceiver, UnboundedSender};
-use futures_util::StreamExt as _;
 use futures_util::stream::{self, BoxStream};
+use futures_util::{FutureExt as _, StreamExt as _};
 use http::{Method, StatusCode};
 use serde::de::DeserializeOwned;
 use session::host::is_loopback;
@@ -106,7 +106,7 @@ impl<T: Transport> Transfer<'_, T> {
     pub async fn send<A: DeserializeOwned>(&self, request: Request, pieces: Pieces) -> Result<A, Error> {
         let (client, request) = (self.client, request.query(&self.file.parameters));
         let (origin, _) = client.0.hosts.choose(&client.0.transport).await;
-        let (stage, stages) = mpsc::unbounded();
+        let (stage, mut stages) = mpsc::unbounded();
         let sending = async {
             let response = client.send_to(origin, &request, body(pieces, stage)).await;
             response.map_err(|broken| {
@@ -114,8 +114,14 @@ impl<T: Transport> Transfer<'_, T> {
                 client.explain(origin, broken, may_have_arrived)
             })
         };
-        // A read error comes first: it also breaks the request.
-        let mut response = race(async { Err(self.stalled(stages).await) }, sending).await?.checked().await?;
+        let response = race(async { Err(self.stalled(&mut stages).await) }, sending).await;
+        // A read error also breaks the request, and explains it better.
+        while let Some(Some(stage)) = stages.next().now_or_never() {
+            if let Stage::Unreadable(error) = stage {
+                return Err(error);
+            }
+        }
+        let mut response = response?.checked().await?;
         // Storing may take hours, as long as keep-alives arrive.
         response.silence_max = client.0.timeouts.upload_answer;
         let answer = response.bytes().await?;
@@ -123,7 +129,7 @@ impl<T: Transport> Transfer<'_, T> {
     }
 
     /// Returns when the relay stalls, or the file cannot be read. Time spent waiting for the input does not count.
-    async fn stalled(&self, mut stages: UnboundedReceiver<Stage>) -> Error {
+    async fn stalled(&self, stages: &mut UnboundedReceiver<Stage>) -> Error {
         let (timeouts, name) = (self.client.0.timeouts, self.file.name);
         let mut stage = Stage::Sending;
         loop {
