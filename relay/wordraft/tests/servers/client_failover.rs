@@ -13,11 +13,8 @@ async fn shows(watch: &mut Process, value: &str) {
 
 /// Starts a watch that shows its first line at once.
 async fn watch(link: &str) -> Process {
-    let mut command = Command::new("/bin/sh");
-    command
-        .args(["-c", r#"exec "$0" kv watch started --after 0 --relay "$1" >&2"#])
-        .arg(wordraft_binary())
-        .arg(link);
+    let mut command = Command::new(wordraft_binary());
+    command.args(["kv", "watch", "started", "--after", "0", "--relay", link]);
     let mut watch = Process::start("watch", command);
     shows(&mut watch, "= yes").await;
     watch

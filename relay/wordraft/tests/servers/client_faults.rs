@@ -80,8 +80,8 @@ impl Cell {
         } else {
             gates.iter().zip([hold, Hold::After(0), Hold::After(0)]).for_each(|(gate, hold)| gate.hold(hold));
         }
-        let mut command = Command::new("/bin/sh");
-        command.args(["-c", r#"exec "$0" "$@" >&2"#]).args(program).args(words.split(' '));
+        let mut command = Command::new(&program[0]);
+        command.args(&program[1..]).args(words.split(' '));
         command
             .env("WORDRAFT_RELAY", format!("http://{}/r/lobby#{SECRET}", hosts.join(",")))
             .env("no_proxy", "*");

@@ -17,7 +17,7 @@ const TRUST_TIME: Duration = Duration::from_secs(1);
 
 const PROBE_TIME_MAX: Duration = Duration::from_secs(3);
 
-/// A host hangs if it misses this many probes in a row while another answers them. They are this far apart, and may take as long.
+/// A host is left if it misses this many probes in a row while another answers them. They are this far apart, and may take as long.
 const MISSED_PROBES_MAX: usize = 3;
 const LIVENESS_INTERVAL: Duration = Duration::from_millis(1500);
 
@@ -73,25 +73,25 @@ impl Hosts {
         self.choice.lock().standing = Standing::Suspect;
     }
 
-    /// Returns when `origin` hangs, or is out of reach, while another host is not. Race it against whatever waits for `origin`:
-    /// no timeout could tell a hung relay from a long count or a slow line.
-    pub async fn until_hung(&self, transport: &impl Transport, origin: &str) {
+    /// Returns when `origin` keeps failing the probe at this path, while another host passes it. Race it against whatever waits for
+    /// `origin`: no timeout could tell a hung relay from a long count or a slow line.
+    pub async fn until_failing(&self, transport: &impl Transport, origin: &str, path: &str) {
         if self.origins.len() == 1 {
             return std::future::pending().await;
         }
-        let is_alive = |origin: &str| {
-            let answer = probe(transport, format!("{origin}/livez"), LIVENESS_INTERVAL);
+        let passes = |origin: &str| {
+            let answer = probe(transport, format!("{origin}/{path}"), LIVENESS_INTERVAL);
             async { answer.await.is_some_and(|status| !status.is_server_error()) }
         };
         transport.sleep(LIVENESS_INTERVAL).await;
         let mut missed = 0;
         while missed < MISSED_PROBES_MAX {
-            let is_alone_silent = async {
+            let fails_alone = async {
                 let others = self.origins.iter().filter(|other| *other != origin);
-                let others: FuturesUnordered<_> = others.map(|other| is_alive(other)).collect();
-                !is_alive(origin).await && others.any(std::future::ready).await
+                let others: FuturesUnordered<_> = others.map(|other| passes(other)).collect();
+                !passes(origin).await && others.any(std::future::ready).await
             };
-            let (is_missed, ()) = join(is_alone_silent, transport.sleep(LIVENESS_INTERVAL)).await;
+            let (is_missed, ()) = join(fails_alone, transport.sleep(LIVENESS_INTERVAL)).await;
             missed = if is_missed { missed + 1 } else { 0 };
         }
     }

@@ -207,7 +207,10 @@ impl<T: Transport> Client<T> {
         origin: &str,
         work: impl Future<Output = Result<R, Broken>>,
     ) -> impl Future<Output = Result<R, Broken>> {
-        race(work, self.0.hosts.until_hung(&self.0.transport, origin).map(|()| Err(Broken::Silent)))
+        race(
+            work,
+            self.0.hosts.until_failing(&self.0.transport, origin, "livez").map(|()| Err(Broken::Silent)),
+        )
     }
 
     /// Also makes the next request check that its relay is ready.

@@ -1,6 +1,6 @@
 //! Uploads a file. Timeouts measure stalls rather than total time, so that large files and slow pipes work.
 
-use super::{Body, Client, Request, STATUS_HINT, Transport, race};
+use super::{Body, Broken, Client, Request, STATUS_HINT, Shared, Transport, race};
 use crate::{AddedFile, Cause, Error, code, idempotency};
 use base::limits;
 use base::time::Duration;
@@ -104,13 +104,31 @@ impl<T: Transport> Transfer<'_, T> {
 
     /// Sends the pieces as the body of a request.
     pub async fn send<A: DeserializeOwned>(&self, request: Request, pieces: Pieces) -> Result<A, Error> {
-        let (client, request) = (self.client, request.query(&self.file.parameters));
-        let (origin, _) = client.0.hosts.choose(&client.0.transport).await;
+        let Shared { transport, hosts, .. } = &*self.client.0;
+        let (origin, _) = hosts.choose(transport).await;
+        // A relay that is cut off keeps an upload waiting. That is still better than losing what a pipe has delivered.
+        let cut_off = async {
+            if !self.file.is_rereadable {
+                std::future::pending::<()>().await;
+            }
+            hosts.until_failing(transport, origin, "readyz").await;
+            Err(self.client.explain(origin, Broken::Silent, false))
+        };
+        race(self.send_to(origin, request.query(&self.file.parameters), pieces), cut_off).await
+    }
+
+    async fn send_to<A: DeserializeOwned>(
+        &self,
+        origin: &str,
+        request: Request,
+        pieces: Pieces,
+    ) -> Result<A, Error> {
+        let client = self.client;
         let (stage, mut stages) = mpsc::unbounded();
         let sending = async {
             let response = client.send_to(origin, &request, body(pieces, stage)).await;
             response.map_err(|broken| {
-                let may_have_arrived = !matches!(broken, super::Broken::Unsent(_));
+                let may_have_arrived = !matches!(broken, Broken::Unsent(_));
                 client.explain(origin, broken, may_have_arrived)
             })
         };

@@ -319,6 +319,19 @@ fn a_text_is_sent_whole_if_parts_do_not_work() {
 }
 
 #[test]
+fn an_upload_leaves_a_relay_that_is_alive_but_cut_off() {
+    run(async {
+        let (client, _) = client("a,b", |seen, earlier| match (seen.host, seen.path.as_str()) {
+            ('a', "/readyz") if !earlier.is_empty() => refusal(503, code::NO_QUORUM, ""),
+            ('a', _) if !seen.is_probe() => Err(Broken::Silent),
+            _ => reply(200, added(&seen.body)),
+        });
+        assert_eq!(client.upload(file("text")).await.unwrap().first.document.name, TEXT);
+        assert!(now() < Duration::from_secs(10), "{:?}", now());
+    });
+}
+
+#[test]
 fn a_full_cluster_is_not_taken_for_a_gap() {
     run(async {
         let (client, log) = client("a", |seen, earlier| {
