@@ -7,8 +7,8 @@ import { table } from "./wasm.js";
 
 const { ask, STORED, ...questions } = all;
 
-export async function connect(link, { timeout } = {}) {
-  const cluster = new Cluster(new Connection(String(link), timeout));
+export async function connect(link, options) {
+  const cluster = new Cluster(new Connection(String(link), options?.timeout));
   await cluster.status();
   return cluster;
 }

@@ -26,7 +26,8 @@ export class Connection {
   /** Returns the body, and a key's version if the response has one. */
   async fetch(path, { method = "GET", headers = {}, body = "" } = {}) {
     const request = JSON.stringify({ method, path, headers });
-    const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
+    // A copy, since the caller may reuse its buffer at once.
+    const bytes = typeof body === "string" ? new TextEncoder().encode(body) : new Uint8Array(body);
     const [version, value] = await withWasm((wasm) => this.client(wasm).fetch(request, bytes));
     return { value, version };
   }

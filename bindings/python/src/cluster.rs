@@ -1,15 +1,26 @@
-//! The API's client, with its event streams and locks, as Python classes.
+//! The API's client, with its event streams and locks, as Python classes. Whatever waits returns a [`Task`].
 
-use crate::transport::{Http, block_on};
-use crate::{PySource, PyTable, exception, inputs, to_python};
-use api::client::{self, HeaderName, race};
-use bindings::{Address, Call, Error, HostRequest};
+use crate::task::Task;
+use crate::transport::Http;
+use crate::{PySource, exception, inputs, to_python};
+use api::client::{self, HeaderName};
+use bindings::{Address, Call, HostRequest, Table};
+use futures_util::lock::Mutex;
 use pyo3::prelude::*;
-use std::task::Poll;
+use pyo3::types::PyTuple;
+use std::sync::Arc;
+use std::time::Instant;
 
-/// Waits for a future, and raises its error.
-fn run<T>(py: Python<'_>, future: impl Future<Output = Result<T, Error>>) -> PyResult<T> {
-    block_on(py, future)?.map_err(|error| exception(py, error))
+struct Answer(Table);
+
+impl<'py> IntoPyObject<'py> for Answer {
+    type Target = PyTuple;
+    type Output = Bound<'py, PyTuple>;
+    type Error = PyErr;
+
+    fn into_pyobject(self, py: Python<'py>) -> PyResult<Bound<'py, PyTuple>> {
+        to_python(py, self.0)?.into_pyobject(py)
+    }
 }
 
 #[pyclass(frozen)]
@@ -18,79 +29,86 @@ pub struct Client(client::Client<Http>);
 #[pymethods]
 impl Client {
     #[new]
-    fn new(py: Python<'_>, link: &str, http: Py<PyAny>, timeout: Option<f64>) -> PyResult<Client> {
-        run(py, async { Address::client(link, Http::new(http), timeout).map(Client) })
+    fn new(py: Python<'_>, link: &str, timeout: f64) -> PyResult<Client> {
+        Address::client(link, Http(Instant::now()), Some(timeout))
+            .map(Client)
+            .map_err(|error| exception(py, error))
     }
 
-    fn ask<'py>(
-        &self,
-        py: Python<'py>,
-        function: &str,
-        sides: Vec<Option<String>>,
-        options: &str,
-    ) -> PyResult<PyTable<'py>> {
-        to_python(py, run(py, async { Call::new(function, options)?.on_cluster(&self.0, &sides).await })?)
+    fn ask(&self, function: String, sides: Vec<Option<String>>, options: String) -> Task {
+        let client = self.0.clone();
+        Task::new(
+            async move { Call::new(&function, &options)?.on_cluster(&client, &sides).await.map(Answer) },
+        )
     }
 
-    fn add<'py>(&self, py: Python<'py>, sources: Vec<PySource>, options: &str) -> PyResult<PyTable<'py>> {
-        let add = async {
-            let (call, (inputs, warnings)) = (Call::new("add", options)?, inputs(sources)?);
-            Ok(call.add(&self.0, inputs).await?.after(warnings))
-        };
-        to_python(py, run(py, add)?)
+    fn add(&self, sources: Vec<PySource>, options: String) -> Task {
+        let client = self.0.clone();
+        Task::new(async move {
+            let (call, (inputs, warnings)) = (Call::new("add", &options)?, inputs(sources)?);
+            Ok(Answer(call.add(&client, inputs).await?.after(warnings)))
+        })
     }
 
-    /// Returns the version in the response's `ETag`, and its body.
-    fn fetch(&self, py: Python<'_>, request: &str, body: &[u8]) -> PyResult<(Option<u64>, Vec<u8>)> {
-        let (response, body) =
-            run(py, async { self.0.download(HostRequest::parse(request)?.body(body.to_vec())).await })?;
-        Ok((response.number(HeaderName::from_static("etag")), body))
+    /// Gives the version in the response's `ETag`, and its body.
+    fn fetch(&self, request: String, body: &[u8]) -> Task {
+        let (client, body) = (self.0.clone(), body.to_vec());
+        Task::new(async move {
+            let (response, body) = client.download(HostRequest::parse(&request)?.body(body)).await?;
+            Ok((response.number(HeaderName::from_static("etag")), body))
+        })
     }
 
     fn events(&self, path: &str) -> Events {
-        Events(self.0.events(client::Request::get(path), true))
+        Events(Arc::new(Mutex::new(self.0.events(client::Request::get(path), true))))
     }
 
     fn lease(&self, py: Python<'_>, name: &str, holder: &str, ttl: f64) -> PyResult<Lease> {
-        run(py, async { bindings::lease(&self.0, name, holder, ttl).map(Lease) })
-    }
-}
-
-#[pyclass]
-pub struct Events(client::Events<Http>);
-
-#[pymethods]
-impl Events {
-    /// Returns the name and the JSON.
-    fn next(&mut self, py: Python<'_>) -> PyResult<(String, String)> {
-        run(py, self.0.next()).map(|event| (event.name, event.data))
+        bindings::lease(&self.0, name, holder, ttl)
+            .map(|lease| Lease(lease.into()))
+            .map_err(|error| exception(py, error))
     }
 }
 
 #[pyclass(frozen)]
-pub struct Lease(client::Lease<Http>);
+pub struct Events(Arc<Mutex<client::Events<Http>>>);
+
+#[pymethods]
+impl Events {
+    /// Gives the name and the JSON.
+    fn next(&self) -> Task {
+        let events = self.0.clone();
+        Task::new(async move { events.lock().await.next().await.map(|event| (event.name, event.data)) })
+    }
+}
+
+#[pyclass(frozen)]
+pub struct Lease(Arc<client::Lease<Http>>);
 
 #[pymethods]
 impl Lease {
-    fn acquire(&self, py: Python<'_>, timeout: Option<f64>) -> PyResult<u64> {
-        run(py, async { Ok(self.0.acquire(bindings::seconds("timeout", timeout)?, |_| {}).await?.get()) })
+    fn acquire(&self, timeout: Option<f64>) -> Task {
+        let lease = self.0.clone();
+        Task::new(
+            async move { Ok(lease.acquire(bindings::seconds("timeout", timeout)?, |_| {}).await?.get()) },
+        )
     }
 
-    /// Renews the lock until `is_done` returns true. Raises if the lock is lost.
-    fn keep(&self, is_done: Bound<'_, PyAny>) -> PyResult<()> {
-        // `block_on` polls this several times a second.
-        let done = std::future::poll_fn(|_| match is_done.call0().and_then(|done| done.is_truthy()) {
-            Ok(false) => Poll::Pending,
-            _ => Poll::Ready(Ok(())),
-        });
-        run(is_done.py(), race(done, async { Err(self.0.keep().await) }))
+    /// Ends only by failing.
+    fn keep(&self) -> Task {
+        let lease = self.0.clone();
+        Task::new(async move { Err::<(), _>(lease.keep().await) })
     }
 
     fn check(&self, py: Python<'_>) -> PyResult<()> {
-        run(py, async { self.0.check() })
+        self.0.check().map_err(|error| exception(py, error))
     }
 
-    fn release(&self, py: Python<'_>) -> PyResult<()> {
-        block_on(py, self.0.release())
+    fn release(&self) -> Task {
+        let lease = self.0.clone();
+        Task::new(async move {
+            lease.release().await;
+            Ok(())
+        })
     }
 }

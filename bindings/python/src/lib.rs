@@ -4,6 +4,7 @@
 #![cfg(not(test))]
 
 mod cluster;
+mod task;
 mod transport;
 
 use bindings::{Address, Call, Error, Rows, Source, Table};
@@ -18,7 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-/// How often a long call looks for Ctrl-C, and at its timers.
+/// How often a long call looks for Ctrl-C.
 const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[pymodule]

@@ -149,3 +149,27 @@ def test_no_proxy_is_used_for_this_machine(link):
     script = f"import wordraft; wordraft.connect({link!r})"
     environment = os.environ | {"http_proxy": "http://127.0.0.1:1", "no_proxy": "", "NO_PROXY": ""}
     subprocess.run([sys.executable, "-c", script], env=environment, check=True)
+
+
+def test_an_invalid_condition_is_not_dropped(cluster):
+    with pytest.raises(wordraft.Error):
+        cluster.put("key", "value", if_version="é")
+    assert cluster.get("key") is None
+
+
+def test_calls_work_at_exit_and_pass_on_interrupts(cluster, link):
+    script = f"""
+import atexit, signal, wordraft
+cluster = wordraft.connect({link!r})
+atexit.register(cluster.put, "exit", "reached")
+signal.signal(signal.SIGALRM, signal.default_int_handler)
+for _ in range(30):
+    try:
+        signal.setitimer(signal.ITIMER_REAL, 0.01)
+        while True:
+            cluster.get("key")
+    except KeyboardInterrupt:
+        pass
+"""
+    subprocess.run([sys.executable, "-c", script], check=True, timeout=120)
+    assert cluster.get("exit").value == b"reached"

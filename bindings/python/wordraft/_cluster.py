@@ -94,7 +94,8 @@ class Cluster(_questions.Stored):
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
         each copy. An edited text does not replace its earlier version: `remove` that.
         """
-        return table(self._connection.client.add(inputs(source), encode(options)), stacklevel=1)
+        added = self._connection.run(self._connection.client.add(inputs(source), encode(options)))
+        return table(added, stacklevel=1)
 
     def documents(self) -> Table:
         """Lists the stored texts with their fields."""
@@ -174,12 +175,12 @@ class Cluster(_questions.Stored):
         True
         """
         holder = f"Python on {socket.gethostname()}, process {os.getpid()}"
-        return hold(self._connection.client.lease(name, holder, ttl), timeout, on_lost)
+        return hold(self._connection, self._connection.client.lease(name, holder, ttl), timeout, on_lost)
 
     def _events(self, path: str) -> Generator[Event, None, None]:
         events = self._connection.client.events(path)
         while True:
-            name, data = events.next()
+            name, data = self._connection.run(events.next())
             yield Event(name, json.loads(data))
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from . import _native
+from ._connection import Connection, Stop
 from ._results import Error
 
 
@@ -32,12 +33,14 @@ class Lock:
 
 
 @contextmanager
-def hold(lease: _native.Lease, timeout: float | None, on_lost: Callable[[], object] | None) -> Iterator[Lock]:
-    done = threading.Event()
+def hold(
+    connection: Connection, lease: _native.Lease, timeout: float | None, on_lost: Callable[[], object] | None
+) -> Iterator[Lock]:
+    done = Stop()
 
     def keep(lock: Lock) -> None:
         try:
-            lease.keep(done.is_set)
+            connection.run(lease.keep(), done)
         except Error as error:
             lock._error = error
             lock.lost.set()
@@ -45,7 +48,7 @@ def hold(lease: _native.Lease, timeout: float | None, on_lost: Callable[[], obje
                 on_lost()
 
     try:
-        lock = Lock(lease, lease.acquire(timeout))
+        lock = Lock(lease, connection.run(lease.acquire(timeout)))
         renewer = threading.Thread(target=keep, args=[lock], daemon=True)
         renewer.start()
         try:
@@ -55,4 +58,4 @@ def hold(lease: _native.Lease, timeout: float | None, on_lost: Callable[[], obje
             done.set()
             renewer.join()
     finally:
-        lease.release()
+        connection.run(lease.release())

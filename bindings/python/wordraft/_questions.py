@@ -31,7 +31,8 @@ def _ask(function: str, sides: list[Source | Stored], options: Mapping[str, Any]
         return table(_native.on_files(function, [inputs(side) for side in sides], encoded), stacklevel=2)
     if len(stored) < len(sides) or stored[0]._connection is not stored[-1]._connection:
         raise TypeError("both sides must be files, or both be texts of the same connection")
-    return table(stored[0]._connection.client.ask(function, [side._selection for side in stored], encoded), 2)
+    connection = stored[0]._connection
+    return table(connection.run(connection.client.ask(function, [side._selection for side in stored], encoded)), 2)
 
 
 def read(source: Source | Stored, **options: Unpack[Options]) -> str:

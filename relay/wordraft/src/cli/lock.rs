@@ -105,7 +105,7 @@ impl Group {
                 status = self.child.wait() => {
                     return status.map_err(|error| Failure::failed(format!("the command cannot be awaited: {error}")));
                 }
-                name = signals::received_or_hung_up() => self.signal(name),
+                name = signals::received_from_terminal() => self.signal(name),
             }
         }
     }
@@ -121,6 +121,7 @@ impl Group {
         let signal = match name {
             "SIGINT" => Signal::INT,
             "SIGHUP" => Signal::HUP,
+            "SIGQUIT" => Signal::QUIT,
             "SIGKILL" => Signal::KILL,
             _ => Signal::TERM,
         };

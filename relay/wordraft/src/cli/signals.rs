@@ -104,14 +104,21 @@ pub async fn received() -> &'static str {
     interrupted().await
 }
 
-/// Like [`received`], and also when the terminal is closed.
-pub async fn received_or_hung_up() -> &'static str {
+/// Like [`received`], and also for a closed terminal and Ctrl-\. From its first call on, Ctrl-Z does not suspend this process.
+pub async fn received_from_terminal() -> &'static str {
     #[cfg(unix)]
-    if let Ok(mut hangup) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()) {
-        return tokio::select! {
-            name = received() => name,
-            _ = hangup.recv() => "SIGHUP",
-        };
+    {
+        use signal_hook::consts::{SIGHUP, SIGQUIT, SIGTSTP};
+        use tokio::signal::unix::{SignalKind, signal};
+        if let [Ok(mut hangup), Ok(mut quit), _] =
+            [SIGHUP, SIGQUIT, SIGTSTP].map(|it| signal(SignalKind::from_raw(it)))
+        {
+            return tokio::select! {
+                name = received() => name,
+                _ = hangup.recv() => "SIGHUP",
+                _ = quit.recv() => "SIGQUIT",
+            };
+        }
     }
     received().await
 }

@@ -38,6 +38,7 @@ pub struct Events<T: Transport> {
     client: Client<T>,
     request: Request,
     has_begun: bool,
+    has_delivered: bool,
     response: Option<Response<T>>,
     parser: EventParser,
 }
@@ -45,7 +46,14 @@ pub struct Events<T: Transport> {
 impl<T: Transport> Client<T> {
     /// Connects when the first event is taken. `has_begun` is as for [`Client::retry`].
     pub fn events(&self, request: Request, has_begun: bool) -> Events<T> {
-        Events { client: self.clone(), request, has_begun, response: None, parser: EventParser::default() }
+        Events {
+            client: self.clone(),
+            request,
+            has_begun,
+            has_delivered: false,
+            response: None,
+            parser: EventParser::default(),
+        }
     }
 }
 
@@ -60,15 +68,15 @@ impl<T: Transport> Events<T> {
         let mut failing_since: Option<Time> = None;
         loop {
             if let Some(event) = self.parser.next_event() {
-                self.has_begun = true;
+                (self.has_begun, self.has_delivered) = (true, true);
                 waiting(None);
                 return Ok(event);
             }
             let Err(error) = self.receive().await else { continue };
             self.response = None;
             let transport = &self.client.0.transport;
-            // As long as a relay answers, the stream waits for a leader.
-            if self.has_begun && error.is(code::NO_QUORUM) {
+            // As long as a relay answers, a stream that has worked waits for a leader.
+            if self.has_delivered && error.is(code::NO_QUORUM) {
                 waiting(Some("waiting for the cluster to have a leader"));
                 failing_since = None;
             }

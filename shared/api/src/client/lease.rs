@@ -3,13 +3,14 @@
 //! The key lives for six intervals. One passes before the renewal, three are for retries, one is for the work to stop, and the last
 //! covers clocks that run at different rates.
 
-use super::{Client, Request, Transport};
+use super::{Client, Request, Transport, race};
 use crate::{Cause, Error, KeyChanged, code};
 use base::key::{Key, Version};
 use base::time::{Duration, Time};
 use http::header::ETAG;
 use http::{Method, StatusCode};
 use parking_lot::Mutex;
+use std::cell::Cell;
 
 /// With less, an ordinary election would lose the lock.
 const TTL_MIN: Duration = Duration::from_secs(3);
@@ -64,13 +65,17 @@ impl<T: Transport> Lease<T> {
         time_max: Option<Duration>,
         waiting: impl FnMut(&str),
     ) -> Result<Version, Error> {
-        let held =
-            self.client.timeout(time_max.unwrap_or(Duration::MAX), self.take(waiting)).await.ok_or_else(
-                || {
-                    let message = format!("the lock {} was not free in time", self.key);
-                    Error::new(code::TIMEOUT, message, "its key's value names the holder")
-                },
-            )??;
+        let has_to_wait = Cell::new(false);
+        let too_late = async {
+            self.client.0.transport.sleep(time_max.unwrap_or(Duration::MAX)).await;
+            // However short the time, a free lock is taken.
+            while !has_to_wait.get() {
+                self.client.0.transport.sleep(PAUSE).await;
+            }
+            let message = format!("the lock {} was not free in time", self.key);
+            Err(Error::new(code::TIMEOUT, message, "its key's value names the holder"))
+        };
+        let held = race(self.take(&has_to_wait, waiting), too_late).await?;
         *self.held.lock() = Some(held);
         Ok(held.version)
     }
@@ -125,7 +130,7 @@ impl<T: Transport> Lease<T> {
         end.unwrap_or_default().since(self.client.0.transport.now())
     }
 
-    async fn take(&self, mut waiting: impl FnMut(&str)) -> Result<Held, Error> {
+    async fn take(&self, has_to_wait: &Cell<bool>, mut waiting: impl FnMut(&str)) -> Result<Held, Error> {
         let (mut has_answered, mut seen) = (false, Version::ZERO);
         loop {
             let attempt = async {
@@ -135,6 +140,7 @@ impl<T: Transport> Lease<T> {
                     Holder::Nobody => self.in_time(self.write(None)).await,
                     Holder::Us(version) => self.in_time(self.write(Some(version))).await,
                     Holder::Other(version, name) => {
+                        has_to_wait.set(true);
                         waiting(&name);
                         seen = self.next_change(seen.max(version)).await?;
                         Ok(None)
@@ -152,6 +158,7 @@ impl<T: Transport> Lease<T> {
                 }
                 Err(error) => return Err(error),
             }
+            has_to_wait.set(true);
         }
     }
 

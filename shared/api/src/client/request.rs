@@ -41,7 +41,10 @@ impl Request {
 
     /// A value that a header cannot have is replaced by one that the relay refuses, so that no condition is dropped.
     pub fn header(mut self, name: impl IntoHeaderName, value: &str) -> Request {
-        self.headers.insert(name, value.parse().unwrap_or(http::HeaderValue::from_static("\\")));
+        self.headers.insert(
+            name,
+            value.parse().ok().filter(|_| value.is_ascii()).unwrap_or(http::HeaderValue::from_static("\\")),
+        );
         self
     }
 

@@ -17,8 +17,8 @@ use crate::service::{KeyConflict, KeyPage, KeyPut};
 use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
-use axum::extract::FromRequestParts;
 use axum::extract::rejection::BytesRejection;
+use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -262,6 +262,7 @@ pub struct ListParameters {
 )]
 pub async fn list(
     access: Access,
+    State(state): State<Shared>,
     Query(parameters): Query<ListParameters>,
     headers: HeaderMap,
 ) -> ApiResult<Response> {
@@ -274,7 +275,9 @@ pub async fn list(
     check_prefix(&prefix)?;
     if watch {
         let after = last_event(&headers)?.or(after);
-        return watch::stream(access.node, prefix, values, consistency, after).await;
+        // Released clients use this route, and give up if it keeps failing. Beside a sole relay, no change can happen unseen.
+        let is_sole_relay = state.hub.as_ref().is_some_and(|hub| hub.addresses().is_empty());
+        return watch::stream(access.node, prefix, values, consistency, after, !is_sole_relay).await;
     }
     let query = KeyQuery { prefix, after: cursor, limit, values };
     let KeyPage { keys, next, version } = access.node.keys(query, consistency).await?;

@@ -19,12 +19,13 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base::limits;
 use base::time::Duration;
-use futures_util::{StreamExt as _, stream};
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Version;
 use relay::os;
 use serde::Deserialize;
 use std::convert::Infallible;
+use std::pin::pin;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 use utoipa::IntoParams;
@@ -74,7 +75,7 @@ pub async fn events(
     headers: HeaderMap,
 ) -> ApiResult<Response> {
     check_prefix(&prefix)?;
-    stream(access.node, prefix, values, consistency, last_event(&headers)?.or(after)).await
+    stream(access.node, prefix, values, consistency, last_event(&headers)?.or(after), true).await
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -137,12 +138,17 @@ async fn next_changes(
         sleep(wait).await;
         version_now(node, Consistency::Stale).await
     };
-    tokio::select! {
-        // The node answers in order, so a change up to that version has been reported before it.
+    let mut changes = pin!(node.watch_keys(prefix.to_owned(), after));
+    let version = tokio::select! {
         biased;
-        changes = node.watch_keys(prefix.to_owned(), after) => Ok(changes?),
-        error = node.cut_off(), if consistency == Consistency::Linearizable => Err(error.into()),
-        version = none_in_time => Ok(KeyChanges::Known { events: Vec::new(), next: version?.max(after) }),
+        changes = &mut changes => return Ok(changes?),
+        error = node.cut_off(), if consistency == Consistency::Linearizable => return Err(error.into()),
+        version = none_in_time => version?,
+    };
+    // The node answers in order, so any change up to that version has been reported by now, if only since the last poll.
+    match tokio::task::unconstrained(changes).now_or_never() {
+        Some(changes) => Ok(changes?),
+        None => Ok(KeyChanges::Known { events: Vec::new(), next: version.max(after) }),
     }
 }
 
@@ -158,15 +164,18 @@ async fn start(node: &NodeHandle, consistency: Consistency, after: Option<Versio
     }
 }
 
-/// Starts a stream of [`KeyEvent`].
+/// Starts a stream of [`KeyEvent`]. Unless it `needs_leader`, only its first version is as consistent as requested.
 pub async fn stream(
     node: NodeHandle,
     prefix: String,
     values: bool,
     consistency: Consistency,
     after: Option<Version>,
+    needs_leader: bool,
 ) -> ApiResult<Response> {
-    let after = start(&node, consistency, after).await?;
+    let later = if needs_leader { consistency } else { Consistency::Stale };
+    let after = start(&node, if after.is_some() { later } else { consistency }, after).await?;
+    let consistency = later;
     // Back-pressure: one event is buffered here, and the rest of its page in the feeding task.
     let (reader, events) = mpsc::channel(1);
     let stall_max = limits::WATCH_STALL_MAX;

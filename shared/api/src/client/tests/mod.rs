@@ -265,8 +265,15 @@ fn a_stream_waits_for_a_leader_but_not_for_ever_for_a_relay() {
         let survives = async |fault: Reply| {
             let event = || Ok((200, [(Duration::ZERO, Ok("data: 1\n\n".into()))].into()));
             let (client, _) =
-                client("a", move |_, earlier| if earlier.len() < 1000 { fault.clone() } else { event() });
-            client.events(Request::get("keys/events"), true).next().await.is_ok()
+                client(
+                    "a",
+                    move |_, earlier| {
+                        if (1..1000).contains(&earlier.len()) { fault.clone() } else { event() }
+                    },
+                );
+            let mut events = client.events(Request::get("keys/events"), true);
+            events.next().await.unwrap();
+            events.next().await.is_ok()
         };
         assert!(survives(refusal(503, code::NO_QUORUM, "")).await);
         assert!(!survives(Err(lost())).await);
@@ -434,7 +441,7 @@ fn a_lock_is_given_up_before_its_key_can_expire() {
             _ => Err(Broken::Silent),
         });
         let lease = Lease::new(client, "job".parse().unwrap(), "us", Duration::from_secs(60)).unwrap();
-        assert_eq!(lease.acquire(None, |_| {}).await.unwrap().get(), 1);
+        assert_eq!(lease.acquire(Some(Duration::ZERO), |_| {}).await.unwrap().get(), 1);
         assert!(lease.keep().await.is(code::CONFLICT));
         // The last renewal was sent at 20 s, so the key lives until 80 s at least.
         assert_eq!((now().as_secs(), lease.time_left().as_secs()), (60, 10));
