@@ -1,57 +1,42 @@
 //! Copies are texts with the same content and, apart from leading folders, the same name. Questions use one of them.
 
-use base::ids::{DocumentId, Hash};
+use base::ids::DocumentId;
 use base::time::Time;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// What the choice needs to know about a stored text.
 #[derive(Clone, Debug)]
-pub struct Text<'a> {
+pub struct Text<'a, Block> {
     pub id: DocumentId,
     pub name: &'a str,
-    /// A [`digest`] of its blocks.
-    pub content: Hash,
+    pub blocks: &'a [Block],
     pub added_at: Time,
     pub expires: bool,
+    pub has_fields: bool,
+    /// The user has chosen this very copy.
+    pub is_named: bool,
 }
 
-pub fn digest(blocks: impl Iterator<Item = Hash>) -> Hash {
-    Hash::of(&blocks.flat_map(|hash| *hash.as_bytes()).collect::<Vec<u8>>())
-}
-
-/// An index for finding copies, by content and the last part of the name.
-#[derive(Default)]
-pub struct Copies<'a>(BTreeMap<(Hash, &'a str), Vec<(&'a str, DocumentId)>>);
-
-impl<'a> Copies<'a> {
-    pub fn add(&mut self, text: &Text<'a>) {
-        self.0.entry((text.content, last_part(text.name))).or_default().push((text.name, text.id));
-    }
-
-    /// The first text in the index that this one is a copy of.
-    pub fn original(&self, text: &Text<'a>) -> Option<DocumentId> {
-        let candidates = self.0.get(&(text.content, last_part(text.name)))?;
-        candidates.iter().find(|(name, _)| are_alike(text.name, name)).map(|(_, id)| *id)
-    }
-}
-
-/// The texts to leave out, because a copy is preferred: one that is `named`, then a permanent one, one with fields, and the newest.
-/// Named texts are never left out.
-pub fn redundant(
-    mut texts: Vec<Text<'_>>,
-    named: &BTreeSet<DocumentId>,
-    has_fields: impl Fn(DocumentId) -> bool,
-) -> BTreeSet<DocumentId> {
-    texts.sort_by_cached_key(|text| {
-        (!named.contains(&text.id), text.expires, !has_fields(text.id), Reverse(text.added_at), text.id)
-    });
-    let (mut kept, mut left_out) = (Copies::default(), BTreeSet::new());
-    for text in &texts {
-        if named.contains(&text.id) || kept.original(text).is_none() {
-            kept.add(text);
-        } else {
-            left_out.insert(text.id);
+/// The texts to leave out, because a copy is preferred: a named one, then a permanent one, one with fields, and the newest. Named
+/// texts are never left out.
+pub fn redundant<Block: Ord>(mut texts: Vec<Text<'_, Block>>) -> BTreeSet<DocumentId> {
+    let preference = |text: &Text<'_, Block>| {
+        (!text.is_named, text.expires, !text.has_fields, Reverse(text.added_at), text.id)
+    };
+    let group = |one: &Text<'_, Block>, other: &Text<'_, Block>| {
+        (one.blocks, last_part(one.name)).cmp(&(other.blocks, last_part(other.name)))
+    };
+    texts.sort_unstable_by(|one, other| group(one, other).then(preference(one).cmp(&preference(other))));
+    let mut left_out = BTreeSet::new();
+    for candidates in texts.chunk_by(|one, other| group(one, other).is_eq()) {
+        let mut kept: Vec<&str> = Vec::new();
+        for text in candidates {
+            if text.is_named || !kept.iter().any(|name| are_alike(text.name, name)) {
+                kept.push(text.name);
+            } else {
+                left_out.insert(text.id);
+            }
         }
     }
     left_out
@@ -78,16 +63,20 @@ mod tests {
     #[test]
     fn a_folder_with_two_identical_files_counts_once_if_it_is_added_twice() {
         let id = |number| DocumentId::from_bytes([number; 10]);
-        let text = |(name, number): (&'static str, u8)| Text {
-            id: id(number),
-            name,
-            content: Hash::of(b"the same"),
-            added_at: Time::from_millis(number.into()),
-            expires: false,
+        let left_out = |described: u8, named: &[u8]| {
+            let text = |(name, number): (&'static str, u8)| Text {
+                id: id(number),
+                name,
+                blocks: b"the same",
+                added_at: Time::from_millis(number.into()),
+                expires: false,
+                has_fields: number == described,
+                is_named: named.contains(&number),
+            };
+            redundant(["f/a", "f/b", "f/a", "b", "g/a"].into_iter().zip(1..).map(text).collect())
         };
-        let texts: Vec<_> = ["f/a", "f/b", "f/a", "b", "g/a"].into_iter().zip(1..).map(text).collect();
-        assert_eq!(redundant(texts.clone(), &BTreeSet::new(), |_| false), [id(1), id(2)].into());
-        assert_eq!(redundant(texts.clone(), &BTreeSet::new(), |text| text == id(1)), [id(2), id(3)].into());
-        assert_eq!(redundant(texts, &[id(1), id(3)].into(), |_| false), [id(2)].into());
+        assert_eq!(left_out(0, &[]), [id(1), id(2)].into());
+        assert_eq!(left_out(1, &[]), [id(2), id(3)].into());
+        assert_eq!(left_out(0, &[1, 3]), [id(2)].into());
     }
 }

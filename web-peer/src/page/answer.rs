@@ -2,8 +2,7 @@
 
 use super::place::RoomAddress;
 use api::Error;
-use api::client::StatusCode;
-use js_sys::{Reflect, Uint8Array, encode_uri_component};
+use js_sys::{JSON, Reflect, Uint8Array, encode_uri_component};
 use serde::de::DeserializeOwned;
 use std::rc::Rc;
 use wasm_bindgen::{JsCast as _, JsValue};
@@ -14,36 +13,41 @@ use yew::prelude::*;
 
 /// The answer to `GET path`, below the room's address; otherwise why there is none.
 async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, String> {
-    Error::check_path(path).map_err(|error| error.to_string())?;
+    Error::check_path(path).map_err(|error| api::one_line(&error.message, &error.hint))?;
     let lost = "the relay cannot be reached";
     let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| lost)?;
     if !answer.ok() {
         return Err(reason_of(&answer).await);
     }
     match read(&answer).await {
-        (body, true) => serde_json::from_slice(&body)
+        (body, true) => serde_json::from_str(&body)
             .map_err(|error| format!("the relay sent an unexpected answer: {error}")),
         // A late failure sends its error in the body, then breaks the stream.
-        (body, false) => {
-            Err(Error::in_body(StatusCode::OK, &body).map_or(lost.to_owned(), |error| error.to_string()))
-        }
+        (body, false) => Err(error_message(&body).unwrap_or_else(|| lost.to_owned())),
     }
 }
 
 /// Why a question was refused.
 pub async fn reason_of(answer: &Response) -> String {
-    Error::of_response("the server", answer.status().try_into().unwrap_or_default(), &read(answer).await.0)
-        .to_string()
+    error_message(&read(answer).await.0)
+        .unwrap_or_else(|| format!("the relay answers with {}", answer.status()))
+}
+
+/// That of an [`api::ErrorResponse`]. The browser parses it, to keep serde_json out of the page's first download.
+fn error_message(body: &str) -> Option<String> {
+    let error = Reflect::get(&JSON::parse(body).ok()?, &"error".into()).ok()?;
+    let part = |name: &str| Reflect::get(&error, &name.into()).ok()?.as_string();
+    Some(api::one_line(&part("message")?, &part("hint").unwrap_or_default()))
 }
 
 /// Reads the body, and reports whether it is complete.
-async fn read(answer: &Response) -> (Vec<u8>, bool) {
-    let Some(body) = answer.body() else { return (Vec::new(), true) };
+async fn read(answer: &Response) -> (String, bool) {
+    let Some(body) = answer.body() else { return (String::new(), true) };
     let (body, mut bytes) = (body.get_reader().unchecked_into(), Vec::new());
     loop {
         match next_piece(&body).await {
             Ok(Some(piece)) => bytes.extend(piece),
-            ended => return (bytes, ended.is_ok()),
+            ended => return (String::from_utf8_lossy(&bytes).into_owned(), ended.is_ok()),
         }
     }
 }
@@ -139,8 +143,8 @@ mod tests {
     async fn an_error_after_a_success_status_is_read() {
         let answer = |script| Function::new_no_args(script).call0(&JsValue::NULL).unwrap().unchecked_into();
         let (text, is_whole) = read(&answer(BROKEN_OFF)).await;
-        let error = Error::in_body(StatusCode::OK, &text).map(|error| error.to_string());
+        let error = error_message(&text);
         assert_eq!((error.as_deref(), is_whole), (Some("too much: ask for less"), false));
-        assert_eq!(read(&answer("return new Response('[1]')")).await, (b"[1]".to_vec(), true));
+        assert_eq!(read(&answer("return new Response('[1]')")).await, ("[1]".to_owned(), true));
     }
 }

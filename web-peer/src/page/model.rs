@@ -249,8 +249,16 @@ impl Model {
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
         }
-        let candidates = texts.iter().map(|text| candidate(text)).collect();
-        let redundant = copies::redundant(candidates, &BTreeSet::new(), |id| self.fields.contains_key(&id));
+        let candidates = texts.iter().map(|text| copies::Text {
+            id: text.id,
+            name: &text.name,
+            blocks: &text.blocks[..],
+            added_at: text.added_at,
+            expires: text.expires_at.is_some(),
+            has_fields: self.fields.contains_key(&text.id),
+            is_named: false,
+        });
+        let redundant = copies::redundant(candidates.collect());
         texts.retain(|text| !redundant.contains(&text.id));
         texts.sort_by(|one, other| (&one.name, one.id).cmp(&(&other.name, other.id)));
         sort_by_name(&mut texts, |text| &text.name);
@@ -471,17 +479,6 @@ fn is_repeated(one: &Document, other: &Document) -> bool {
 /// Whether two texts differ only in the leading folders of their names.
 fn is_copy(one: &Document, other: &Document) -> bool {
     one.blocks == other.blocks && copies::are_alike(&one.name, &other.name)
-}
-
-fn candidate(text: &Document) -> copies::Text<'_> {
-    let content = copies::digest(text.blocks.iter().map(|block| block.hash));
-    copies::Text {
-        id: text.id,
-        name: &text.name,
-        content,
-        added_at: text.added_at,
-        expires: text.expires_at.is_some(),
-    }
 }
 
 impl Reducible for Model {

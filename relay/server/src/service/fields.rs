@@ -2,9 +2,8 @@
 
 use super::ServiceResult;
 use super::chosen::{AllFields, refusal, unknown};
-use super::names::{Names, candidate, without_copies};
+use super::names::{Copies, Names, without_copies};
 use crate::driver::NodeHandle;
-use api::copies::Copies;
 use base::ids::DocumentId;
 use node::api::{ErrorCode, Request, RequestError};
 use node::state_machine::{Document, TextFields, check_fields};
@@ -79,7 +78,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
             None if named.is_empty() => others.push((name, fields)),
             None => named.into_iter().for_each(|text| {
                 describe(text, fields);
-                copies.add(&candidate(text));
+                copies.add(text);
             }),
         }
     }
@@ -93,7 +92,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
         }
         for text in found {
             resolved.insert(text.id, fields.clone());
-            copies.add(&candidate(text));
+            copies.add(text);
         }
     }
     if !missing.is_empty() {
@@ -101,8 +100,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
     }
     for text in texts {
         if !resolved.contains_key(&text.id)
-            && let Some(fields) =
-                copies.original(&candidate(text)).and_then(|original| resolved.get(&original))
+            && let Some(fields) = copies.original(text).and_then(|original| resolved.get(&original.id))
         {
             resolved.insert(text.id, fields.clone());
         }
@@ -130,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_can_be_set_by_a_path_suffix() {
+    fn the_last_parts_of_a_path_name_what_is_described() {
         let texts = files();
         let describe = |rows: &[(&str, &str)]| {
             let row = |(name, group): &(&str, &str)| {

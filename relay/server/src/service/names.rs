@@ -2,10 +2,10 @@
 
 use super::ServiceResult;
 use super::chosen::AllFields;
-use api::copies::{self, Copies, are_alike, is_end, last_part};
+use api::copies::{self, are_alike, is_end, last_part};
 use base::ids::DocumentId;
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::Document;
+use node::state_machine::{BlockRef, Document};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most names listed in one message.
@@ -87,14 +87,19 @@ pub fn some_of<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
     if more == 0 { named } else { format!("{named} and {more} more") }
 }
 
-pub fn candidate(text: &Document) -> copies::Text<'_> {
-    let content = copies::digest(text.blocks.iter().map(|block| block.hash));
-    copies::Text {
-        id: text.id,
-        name: &text.name,
-        content,
-        added_at: text.added_at,
-        expires: text.expires_at.is_some(),
+/// An index for finding [copies].
+#[derive(Default)]
+pub struct Copies<'a>(BTreeMap<(&'a str, &'a [BlockRef]), Vec<&'a Document>>);
+
+impl<'a> Copies<'a> {
+    pub fn add(&mut self, text: &'a Document) {
+        self.0.entry((last_part(&text.name), &text.blocks)).or_default().push(text);
+    }
+
+    /// The text that this one is a copy of.
+    pub fn original(&self, text: &'a Document) -> Option<&'a Document> {
+        let candidates = self.0.get(&(last_part(&text.name), &text.blocks[..]))?;
+        candidates.iter().copied().find(|other| are_alike(&text.name, &other.name))
     }
 }
 
@@ -104,8 +109,16 @@ pub fn without_copies(
     named: &BTreeSet<DocumentId>,
     fields: &AllFields,
 ) -> Vec<Document> {
-    let redundant =
-        copies::redundant(texts.iter().map(candidate).collect(), named, |id| fields.contains_key(&id));
+    let candidates = texts.iter().map(|text| copies::Text {
+        id: text.id,
+        name: &text.name,
+        blocks: &text.blocks[..],
+        added_at: text.added_at,
+        expires: text.expires_at.is_some(),
+        has_fields: fields.contains_key(&text.id),
+        is_named: named.contains(&text.id),
+    });
+    let redundant = copies::redundant(candidates.collect());
     texts.retain(|text| !redundant.contains(&text.id));
     texts
 }
@@ -113,7 +126,6 @@ pub fn without_copies(
 /// Adds all copies of the `chosen` texts.
 pub fn with_copies(texts: &[Document], chosen: &mut BTreeSet<DocumentId>) {
     let mut copies = Copies::default();
-    texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(&candidate(text)));
-    chosen
-        .extend(texts.iter().filter(|text| copies.original(&candidate(text)).is_some()).map(|text| text.id));
+    texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(text));
+    chosen.extend(texts.iter().filter(|text| copies.original(text).is_some()).map(|text| text.id));
 }
