@@ -97,7 +97,8 @@ class Cluster {
 
   watch(prefix = "", { after, signal, ...unknown } = {}) {
     refuseUnknown(unknown);
-    const query = new URLSearchParams({ watch: true, prefix, ...(after !== undefined && { after }) });
+    const query = new URLSearchParams({ watch: true, consistency: "linearizable", prefix });
+    if (after !== undefined) query.set("after", after);
     return this.#connection.events(`kv?${query}`, signal);
   }
 

@@ -154,7 +154,8 @@ class Cluster(_questions.Stored):
 
         Without `after`, the changes start when you take the first event.
         """
-        query = {"watch": "true", "prefix": prefix} | ({} if after is None else {"after": after})
+        query = {"watch": "true", "consistency": "linearizable", "prefix": prefix}
+        query |= {} if after is None else {"after": str(after)}
         return self._events(f"kv?{urlencode(query)}")
 
     def events(self) -> Generator[Event, None, None]:

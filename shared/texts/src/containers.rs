@@ -6,6 +6,7 @@ mod unsupported;
 
 use crate::clutter::{SavedPages, is_system_file};
 use crate::formats::FileTexts;
+use crate::late_notes::LateNotes;
 use crate::package::Package;
 use crate::package::names::NameDecoder;
 use crate::sheets::{Output, Table, biff, ods, ooxml};
@@ -106,7 +107,12 @@ impl Reader<'_> {
     }
 
     pub(crate) fn tar(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
-        self.nested(|reader| {
+        let mut texts = LateNotes::new(self.texts);
+        let mut hard_links = 0;
+        let (options, budget) = (self.options.clone(), self.budget.clone());
+        let mut reader =
+            Reader { options, texts: &mut texts, budget, depth: self.depth, permit: self.permit.take() };
+        let read = reader.nested(|reader| {
             let (mut archive, mut names) = (tar::Archive::new(file), NameDecoder::new());
             // A stream shows only the pages so far.
             let mut pages = SavedPages::default();
@@ -125,10 +131,7 @@ impl Reader<'_> {
                 let (full, kind) = (format!("{name}/{inner}"), entry.header().entry_type());
                 if kind.is_hard_link() {
                     // Its text has passed already, and a stream cannot go back.
-                    let hint = "add the unpacked folder, or pack it with tar --hard-dereference";
-                    reader
-                        .texts
-                        .refused(&full, Refusal::Unread { what: "a hard link in an archive", hint })?;
+                    hard_links += 1;
                 } else if kind.is_file() {
                     pages.add(inner);
                     let read = reader.read(&full, &mut ExactLength { missing: entry.size(), source: entry });
@@ -136,7 +139,10 @@ impl Reader<'_> {
                 }
             }
             Ok(())
-        })
+        });
+        self.permit = reader.permit;
+        texts.finish((hard_links > 0).then_some(Note::HardLinks { count: hard_links }))?;
+        read
     }
 
     /// Reports an unreadable archive entry and continues. Only I/O errors abort the archive.

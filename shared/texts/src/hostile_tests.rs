@@ -74,13 +74,10 @@ fn zeros_after_gzip_members_are_padding() {
 }
 
 #[test]
-fn a_hard_link_in_a_tar_archive_is_reported() {
+fn a_hard_link_in_a_tar_archive_gets_a_note() {
     let read = read_all("a.tar", &tar(b"words", true)).unwrap();
-    let [(name, why)] = read.refused.as_slice() else { panic!("{:?}", read.refused) };
-    assert_eq!(
-        (read.all().as_str(), name.as_str(), why.contains("hard link")),
-        ("words", "a.tar/b.txt", true)
-    );
+    assert_eq!((read.all().as_str(), read.refused.len()), ("words", 0));
+    assert_eq!(read.notes, [crate::Note::HardLinks { count: 1 }]);
 }
 
 #[cfg(feature = "pdf")]

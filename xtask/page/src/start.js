@@ -1,5 +1,5 @@
 function cannotStart(why) {
-  const show = () => (document.body.textContent = why);
+  const show = () => Object.assign(document.body, { textContent: why, style: "margin: 2rem auto; padding: 1rem; max-width: 36rem" });
   if (document.readyState == "loading") addEventListener("DOMContentLoaded", show);
   else show();
 }

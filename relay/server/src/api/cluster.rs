@@ -1,9 +1,8 @@
 //! JSON types for the cluster and its members.
 
-use base::ids::{ClusterId, JobId, Kind, NodeId, RelayId};
-use base::limits;
+use base::ids::{ClusterId, Kind, NodeId, RelayId};
 use base::time::Time;
-use node::api::{self, BlockedView, Happening, IncompleteView, Problem, RoleView, TroubleCode, What};
+use node::api::{self, BlockedView, IncompleteView, Problem, QuorumView, RoleView, TroubleCode};
 use node::program::{Level, Program};
 use node::state_machine::{MemberPolicy, Quarantine};
 use node::wire::peer::StoreStatus;
@@ -97,27 +96,6 @@ impl From<RelayStatus> for RelayView {
     }
 }
 
-/// The voters of the cluster, and how many failures it can tolerate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct QuorumView {
-    /// The number of voting members.
-    pub voters: u32,
-    /// The number of voters that are online.
-    pub online: u32,
-    /// The number of voters that form a majority.
-    pub needed: u32,
-    /// How many more voters can fail before the quorum, or a part of a text, is lost.
-    pub can_lose: u32,
-    /// Machines with voters that are online.
-    #[serde(default)]
-    pub machines: u32,
-    /// How many of these machines can fail, in the worst case, before the quorum or a part of a text is lost.
-    #[serde(default)]
-    pub machines_can_lose: u32,
-    /// A leader is known and a majority of the voters is online.
-    pub healthy: bool,
-}
-
 /// A member of the cluster, with the status that it last reported.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MemberView {
@@ -174,7 +152,7 @@ pub struct MemberView {
     pub busy: u16,
     /// Statistics of its block store.
     #[serde(default)]
-    pub store: StoreView,
+    pub store: StoreStatus,
     /// How far its clock is ahead of most others; negative if behind. 0 if under a second, or unknown.
     #[serde(default)]
     pub clock_ahead_seconds: i64,
@@ -187,7 +165,7 @@ pub struct MemberView {
     #[serde(default)]
     pub lost_entries: Option<LostEntriesView>,
     /// Set if it returned a wrong count, and so gets no more tasks.
-    pub quarantine: Option<QuarantineView>,
+    pub quarantine: Option<Quarantine>,
     /// What a manager has decided about its vote; `null`: the leader decides.
     #[serde(default)]
     pub policy: Option<MemberPolicy>,
@@ -224,21 +202,6 @@ impl NoVoteView {
     }
 }
 
-/// Statistics of a member's block store since the member started.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct StoreView {
-    /// Blocks verified by background scrubbing.
-    pub scrubbed: u64,
-    /// When the last full scrub finished.
-    pub scrubbed_at: Option<Time>,
-    /// Blocks found damaged, by scrubbing or by any other read.
-    pub damaged: u64,
-    /// Damaged blocks that have been repaired.
-    pub repaired: u64,
-    /// The remaining capacity in bytes; `null` if no limit is known.
-    pub room: Option<u64>,
-}
-
 /// Log entries that a member's disk lost. The leader sends them again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LostEntriesView {
@@ -246,15 +209,6 @@ pub struct LostEntriesView {
     pub at: Time,
     /// The number of entries lost.
     pub entries: u64,
-}
-
-/// Why a member is not trusted with tasks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct QuarantineView {
-    /// The job in which it returned a wrong count.
-    pub job: JobId,
-    /// When the quarantine began.
-    pub since: Time,
 }
 
 /// The cluster as each member sees it: `GET cluster/members`, `status --each`.
@@ -335,15 +289,6 @@ impl From<&api::MemberAnswer> for OwnView {
     }
 }
 
-/// The event `happened`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Happened {
-    /// When it happened.
-    pub at: Time,
-    /// What happened: an object whose only property names the event, or just the name if there are no details.
-    pub what: What,
-}
-
 /// The body of `POST cluster/transfer`; an empty one leaves the choice to the leader.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -369,46 +314,23 @@ impl ClusterView {
             NoVoteView::of(member, &view, connected_since.get(&member.node).copied())
         };
         let no_votes: Vec<Option<NoVoteView>> = view.members.iter().map(no_vote).collect();
-        let api::ClusterView {
-            node,
-            cluster,
-            term,
-            leader,
-            quorum,
-            members,
-            trouble,
-            remedy,
-            trouble_code,
-            warning,
-            problems,
-            level,
-            incomplete,
-            blocked,
-            votes: _,
-            terms: _,
-        } = view;
-        let api::QuorumView { voters, online, needed, can_lose, machines, machines_can_lose, healthy } =
-            quorum;
+        let members = view.members.into_iter().zip(no_votes);
         ClusterView {
-            node,
-            cluster,
-            term,
-            leader,
-            quorum: QuorumView { voters, online, needed, can_lose, machines, machines_can_lose, healthy },
-            members: members
-                .into_iter()
-                .zip(no_votes)
-                .map(|(member, why)| MemberView::new(member, why))
-                .collect(),
-            trouble,
-            remedy,
-            trouble_code: trouble_code.filter(|code| !code.is_about_texts()),
-            trouble_kind: trouble_code,
-            warning,
-            problems,
-            level,
-            incomplete,
-            blocked,
+            node: view.node,
+            cluster: view.cluster,
+            term: view.term,
+            leader: view.leader,
+            quorum: view.quorum,
+            members: members.map(|(member, why)| MemberView::new(member, why)).collect(),
+            trouble: view.trouble,
+            remedy: view.remedy,
+            trouble_code: view.trouble_code.filter(|code| !code.is_about_texts()),
+            trouble_kind: view.trouble_code,
+            warning: view.warning,
+            problems: view.problems,
+            level: view.level,
+            incomplete: view.incomplete,
+            blocked: view.blocked,
             relays: Vec::new(),
         }
     }
@@ -439,37 +361,17 @@ impl MemberView {
             speed: member.speed,
             threads: member.threads,
             busy: member.busy,
-            store: member.store.into(),
+            store: member.store,
             clock_ahead_seconds: member.clock_ahead_seconds,
             disk_free: member.disk_free,
             digest: member.digest,
             lost_entries: member
                 .lost_entries
                 .map(|lost| LostEntriesView { at: lost.at, entries: lost.count() }),
-            quarantine: member.quarantine.map(|Quarantine { job, since }| QuarantineView { job, since }),
+            quarantine: member.quarantine,
             policy: member.policy,
             program: member.program,
         }
-    }
-}
-
-impl StoreView {
-    /// Whether the store has no space for another chunk.
-    pub fn is_full(&self) -> bool {
-        self.room.is_some_and(|room| room < limits::CHUNK_BYTES_MAX as u64)
-    }
-}
-
-impl From<StoreStatus> for StoreView {
-    fn from(status: StoreStatus) -> StoreView {
-        let StoreStatus { scrubbed, scrubbed_at, damaged, repaired, room } = status;
-        StoreView { scrubbed, scrubbed_at, damaged, repaired, room }
-    }
-}
-
-impl From<Happening> for Happened {
-    fn from(Happening { at, what }: Happening) -> Happened {
-        Happened { at, what }
     }
 }
 

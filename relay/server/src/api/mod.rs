@@ -5,9 +5,10 @@ pub mod view;
 
 pub use ::api::*;
 pub use cluster::{
-    ClusterView, Happened, LinkList, MemberAnswer, MemberList, MemberView, NoVoteView, OwnView, PolicyChange,
-    QuarantineView, QuorumView, RelayStateView, RelayView, StoreView, Transfer,
+    ClusterView, LinkList, MemberAnswer, MemberList, MemberView, NoVoteView, OwnView, PolicyChange,
+    RelayStateView, RelayView, Transfer,
 };
+pub use node::api::{Happening as Happened, QuorumView};
 pub use questions::collocates::{CollocateList, CollocateSort, CollocateView};
 pub use questions::concordance::{LineList, LineView};
 pub use questions::dispersion::{GroupView, SpreadList, SpreadView};

@@ -7,8 +7,8 @@ use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::first_release::Sender;
 use super::query::NoParameters;
 use super::{Shared, cluster};
+use crate::api::StateView;
 use crate::api::view;
-use crate::api::{Happened, StateView};
 use crate::driver::NodeHandle;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -213,7 +213,7 @@ fn to_sse(happened: Event) -> Option<sse::Event> {
         Event::DocumentRemoved(id) => Some(event("removed", &Removed { document: id })),
         Event::JobForgotten(id) => Some(event("forgotten", &Forgotten { job: id })),
         Event::Fields(texts) => Some(event("fields", &texts)),
-        Event::Happened(happening) => Some(event("happened", &Happened::from(happening))),
+        Event::Happened(happening) => Some(event("happened", &happening)),
         Event::Cluster(_) | Event::Fatal(_) => None,
     }
 }

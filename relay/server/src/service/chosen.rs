@@ -3,7 +3,7 @@
 use super::conditions::{Condition, has_condition};
 use super::names::{Names, some_of, with_copies, without_copies};
 use super::sort_key;
-use super::{ServiceResult, unexpected_reply};
+use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
 use futures_util::future::try_join;
@@ -36,10 +36,7 @@ impl NodeHandle {
     }
 
     async fn list_fields(&self, document: Option<DocumentId>) -> ServiceResult<AllFields> {
-        match self.request(Request::ListFields { document }).await? {
-            Reply::Fields(fields) => Ok(fields),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields) => fields)
     }
 
     /// The texts that `which` selects, sorted by name. Commas separate ids, names, and conditions such as

@@ -1,6 +1,6 @@
 //! Typed wrappers for a node's key-value requests.
 
-use super::{ServiceResult, unexpected_reply};
+use super::{ServiceResult, unexpected_reply, unpack};
 use crate::driver::NodeHandle;
 use base::time::Duration;
 use bytes::Bytes;
@@ -49,17 +49,11 @@ pub enum KeyChanges {
 
 impl NodeHandle {
     pub async fn key(&self, key: Key, consistency: Consistency) -> ServiceResult<KeyView> {
-        match self.request(Request::GetKey { key, consistency }).await? {
-            Reply::Key(view) => Ok(*view),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::GetKey { key, consistency }).await?, Reply::Key(view) => *view)
     }
 
     pub async fn keys(&self, query: KeyQuery, consistency: Consistency) -> ServiceResult<KeyPage> {
-        match self.request(Request::ListKeys { query, consistency }).await? {
-            Reply::Keys { keys, next, version } => Ok(KeyPage { keys, next, version }),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::ListKeys { query, consistency }).await?, Reply::Keys { keys, next, version } => KeyPage { keys, next, version })
     }
 
     pub async fn put_key(

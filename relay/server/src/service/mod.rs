@@ -44,3 +44,11 @@ fn unexpected_reply() -> RequestError {
         hint: "this is a bug in wordraft: please report it".to_owned(),
     }
 }
+
+/// Unpacks the one reply that a request can have.
+macro_rules! unpack {
+    ($reply:expr, $pattern:pat => $value:expr) => {
+        if let $pattern = $reply { Ok($value) } else { Err(super::unexpected_reply()) }
+    };
+}
+use unpack;

@@ -1,6 +1,6 @@
 //! Typed wrappers for a node's simple requests: members, texts, jobs, and the replicated state.
 
-use super::{ServiceResult, unexpected_reply};
+use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId, NodeId};
 use bytes::Bytes;
@@ -10,18 +10,12 @@ use raft::Index;
 
 impl NodeHandle {
     pub async fn cluster(&self) -> ServiceResult<ClusterView> {
-        match self.request(Request::Cluster).await? {
-            Reply::Cluster(view) => Ok(*view),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::Cluster).await?, Reply::Cluster(view) => *view)
     }
 
     /// How each member that answers in time sees the cluster.
     pub async fn ask_members(&self) -> ServiceResult<Vec<MemberAnswer>> {
-        match self.request(Request::AskMembers).await? {
-            Reply::Answers(answers) => Ok(answers),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::AskMembers).await?, Reply::Answers(answers) => answers)
     }
 
     /// Returns when there is a new leader. `None`: the best other voter.
@@ -49,17 +43,11 @@ impl NodeHandle {
     }
 
     pub async fn documents(&self) -> ServiceResult<Vec<Document>> {
-        match self.request(Request::ListDocuments).await? {
-            Reply::Documents(documents) => Ok(documents),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::ListDocuments).await?, Reply::Documents(documents) => documents)
     }
 
     pub async fn document(&self, document: DocumentId) -> ServiceResult<Document> {
-        match self.request(Request::GetDocument { document }).await? {
-            Reply::Document(document) => Ok(*document),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::GetDocument { document }).await?, Reply::Document(document) => *document)
     }
 
     /// Deletes a text, and the results that were counted from it.
@@ -92,10 +80,7 @@ impl NodeHandle {
 
     /// A block of a text or of a table, verified.
     pub async fn read_block(&self, block: BlockRef) -> ServiceResult<Bytes> {
-        match self.request(Request::ReadBlock { block }).await? {
-            Reply::Block(bytes) => Ok(bytes),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::ReadBlock { block }).await?, Reply::Block(bytes) => bytes)
     }
 
     /// `job`: the id to use instead of a random one.
@@ -110,10 +95,7 @@ impl NodeHandle {
     }
 
     pub async fn jobs(&self) -> ServiceResult<Vec<Job>> {
-        match self.request(Request::ListJobs).await? {
-            Reply::Jobs(jobs) => Ok(jobs),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::ListJobs).await?, Reply::Jobs(jobs) => jobs)
     }
 
     pub async fn job(&self, job: JobId) -> ServiceResult<Job> {
@@ -136,16 +118,10 @@ impl NodeHandle {
 
     /// A linearizable snapshot of the state, and the index of its last applied entry.
     pub async fn take_state(&self) -> ServiceResult<(Index, Bytes)> {
-        match self.request(Request::TakeState).await? {
-            Reply::State { applied, snapshot } => Ok((applied, snapshot)),
-            _ => Err(unexpected_reply()),
-        }
+        unpack!(self.request(Request::TakeState).await?, Reply::State { applied, snapshot } => (applied, snapshot))
     }
 }
 
 fn expect_job(reply: Reply) -> ServiceResult<Job> {
-    match reply {
-        Reply::Job(job) => Ok(*job),
-        _ => Err(unexpected_reply()),
-    }
+    unpack!(reply, Reply::Job(job) => *job)
 }

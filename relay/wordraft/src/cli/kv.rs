@@ -177,7 +177,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 }
 
 fn consistency(request: Request, stale: bool) -> Request {
-    if stale { request.query(&[("consistency", "stale")]) } else { request }
+    request.query(&[("consistency", if stale { "stale" } else { "linearizable" })])
 }
 
 async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Result<(), Failure> {

@@ -47,14 +47,20 @@ async fn a_watch_and_an_upload_leave_a_relay_that_hangs() {
 async fn watches_end_without_a_leader_unless_they_are_stale() {
     let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
     let room = machines[0].room();
-    let mut stream = room.request(reqwest::Method::GET, "keys/events").send().await.unwrap();
+    let open = async |path| room.request(reqwest::Method::GET, path).send().await.unwrap();
+    let mut stream = open("keys/events").await;
     machines[1..].iter_mut().for_each(|machine| machine.process().kill());
     let ended = async { while stream.chunk().await.unwrap().is_some() {} };
     tokio::time::timeout(TIMEOUT, ended).await.expect("the stream ends");
-    for path in ["keys/changes?after=1&wait=1", "keys/events?after=1"] {
+    for path in [
+        "keys/changes?after=1&wait=1",
+        "keys/events?after=1",
+        "kv?watch=true&after=0&consistency=linearizable",
+    ] {
         assert_eq!(room.get(path).await.unwrap().json()["error"]["code"], "no_quorum", "{path}");
     }
     assert_eq!(room.get("keys/changes?after=1&wait=1&consistency=stale").await.unwrap().status, 200);
+    assert_eq!(open("kv?watch=true&after=0").await.status(), 200, "released clients resume like this");
 }
 
 #[test]

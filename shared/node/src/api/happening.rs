@@ -7,9 +7,13 @@ use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 
+/// The event `happened`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = Happened))]
 pub struct Happening {
+    /// When it happened.
     pub at: Time,
+    /// What happened: an object whose only property names the event, or just the name if there are no details.
     pub what: What,
 }
 

@@ -198,16 +198,22 @@ impl From<TroubleCode> for ProblemCode {
     }
 }
 
+/// The voters of the cluster, and how many failures it can tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct QuorumView {
+    /// The number of voting members.
     pub voters: u32,
+    /// The number of voters that are online.
     pub online: u32,
+    /// The number of voters that form a majority.
     pub needed: u32,
-    /// The number of further voters that can fail without losing the quorum or a part of a text.
+    /// How many more voters can fail before the quorum, or a part of a text, is lost.
     pub can_lose: u32,
-    /// The number of machines with online voters, and how many of them can fail in the worst case.
+    /// Machines with voters that are online.
     #[serde(default)]
     pub machines: u32,
+    /// How many of these machines can fail, in the worst case, before the quorum or a part of a text is lost.
     #[serde(default)]
     pub machines_can_lose: u32,
     /// A leader is known and a majority of the voters is online.

@@ -14,9 +14,11 @@ pub struct Quarantined(BTreeMap<NodeId, Quarantine>);
 
 /// Why a member is not trusted with tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = QuarantineView))]
 pub struct Quarantine {
-    /// The job in which it was outvoted.
+    /// The job in which it returned a wrong count.
     pub job: JobId,
+    /// When the quarantine began.
     pub since: Time,
 }
 

@@ -361,16 +361,17 @@ pub struct NodeStatus {
 
 /// Statistics of a member's block store since the member started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = StoreView))]
 pub struct StoreStatus {
-    /// Blocks read by the scrubber to verify their integrity.
+    /// Blocks verified by background scrubbing.
     pub scrubbed: u64,
     /// When the last full scrub finished.
     pub scrubbed_at: Option<Time>,
-    /// Damaged blocks found by scrubbing or any other read.
+    /// Blocks found damaged, by scrubbing or by any other read.
     pub damaged: u64,
     /// Damaged blocks that have been repaired.
     pub repaired: u64,
-    /// Free space in bytes, if a limit is known.
+    /// The remaining capacity in bytes; `null` if no limit is known.
     pub room: Option<u64>,
 }
 

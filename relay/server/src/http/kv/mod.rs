@@ -17,8 +17,8 @@ use crate::service::{KeyConflict, KeyPage, KeyPut};
 use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
+use axum::extract::FromRequestParts;
 use axum::extract::rejection::BytesRejection;
-use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -233,9 +233,9 @@ pub struct ListParameters {
     values: bool,
     /// `linearizable` sees every acknowledged change. `stale` reads this node's own copy, even without a quorum
     #[param(inline)]
-    #[serde(default)]
-    consistency: Consistency,
-    /// Respond as `GET keys/events` does, instead of listing the keys
+    consistency: Option<Consistency>,
+    /// Respond as `GET keys/events` does, instead of listing the keys. The stream stays open without a leader, unless
+    /// `consistency=linearizable` is given
     #[serde(default)]
     watch: bool,
     /// With `watch`: report changes after this version. `Last-Event-ID` takes precedence
@@ -262,7 +262,6 @@ pub struct ListParameters {
 )]
 pub async fn list(
     access: Access,
-    State(state): State<Shared>,
     Query(parameters): Query<ListParameters>,
     headers: HeaderMap,
 ) -> ApiResult<Response> {
@@ -273,11 +272,11 @@ pub async fn list(
         return Err(ApiError::bad_request(message).hint("use the cursor to get the next page"));
     }
     check_prefix(&prefix)?;
+    // Released clients watch without this parameter, and would give up if the stream kept ending.
+    let (needs_leader, consistency) = (consistency.is_some(), consistency.unwrap_or_default());
     if watch {
         let after = last_event(&headers)?.or(after);
-        // Released clients use this route, and give up if it keeps failing. Beside a sole relay, no change can happen unseen.
-        let is_sole_relay = state.hub.as_ref().is_some_and(|hub| hub.addresses().is_empty());
-        return watch::stream(access.node, prefix, values, consistency, after, !is_sole_relay).await;
+        return watch::stream(access.node, prefix, values, consistency, after, needs_leader).await;
     }
     let query = KeyQuery { prefix, after: cursor, limit, values };
     let KeyPage { keys, next, version } = access.node.keys(query, consistency).await?;
