@@ -3,6 +3,7 @@
 use super::frames::{self, Claim, Class, Frame, Kind, Refusal};
 use super::identity::{Nonce, Proof, PublicKey, RoomToken};
 use super::invitation::Credential;
+use super::version3;
 use crate::program::{Level, Program};
 use base::ids::{ClusterId, NodeId};
 use serde::{Deserialize, Serialize};
@@ -39,31 +40,32 @@ pub struct Profile {
 #[derive(Serialize, Deserialize)]
 pub enum RelayFrame {
     Challenge { nonce: Nonce },
-    Welcome(Welcome),
+    Welcome(Welcome<Profile>),
     Founded,
     Refused(Refusal),
     Deliver { from: NodeId, frame: Frame },
-    Presence(Presence),
+    Presence(Presence<Profile>),
 }
 
+/// Version 3 has this and the next two types, too, with its own profile `P`.
 #[derive(Serialize, Deserialize)]
-pub struct Welcome {
+pub struct Welcome<P> {
     node: NodeId,
     cluster: ClusterId,
     founder: bool,
-    present: Vec<Peer>,
+    present: Vec<Peer<P>>,
 }
 
 #[derive(Serialize, Deserialize)]
-pub struct Peer {
+pub struct Peer<P> {
     node: NodeId,
-    profile: Profile,
+    profile: P,
 }
 
 #[derive(Serialize, Deserialize)]
-pub enum Presence {
-    Joined(Peer),
-    Changed(Peer),
+pub enum Presence<P> {
+    Joined(Peer<P>),
+    Changed(Peer<P>),
     Left(NodeId),
 }
 
@@ -85,24 +87,58 @@ impl From<Profile> for frames::Profile {
     }
 }
 
-impl From<frames::Peer> for Peer {
-    fn from(frames::Peer { node, profile }: frames::Peer) -> Peer {
+impl<P: From<frames::Profile>> From<frames::Peer> for Peer<P> {
+    fn from(frames::Peer { node, profile }: frames::Peer) -> Peer<P> {
         Peer { node, profile: profile.into() }
     }
 }
 
-impl From<Peer> for frames::Peer {
-    fn from(Peer { node, profile }: Peer) -> frames::Peer {
+impl<P: Into<frames::Profile>> From<Peer<P>> for frames::Peer {
+    fn from(Peer { node, profile }: Peer<P>) -> frames::Peer {
         frames::Peer { node, profile: profile.into() }
+    }
+}
+
+impl<P: From<frames::Profile>> From<frames::Welcome> for Welcome<P> {
+    fn from(welcome: frames::Welcome) -> Welcome<P> {
+        let frames::Welcome { node, cluster, founder, reserved: _, follows: _, present } = welcome;
+        Welcome { node, cluster, founder, present: present.into_iter().map(Peer::from).collect() }
+    }
+}
+
+impl<P: Into<frames::Profile>> From<Welcome<P>> for frames::Welcome {
+    fn from(Welcome { node, cluster, founder, present }: Welcome<P>) -> frames::Welcome {
+        let present = present.into_iter().map(frames::Peer::from).collect();
+        // Old relays never reassign a room.
+        frames::Welcome { node, cluster, founder, reserved: true, follows: None, present }
+    }
+}
+
+impl<P: From<frames::Profile>> From<frames::Presence> for Presence<P> {
+    fn from(presence: frames::Presence) -> Presence<P> {
+        match presence {
+            frames::Presence::Joined(peer) => Presence::Joined(peer.into()),
+            frames::Presence::Changed(peer) => Presence::Changed(peer.into()),
+            frames::Presence::Left(node) => Presence::Left(node),
+        }
+    }
+}
+
+impl<P: Into<frames::Profile>> From<Presence<P>> for frames::Presence {
+    fn from(presence: Presence<P>) -> frames::Presence {
+        match presence {
+            Presence::Joined(peer) => frames::Presence::Joined(peer.into()),
+            Presence::Changed(peer) => frames::Presence::Changed(peer.into()),
+            Presence::Left(node) => frames::Presence::Left(node),
+        }
     }
 }
 
 impl From<frames::ClientFrame> for ClientFrame {
     fn from(frame: frames::ClientFrame) -> ClientFrame {
         match frame {
-            frames::ClientFrame::Hello(frames::Hello {
-                public_key, proof, token, claim, profile, ..
-            }) => {
+            frames::ClientFrame::Hello(hello) => {
+                let frames::Hello { public_key, proof, token, claim, profile, .. } = hello;
                 let claim = match claim {
                     Claim::Successor { cluster, .. } => Claim::Member(cluster),
                     claim => claim,
@@ -131,14 +167,8 @@ impl From<ClientFrame> for frames::ClientFrame {
             ClientFrame::Hello(Hello { public_key, proof, token, claim, profile }) => {
                 let (token, profile) = (token.map(Credential::Member), profile.into());
                 let attempt = frames::Attempt::default();
-                frames::ClientFrame::Hello(frames::Hello {
-                    public_key,
-                    proof,
-                    token,
-                    claim,
-                    profile,
-                    attempt,
-                })
+                let hello = frames::Hello { public_key, proof, token, claim, profile, attempt };
+                frames::ClientFrame::Hello(hello)
             }
             ClientFrame::Send { to, class, frame } => frames::ClientFrame::Send { to, class, frame },
             ClientFrame::Founded => frames::ClientFrame::Founded,
@@ -151,41 +181,11 @@ impl From<frames::RelayFrame> for RelayFrame {
     fn from(frame: frames::RelayFrame) -> RelayFrame {
         match frame {
             frames::RelayFrame::Challenge { nonce } => RelayFrame::Challenge { nonce },
-            frames::RelayFrame::Welcome(frames::Welcome {
-                node,
-                cluster,
-                founder,
-                reserved: _,
-                follows: _,
-                present,
-            }) => {
-                let present = present.into_iter().map(Peer::from).collect();
-                RelayFrame::Welcome(Welcome { node, cluster, founder, present })
-            }
+            frames::RelayFrame::Welcome(welcome) => RelayFrame::Welcome(welcome.into()),
             frames::RelayFrame::Founded => RelayFrame::Founded,
-            // This refusal also tells the user to update one side.
-            frames::RelayFrame::Refused(Refusal::Level { .. }) => {
-                RelayFrame::Refused(Refusal::Version { relay: super::SESSION_VERSION, node: VERSION })
-            }
-            frames::RelayFrame::Refused(Refusal::OnlyWatches | Refusal::Expired { .. }) => {
-                RelayFrame::Refused(Refusal::WrongSecret)
-            }
-            frames::RelayFrame::Refused(Refusal::InUse { .. }) => {
-                RelayFrame::Refused(Refusal::AlreadyConnected)
-            }
-            frames::RelayFrame::Refused(Refusal::Deserted | Refusal::Outnumbered { .. }) => {
-                RelayFrame::Refused(Refusal::Founding)
-            }
-            frames::RelayFrame::Refused(refusal @ Refusal::Blocked) => {
-                RelayFrame::Refused(Refusal::Protocol { reason: refusal.to_string() })
-            }
-            frames::RelayFrame::Refused(refusal) => RelayFrame::Refused(refusal),
+            frames::RelayFrame::Refused(refusal) => RelayFrame::Refused(known_refusal(refusal)),
             frames::RelayFrame::Deliver { from, frame } => RelayFrame::Deliver { from, frame },
-            frames::RelayFrame::Presence(presence) => RelayFrame::Presence(match presence {
-                frames::Presence::Joined(peer) => Presence::Joined(peer.into()),
-                frames::Presence::Changed(peer) => Presence::Changed(peer.into()),
-                frames::Presence::Left(node) => Presence::Left(node),
-            }),
+            frames::RelayFrame::Presence(presence) => RelayFrame::Presence(presence.into()),
             frames::RelayFrame::Succeeded { cluster, .. } => {
                 RelayFrame::Refused(Refusal::OtherCluster { node: cluster, room: cluster })
             }
@@ -199,27 +199,22 @@ impl From<RelayFrame> for frames::RelayFrame {
     fn from(frame: RelayFrame) -> frames::RelayFrame {
         match frame {
             RelayFrame::Challenge { nonce } => frames::RelayFrame::Challenge { nonce },
-            RelayFrame::Welcome(Welcome { node, cluster, founder, present }) => {
-                let present = present.into_iter().map(frames::Peer::from).collect();
-                // Old relays never reassign a room.
-                let reserved = true;
-                frames::RelayFrame::Welcome(frames::Welcome {
-                    node,
-                    cluster,
-                    founder,
-                    reserved,
-                    follows: None,
-                    present,
-                })
-            }
+            RelayFrame::Welcome(welcome) => frames::RelayFrame::Welcome(welcome.into()),
             RelayFrame::Founded => frames::RelayFrame::Founded,
             RelayFrame::Refused(refusal) => frames::RelayFrame::Refused(refusal),
             RelayFrame::Deliver { from, frame } => frames::RelayFrame::Deliver { from, frame },
-            RelayFrame::Presence(presence) => frames::RelayFrame::Presence(match presence {
-                Presence::Joined(peer) => frames::Presence::Joined(peer.into()),
-                Presence::Changed(peer) => frames::Presence::Changed(peer.into()),
-                Presence::Left(node) => frames::Presence::Left(node),
-            }),
+            RelayFrame::Presence(presence) => frames::RelayFrame::Presence(presence.into()),
         }
+    }
+}
+
+/// Replaces a refusal that this version lacks.
+fn known_refusal(refusal: Refusal) -> Refusal {
+    match refusal {
+        // This refusal also tells the user to update one side.
+        Refusal::Level { .. } => Refusal::Version { relay: super::SESSION_VERSION, node: VERSION },
+        Refusal::OnlyWatches | Refusal::Expired { .. } => Refusal::WrongSecret,
+        Refusal::Deserted => Refusal::Founding,
+        refusal => version3::known_refusal(refusal),
     }
 }

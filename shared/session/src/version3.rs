@@ -3,6 +3,7 @@
 use super::frames::{self, Claim, Class, Frame, Kind, Refusal};
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::Credential;
+use super::version2::{Presence, Welcome};
 use crate::program::{Level, Program};
 use base::ids::{ClusterId, NodeId};
 use raft::Position;
@@ -48,33 +49,12 @@ pub struct Profile {
 #[derive(Serialize, Deserialize)]
 pub enum RelayFrame {
     Challenge { nonce: Nonce },
-    Welcome(Welcome),
+    Welcome(Welcome<Profile>),
     Founded,
     Refused(Refusal),
     Deliver { from: NodeId, frame: Frame },
-    Presence(Presence),
+    Presence(Presence<Profile>),
     Succeeded { cluster: ClusterId, by: NodeId },
-}
-
-#[derive(Serialize, Deserialize)]
-pub struct Welcome {
-    node: NodeId,
-    cluster: ClusterId,
-    founder: bool,
-    present: Vec<Peer>,
-}
-
-#[derive(Serialize, Deserialize)]
-pub struct Peer {
-    node: NodeId,
-    profile: Profile,
-}
-
-#[derive(Serialize, Deserialize)]
-pub enum Presence {
-    Joined(Peer),
-    Changed(Peer),
-    Left(NodeId),
 }
 
 impl From<frames::Profile> for Profile {
@@ -114,24 +94,13 @@ impl From<Profile> for frames::Profile {
     }
 }
 
-impl From<frames::Peer> for Peer {
-    fn from(frames::Peer { node, profile }: frames::Peer) -> Peer {
-        Peer { node, profile: profile.into() }
-    }
-}
-
-impl From<Peer> for frames::Peer {
-    fn from(Peer { node, profile }: Peer) -> frames::Peer {
-        frames::Peer { node, profile: profile.into() }
-    }
-}
-
 impl From<frames::ClientFrame> for ClientFrame {
     fn from(frame: frames::ClientFrame) -> ClientFrame {
         match frame {
-            frames::ClientFrame::Hello(frames::Hello {
-                public_key, proof, token, claim, profile, ..
-            }) => ClientFrame::Hello(Hello { public_key, proof, token, claim, profile: profile.into() }),
+            frames::ClientFrame::Hello(hello) => {
+                let frames::Hello { public_key, proof, token, claim, profile, .. } = hello;
+                ClientFrame::Hello(Hello { public_key, proof, token, claim, profile: profile.into() })
+            }
             frames::ClientFrame::Send { to, class, frame } => ClientFrame::Send { to, class, frame },
             frames::ClientFrame::Founded => ClientFrame::Founded,
             frames::ClientFrame::Profile(profile) => ClientFrame::Profile(profile.into()),
@@ -150,14 +119,8 @@ impl From<ClientFrame> for frames::ClientFrame {
             ClientFrame::Hello(Hello { public_key, proof, token, claim, profile }) => {
                 let profile = profile.into();
                 let attempt = frames::Attempt::default();
-                frames::ClientFrame::Hello(frames::Hello {
-                    public_key,
-                    proof,
-                    token,
-                    claim,
-                    profile,
-                    attempt,
-                })
+                let hello = frames::Hello { public_key, proof, token, claim, profile, attempt };
+                frames::ClientFrame::Hello(hello)
             }
             ClientFrame::Send { to, class, frame } => frames::ClientFrame::Send { to, class, frame },
             ClientFrame::Founded => frames::ClientFrame::Founded,
@@ -173,34 +136,11 @@ impl From<frames::RelayFrame> for RelayFrame {
     fn from(frame: frames::RelayFrame) -> RelayFrame {
         match frame {
             frames::RelayFrame::Challenge { nonce } => RelayFrame::Challenge { nonce },
-            frames::RelayFrame::Welcome(frames::Welcome {
-                node,
-                cluster,
-                founder,
-                reserved: _,
-                follows: _,
-                present,
-            }) => {
-                let present = present.into_iter().map(Peer::from).collect();
-                RelayFrame::Welcome(Welcome { node, cluster, founder, present })
-            }
+            frames::RelayFrame::Welcome(welcome) => RelayFrame::Welcome(welcome.into()),
             frames::RelayFrame::Founded => RelayFrame::Founded,
-            frames::RelayFrame::Refused(Refusal::InUse { .. }) => {
-                RelayFrame::Refused(Refusal::AlreadyConnected)
-            }
-            frames::RelayFrame::Refused(Refusal::Outnumbered { .. }) => {
-                RelayFrame::Refused(Refusal::Founding)
-            }
-            frames::RelayFrame::Refused(refusal @ Refusal::Blocked) => {
-                RelayFrame::Refused(Refusal::Protocol { reason: refusal.to_string() })
-            }
-            frames::RelayFrame::Refused(refusal) => RelayFrame::Refused(refusal),
+            frames::RelayFrame::Refused(refusal) => RelayFrame::Refused(known_refusal(refusal)),
             frames::RelayFrame::Deliver { from, frame } => RelayFrame::Deliver { from, frame },
-            frames::RelayFrame::Presence(presence) => RelayFrame::Presence(match presence {
-                frames::Presence::Joined(peer) => Presence::Joined(peer.into()),
-                frames::Presence::Changed(peer) => Presence::Changed(peer.into()),
-                frames::Presence::Left(node) => Presence::Left(node),
-            }),
+            frames::RelayFrame::Presence(presence) => RelayFrame::Presence(presence.into()),
             frames::RelayFrame::Succeeded { cluster, by } => RelayFrame::Succeeded { cluster, by },
             // Old members never request a reservation, and know by then that the room is founded. The broker sends them no `Relays`.
             frames::RelayFrame::Reserved | frames::RelayFrame::Relays(_) => RelayFrame::Founded,
@@ -212,29 +152,23 @@ impl From<RelayFrame> for frames::RelayFrame {
     fn from(frame: RelayFrame) -> frames::RelayFrame {
         match frame {
             RelayFrame::Challenge { nonce } => frames::RelayFrame::Challenge { nonce },
-            RelayFrame::Welcome(Welcome { node, cluster, founder, present }) => {
-                let present = present.into_iter().map(frames::Peer::from).collect();
-                // Old relays never reassign a room.
-                let reserved = true;
-                frames::RelayFrame::Welcome(frames::Welcome {
-                    node,
-                    cluster,
-                    founder,
-                    reserved,
-                    follows: None,
-                    present,
-                })
-            }
+            RelayFrame::Welcome(welcome) => frames::RelayFrame::Welcome(welcome.into()),
             RelayFrame::Founded => frames::RelayFrame::Founded,
             RelayFrame::Refused(refusal) => frames::RelayFrame::Refused(refusal),
             RelayFrame::Deliver { from, frame } => frames::RelayFrame::Deliver { from, frame },
-            RelayFrame::Presence(presence) => frames::RelayFrame::Presence(match presence {
-                Presence::Joined(peer) => frames::Presence::Joined(peer.into()),
-                Presence::Changed(peer) => frames::Presence::Changed(peer.into()),
-                Presence::Left(node) => frames::Presence::Left(node),
-            }),
+            RelayFrame::Presence(presence) => frames::RelayFrame::Presence(presence.into()),
             RelayFrame::Succeeded { cluster, by } => frames::RelayFrame::Succeeded { cluster, by },
         }
+    }
+}
+
+/// Replaces a refusal that this version lacks.
+pub fn known_refusal(refusal: Refusal) -> Refusal {
+    match refusal {
+        Refusal::InUse { .. } => Refusal::AlreadyConnected,
+        Refusal::Outnumbered { .. } => Refusal::Founding,
+        Refusal::Blocked => Refusal::Protocol { reason: refusal.to_string() },
+        refusal => refusal,
     }
 }
 
