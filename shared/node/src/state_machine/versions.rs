@@ -45,18 +45,18 @@ impl State {
     /// Encodes a snapshot in the version of the cluster's level.
     pub fn encode(&self) -> Vec<u8> {
         match self.programs.level() {
-            Level::FIRST => version5::encode(self),
-            Level::PROGRAMS => version6::encode(self),
-            Level::SEQUENCES => version7::encode(self),
+            Level::FIRST => earlier::encode_5(self),
+            Level::PROGRAMS => earlier::encode_6(self),
+            Level::SEQUENCES => earlier::encode_7(self),
             level => codec::encode(version(level), self),
         }
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Result<State, DecodeError> {
         match known(*bytes.first().ok_or(DecodeError::Empty)?)? {
-            version5::VERSION => version5::decode(bytes),
-            version6::VERSION => version6::decode(bytes),
-            version7::VERSION => version7::decode(bytes),
+            5 => earlier::decode_5(bytes),
+            6 => earlier::decode_6(bytes),
+            7 => earlier::decode_7(bytes),
             theirs => {
                 let state: State = codec::decode(theirs, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
                 // At another level it would be written in another version.
@@ -102,180 +102,14 @@ impl From<StoredOrigin> for Origin {
     }
 }
 
-/// Snapshots as wordraft 0.1.0 writes them. Frozen.
-mod version5 {
-    use super::version6::{Job, jobs, jobs_without_kinds};
+/// Snapshots of the versions 5 to 7. Frozen.
+///
+/// Each version only adds fields at the ends of records. Postcard writes a struct or a tuple as its fields, so the versions share
+/// their types.
+mod earlier {
     use crate::block::BlockRef;
-    use crate::state_machine::quarantine::Quarantined;
-    use crate::state_machine::{self, Key, MemberRecord, Sessions, State, Version};
-    use crate::steps::{Map, map_of};
-    use base::codec::{self, DecodeError};
-    use base::ids::{DocumentId, JobId, NodeId};
-    use base::limits;
-    use base::time::Time;
-    use bytes::Bytes;
-    use serde::Deserialize;
-    use std::collections::BTreeMap;
-
-    pub const VERSION: u8 = 5;
-
-    #[derive(Deserialize)]
-    struct Snapshot {
-        documents: Vec<(DocumentId, Document)>,
-        removed: Map<DocumentId, Time>,
-        jobs: Vec<(JobId, Job)>,
-        members: BTreeMap<NodeId, MemberRecord>,
-        quarantined: Quarantined,
-        keys: Keys,
-        sessions: Sessions,
-        now: Time,
-    }
-
-    #[derive(Deserialize)]
-    struct Keys {
-        entries: Vec<(Key, Entry)>,
-        version: Version,
-    }
-
-    #[derive(Deserialize)]
-    struct Entry {
-        value: Bytes,
-        version: Version,
-        expires_at: Option<Time>,
-    }
-
-    impl From<Keys> for state_machine::Keys {
-        fn from(Keys { entries, version }: Keys) -> state_machine::Keys {
-            let entries = entries.into_iter().map(|(key, Entry { value, version, expires_at })| {
-                (key, state_machine::Entry { value, version, expires_at, flags: 0, by: None })
-            });
-            state_machine::Keys::of(map_of(entries), version)
-        }
-    }
-
-    #[derive(Deserialize)]
-    struct Document {
-        id: DocumentId,
-        name: String,
-        bytes: u64,
-        blocks: Vec<BlockRef>,
-        added_at: Time,
-        expires_at: Option<Time>,
-    }
-
-    impl From<Document> for state_machine::Document {
-        fn from(document: Document) -> state_machine::Document {
-            let Document { id, name, bytes, blocks, added_at, expires_at } = document;
-            state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin: None, by: None }
-        }
-    }
-
-    pub fn encode(state: &State) -> Vec<u8> {
-        let State { documents, removed, jobs, members, quarantined, keys, sessions, now, .. } = state;
-        let documents: Vec<_> =
-            documents.iter().map(|(id, document)| (id, document.without_origin())).collect();
-        let entries: Vec<_> =
-            keys.entries().iter().map(|(key, entry)| (key, entry.without_flags())).collect();
-        let (keys, jobs) = ((entries, keys.version()), jobs_without_kinds(jobs));
-        codec::encode(VERSION, &(documents, removed, jobs, members, quarantined, keys, sessions, now))
-    }
-
-    pub fn decode(bytes: &[u8]) -> Result<State, DecodeError> {
-        let Snapshot { documents, removed, jobs, members, quarantined, keys, sessions, now } =
-            codec::decode(VERSION, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
-        let documents = map_of(documents.into_iter().map(|(id, document)| (id, document.into())));
-        let (jobs, keys) = (self::jobs(jobs), keys.into());
-        let rest = State::default();
-        Ok(State { documents, removed, jobs, members, quarantined, keys, sessions, now, ..rest })
-    }
-}
-
-/// Snapshots of [`Level::PROGRAMS`], in which every job counts words. Frozen.
-mod version6 {
-    use super::version7::{Document, Keys, documents, documents_without_authors, keys_without_authors};
-    use crate::state_machine::quarantine::Quarantined;
     use crate::state_machine::{
-        self, JobKind, JobOptions, JobState, MemberRecord, Programs, Sessions, State,
-    };
-    use crate::steps::{Map, map_of};
-    use base::codec::{self, DecodeError};
-    use base::ids::{DocumentId, JobId, NodeId};
-    use base::limits;
-    use base::time::Time;
-    use serde::{Deserialize, Serialize};
-    use std::collections::BTreeMap;
-
-    pub const VERSION: u8 = 6;
-
-    #[derive(Deserialize)]
-    struct Snapshot {
-        documents: Vec<(DocumentId, Document)>,
-        removed: Map<DocumentId, Time>,
-        jobs: Vec<(JobId, Job)>,
-        members: BTreeMap<NodeId, MemberRecord>,
-        quarantined: Quarantined,
-        keys: Keys,
-        sessions: Sessions,
-        now: Time,
-        programs: Programs,
-    }
-
-    #[derive(Deserialize)]
-    pub struct Job {
-        id: JobId,
-        documents: Vec<DocumentId>,
-        options: JobOptions,
-        submitted_at: Time,
-        state: JobState,
-    }
-
-    pub fn jobs(jobs: Vec<(JobId, Job)>) -> Map<JobId, state_machine::Job> {
-        let job = |(_, Job { id, documents, options, submitted_at, state })| {
-            let kind = JobKind::Words;
-            (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
-        };
-        map_of(jobs.into_iter().map(job))
-    }
-
-    pub fn jobs_without_kinds(jobs: &BTreeMap<JobId, state_machine::Job>) -> impl Serialize {
-        jobs.iter().map(|(id, job)| (*id, job.without_kind())).collect::<Vec<_>>()
-    }
-
-    pub fn encode(state: &State) -> Vec<u8> {
-        let State {
-            documents,
-            removed,
-            jobs,
-            members,
-            quarantined,
-            keys,
-            sessions,
-            now,
-            programs,
-            fields: _,
-            policies: _,
-        } = state;
-        let (documents, jobs) = (documents_without_authors(documents), jobs_without_kinds(jobs));
-        let keys = keys_without_authors(keys);
-        let snapshot = (documents, removed, jobs, members, quarantined, keys, sessions, now, programs);
-        codec::encode(VERSION, &snapshot)
-    }
-
-    pub fn decode(bytes: &[u8]) -> Result<State, DecodeError> {
-        let Snapshot { documents, removed, jobs, members, quarantined, keys, sessions, now, programs } =
-            codec::decode(VERSION, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
-        let (documents, jobs, keys) = (self::documents(documents), self::jobs(jobs), keys.into());
-        let rest = State::default();
-        Ok(State { documents, removed, jobs, members, quarantined, keys, sessions, now, programs, ..rest })
-    }
-}
-
-/// Snapshots of [`Level::SEQUENCES`], in which nothing has an author. Frozen.
-mod version7 {
-    use crate::block::BlockRef;
-    use crate::state_machine::quarantine::Quarantined;
-    use crate::state_machine::{
-        self, Fields, JobKind, JobOptions, JobState, Key, MemberRecord, Origin, Programs, Sessions, State,
+        self, JobKind, JobOptions, JobState, Key, Keys, MemberRecord, Origin, Quarantined, Sessions, State,
         Version,
     };
     use crate::steps::{Map, map_of};
@@ -287,137 +121,156 @@ mod version7 {
     use serde::{Deserialize, Serialize};
     use std::collections::BTreeMap;
 
-    pub const VERSION: u8 = 7;
+    /// As wordraft 0.1.0 writes it.
+    type Version5 = Snapshot<Absent, Absent, Absent>;
+    /// At [`Level::PROGRAMS`](super::Level::PROGRAMS), where every job counts words. The programs follow it.
+    type Version6 = Snapshot<Option<Origin>, Absent, u32>;
+    /// At [`Level::SEQUENCES`](super::Level::SEQUENCES), where nothing has an author. The programs and the fields follow it.
+    type Version7 = Snapshot<Option<Origin>, JobKind, u32>;
 
+    /// The parameters are the types of a document's origin, a job's kind and a key's flags.
     #[derive(Deserialize)]
-    struct Snapshot {
-        documents: Vec<(DocumentId, Document)>,
+    struct Snapshot<O, K, F> {
+        documents: Vec<(DocumentId, Document<O>)>,
         removed: Map<DocumentId, Time>,
-        jobs: Vec<(JobId, Job)>,
+        jobs: Vec<(JobId, Job<K>)>,
         members: BTreeMap<NodeId, MemberRecord>,
         quarantined: Quarantined,
-        keys: Keys,
+        keys: (Vec<(Key, Entry<F>)>, Version),
         sessions: Sessions,
         now: Time,
-        programs: Programs,
-        fields: Fields,
     }
 
     #[derive(Deserialize)]
-    pub struct Document {
+    struct Document<O> {
         id: DocumentId,
         name: String,
         bytes: u64,
         blocks: Vec<BlockRef>,
         added_at: Time,
         expires_at: Option<Time>,
-        origin: Option<Origin>,
+        origin: O,
     }
 
     #[derive(Deserialize)]
-    struct Job {
+    struct Job<K> {
         id: JobId,
         documents: Vec<DocumentId>,
         options: JobOptions,
         submitted_at: Time,
         state: JobState,
-        kind: JobKind,
+        kind: K,
     }
 
     #[derive(Deserialize)]
-    pub struct Keys {
-        entries: Vec<(Key, Entry)>,
-        version: Version,
-    }
-
-    #[derive(Deserialize)]
-    struct Entry {
+    struct Entry<F> {
         value: Bytes,
         version: Version,
         expires_at: Option<Time>,
-        flags: u32,
+        flags: F,
     }
 
-    impl From<Keys> for state_machine::Keys {
-        fn from(Keys { entries, version }: Keys) -> state_machine::Keys {
-            let entry = |(key, Entry { value, version, expires_at, flags })| {
-                (key, state_machine::Entry { value, version, expires_at, flags, by: None })
-            };
-            state_machine::Keys::of(map_of(entries.into_iter().map(entry)), version)
+    /// A field that a version lacks. It takes no bytes.
+    #[derive(Deserialize)]
+    struct Absent;
+
+    impl From<Absent> for Option<Origin> {
+        fn from(_: Absent) -> Option<Origin> {
+            None
         }
     }
 
-    pub fn keys_without_authors(keys: &state_machine::Keys) -> impl Serialize {
+    impl From<Absent> for JobKind {
+        fn from(_: Absent) -> JobKind {
+            JobKind::Words
+        }
+    }
+
+    impl From<Absent> for u32 {
+        fn from(_: Absent) -> u32 {
+            0
+        }
+    }
+
+    pub fn decode_5(bytes: &[u8]) -> Result<State, DecodeError> {
+        codec::decode(5, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX).map(Version5::into_state)
+    }
+
+    pub fn decode_6(bytes: &[u8]) -> Result<State, DecodeError> {
+        let (snapshot, programs) = codec::decode(6, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
+        Ok(State { programs, ..Version6::into_state(snapshot) })
+    }
+
+    pub fn decode_7(bytes: &[u8]) -> Result<State, DecodeError> {
+        let (snapshot, programs, fields) = codec::decode(7, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
+        Ok(State { programs, fields, ..Version7::into_state(snapshot) })
+    }
+
+    impl<O: Into<Option<Origin>>, K: Into<JobKind>, F: Into<u32>> Snapshot<O, K, F> {
+        fn into_state(self) -> State {
+            let Snapshot { documents, removed, jobs, members, quarantined, keys, sessions, now } = self;
+            let documents = map_of(documents.into_iter().map(document));
+            let jobs = map_of(jobs.into_iter().map(job));
+            let keys = Keys::of(map_of(keys.0.into_iter().map(entry)), keys.1);
+            State { documents, removed, jobs, members, quarantined, keys, sessions, now, ..State::default() }
+        }
+    }
+
+    fn document(
+        (_, old): (DocumentId, Document<impl Into<Option<Origin>>>),
+    ) -> (DocumentId, state_machine::Document) {
+        let Document { id, name, bytes, blocks, added_at, expires_at, origin } = old;
+        let (origin, by) = (origin.into(), None);
+        (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by })
+    }
+
+    fn job((_, old): (JobId, Job<impl Into<JobKind>>)) -> (JobId, state_machine::Job) {
+        let Job { id, documents, options, submitted_at, state, kind } = old;
+        let (kind, by) = (kind.into(), None);
+        (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by })
+    }
+
+    fn entry((key, old): (Key, Entry<impl Into<u32>>)) -> (Key, state_machine::Entry) {
+        let Entry { value, version, expires_at, flags } = old;
+        (key, state_machine::Entry { value, version, expires_at, flags: flags.into(), by: None })
+    }
+
+    pub fn encode_5(state: &State) -> Vec<u8> {
+        let State { documents, removed, jobs, members, quarantined, keys, sessions, now, .. } = state;
+        let documents: Vec<_> =
+            documents.iter().map(|(id, document)| (id, document.without_origin())).collect();
+        let entries: Vec<_> =
+            keys.entries().iter().map(|(key, entry)| (key, entry.without_flags())).collect();
+        let (keys, jobs) = ((entries, keys.version()), jobs_without_kinds(jobs));
+        codec::encode(5, &(documents, removed, jobs, members, quarantined, keys, sessions, now))
+    }
+
+    pub fn encode_6(state: &State) -> Vec<u8> {
+        codec::encode(6, &without_authors(state, jobs_without_kinds(&state.jobs)))
+    }
+
+    pub fn encode_7(state: &State) -> Vec<u8> {
+        let jobs: Vec<_> = state.jobs.iter().map(|(id, job)| (*id, job.without_author())).collect();
+        codec::encode(7, &(without_authors(state, jobs), &state.fields))
+    }
+
+    /// What the versions 6 and 7 have in common.
+    fn without_authors(state: &State, jobs: impl Serialize) -> impl Serialize {
+        let State { documents, removed, members, quarantined, keys, sessions, now, programs, .. } = state;
+        let (documents, keys) = (documents_without_authors(documents), keys_without_authors(keys));
+        (documents, removed, jobs, members, quarantined, keys, sessions, now, programs)
+    }
+
+    fn documents_without_authors(all: &BTreeMap<DocumentId, state_machine::Document>) -> impl Serialize {
+        all.iter().map(|(id, document)| (*id, document.without_author())).collect::<Vec<_>>()
+    }
+
+    fn jobs_without_kinds(jobs: &BTreeMap<JobId, state_machine::Job>) -> impl Serialize {
+        jobs.iter().map(|(id, job)| (*id, job.without_kind())).collect::<Vec<_>>()
+    }
+
+    fn keys_without_authors(keys: &Keys) -> impl Serialize {
         let entries = keys.entries().iter().map(|(key, entry)| (key, entry.without_author()));
         (entries.collect::<Vec<_>>(), keys.version())
-    }
-
-    pub fn documents(documents: Vec<(DocumentId, Document)>) -> Map<DocumentId, state_machine::Document> {
-        let document = |(_, Document { id, name, bytes, blocks, added_at, expires_at, origin })| {
-            let by = None;
-            (id, state_machine::Document { id, name, bytes, blocks, added_at, expires_at, origin, by })
-        };
-        map_of(documents.into_iter().map(document))
-    }
-
-    pub fn documents_without_authors(
-        documents: &BTreeMap<DocumentId, state_machine::Document>,
-    ) -> impl Serialize {
-        documents.iter().map(|(id, document)| (*id, document.without_author())).collect::<Vec<_>>()
-    }
-
-    pub fn encode(state: &State) -> Vec<u8> {
-        let State {
-            documents,
-            removed,
-            jobs,
-            members,
-            quarantined,
-            keys,
-            sessions,
-            now,
-            programs,
-            fields,
-            policies: _,
-        } = state;
-        let documents = documents_without_authors(documents);
-        let jobs: Vec<_> = jobs.iter().map(|(id, job)| (*id, job.without_author())).collect();
-        let keys = keys_without_authors(keys);
-        let snapshot =
-            (documents, removed, jobs, members, quarantined, keys, sessions, now, programs, fields);
-        codec::encode(VERSION, &snapshot)
-    }
-
-    pub fn decode(bytes: &[u8]) -> Result<State, DecodeError> {
-        let Snapshot {
-            documents,
-            removed,
-            jobs,
-            members,
-            quarantined,
-            keys,
-            sessions,
-            now,
-            programs,
-            fields,
-        } = codec::decode(VERSION, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
-        let job = |(_, Job { id, documents, options, submitted_at, state, kind })| {
-            (id, state_machine::Job { id, documents, options, submitted_at, state, kind, by: None })
-        };
-        let (documents, jobs) = (self::documents(documents), map_of(jobs.into_iter().map(job)));
-        let keys = keys.into();
-        Ok(State {
-            documents,
-            removed,
-            jobs,
-            members,
-            quarantined,
-            keys,
-            sessions,
-            now,
-            programs,
-            fields,
-            ..State::default()
-        })
     }
 }
