@@ -6,7 +6,7 @@ use super::jobs::JobKind;
 use super::key::KeyEvent;
 use super::policies::{MemberPolicy, PolicyRecord};
 use super::records::Indexes;
-use super::sessions::{Admission, Call};
+use super::sessions::Call;
 use super::snapshot::{Encoder, Slot};
 use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
 use super::sums::{Fingerprint, Sums};
@@ -239,7 +239,7 @@ impl StateMachine {
         call: Call,
         change: impl FnOnce(&mut StateMachine) -> Result<Outcome, Rejection>,
     ) -> Result<Outcome, Rejection> {
-        if let Admission::Again(outcome) = self.state.sessions.admit(at, by, &call, &mut self.sums)? {
+        if let Some(outcome) = self.state.sessions.admit(at, by, &call, &mut self.sums)? {
             return Ok(outcome);
         }
         let outcome = change(self).unwrap_or_else(Outcome::Rejected);
@@ -364,16 +364,7 @@ impl StateMachine {
         if self.state.members.get(&node) == record.as_ref() {
             return Ok(());
         }
-        if let Some(record) = &record {
-            self.sums.add(Fingerprint::of("member", &node, record));
-        }
-        let before = match record {
-            Some(record) => self.state.members.insert(node, record),
-            None => self.state.members.remove(&node),
-        };
-        if let Some(before) = before {
-            self.sums.remove(Fingerprint::of("member", &node, &before));
-        }
+        self.sums.set("member", &mut self.state.members, node, record);
         changes.push(Change::MemberChanged(node));
         Ok(())
     }

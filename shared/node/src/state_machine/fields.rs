@@ -75,27 +75,26 @@ fn is_same(one: &str, other: &str) -> bool {
 
 /// Validates names and values. The error is a message for the user.
 pub fn check_fields(fields: &TextFields) -> Result<(), String> {
-    let invalid = |message: String| Err(message);
     if fields.len() > FIELDS_MAX {
-        return invalid(format!("a text has at most {FIELDS_MAX} fields: leave some out"));
+        return Err(format!("a text has at most {FIELDS_MAX} fields: leave some out"));
     }
     for (name, value) in fields {
         // These characters are operators and separators in conditions.
         let is_name = |c: char| !c.is_control() && !"=<>!&,".contains(c);
         if name.trim().is_empty() || name.trim() != name || !name.chars().all(is_name) {
-            return invalid(format!(
+            return Err(format!(
                 "\"{}\" cannot be the name of a field: it takes letters, digits, spaces and most signs, but none of = < > ! & and commas",
                 name.escape_debug()
             ));
         }
         if name.len() > FIELD_NAME_BYTES_MAX || value.len() > FIELD_VALUE_BYTES_MAX {
-            return invalid(format!(
+            return Err(format!(
                 "the name of a field has at most {FIELD_NAME_BYTES_MAX} bytes and its value {FIELD_VALUE_BYTES_MAX}: shorten \"{}\"",
                 name.escape_debug()
             ));
         }
         if value.chars().any(char::is_control) {
-            return invalid(format!(
+            return Err(format!(
                 "the value of \"{name}\" has control characters in it: write one line of text"
             ));
         }

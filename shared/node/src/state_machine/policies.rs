@@ -10,6 +10,8 @@ use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+const TABLE: &str = "policy";
+
 /// Without a policy, the leader decides whether a member votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -63,7 +65,7 @@ impl Policies {
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
-        self.iter().for_each(|(node, record)| sums.add(fingerprint(node, record)));
+        self.iter().for_each(|(node, record)| sums.add(Fingerprint::of(TABLE, &node, record)));
     }
 
     /// `None`: the leader decides again.
@@ -81,21 +83,8 @@ impl Policies {
             let max = limits::POLICIES_MAX;
             return Err(Rejection::Invalid(format!("{max} members have a policy, the limit: reset some")));
         }
-        if let Some(record) = &record {
-            sums.add(fingerprint(node, record));
-        }
-        let before = match record {
-            Some(record) => self.0.insert(node, record),
-            None => self.0.remove(&node),
-        };
-        if let Some(before) = before {
-            sums.remove(fingerprint(node, &before));
-        }
+        sums.set(TABLE, &mut self.0, node, record);
         changes.push(Change::PolicyChanged(node));
         Ok(())
     }
-}
-
-fn fingerprint(node: NodeId, record: &PolicyRecord) -> Fingerprint {
-    Fingerprint::of("policy", &node, record)
 }

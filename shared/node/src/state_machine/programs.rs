@@ -7,6 +7,8 @@ use base::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+const TABLE: &str = "program";
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Programs {
     level: Level,
@@ -29,7 +31,7 @@ impl Programs {
         if self.level > Level::FIRST {
             sums.add(level_fingerprint(self.level));
         }
-        self.of.iter().for_each(|(node, program)| sums.add(fingerprint(*node, program)));
+        self.of.iter().for_each(|(node, program)| sums.add(Fingerprint::of(TABLE, node, program)));
     }
 
     /// Ignores duplicate and delayed commands.
@@ -47,26 +49,12 @@ impl Programs {
 
     /// Does nothing at the first level, whose snapshots cannot store programs.
     pub(super) fn set(&mut self, node: NodeId, program: Option<Program>, sums: &mut Sums) {
-        if self.level < Level::PROGRAMS {
-            return;
-        }
-        if let Some(program) = &program {
-            sums.add(fingerprint(node, program));
-        }
-        let before = match program {
-            Some(program) => self.of.insert(node, program),
-            None => self.of.remove(&node),
-        };
-        if let Some(before) = before {
-            sums.remove(fingerprint(node, &before));
+        if self.level >= Level::PROGRAMS {
+            sums.set(TABLE, &mut self.of, node, program);
         }
     }
 }
 
 fn level_fingerprint(level: Level) -> Fingerprint {
     Fingerprint::of("level", &(), &level)
-}
-
-fn fingerprint(node: NodeId, program: &Program) -> Fingerprint {
-    Fingerprint::of("program", &node, program)
 }

@@ -50,13 +50,6 @@ struct Session {
     answers: BTreeMap<Sequence, Outcome>,
 }
 
-/// Whether a call is new or a duplicate.
-pub(super) enum Admission {
-    New,
-    /// It was already applied, with this outcome.
-    Again(Outcome),
-}
-
 const USE_GRAIN: Duration = Duration::from_secs(1);
 
 #[cfg(test)]
@@ -122,14 +115,15 @@ impl Sessions {
         self.last
     }
 
-    /// Rejects calls of unknown sessions, and calls outside the session's window.
+    /// Rejects calls of unknown sessions, and calls outside the session's window. Returns the outcome of a call that was already
+    /// applied.
     pub(super) fn admit(
         &mut self,
         at: Time,
         by: NodeId,
         call: &Call,
         sums: &mut Sums,
-    ) -> Result<Admission, Rejection> {
+    ) -> Result<Option<Outcome>, Rejection> {
         let id = call.session;
         let session = self.open.get_mut(&id).filter(|session| session.owner == by);
         let session = session.ok_or(Rejection::NoSession)?;
@@ -155,7 +149,7 @@ impl Sessions {
             sums.remove(answer_print(id, sequence, &outcome));
             self.answers -= 1;
         }
-        Ok(session.answers.get(&call.sequence).cloned().map_or(Admission::New, Admission::Again))
+        Ok(session.answers.get(&call.sequence).cloned())
     }
 
     pub(super) fn remember(&mut self, call: &Call, outcome: &Outcome, sums: &mut Sums) {

@@ -3,7 +3,9 @@
 use super::command::Rejection;
 use crate::program::Level;
 use base::codec;
+use base::ids::NodeId;
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 /// Prefixed to each hashed entry. It never changes, so that all releases compute the same digest.
 const DIGEST_VERSION: u8 = 5;
@@ -48,5 +50,25 @@ impl Sums {
     pub fn remove(&mut self, fingerprint: Fingerprint) {
         self.digest ^= fingerprint.hash;
         self.bytes -= fingerprint.bytes;
+    }
+
+    /// Sets or removes a member's entry in the table of this name, and updates the sums.
+    pub fn set<V: Serialize>(
+        &mut self,
+        name: &str,
+        map: &mut BTreeMap<NodeId, V>,
+        id: NodeId,
+        new: Option<V>,
+    ) {
+        let before = match new {
+            Some(new) => {
+                self.add(Fingerprint::of(name, &id, &new));
+                map.insert(id, new)
+            }
+            None => map.remove(&id),
+        };
+        if let Some(before) = before {
+            self.remove(Fingerprint::of(name, &id, &before));
+        }
     }
 }
