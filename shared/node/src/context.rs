@@ -9,6 +9,7 @@ use super::forwarding::Forwarding;
 use super::membership::machines::Machine;
 use super::membership::reservation::Reservation;
 use super::observe::names::LoggedMembers;
+use crate::program::{Level, Program};
 use crate::state_machine::{Author, Command, Indexes, State, StateMachine};
 use crate::wire::peer::{LostEntries, PeerMessage, Redundancy};
 use crate::wire::session::{Class, Profile};
@@ -159,6 +160,17 @@ impl Env {
         if node == self.me { Some(&self.profile) } else { self.peers.get(&node) }
     }
 
+    /// Whether another node is connected, and its program supports this level.
+    pub fn peer_speaks(&self, node: NodeId, level: Level) -> bool {
+        self.peers.get(&node).is_some_and(|profile| profile.program.speaks(level))
+    }
+
+    /// A node's program, from its profile or else from the replicated state.
+    pub fn program_of(&self, node: NodeId) -> Option<&Program> {
+        let said = self.profile_of(node).map(|profile| &profile.program);
+        said.or_else(|| self.machine.state().programs.get(node))
+    }
+
     /// A node's machine, from its profile or else from its member record.
     pub fn machine_of(&self, node: NodeId) -> Machine {
         let said = self.profile_of(node).map(|profile| (profile.kind, profile.domain));
@@ -293,6 +305,11 @@ impl Context<'_> {
 
     pub fn is_online(&self, node: NodeId) -> bool {
         node == self.me || self.peers.contains_key(&node)
+    }
+
+    /// The profile of a connected node, including this one.
+    pub fn profile_of(&self, node: NodeId) -> Option<&Profile> {
+        if node == self.me { Some(self.profile) } else { self.peers.get(&node) }
     }
 
     /// The cluster time: exact on the leader, estimated elsewhere.

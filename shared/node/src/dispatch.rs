@@ -57,7 +57,9 @@ impl Node {
             Request::DeleteDocument { document } => {
                 requests::submit(env, proposals, id, Command::DeleteDocument { id: document })?
             }
-            Request::DeleteDocumentOnly { document } => requests::delete_only(env, proposals, id, document)?,
+            Request::DeleteDocumentOnly { document } => {
+                requests::submit(env, proposals, id, requests::delete_only_command(env, document))?
+            }
             Request::SubmitJob { job, documents, options, kind } => {
                 let command = requests::job_command(env, job, documents, options, kind)?;
                 requests::submit(env, proposals, id, command)?;
@@ -69,7 +71,10 @@ impl Node {
                 requests::submit(env, proposals, id, Command::ForgetJob { id: job })?
             }
             Request::Pardon { node } => requests::submit(env, proposals, id, Command::Pardon { node })?,
-            Request::SetPolicy { node, policy } => requests::set_policy(env, proposals, id, node, policy)?,
+            Request::SetPolicy { node, policy } => {
+                requests::check_policy(env, node, policy)?;
+                requests::submit(env, proposals, id, Command::SetPolicy { node, policy })?;
+            }
             Request::Report { action } => requests::submit(env, proposals, id, Command::Report { action })?,
 
             Request::Cluster => ready.replies.push((id, Ok(Reply::Cluster(Box::new(self.cluster_view()))))),
@@ -91,30 +96,22 @@ impl Node {
             Request::ReadBlock { block } => self.data.read_block(&mut env.context(ready), id, block),
             Request::OpenUpload { name, retention, document } => {
                 self.lasting_lack_of_majority().map_or(Ok(()), Err)?;
-                self.data.upload(
-                    &mut self.env.context(ready),
-                    id,
-                    UploadRequest::Open { name, retention, document },
-                );
+                self.upload(id, UploadRequest::Open { name, retention, document }, ready);
             }
             Request::UploadChunk { upload, position, hash, bytes } => {
-                self.data.upload(
-                    &mut env.context(ready),
-                    id,
-                    UploadRequest::Chunk { upload, position, hash, bytes },
-                );
+                self.upload(id, UploadRequest::Chunk { upload, position, hash, bytes }, ready);
             }
-            Request::KeepUpload { upload } => {
-                self.data.upload(&mut env.context(ready), id, UploadRequest::Keep(upload))
-            }
+            Request::KeepUpload { upload } => self.upload(id, UploadRequest::Keep(upload), ready),
             Request::FinishUpload { upload, origin } => {
-                self.data.upload(&mut env.context(ready), id, UploadRequest::Finish { upload, origin });
+                self.upload(id, UploadRequest::Finish { upload, origin }, ready);
             }
-            Request::AbortUpload { upload } => {
-                self.data.upload(&mut env.context(ready), id, UploadRequest::Abort(upload))
-            }
+            Request::AbortUpload { upload } => self.upload(id, UploadRequest::Abort(upload), ready),
         }
         Ok(())
+    }
+
+    fn upload(&mut self, id: RequestId, request: UploadRequest, ready: &mut Ready) {
+        self.data.upload(&mut self.env.context(ready), id, request);
     }
 
     /// It makes new uploads fail at once. Those that have begun wait for the members.
@@ -127,12 +124,12 @@ impl Node {
         errors::no_majority(&self.diagnosis()?).filter(|_| is_lasting)
     }
 
-    pub(super) fn abandoned(&mut self, id: RequestId, ready: &mut Ready) {
+    pub(super) fn abandoned(&mut self, id: RequestId) {
         self.env.clients.remove(&id);
         self.proposals.abandon(id);
         self.requests.abandon(id);
         self.membership_requests.abandon(id);
         self.inquiries.abandon(id);
-        self.data.abandoned(&mut self.env.context(ready), id);
+        self.data.abandoned(id);
     }
 }

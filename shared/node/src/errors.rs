@@ -4,12 +4,12 @@ use super::api::{ErrorCode, RequestError, Trouble, TroubleCode};
 use super::context::Env;
 use crate::program::Level;
 use crate::state_machine::{Rejection, Version};
-use base::ids::{DocumentId, JobId, NodeId};
+use base::ids::NodeId;
 use base::limits;
 
 const MAY_HAPPEN: &str = " The change may still happen.";
 
-fn failure(code: ErrorCode, message: impl Into<String>, hint: impl Into<String>) -> RequestError {
+pub(super) fn failure(code: ErrorCode, message: impl Into<String>, hint: impl Into<String>) -> RequestError {
     RequestError { code, message: message.into(), hint: hint.into() }
 }
 
@@ -69,55 +69,43 @@ pub(super) fn read_timed_out(env: &Env) -> RequestError {
 }
 
 pub(super) fn rejected(rejection: Rejection) -> RequestError {
-    let message = rejection.to_string();
-    match rejection {
-        Rejection::NoDocument(_) => {
-            failure(ErrorCode::NotFound, message, "`wordraft documents ls` lists the texts")
-        }
-        Rejection::NoJob(_) => failure(ErrorCode::NotFound, message, "`wordraft jobs ls` lists the counts"),
-        Rejection::OtherRequest => failure(ErrorCode::Reused, message, "choose a new key for a new request"),
+    let mut message = rejection.to_string();
+    let (code, hint) = match rejection {
+        Rejection::NoDocument(_) => (ErrorCode::NotFound, "`wordraft documents ls` lists the texts"),
+        Rejection::NoJob(_) => (ErrorCode::NotFound, "`wordraft jobs ls` lists the counts"),
+        Rejection::OtherRequest => (ErrorCode::Reused, "choose a new key for a new request"),
         Rejection::DocumentInUse { .. } => {
-            failure(ErrorCode::Conflict, message, "cancel the job, or wait until it has finished")
+            (ErrorCode::Conflict, "cancel the job, or wait until it has finished")
         }
-        Rejection::JobRunning(_) => {
-            failure(ErrorCode::Conflict, message, "cancel it first, or wait until it has finished")
-        }
+        Rejection::JobRunning(_) => (ErrorCode::Conflict, "cancel it first, or wait until it has finished"),
         Rejection::TooManyDocuments { .. } => {
-            failure(ErrorCode::Conflict, message, "delete documents that are not needed any more")
+            (ErrorCode::Conflict, "delete documents that are not needed any more")
         }
-        Rejection::TooManyJobs { .. } => {
-            failure(ErrorCode::Busy, message, "wait until some have finished, or cancel one")
-        }
+        Rejection::TooManyJobs { .. } => (ErrorCode::Busy, "wait until some have finished, or cancel one"),
         Rejection::StateFull { .. } => {
-            failure(ErrorCode::Conflict, message, "delete documents and keys that are not needed any more")
+            (ErrorCode::Conflict, "delete documents and keys that are not needed any more")
         }
-        Rejection::NoKey => failure(ErrorCode::NotFound, message, "`wordraft kv ls` lists the keys"),
+        Rejection::NoKey => (ErrorCode::NotFound, "`wordraft kv ls` lists the keys"),
         Rejection::KeyConflict { .. } => {
-            failure(ErrorCode::Conflict, message, "read the key again, and change what it holds now")
+            (ErrorCode::Conflict, "read the key again, and change what it holds now")
         }
-        Rejection::TooManyKeys { .. } => {
-            failure(ErrorCode::Conflict, message, "delete keys that are not needed any more")
-        }
-        Rejection::NotANumber => failure(ErrorCode::BadRequest, message, "set the key to a number first"),
+        Rejection::TooManyKeys { .. } => (ErrorCode::Conflict, "delete keys that are not needed any more"),
+        Rejection::NotANumber => (ErrorCode::BadRequest, "set the key to a number first"),
         Rejection::ValueTooLarge { .. } => {
-            failure(ErrorCode::TooLarge, message, "store it as a document, or in several keys")
+            (ErrorCode::TooLarge, "store it as a document, or in several keys")
         }
-        Rejection::NoSession | Rejection::OutOfSequence => failure(
-            ErrorCode::UnknownOutcome,
-            format!("{message}; the change may have happened"),
-            "read the key",
-        ),
+        Rejection::NoSession | Rejection::OutOfSequence => {
+            message += "; the change may have happened";
+            (ErrorCode::UnknownOutcome, "read the key")
+        }
         Rejection::NotQuarantined(_) => {
-            failure(ErrorCode::NotFound, message, "`wordraft status` shows the members in quarantine")
+            (ErrorCode::NotFound, "`wordraft status` shows the members in quarantine")
         }
-        Rejection::NotPermitted => {
-            failure(ErrorCode::NotPermitted, message, "ask a person who manages the room")
-        }
-        Rejection::OwnPardon | Rejection::OwnBlock => {
-            failure(ErrorCode::Conflict, message, "ask another member")
-        }
-        Rejection::Invalid(_) => failure(ErrorCode::BadRequest, message, "change the request"),
-    }
+        Rejection::NotPermitted => (ErrorCode::NotPermitted, "ask a person who manages the room"),
+        Rejection::OwnPardon | Rejection::OwnBlock => (ErrorCode::Conflict, "ask another member"),
+        Rejection::Invalid(_) => (ErrorCode::BadRequest, "change the request"),
+    };
+    failure(code, message, hint)
 }
 
 pub(super) fn not_known_to_all() -> RequestError {
@@ -131,10 +119,7 @@ pub(super) fn not_known_to_all() -> RequestError {
 /// Names the members that are not known to support `level`.
 pub(super) fn unsupported_level(env: &Env, level: Level) -> RequestError {
     let state = env.machine.state();
-    let speaks = |node: &NodeId| {
-        let program = env.profile_of(*node).map(|profile| &profile.program);
-        program.or_else(|| state.programs.get(*node)).is_some_and(|program| program.speaks(level))
-    };
+    let speaks = |node: &NodeId| env.program_of(*node).is_some_and(|program| program.speaks(level));
     let name = |node: NodeId| {
         let record = state.members.get(&node).map(|record| record.name.clone());
         record.or_else(|| Some(env.profile_of(node)?.name.clone())).unwrap_or_else(|| node.to_string())
@@ -165,14 +150,6 @@ pub(super) fn no_such_version(asked: Version, latest: Version) -> RequestError {
         format!("there is no version {asked}: the latest is {latest}"),
         "list the keys, and watch from the version of the list",
     )
-}
-
-pub(super) fn no_document(id: DocumentId) -> RequestError {
-    rejected(Rejection::NoDocument(id))
-}
-
-pub(super) fn no_job(id: JobId) -> RequestError {
-    rejected(Rejection::NoJob(id))
 }
 
 pub(super) fn too_many_waiting() -> RequestError {

@@ -33,7 +33,7 @@ impl Node {
             Input::Requests(requests) => {
                 requests.into_iter().for_each(|(id, request)| self.request(id, request, ready));
             }
-            Input::Abandoned { id } => self.abandoned(id, ready),
+            Input::Abandoned { id } => self.abandoned(id),
             Input::Persisted(sequence) => self.consensus.persisted(self.env.now, sequence),
             Input::Block { ticket, result } => {
                 self.data.block_done(&mut self.env.context(ready), ticket, result);
@@ -159,14 +159,10 @@ impl Node {
     /// Handles a peer's frame. Invalid frames are counted and dropped.
     fn frame(&mut self, from: NodeId, frame: Frame, ready: &mut Ready) {
         let is_outsider = from == self.env.me || !self.bootstrap.is_confirmed() || self.refused.is_some();
-        let Ok(message) = PeerMessage::from_frame(&frame) else {
+        let Some(message) = PeerMessage::from_frame(&frame).ok().filter(|_| !is_outsider) else {
             self.frames_ignored += 1;
             return;
         };
-        if is_outsider {
-            self.frames_ignored += 1;
-            return;
-        }
         match message {
             // Stale, duplicate and reordered messages are normal, so Raft's rejections are ignored.
             PeerMessage::Raft(message) if leaving::refuses(&self.env, &message) => {}
@@ -222,7 +218,7 @@ impl Node {
     }
 
     fn asked(&mut self, requester: Requester, ask: Ask) {
-        let taken = match ask {
+        let taken = match &ask {
             // A disconnected peer's permissions are unknown. It retries when it reconnects.
             Ask::Apply(command)
                 if !command.is_for_members() || self.env.profile_of(requester.node).is_none() =>
@@ -231,17 +227,14 @@ impl Node {
                 return;
             }
             Ask::Apply(command)
-                if let Err(rejection) = permissions::check(&self.env, requester.node, &command) =>
+                if let Err(rejection) = permissions::check(&self.env, requester.node, command) =>
             {
                 let outcome = Outcome::Rejected(rejection);
                 let verdict = Verdict::Applied { index: self.env.applied, outcome };
                 return self.env.forwarding.answer(requester, verdict);
             }
-            Ask::Apply(command) => {
-                self.leader_requests.propose(&mut self.env.acting(), &mut self.consensus, requester, command)
-            }
-            Ask::ReadIndex => {
-                self.leader_requests.read(&mut self.env.acting(), &mut self.consensus, requester)
+            Ask::Apply(_) | Ask::ReadIndex => {
+                self.leader_requests.take(&mut self.env.acting(), &mut self.consensus, requester, ask)
             }
         };
         if let Err(error) = taken {
@@ -341,6 +334,5 @@ pub(super) fn within_limits(mut profile: Profile) -> Profile {
 }
 
 fn cut(text: &mut String, bytes_max: usize) {
-    let end = (0..=bytes_max.min(text.len())).rev().find(|end| text.is_char_boundary(*end));
-    text.truncate(end.unwrap_or(0));
+    text.truncate(text.floor_char_boundary(bytes_max));
 }

@@ -47,7 +47,7 @@ impl Node {
     pub fn measures(&self) -> Measures {
         let env = &self.env;
         let own = gossip::own_status(env, &self.consensus, &self.data);
-        let tally = self.consensus.tally();
+        let tally = &self.consensus.tally;
         let texts_lost = self.data.incomplete().iter().filter(|text| text.lost > 0).count();
         let safety = self.safety();
         Measures {
@@ -57,7 +57,7 @@ impl Node {
             committed: tally.committed.entries,
             applied: tally.applied.entries,
             pending: self.proposals.pending() as u64,
-            failed: self.proposals.failed(),
+            failed: self.proposals.failed,
             round_trips: tally.round_trips.took.clone(),
             quorum: view::quorum(env, &safety),
             servers_offline: problems::servers_offline(env).count() as u64,

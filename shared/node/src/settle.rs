@@ -179,7 +179,7 @@ impl Node {
         self.terms.applied(applied.position);
         let by = applied.by.as_deref();
         timeline::applied(&self.env, Some(applied.at), by, &applied.changes, ready);
-        self.timeline.keys_changed(&self.env, applied.at, by, &applied.changes, ready);
+        self.timeline.keys_changed(&self.env, &applied, ready);
         if let Some((requester, verdict)) = self.leader_requests.applied(applied.position, applied.outcome) {
             self.deliver_verdict(requester, verdict);
         }

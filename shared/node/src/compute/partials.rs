@@ -5,8 +5,7 @@
 //! header = totals, open edges, landmarks, segments    a hash for each `PARTIAL_SEGMENT_BYTES` of the table
 //! ```
 
-use super::ComputeError;
-use super::{Blocks, Landmark};
+use super::{Blocks, ComputeError, Landmark};
 use crate::block::BlockName;
 use base::codec;
 use base::ids::Hash;
@@ -138,7 +137,7 @@ impl PartialReader {
         let all = WordRange::default();
         let mut near: Option<(u64, Words)> = None;
         for word in wanted {
-            let start = self.start_of(word);
+            let start = self.start_of(word).unwrap_or(0);
             if near.as_ref().is_none_or(|(from, _)| *from < start) {
                 let mut words = self.clone().words(0, &WordRange { from: word.to_vec(), to: None });
                 if !words.advance(&all, blocks)? {
@@ -160,20 +159,15 @@ impl PartialReader {
     }
 
     /// The offset of the last landmark at or before `word`.
-    fn start_of(&self, word: &[u8]) -> u64 {
+    fn start_of(&self, word: &[u8]) -> Option<u64> {
         let landmarks = self.segments.iter().filter_map(|segment| segment.landmark.as_ref());
-        landmarks
-            .take_while(|landmark| landmark.word.as_slice() <= word)
-            .last()
-            .map_or(0, |landmark| landmark.offset)
+        Some(landmarks.take_while(|landmark| landmark.word.as_slice() <= word).last()?.offset)
     }
 
     /// A cursor over the words in `range`, tagged with `document`.
     pub fn words(self, document: u32, range: &WordRange) -> Words {
+        let start = self.start_of(&range.from);
         let PartialReader { name, segments, table_at } = self;
-        let landmarks = || segments.iter().filter_map(|segment| segment.landmark.as_ref());
-        let start = landmarks().take_while(|landmark| landmark.word <= range.from).last();
-        let start = start.map(|landmark| landmark.offset);
         let reader = start.map_or_else(TableReader::new, TableReader::resume_at);
         let is_behind =
             |segment: &Segment| segment.landmark.as_ref().is_some_and(|first| range.is_behind(&first.word));

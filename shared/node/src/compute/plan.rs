@@ -3,8 +3,6 @@
 //! A text is split into tasks. **Running** a task gives a partial: a table, plus the unfinished input at both edges.
 //! **Joining** partials counts the items that span their boundaries. Merging the tables is the same for every kind.
 
-use super::{ComputeError, impossible};
-use crate::block::BlockName;
 use crate::state_machine::JobKind;
 use base::limits;
 use words::{
@@ -112,13 +110,6 @@ pub(crate) trait Join {
 
     /// Returns the counts of all boundary items.
     fn finish(self: Box<Self>) -> Result<Table, CountError>;
-}
-
-impl dyn Join {
-    /// Like `add`, but reports invalid edges as the missing input `name`.
-    pub(super) fn add_of(&mut self, name: BlockName, edges: &[u8]) -> Result<(), ComputeError> {
-        self.add(edges).ok_or(ComputeError::InputMissing(name))?.map_err(impossible)
-    }
 }
 
 /// Counts words in bounded memory: above `bytes_max`, the counter spills into a much smaller sorted table. Spilling

@@ -1,11 +1,9 @@
 //! The reduce step: a streaming k-way merge of partials into one range of the table, with one segment of each in memory.
 
-use super::ComputeError;
 use super::partials::{PartialReader, Words};
 use super::plan::{Join, Plan};
-use super::{Blocks, Reduced, TaskOutput, impossible};
-use crate::block::BlockName;
-use crate::block::BlockRef;
+use super::{Blocks, ComputeError, Reduced, TaskOutput, impossible};
+use crate::block::{BlockName, BlockRef};
 use crate::state_machine::{JobKind, JobOptions};
 use base::ids::Hash;
 use base::limits;
@@ -172,7 +170,8 @@ fn add_document(
         }
         let (partial, totals, edges) = PartialReader::open(name, blocks)?;
         text += totals;
-        join.add_of(name, &edges)?;
+        // Invalid edges make it a missing input.
+        join.add(&edges).ok_or(ComputeError::InputMissing(name))?.map_err(impossible)?;
         partials.push(partial.clone());
         add(partial.words(document, range), blocks)?;
     }

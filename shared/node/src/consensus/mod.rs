@@ -24,7 +24,7 @@ pub(super) struct Consensus {
     /// Writes that the driver has not acknowledged yet, with Raft's sequence number for each.
     in_flight: VecDeque<(PersistSequence, Option<raft::PersistSequence>)>,
     durable: PersistSequence,
-    tally: Tally,
+    pub tally: Tally,
     wants_snapshot: bool,
 }
 
@@ -107,10 +107,6 @@ impl Consensus {
     /// As of the last [`Consensus::collect`].
     pub fn wants_snapshot(&self) -> bool {
         self.wants_snapshot
-    }
-
-    pub fn tally(&self) -> &Tally {
-        &self.tally
     }
 
     pub fn step(&mut self, now: Time, from: NodeId, message: raft::Message) -> Result<(), raft::StepError> {

@@ -16,14 +16,11 @@ mod worker;
 
 use crate::compute::TaskOutput;
 use crate::context::Context;
-use crate::contract::{
-    BlockError, BlockName, BlockOutcome, ComputeError, Deadline, DeadlineReason, RequestId, Ticket,
-};
+use crate::contract::{BlockName, ComputeError, Deadline, DeadlineReason, RequestId, Ticket};
 use crate::program::Level;
-use crate::state_machine::BlockRef;
-use crate::state_machine::{Change, JobState};
+use crate::state_machine::{BlockRef, Change, JobState};
 use crate::wire::peer::{
-    BlockMessage, BlockRefusal, CopyCount, IncompleteText, JobProgress, Manifest, PeerMessage, StoreStatus,
+    BlockMessage, BlockRefusal, CopyCount, IncompleteText, JobProgress, Manifest, NodeStatus, PeerMessage,
     TaskMessage,
 };
 use base::ids::NodeId;
@@ -31,7 +28,7 @@ use base::time::Time;
 use blocks::census::Census;
 use blocks::holdings::HolderMap;
 use blocks::repair::Repair;
-use blocks::{BlockEvent, Blocks};
+use blocks::{BlockEvent, BlockResult, Blocks};
 use bytes::Bytes;
 use cutter::Cutter;
 use incomplete::LossDetector;
@@ -45,7 +42,7 @@ use worker::Worker;
 /// Bounds the rounds of messages that a node sends to itself within one input.
 const ROUNDS_MAX: usize = 64;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct DataPlane {
     blocks: Blocks,
     uploads: Uploads,
@@ -72,29 +69,9 @@ struct LeaderState {
     has_broadcast: bool,
 }
 
-/// This node's storage and compute load, for gossip.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Load {
-    pub blocks: u64,
-    pub bytes: u64,
-    pub speed: u64,
-    pub busy: u16,
-    pub store: StoreStatus,
-}
-
 impl DataPlane {
     pub fn new(stored: BTreeMap<BlockName, u64>, store_bytes_max: u64, now: Time) -> DataPlane {
-        DataPlane {
-            blocks: Blocks::new(stored, store_bytes_max, now),
-            uploads: Uploads::default(),
-            worker: Worker::default(),
-            cutter: Cutter::default(),
-            reporter: Reporter::default(),
-            leading: None,
-            threads: 1,
-            incomplete: Vec::new(),
-            has_changed: false,
-        }
+        DataPlane { blocks: Blocks::new(stored, store_bytes_max, now), threads: 1, ..DataPlane::default() }
     }
 
     /// Handles `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload`, `AbortUpload` and `ReadBlock`.
@@ -112,7 +89,7 @@ impl DataPlane {
         self.uploads.woke(now);
     }
 
-    pub fn abandoned(&mut self, _context: &mut Context<'_>, id: RequestId) {
+    pub fn abandoned(&mut self, id: RequestId) {
         self.blocks.abandoned(id);
     }
 
@@ -196,12 +173,7 @@ impl DataPlane {
     }
 
     /// The block store has answered.
-    pub fn block_done(
-        &mut self,
-        context: &mut Context<'_>,
-        ticket: Ticket,
-        result: Result<BlockOutcome, BlockError>,
-    ) {
+    pub fn block_done(&mut self, context: &mut Context<'_>, ticket: Ticket, result: BlockResult) {
         self.blocks.operation_done(context, ticket, result);
     }
 
@@ -404,8 +376,8 @@ impl DataPlane {
                     leading.repair.answered(context.me, ticket, &result, &mut leading.holders);
                 }
             }
-            BlockEvent::Uploaded { upload, position, result } => {
-                self.uploads.kept_here(context, &mut self.blocks, upload, position, result);
+            BlockEvent::Uploaded { chunk, result } => {
+                self.uploads.holder_answered(context, &mut self.blocks, chunk, context.me, None, result);
             }
         }
     }
@@ -443,13 +415,15 @@ impl DataPlane {
         deadlines.min_by_key(|deadline| deadline.at)
     }
 
-    pub fn load(&self) -> Load {
-        Load {
+    /// This node's storage and compute load, for gossip. The other fields have their defaults.
+    pub fn load(&self) -> NodeStatus {
+        NodeStatus {
             blocks: self.blocks.inventory.len() as u64,
             bytes: self.blocks.inventory.bytes(),
-            speed: self.worker.speed(),
+            speed: self.worker.speed,
             busy: self.worker.busy(self.threads),
             store: self.blocks.status(),
+            ..NodeStatus::default()
         }
     }
 
@@ -468,9 +442,7 @@ impl DataPlane {
     pub fn progress(&self) -> Vec<JobProgress> {
         self.leading.as_ref().map(|leading| leading.scheduler.progress()).unwrap_or_default()
     }
-}
 
-impl DataPlane {
     fn receive_report(&mut self, context: &Context<'_>, from: NodeId, report: Report) {
         if let Some(leading) = &mut self.leading {
             leading.retention.receive(context, from, report);
@@ -497,8 +469,9 @@ impl DataPlane {
             (Some(report), Some(leader)) if leader == context.me => {
                 self.receive_report(context, leader, report)
             }
-            (Some(report), Some(leader)) if context.is_online(leader) => {
-                context.control(leader, &PeerMessage::Block(report.message()));
+            (Some(Report { lacking_bytes, reading }), Some(leader)) if context.is_online(leader) => {
+                context
+                    .control(leader, &PeerMessage::Block(BlockMessage::Results { lacking_bytes, reading }));
             }
             _ => {}
         }

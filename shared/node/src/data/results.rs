@@ -8,7 +8,7 @@ use super::blocks::placement::{self, Place};
 use crate::context::Context;
 use crate::program::Level;
 use crate::state_machine::{Command, JobResult, JobState};
-use crate::wire::peer::{BlockMessage, Manifest};
+use crate::wire::peer::Manifest;
 use base::ids::{Hash, JobId, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
@@ -80,12 +80,6 @@ impl Reporter {
         }
         (self.sent, self.sent_to, self.sent_at) = (report.clone(), Some(leader), context.now);
         Some(report)
-    }
-}
-
-impl Report {
-    pub fn message(self) -> BlockMessage {
-        BlockMessage::Results { lacking_bytes: self.lacking_bytes, reading: self.reading }
     }
 }
 

@@ -90,6 +90,16 @@ pub(crate) struct Candidate {
     pub hidden_since: Option<Time>,
 }
 
+impl Candidate {
+    /// Whether it has been online and caught up for a while.
+    pub fn is_stable(&self, now: Time, config: &AutopilotConfig) -> bool {
+        let (Link::Online { since }, Some(caught_up)) = (self.link, self.caught_up_since) else {
+            return false;
+        };
+        now.since(since.max(caught_up)) >= config.stable_after
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Link {
     Online { since: Time },
@@ -279,13 +289,10 @@ impl Facts<'_> {
 
     fn is_promotable(&self, node: NodeId, config: &NodeConfig) -> bool {
         let Some(candidate) = self.candidates.get(&node) else { return false };
-        let (Link::Online { since }, Some(caught_up)) = (candidate.link, candidate.caught_up_since) else {
-            return false;
-        };
         !candidate.observer
             && candidate.policy != Some(MemberPolicy::NonVoter)
             && !self.unwanted.contains(&node)
-            && self.now.since(since.max(caught_up)) >= config.autopilot.stable_after
+            && candidate.is_stable(self.now, &config.autopilot)
             && self.is_reliable(node, candidate, config)
     }
 

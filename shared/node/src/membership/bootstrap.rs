@@ -16,18 +16,11 @@ pub(crate) struct Bootstrap {
     announce_after: Option<PersistSequence>,
 }
 
-/// The relay admitted this node to a cluster that is not its own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("this node's data belongs to cluster {ours}, the room to cluster {theirs}")]
-pub(crate) struct OtherCluster {
-    pub ours: ClusterId,
-    pub theirs: ClusterId,
-}
-
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BootstrapError {
-    #[error(transparent)]
-    OtherCluster(#[from] OtherCluster),
+    /// The relay admitted this node to a cluster that is not its own.
+    #[error("this node's data belongs to cluster {ours}, the room to cluster {theirs}")]
+    OtherCluster { ours: ClusterId, theirs: ClusterId },
     #[error(transparent)]
     Raft(#[from] raft::NewError),
 }
@@ -54,7 +47,7 @@ impl Bootstrap {
     ) -> Result<(), BootstrapError> {
         match self.cluster {
             Some(ours) if ours != welcome.cluster && welcome.follows.is_none() => {
-                return Err(OtherCluster { ours, theirs: welcome.cluster }.into());
+                return Err(BootstrapError::OtherCluster { ours, theirs: welcome.cluster });
             }
             Some(_) => {}
             None => {

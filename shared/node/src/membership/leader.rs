@@ -225,13 +225,8 @@ impl LeaderDuties {
         if !is_hidden(env.me) {
             return None;
         }
-        status
-            .membership
-            .voters
-            .iter()
-            .copied()
-            .filter(|voter| fit(*voter))
-            .min_by_key(|node| (leader_rank(env, *node), *node))
+        let voters = status.membership.voters.iter().copied();
+        voters.filter(|voter| fit(*voter)).min_by_key(|node| (leader_rank(env, *node), *node))
     }
 
     /// Proposes updates to the member records, and retries them until they are applied.
@@ -324,7 +319,8 @@ fn observe_candidate(node: NodeId, before: Option<&Candidate>, env: &Env, status
     };
     let caught_up = hears && peer.is_none_or(|peer| has_caught_up(peer, env, status));
     let hidden = profile.is_some_and(|profile| profile.hidden);
-    let kind = profile.map(|profile| profile.kind).unwrap_or_else(|| remembered_kind(node, env));
+    let remembered = || env.machine.state().members.get(&node).map(|record| record.kind);
+    let kind = profile.map(|profile| profile.kind).or_else(remembered).unwrap_or(Kind::Tab);
     Candidate {
         kind,
         machine: env.machine_of(node),
@@ -356,10 +352,6 @@ fn has_caught_up(peer: &PeerStatus, env: &Env, status: &Status) -> bool {
     let lag = status.last.index.get().saturating_sub(peer.matched.get());
     let is_close = peer.matched > Index::ZERO && lag <= env.config.autopilot.lag_max;
     peer.state == PeerState::Replicate && is_close && peer.loss.is_none()
-}
-
-fn remembered_kind(node: NodeId, env: &Env) -> Kind {
-    env.machine.state().members.get(&node).map_or(Kind::Tab, |record| record.kind)
 }
 
 fn record_of(profile: &Profile) -> MemberRecord {

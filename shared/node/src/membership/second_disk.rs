@@ -64,9 +64,7 @@ impl SecondDisk {
 
 /// Whether the learner has been online and caught up for a while, and is not throttled.
 fn is_dependable(seen: &Candidate, env: &Env) -> bool {
-    let (Link::Online { since }, Some(caught_up)) = (seen.link, seen.caught_up_since) else { return false };
-    let is_stable = env.now.since(since.max(caught_up)) >= env.config.autopilot.stable_after;
-    is_stable && is_awake(seen)
+    seen.is_stable(env.now, &env.config.autopilot) && is_awake(seen)
 }
 
 fn is_awake(seen: &Candidate) -> bool {

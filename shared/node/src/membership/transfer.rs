@@ -215,7 +215,7 @@ fn is_free(
 }
 
 fn knows_leavers(env: &Env, leader: NodeId) -> bool {
-    env.peers.get(&leader).is_some_and(|profile| profile.program.speaks(Level::RETENTION))
+    env.peer_speaks(leader, Level::RETENTION)
 }
 
 impl Goal {
@@ -231,8 +231,6 @@ impl Goal {
 
 fn best_other_voter(env: &Env) -> Option<NodeId> {
     let voters = env.membership.voters.iter().filter(|voter| Some(**voter) != env.leader);
-    voters
-        .copied()
-        .filter(|voter| env.is_online(*voter))
-        .min_by_key(|voter| (leader_rank(env, *voter), *voter))
+    let online = voters.copied().filter(|voter| env.is_online(*voter));
+    online.min_by_key(|voter| (leader_rank(env, *voter), *voter))
 }

@@ -20,7 +20,7 @@ const REPORT_AFTER: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(crate) struct CommitWatchdog {
     commit: Index,
-    stuck_since: Option<Time>,
+    pub stuck_since: Option<Time>,
 }
 
 impl CommitWatchdog {
@@ -31,10 +31,6 @@ impl CommitWatchdog {
         if status.commit < status.last.index {
             self.stuck_since.get_or_insert(now);
         }
-    }
-
-    pub fn stuck_since(&self) -> Option<Time> {
-        self.stuck_since
     }
 }
 
@@ -195,10 +191,8 @@ fn unresponsive(env: &Env, campaign: &Campaign) -> Option<Trouble> {
     if campaign.rounds == 0 {
         return None;
     }
-    let heard_at = |node: &NodeId| match campaign.answers.get(node) {
-        Some(answer) => answer.at.max(campaign.since),
-        None => campaign.since,
-    };
+    let heard_at =
+        |node: &NodeId| campaign.answers.get(node).map_or(campaign.since, |it| it.at.max(campaign.since));
     let voters = &env.membership.voters;
     let online = voters.iter().copied().filter(|voter| env.is_online(*voter));
     let (silent, answering): (Vec<NodeId>, Vec<NodeId>) =

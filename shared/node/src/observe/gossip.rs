@@ -21,8 +21,8 @@ use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(crate) struct Gossip {
-    statuses: BTreeMap<NodeId, NodeStatus>,
-    machines: BTreeMap<NodeId, MachineView>,
+    pub statuses: BTreeMap<NodeId, NodeStatus>,
+    pub machines: BTreeMap<NodeId, MachineView>,
     clocks: Clocks,
     pub disk_free: Option<u64>,
     pub votes: VoteRecord,
@@ -40,14 +40,6 @@ enum Update {
 }
 
 impl Gossip {
-    pub fn statuses(&self) -> &BTreeMap<NodeId, NodeStatus> {
-        &self.statuses
-    }
-
-    pub fn machines(&self) -> &BTreeMap<NodeId, MachineView> {
-        &self.machines
-    }
-
     pub fn clock_difference(&self) -> u64 {
         let differences = self.machines.values().map(|machine| machine.clock_ahead_seconds.unsigned_abs());
         differences.max().unwrap_or_default()
@@ -146,7 +138,7 @@ impl Gossip {
         if consensus.status().ready
             && let Some(votes) = self.votes.take_unsent(env)
         {
-            broadcast(env, Message::Votes(votes), knows_machines, ready);
+            broadcast(env, Message::Votes(votes), Some(Level::RETENTION), ready);
         }
         let Some(update) = self.update(env) else { return false };
         let idle = env.config.gossip_idle_interval;
@@ -158,15 +150,15 @@ impl Gossip {
         match &update {
             Update::ToLeader(leader, status) => {
                 ready.control(*leader, &PeerMessage::Gossip(Message::Status(*status)));
-                if knows_machines(env, *leader) {
+                if env.peer_speaks(*leader, Level::RETENTION) {
                     let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
                     ready.control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
                 }
             }
             Update::ToAll(statuses, machines, redundancy) => {
-                broadcast(env, Message::Statuses(statuses.clone()), |_, _| true, ready);
-                broadcast(env, Message::Machines(machines.clone()), knows_machines, ready);
-                broadcast(env, Message::Redundancy(redundancy.clone()), knows_redundancy, ready);
+                broadcast(env, Message::Statuses(statuses.clone()), None, ready);
+                broadcast(env, Message::Machines(machines.clone()), Some(Level::RETENTION), ready);
+                broadcast(env, Message::Redundancy(redundancy.clone()), Some(Level::REDUNDANCY), ready);
             }
         }
         self.sent = Some((update, env.now));
@@ -218,7 +210,7 @@ impl Gossip {
             return;
         }
         if env.leader == Some(env.me) {
-            broadcast(env, Message::Progress(progress.clone()), |_, _| true, ready);
+            broadcast(env, Message::Progress(progress.clone()), None, ready);
             ready.events.push(Event::Progress(progress.clone()));
         }
         self.progress_sent = progress;
@@ -234,7 +226,7 @@ impl Gossip {
         let idle = env.config.gossip_idle_interval;
         let was_sent = |(sent, at): &(Vec<_>, Time)| *sent == lost && env.now.since(*at) < idle;
         if !lost.is_empty() && !self.lost_sent.as_ref().is_some_and(was_sent) {
-            broadcast(env, Message::LostEntries(lost.clone()), knows_machines, ready);
+            broadcast(env, Message::LostEntries(lost.clone()), Some(Level::RETENTION), ready);
             self.lost_sent = Some((lost, env.now));
         }
     }
@@ -246,20 +238,15 @@ impl Gossip {
 
 pub(crate) fn own_status(env: &Env, consensus: &Consensus, data: &DataPlane) -> NodeStatus {
     let status = consensus.status();
-    let load = data.load();
     NodeStatus {
         term: status.term.get(),
         last: status.last.index.get(),
         commit: status.commit.get(),
         applied: status.delivered.get(),
         digest: env.machine.digest(),
-        blocks: load.blocks,
-        bytes: load.bytes,
-        speed: load.speed,
         threads: env.profile.threads,
-        busy: load.busy,
         hidden: env.profile.hidden,
-        store: load.store,
+        ..data.load()
     }
 }
 
@@ -271,17 +258,11 @@ pub(crate) fn note_full(env: &mut Observing<'_>, node: NodeId, status: &NodeStat
     }
 }
 
-fn knows_machines(env: &Env, node: NodeId) -> bool {
-    env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::RETENTION))
-}
-
-fn knows_redundancy(env: &Env, node: NodeId) -> bool {
-    env.peers.get(&node).is_some_and(|profile| profile.program.speaks(Level::REDUNDANCY))
-}
-
-fn broadcast(env: &Env, message: Message, knows: fn(&Env, NodeId) -> bool, ready: &mut Ready) {
+/// Sends a message to all peers, or to those that support the level that it `needs`.
+fn broadcast(env: &Env, message: Message, needs: Option<Level>, ready: &mut Ready) {
     let message = PeerMessage::Gossip(message);
-    for peer in env.peers.keys().copied().filter(|peer| knows(env, *peer)) {
+    let knows = |peer: &NodeId| needs.is_none_or(|level| env.peer_speaks(*peer, level));
+    for peer in env.peers.keys().copied().filter(knows) {
         ready.control(peer, &message);
     }
 }

@@ -3,6 +3,7 @@
 
 use super::names::name_of;
 use super::timeline;
+use crate::api::What;
 use crate::context::{Env, Observing};
 use crate::contract::Ready;
 use crate::wire::peer::LostEntries;
@@ -42,7 +43,8 @@ pub(crate) fn heard(env: &mut Observing<'_>, lost: Vec<(NodeId, LostEntries)>, r
 
 fn record(env: &mut Observing<'_>, node: NodeId, lost: LostEntries, ready: &mut Ready) {
     env.health().lost_entries.insert(node, lost);
-    timeline::entries_lost(env, node, lost, ready);
+    let what = What::EntriesLost { node, name: name_of(env, node), entries: lost.count() };
+    timeline::report(lost.at, what, ready);
 }
 
 /// Drops old reports, and those of members that have left.

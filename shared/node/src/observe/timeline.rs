@@ -4,10 +4,11 @@ use super::key_changes::KeyChanges;
 use super::names::{is_observer, kind_of, name_of};
 use super::view;
 use crate::api::{Event, Happening, What};
+use crate::consensus::apply::Applied;
 use crate::context::Env;
 use crate::contract::Ready;
 use crate::state_machine::{Action, Change, Job, JobState, Quarantine};
-use crate::wire::peer::{LostEntries, StoreStatus};
+use crate::wire::peer::StoreStatus;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
 use raft::{Membership, Message, Term};
@@ -70,16 +71,9 @@ impl Timeline {
         self.key_changes.update(env.now, ready);
     }
 
-    pub fn keys_changed(
-        &mut self,
-        env: &Env,
-        at: Time,
-        by: Option<&str>,
-        changes: &[Change],
-        ready: &mut Ready,
-    ) {
-        if let Some(by) = by {
-            self.key_changes.applied(env.now, at, by, changes, ready);
+    pub fn keys_changed(&mut self, env: &Env, applied: &Applied, ready: &mut Ready) {
+        if let Some(by) = &applied.by {
+            self.key_changes.applied(env.now, applied.at, by, &applied.changes, ready);
         }
     }
 
@@ -144,11 +138,6 @@ pub(crate) fn taken_over(env: &Env, by: NodeId, ready: &mut Ready) {
     report(env.now, What::FoundedAnew { node: by, name: name_of(env, by) }, ready);
 }
 
-pub(crate) fn entries_lost(env: &Env, node: NodeId, lost: LostEntries, ready: &mut Ready) {
-    let what = What::EntriesLost { node, name: name_of(env, node), entries: lost.count() };
-    report(lost.at, what, ready);
-}
-
 /// Reports newly damaged or repaired blocks. The counters reset when the member restarts.
 pub(crate) fn report_store_changes(
     env: &Env,
@@ -173,35 +162,23 @@ pub(crate) fn report_store_changes(
 pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[Change], ready: &mut Ready) {
     let (state, by) = (env.machine.state(), by.map(str::to_owned));
     for change in changes {
-        let (event, what) = match change {
-            Change::Quarantined(node) | Change::Pardoned(node) => {
-                let what = quarantine_event(env, *node);
-                at.into_iter().for_each(|at| report(at, what.clone(), ready));
-                continue;
-            }
+        let what = match change {
+            Change::Quarantined(node) | Change::Pardoned(node) => quarantine_event(env, *node),
             Change::PolicyChanged(node) => {
                 let policy = state.policies.get(*node);
-                let what =
-                    What::PolicyChanged { node: *node, name: name_of(env, *node), policy, by: by.clone() };
-                at.into_iter().for_each(|at| report(at, what.clone(), ready));
-                continue;
+                What::PolicyChanged { node: *node, name: name_of(env, *node), policy, by: by.clone() }
             }
-            Change::Reported(action) => {
-                at.into_iter().for_each(|at| report(at, reported(env, *action, by.clone()), ready));
-                continue;
-            }
-            Change::LevelRaised(level) => {
-                at.into_iter().for_each(|at| report(at, What::LevelRaised { level: *level }, ready));
-                continue;
-            }
+            Change::Reported(action) => reported(env, *action, by.clone()),
+            Change::LevelRaised(level) => What::LevelRaised { level: *level },
             Change::DocumentAdded(id) => {
                 let Some(document) = state.documents.get(id) else { continue };
                 let (name, bytes) = (document.name.clone(), document.bytes);
-                let what = What::DocumentAdded { document: *id, name, bytes, by: by.clone() };
-                (Event::DocumentAdded(Box::new(document.clone())), what)
+                ready.events.push(Event::DocumentAdded(Box::new(document.clone())));
+                What::DocumentAdded { document: *id, name, bytes, by: by.clone() }
             }
             Change::DocumentRemoved(id) => {
-                (Event::DocumentRemoved(*id), What::DocumentRemoved { document: *id, by: by.clone() })
+                ready.events.push(Event::DocumentRemoved(*id));
+                What::DocumentRemoved { document: *id, by: by.clone() }
             }
             Change::DocumentsDescribed(ids) => {
                 let fields = |id: &DocumentId| (*id, state.fields.of(*id));
@@ -210,7 +187,8 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             }
             Change::JobSubmitted(id) | Change::JobEnded(id) => {
                 let Some(job) = state.jobs.get(id) else { continue };
-                (Event::Job(Box::new(job.clone())), job_event(*id, job, by.clone()))
+                ready.events.push(Event::Job(Box::new(job.clone())));
+                job_event(*id, job, by.clone())
             }
             Change::ResultDeleted(id) => {
                 let job = state.jobs.get(id).map(|job| Event::Job(Box::new(job.clone())));
@@ -223,7 +201,6 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             }
             Change::MemberChanged(_) | Change::Key(_) => continue,
         };
-        ready.events.push(event);
         if let Some(at) = at {
             report(at, what, ready);
         }

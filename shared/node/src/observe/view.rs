@@ -211,10 +211,7 @@ fn member(
         lost_entries: env.health.lost_entries.get(&node).copied(),
         quarantine: env.machine.state().quarantined.get(node),
         policy: env.machine.state().policies.get(node),
-        program: profile
-            .map(|profile| &profile.program)
-            .or_else(|| env.machine.state().programs.get(node))
-            .cloned(),
+        program: env.program_of(node).cloned(),
     }
 }
 

@@ -3,8 +3,8 @@
 use crate::consensus::Consensus;
 use crate::context::Acting;
 use crate::contract::Ticket;
-use crate::state_machine::{Command, Outcome, Stamped};
-use crate::wire::peer::{ForwardError, Verdict};
+use crate::state_machine::{Outcome, Stamped};
+use crate::wire::peer::{Ask, ForwardError, Verdict};
 use base::ids::NodeId;
 use base::limits;
 use raft::{Index, Position, ProposeError, ReadError, ReadOutcome, ReadToken, Term};
@@ -26,57 +26,38 @@ pub(crate) struct Requester {
 }
 
 impl LeaderRequests {
-    /// Timestamps and proposes a command. On success, a verdict follows later.
-    pub fn propose(
+    /// Timestamps and proposes a command, or starts a ReadIndex. On success, a verdict follows later.
+    pub fn take(
         &mut self,
         env: &mut Acting<'_>,
         consensus: &mut Consensus,
         requester: Requester,
-        command: Command,
+        ask: Ask,
     ) -> Result<(), ForwardError> {
         if self.asked.contains(&requester) {
             return Ok(());
         }
-        self.admit()?;
-        if !env.admits(&command) {
+        if self.writes.len() + self.reads.len() >= 2 * limits::REQUESTS_WAITING_MAX {
             return Err(ForwardError::Busy);
         }
-        let bytes = Stamped { at: env.stamp(), by: requester.node, command }.encode();
-        match consensus.raft.propose(env.now, [bytes.into()]) {
-            Ok(entries) => {
-                for entry in &entries {
+        match ask {
+            Ask::Apply(command) => {
+                if !env.admits(&command) {
+                    return Err(ForwardError::Busy);
+                }
+                let bytes = Stamped { at: env.stamp(), by: requester.node, command }.encode();
+                for entry in &consensus.raft.propose(env.now, [bytes.into()]).map_err(not_proposed)? {
                     self.writes.insert(entry.index, (entry.term, requester));
                 }
-                self.asked.insert(requester);
-                Ok(())
             }
-            Err(ProposeError::NotLeader { leader }) => Err(ForwardError::NotLeader { leader }),
-            Err(ProposeError::Busy | ProposeError::Transferring) => Err(ForwardError::Busy),
-            // Senders check the size first, so this peer has a different limit. Its request will time out.
-            Err(ProposeError::TooLarge { .. }) => Err(ForwardError::Busy),
+            Ask::ReadIndex => {
+                let token = ReadToken(env.ticket().0);
+                self.reads.insert(token, requester);
+                consensus.raft.read(env.now, token);
+            }
         }
-    }
-
-    pub fn read(
-        &mut self,
-        env: &mut Acting<'_>,
-        consensus: &mut Consensus,
-        requester: Requester,
-    ) -> Result<(), ForwardError> {
-        if self.asked.contains(&requester) {
-            return Ok(());
-        }
-        self.admit()?;
-        let token = ReadToken(env.ticket().0);
-        self.reads.insert(token, requester);
         self.asked.insert(requester);
-        consensus.raft.read(env.now, token);
         Ok(())
-    }
-
-    fn admit(&self) -> Result<(), ForwardError> {
-        let waiting = self.writes.len() + self.reads.len();
-        if waiting < 2 * limits::REQUESTS_WAITING_MAX { Ok(()) } else { Err(ForwardError::Busy) }
     }
 
     /// Returns the verdict for an applied entry. A different term means that the proposal was overwritten.
@@ -107,5 +88,14 @@ impl LeaderRequests {
         let writes = std::mem::take(&mut self.writes).into_values().map(|(_, requester)| requester);
         let reads = std::mem::take(&mut self.reads).into_values();
         writes.chain(reads).map(|requester| (requester, Verdict::Failed(ForwardError::Unknown))).collect()
+    }
+}
+
+fn not_proposed(error: ProposeError) -> ForwardError {
+    match error {
+        ProposeError::NotLeader { leader } => ForwardError::NotLeader { leader },
+        ProposeError::Busy | ProposeError::Transferring => ForwardError::Busy,
+        // Senders check the size first, so this peer has a different limit. Its request will time out.
+        ProposeError::TooLarge { .. } => ForwardError::Busy,
     }
 }

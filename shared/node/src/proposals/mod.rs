@@ -45,7 +45,7 @@ pub(super) struct Proposals {
     /// Operations held back until `forwarded` falls below its limit.
     held: BTreeSet<Ticket>,
     /// The number of writes since startup that timed out or were abandoned while undecided.
-    failed: u64,
+    pub failed: u64,
 }
 
 impl Proposals {
@@ -56,10 +56,6 @@ impl Proposals {
     /// The number of undecided client writes.
     pub fn pending(&self) -> usize {
         self.open.values().filter(|operation| operation.is_undecided_change()).count()
-    }
-
-    pub fn failed(&self) -> u64 {
-        self.failed
     }
 
     /// Since when the leader has been rejecting an operation as busy.
@@ -327,11 +323,7 @@ impl Proposals {
             return;
         }
         let requester = Requester { node: env.me, ticket };
-        let taken = match ask {
-            Ask::Apply(command) => leader_requests.propose(env, consensus, requester, command),
-            Ask::ReadIndex => leader_requests.read(env, consensus, requester),
-        };
-        match taken {
+        match leader_requests.take(env, consensus, requester, ask) {
             Ok(()) => operation.stage = Stage::Asked { leader, again_at: None },
             Err(error) => {
                 operation.attempts -= 1;

@@ -11,8 +11,8 @@ use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
 use crate::program::Level;
 use crate::state_machine::{
-    Call, Change, Command, Job, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, State, TextFields,
-    Version, mode_at,
+    Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State,
+    TextFields, Version, mode_at,
 };
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
@@ -125,7 +125,7 @@ impl Requests {
             Query::Document(id) => document(state, id),
             Query::Job(id) => job(state, id),
             Query::EndOfJob(id) => {
-                if state.jobs.get(&id).is_some_and(is_running) {
+                if state.jobs.get(&id).is_some_and(|job| job.state == JobState::Running) {
                     self.awaiting.insert(request, id);
                     return;
                 }
@@ -225,35 +225,23 @@ pub(super) fn set_fields(
     Ok(())
 }
 
-pub(super) fn delete_only(
-    env: &mut Acting<'_>,
-    proposals: &mut Proposals,
-    id: RequestId,
-    document: DocumentId,
-) -> Begun {
+pub(super) fn delete_only_command(env: &Env, document: DocumentId) -> Command {
     // At the earlier levels, no deletion affects results. Only an earlier program keeps the cluster at one of them until the command
     // is applied.
     let is_held_back = env.machine.state().programs.level() < Level::RETENTION
         && errors::unsupported_level(env, Level::RETENTION).code == ErrorCode::Conflict;
-    let command = match is_held_back {
+    match is_held_back {
         true => Command::DeleteDocument { id: document },
         false => Command::DeleteDocumentOnly { id: document },
-    };
-    submit(env, proposals, id, command)
+    }
 }
 
-pub(super) fn set_policy(
-    env: &mut Acting<'_>,
-    proposals: &mut Proposals,
-    id: RequestId,
-    node: NodeId,
-    policy: Option<MemberPolicy>,
-) -> Begun {
+pub(super) fn check_policy(env: &Env, node: NodeId, policy: Option<MemberPolicy>) -> Begun {
     let is_invited = env.profile_of(node).is_some_and(|profile| profile.eligibility == Eligibility::Never);
     if is_invited && policy == Some(MemberPolicy::Voter) {
         return Err(errors::invited_do_not_vote());
     }
-    submit(env, proposals, id, Command::SetPolicy { node, policy })
+    Ok(())
 }
 
 pub(super) fn job_command(
@@ -286,10 +274,6 @@ fn can_be_verified(env: &Env, job: Option<JobId>, options: JobOptions) -> Result
     if is_enough { Ok(()) } else { Err(errors::too_few_to_verify(wanted, trusted.len())) }
 }
 
-pub(super) fn is_running(job: &Job) -> bool {
-    job.state == JobState::Running
-}
-
 fn outcome_of(command: &Command, state: &State) -> Result<Reply, RequestError> {
     match command {
         Command::AddDocument { id, .. } | Command::AddText { id, .. } => document(state, *id),
@@ -301,11 +285,11 @@ fn outcome_of(command: &Command, state: &State) -> Result<Reply, RequestError> {
 }
 
 fn document(state: &State, id: DocumentId) -> Result<Reply, RequestError> {
-    let document = state.documents.get(&id).ok_or_else(|| errors::no_document(id))?;
+    let document = state.documents.get(&id).ok_or_else(|| errors::rejected(Rejection::NoDocument(id)))?;
     Ok(Reply::Document(Box::new(document.clone())))
 }
 
 fn job(state: &State, id: JobId) -> Result<Reply, RequestError> {
-    let job = state.jobs.get(&id).ok_or_else(|| errors::no_job(id))?;
+    let job = state.jobs.get(&id).ok_or_else(|| errors::rejected(Rejection::NoJob(id)))?;
     Ok(Reply::Job(Box::new(job.clone())))
 }

@@ -7,7 +7,7 @@ use base::time::{Duration, Time};
 const DELAY_MIN: Duration = Duration::from_secs(5);
 const DELAY_MAX: Duration = Duration::from_secs(120);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Capacity {
     bytes_max: u64,
     /// Writes in flight.
@@ -30,14 +30,7 @@ const SPARE_SHARE: u64 = 8;
 
 impl Capacity {
     pub fn new(bytes_max: u64) -> Capacity {
-        Capacity {
-            bytes_max,
-            pending_bytes: 0,
-            closed_until: None,
-            delay: DELAY_MIN,
-            is_full: false,
-            refused: None,
-        }
+        Capacity { bytes_max, delay: DELAY_MIN, ..Capacity::default() }
     }
 
     /// The bytes that must be freed before `more_bytes` fit.

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::contract::{BlockName, RequestId, Ticket};
-use crate::wire::peer::{BlockMessage, Manifest, PeerMessage};
+use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
 use base::ids::{Hash, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
@@ -25,34 +25,16 @@ pub(crate) enum User {
     Reader(RequestId),
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum FetchError {
-    #[error("no member that is online could give the block")]
-    NoSource,
-    #[error("the storage is full")]
-    Full,
-    #[error("the storage failed: {0}")]
-    Failed(String),
-}
-
-/// The reason why the local store rejected a fetched block.
-#[derive(Debug)]
-pub(super) enum NotKept {
-    /// The content does not match the hash.
-    TryAnother,
-    GiveUp(FetchError),
-}
-
 /// The caller's next action for a fetch.
 #[derive(Debug)]
 pub(super) enum Step {
     Wait,
     /// The block is complete and must be stored.
     Keep(Bytes),
-    Done(BTreeSet<User>, Result<Bytes, FetchError>),
+    Done(BTreeSet<User>, Result<Bytes, BlockRefusal>),
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Fetches {
     fetches: BTreeMap<BlockName, Fetch>,
     queue: VecDeque<BlockName>,
@@ -68,7 +50,7 @@ pub(super) struct Fetches {
     range_bytes: usize,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Fetch {
     users: BTreeSet<User>,
     sources: VecDeque<(NodeId, u32)>,
@@ -76,16 +58,22 @@ struct Fetch {
     got: BytesMut,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 enum Phase {
+    #[default]
     Queued,
-    Asking { ticket: Ticket, source: NodeId, bytes_max: usize, since: Time },
-    Storing { bytes: Bytes, source: NodeId },
+    Asking(Asked),
+    Storing {
+        bytes: Bytes,
+        source: NodeId,
+    },
 }
 
 /// A range request in flight.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 struct Asked {
+    ticket: Ticket,
+    source: NodeId,
     bytes_max: usize,
     since: Time,
 }
@@ -96,31 +84,14 @@ impl User {
     }
 }
 
-impl Default for Fetches {
-    fn default() -> Fetches {
-        let (fetches, queue, reader_queue, task_queue, is_turn_of_tasks, copies, asked) = Default::default();
-        Fetches {
-            fetches,
-            queue,
-            reader_queue,
-            task_queue,
-            is_turn_of_tasks,
-            copies,
-            asked,
-            range_bytes: limits::FETCH_BYTES_MIN,
-        }
-    }
-}
-
 impl Fetches {
+    pub fn new() -> Fetches {
+        Fetches { range_bytes: limits::FETCH_BYTES_MIN, ..Fetches::default() }
+    }
+
     /// Queues a fetch. `sources` may come from a peer, so only online nodes are accepted.
     pub fn add(&mut self, context: &Context<'_>, name: BlockName, sources: &[NodeId], user: User) {
-        let fetch = self.fetches.entry(name).or_insert_with(|| Fetch {
-            users: BTreeSet::new(),
-            sources: VecDeque::new(),
-            phase: Phase::Queued,
-            got: BytesMut::new(),
-        });
+        let fetch = self.fetches.entry(name).or_default();
         let is_queued = fetch.users.iter().any(|other| (*other == User::Worker) == (user == User::Worker));
         match user {
             _ if is_queued || fetch.phase != Phase::Queued => {}
@@ -159,7 +130,7 @@ impl Fetches {
             match fetch.phase {
                 // Ends when the store answers.
                 Phase::Storing { .. } => continue,
-                Phase::Asking { ticket, .. } if is_needless => self.asked.remove(&ticket),
+                Phase::Asking(asked) if is_needless => self.asked.remove(&asked.ticket),
                 _ if is_needless => None,
                 _ => continue,
             };
@@ -201,7 +172,7 @@ impl Fetches {
         let online = fetch.sources.iter().position(|(node, _)| context.is_online(*node));
         let source = online.and_then(|at| fetch.sources.remove(at));
         let Some((source, tries)) = source.filter(|_| !fetch.users.is_empty()) else {
-            return self.end(name, Err(FetchError::NoSource));
+            return self.end(name, Err(BlockRefusal::NoSource));
         };
         fetch.sources.push_back((source, tries + 1));
         self.ask(context, name, source);
@@ -216,7 +187,7 @@ impl Fetches {
         let Some(fetch) = self.fetches.get_mut(&name) else { return };
         let ticket = context.tickets.next();
         let offset = fetch.got.len() as u64;
-        fetch.phase = Phase::Asking { ticket, source, bytes_max, since: context.now };
+        fetch.phase = Phase::Asking(Asked { ticket, source, bytes_max, since: context.now });
         self.asked.insert(ticket, name);
         let get = BlockMessage::Get { ticket, name, offset, bytes_max: bytes_max as u32 };
         context.control(source, &PeerMessage::Block(get));
@@ -285,7 +256,7 @@ impl Fetches {
         &mut self,
         context: &mut Context<'_>,
         name: BlockName,
-        result: Result<(), NotKept>,
+        result: Result<(), BlockRefusal>,
     ) -> Option<Step> {
         let fetch = self.fetches.get_mut(&name)?;
         let Phase::Storing { bytes, source } = std::mem::replace(&mut fetch.phase, Phase::Queued) else {
@@ -293,23 +264,22 @@ impl Fetches {
         };
         Some(match result {
             Ok(()) => self.end(name, Ok(bytes)),
-            Err(NotKept::TryAnother) => {
+            // The content does not match the hash.
+            Err(BlockRefusal::Damaged) => {
                 fetch.reject(source);
                 self.ask_next(context, name)
             }
-            Err(NotKept::GiveUp(error)) => self.end(name, Err(error)),
+            Err(error) => self.end(name, Err(error)),
         })
     }
 
     /// Switches to the next source where the current one timed out or disconnected.
     pub fn tick(&mut self, context: &mut Context<'_>) -> Vec<(BlockName, Step)> {
+        let is_late = |Asked { since, source, .. }| {
+            since + limits::FETCH_TIMEOUT <= context.now || !context.is_online(source)
+        };
         let late: Vec<(Ticket, BlockName)> = (self.asked.iter())
-            .filter(|(_, name)| match self.fetches.get(*name).map(|fetch| &fetch.phase) {
-                Some(Phase::Asking { since, source, .. }) => {
-                    *since + limits::FETCH_TIMEOUT <= context.now || !context.is_online(*source)
-                }
-                _ => true,
-            })
+            .filter(|(_, name)| self.request_for(**name).is_none_or(is_late))
             .map(|(ticket, name)| (*ticket, *name))
             .collect();
         if !late.is_empty() {
@@ -324,15 +294,15 @@ impl Fetches {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        let asked = self.asked.values().filter_map(|name| self.fetches.get(name)?.asked());
+        let asked = self.asked.values().filter_map(|name| self.request_for(*name));
         asked.map(|asked| asked.since + limits::FETCH_TIMEOUT).min()
     }
 
     /// Restarts the timeouts after this node was suspended.
     pub fn woke(&mut self, now: Time) {
         for fetch in self.fetches.values_mut() {
-            if let Phase::Asking { since, .. } = &mut fetch.phase {
-                *since = now;
+            if let Phase::Asking(asked) = &mut fetch.phase {
+                asked.since = now;
             }
         }
     }
@@ -346,19 +316,21 @@ impl Fetches {
         }
     }
 
+    fn request_for(&self, name: BlockName) -> Option<Asked> {
+        match self.fetches.get(&name)?.phase {
+            Phase::Asking(asked) => Some(asked),
+            Phase::Queued | Phase::Storing { .. } => None,
+        }
+    }
+
     fn answered(&mut self, from: NodeId, ticket: Ticket) -> Option<(BlockName, Asked)> {
         let name = *self.asked.get(&ticket)?;
-        let fetch = self.fetches.get(&name)?;
-        if !matches!(&fetch.phase, Phase::Asking { ticket: open, source, .. } if *open == ticket && *source == from)
-        {
-            return None;
-        }
-        let asked = fetch.asked()?;
+        let asked = self.request_for(name).filter(|asked| asked.ticket == ticket && asked.source == from)?;
         self.asked.remove(&ticket);
         Some((name, asked))
     }
 
-    fn end(&mut self, name: BlockName, result: Result<Bytes, FetchError>) -> Step {
+    fn end(&mut self, name: BlockName, result: Result<Bytes, BlockRefusal>) -> Step {
         self.copies.remove(&name);
         match self.fetches.remove(&name) {
             Some(fetch) => Step::Done(fetch.users, result),
@@ -368,13 +340,6 @@ impl Fetches {
 }
 
 impl Fetch {
-    fn asked(&self) -> Option<Asked> {
-        match self.phase {
-            Phase::Asking { bytes_max, since, .. } => Some(Asked { bytes_max, since }),
-            _ => None,
-        }
-    }
-
     fn reject(&mut self, source: NodeId) {
         self.sources.retain(|(node, _)| *node != source);
     }

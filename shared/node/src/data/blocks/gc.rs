@@ -144,7 +144,8 @@ impl Sweep {
     }
 }
 
-fn delete(context: &mut Context<'_>, inventory: &mut Inventory, names: Vec<BlockName>) -> bool {
+/// Returns whether there was anything to delete.
+pub(super) fn delete(context: &mut Context<'_>, inventory: &mut Inventory, names: Vec<BlockName>) -> bool {
     for name in &names {
         inventory.remove(*name);
     }
@@ -157,16 +158,9 @@ fn delete(context: &mut Context<'_>, inventory: &mut Inventory, names: Vec<Block
 
 /// Evicts the least recently used partials to free `bytes`. Returns whether any was deleted.
 pub(super) fn evict_partials(context: &mut Context<'_>, inventory: &mut Inventory, bytes: u64) -> bool {
-    let names = least_used(spare(context.state, context.now, inventory).collect(), bytes);
+    let spare = inventory.partials().filter(|(_, held)| is_spare(context.state, context.now, held));
+    let names = least_used(spare.collect(), bytes);
     delete(context, inventory, names)
-}
-
-fn spare<'a>(
-    state: &State,
-    now: Time,
-    inventory: &'a Inventory,
-) -> impl Iterator<Item = (BlockName, &'a Held)> {
-    inventory.partials().filter(move |(_, held)| is_spare(state, now, held))
 }
 
 /// Whether no running job needs this partial.

@@ -18,14 +18,15 @@ mod serving;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use fetching::{FetchError, User};
+pub(crate) use fetching::User;
 
+use super::uploads::ChunkId;
 use crate::api::{ErrorCode, Reply, RequestError};
 use crate::context::Context;
-use crate::contract::{BlockName, BlockOp, RequestId, Ticket};
+use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
 use crate::state_machine::{BlockRef, Change, JobState};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, StoreStatus};
-use base::ids::{Hash, JobId, NodeId, UploadId};
+use base::ids::{Hash, JobId, NodeId};
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
@@ -38,7 +39,7 @@ use operations::{Operation, Purpose};
 use scrub::{Damage, Scrub};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Blocks {
     pub inventory: Inventory,
     pub announcer: Announcer,
@@ -53,31 +54,24 @@ pub(crate) struct Blocks {
     events: VecDeque<BlockEvent>,
 }
 
+/// The store's answer to an operation.
+pub(crate) type BlockResult = Result<BlockOutcome, BlockError>;
+
 /// A completion that concerns another component.
 #[derive(Debug)]
 pub(crate) enum BlockEvent {
     /// A fetch for the worker has ended.
-    Fetched { name: BlockName, result: Result<(), FetchError> },
+    Fetched { name: BlockName, result: Result<(), BlockRefusal> },
     /// A copy that this node, as leader, ordered from itself has ended.
     Copied { ticket: Ticket, result: Result<(), BlockRefusal> },
     /// The local write of an uploaded chunk has ended.
-    Uploaded { upload: UploadId, position: u32, result: Result<(), BlockRefusal> },
+    Uploaded { chunk: ChunkId, result: Result<(), BlockRefusal> },
 }
 
 impl Blocks {
     pub fn new(stored: BTreeMap<BlockName, u64>, bytes_max: u64, now: Time) -> Blocks {
-        Blocks {
-            inventory: Inventory::new(stored, now),
-            announcer: Announcer::default(),
-            operations: BTreeMap::new(),
-            served_bytes: 0,
-            fetches: Fetches::default(),
-            gc: GarbageCollector::default(),
-            scrub: Scrub::default(),
-            capacity: Capacity::new(bytes_max),
-            damage: Damage::default(),
-            events: VecDeque::new(),
-        }
+        let (inventory, capacity) = (Inventory::new(stored, now), Capacity::new(bytes_max));
+        Blocks { inventory, capacity, fetches: Fetches::new(), ..Blocks::default() }
     }
 
     pub fn woke(&mut self, now: Time) {
@@ -106,15 +100,15 @@ impl Blocks {
         block: BlockRef,
         bytes: Bytes,
         manifest: Manifest,
-        (upload, position): (UploadId, u32),
+        chunk: ChunkId,
     ) {
         let name = BlockName::of_ref(&block);
         if self.inventory.contains(name) {
             self.claim(context, name, manifest);
-            self.events.push_back(BlockEvent::Uploaded { upload, position, result: Ok(()) });
+            self.events.push_back(BlockEvent::Uploaded { chunk, result: Ok(()) });
             return;
         }
-        self.put(context, name, bytes, Purpose::Upload { upload, position, manifest });
+        self.put(context, name, bytes, Purpose::Upload { chunk, manifest });
     }
 
     /// Protects a block from garbage collection until its manifest is committed.
@@ -142,10 +136,7 @@ impl Blocks {
         if !new.is_empty() && self.capacity.shortfall(self.inventory.content_bytes(), 0) > 0 {
             let new_bytes = blocks().filter(|(name, _)| new.contains(name)).map(|(_, bytes)| bytes).sum();
             self.capacity.refuse(new_bytes, context.now);
-            for name in &new {
-                self.inventory.remove(*name);
-            }
-            context.block(BlockOp::Delete { names: new.into_iter().collect() });
+            gc::delete(context, &mut self.inventory, new.into_iter().collect());
             return false;
         }
         for (name, _) in blocks() {
@@ -181,12 +172,7 @@ impl Blocks {
     pub fn forget_receipts(&mut self, context: &mut Context<'_>) {
         let all = self.inventory.partials().map(|(name, _)| name);
         let names: Vec<BlockName> = all.filter(|name| matches!(name, BlockName::Receipt(_))).collect();
-        for name in &names {
-            self.inventory.remove(*name);
-        }
-        if !names.is_empty() {
-            context.block(BlockOp::Delete { names });
-        }
+        gc::delete(context, &mut self.inventory, names);
     }
 
     pub fn read(&mut self, context: &mut Context<'_>, request: RequestId, block: BlockRef) {
@@ -248,24 +234,19 @@ impl Blocks {
         context: &mut Context<'_>,
         name: BlockName,
         users: BTreeSet<User>,
-        result: Result<Bytes, FetchError>,
+        result: Result<Bytes, BlockRefusal>,
     ) {
         for user in users {
             let stored = result.as_ref().map(|_| ()).map_err(Clone::clone);
-            let copied = stored.clone().map_err(|error| match error {
-                FetchError::NoSource => BlockRefusal::NoSource,
-                FetchError::Full => BlockRefusal::Full,
-                FetchError::Failed(reason) => BlockRefusal::Failed(reason),
-            });
             match user {
                 User::Worker => self.events.push_back(BlockEvent::Fetched { name, result: stored }),
-                User::Keeper(ticket) => self.events.push_back(BlockEvent::Copied { ticket, result: copied }),
-                User::Peer { node, ticket, manifest } => match copied {
+                User::Keeper(ticket) => self.events.push_back(BlockEvent::Copied { ticket, result: stored }),
+                User::Peer { node, ticket, manifest } => match stored {
                     Ok(()) => {
                         self.claim(context, name, manifest);
-                        self.send(context, node, BlockMessage::Stored { ticket });
+                        serving::send(context, node, BlockMessage::Stored { ticket });
                     }
-                    Err(refusal) => self.refuse(context, node, ticket, refusal),
+                    Err(refusal) => serving::refuse(context, node, ticket, refusal),
                 },
                 User::Reader(request) => match &result {
                     Ok(bytes) => context.reply(request, Ok(Reply::Block(bytes.clone()))),
@@ -350,10 +331,10 @@ impl Blocks {
 
     pub fn status(&self) -> StoreStatus {
         StoreStatus {
-            scrubbed: self.scrub.blocks(),
-            scrubbed_at: self.scrub.passed_at(),
-            damaged: self.damage.blocks(),
-            repaired: self.damage.blocks_repaired(),
+            scrubbed: self.scrub.blocks,
+            scrubbed_at: self.scrub.passed_at,
+            damaged: self.damage.blocks,
+            repaired: self.damage.blocks_repaired,
             room: self.capacity.bytes(self.inventory.content_bytes()),
         }
     }

@@ -1,12 +1,12 @@
 //! Issues operations to the local block store, and routes each completion by its purpose.
 
-use super::fetching::{FetchError, NotKept};
-use super::{BlockEvent, Blocks, gc, no_block};
+use super::{BlockEvent, BlockResult, Blocks, gc, no_block, serving};
 use crate::api::Reply;
 use crate::context::Context;
 use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
+use crate::data::uploads::ChunkId;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest};
-use base::ids::{NodeId, UploadId};
+use base::ids::NodeId;
 use base::limits;
 use bytes::Bytes;
 
@@ -22,7 +22,7 @@ pub(super) enum Purpose {
     Give { to: NodeId, ticket: Ticket },
     Take { from: NodeId, ticket: Ticket, manifest: Manifest },
     Keep,
-    Upload { upload: UploadId, position: u32, manifest: Manifest },
+    Upload { chunk: ChunkId, manifest: Manifest },
     Read { request: RequestId },
     Scrub,
 }
@@ -91,12 +91,7 @@ impl Blocks {
         self.get(context, name, 0, 0, Purpose::Scrub);
     }
 
-    pub fn operation_done(
-        &mut self,
-        context: &mut Context<'_>,
-        ticket: Ticket,
-        result: Result<BlockOutcome, BlockError>,
-    ) {
+    pub fn operation_done(&mut self, context: &mut Context<'_>, ticket: Ticket, result: BlockResult) {
         let Some(operation) = self.operations.remove(&ticket) else { return };
         if operation.is_of_a_peer() {
             self.served_bytes -= operation.bytes;
@@ -122,12 +117,8 @@ impl Blocks {
         }
     }
 
-    fn done(
-        &mut self,
-        context: &mut Context<'_>,
-        Operation { name, bytes, purpose }: Operation,
-        result: Result<BlockOutcome, BlockError>,
-    ) {
+    fn done(&mut self, context: &mut Context<'_>, operation: Operation, result: BlockResult) {
+        let Operation { name, bytes, purpose } = operation;
         let stored = match &result {
             Ok(BlockOutcome::Stored) => {
                 self.written(name, bytes, context.now);
@@ -140,14 +131,17 @@ impl Blocks {
             Purpose::Take { from, ticket, manifest } => match stored {
                 Ok(()) => {
                     self.claim(context, name, manifest);
-                    self.send(context, from, BlockMessage::Stored { ticket });
+                    serving::send(context, from, BlockMessage::Stored { ticket });
                 }
-                Err(refusal) => self.refuse(context, from, ticket, refusal),
+                Err(refusal) => serving::refuse(context, from, ticket, refusal),
             },
-            Purpose::Keep => self.kept(context, name, result),
-            Purpose::Upload { upload, position, manifest } => {
+            Purpose::Keep => {
+                let step = self.fetches.kept(context, name, stored);
+                self.follow(context, step.map(|step| (name, step)));
+            }
+            Purpose::Upload { chunk, manifest } => {
                 self.claim(context, name, manifest);
-                self.events.push_back(BlockEvent::Uploaded { upload, position, result: stored });
+                self.events.push_back(BlockEvent::Uploaded { chunk, result: stored });
             }
             Purpose::Give { to, ticket } => self.given(context, name, to, ticket, result),
             Purpose::Read { request } => self.was_read(context, name, request, result),
@@ -160,7 +154,7 @@ impl Blocks {
         context: &mut Context<'_>,
         name: BlockName,
         request: RequestId,
-        result: Result<BlockOutcome, BlockError>,
+        result: BlockResult,
     ) {
         match (result, name) {
             (Ok(BlockOutcome::Data { bytes, .. }), _) => context.reply(request, Ok(Reply::Block(bytes))),
@@ -172,23 +166,7 @@ impl Blocks {
         }
     }
 
-    fn kept(&mut self, context: &mut Context<'_>, name: BlockName, result: Result<BlockOutcome, BlockError>) {
-        let result = match result {
-            Ok(_) => Ok(()),
-            Err(BlockError::Damaged | BlockError::Missing) => Err(NotKept::TryAnother),
-            Err(BlockError::Full) => Err(NotKept::GiveUp(FetchError::Full)),
-            Err(BlockError::Failed(reason)) => Err(NotKept::GiveUp(FetchError::Failed(reason))),
-        };
-        let step = self.fetches.kept(context, name, result);
-        self.follow(context, step.map(|step| (name, step)));
-    }
-
-    fn verified(
-        &mut self,
-        context: &mut Context<'_>,
-        name: BlockName,
-        result: &Result<BlockOutcome, BlockError>,
-    ) {
+    fn verified(&mut self, context: &mut Context<'_>, name: BlockName, result: &BlockResult) {
         let bytes = match result {
             Ok(BlockOutcome::Data { total, .. }) => *total,
             _ => limits::BLOCK_BYTES_MAX as u64,

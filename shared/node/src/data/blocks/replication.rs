@@ -69,13 +69,8 @@ impl Replication {
         {
             let Block { hash, ref sources, copies: ref made } = self.blocks[block];
             let under_way = self.asked.values().filter(|asked| asked.block == block).map(|asked| asked.node);
-            let holding: Vec<NodeId> = sources
-                .iter()
-                .copied()
-                .filter(is_keeper)
-                .chain(made.iter().copied())
-                .chain(under_way)
-                .collect();
+            let kept = sources.iter().copied().filter(is_keeper);
+            let holding: Vec<NodeId> = kept.chain(made.iter().copied()).chain(under_way).collect();
             let mut places = all.clone();
             places.retain(|place| {
                 holding.contains(&place.node) || place.node != me && !self.unfit.contains(&place.node)
@@ -122,15 +117,10 @@ impl Replication {
             self.unfit.clear();
             self.queue.extend(self.short.drain(..));
         }
-        let is_lost = |asked: &Asked| asked.until <= context.now || !context.is_online(asked.node);
-        let lost: Vec<(Ticket, Asked)> = (self.asked.iter())
-            .filter(|(_, asked)| is_lost(asked))
-            .map(|(ticket, asked)| (*ticket, *asked))
-            .collect();
-        for (ticket, asked) in &lost {
-            self.asked.remove(ticket);
-            self.leave_out(*asked);
-        }
+        let is_lost =
+            |_: &Ticket, asked: &mut Asked| asked.until <= context.now || !context.is_online(asked.node);
+        let lost: Vec<(Ticket, Asked)> = self.asked.extract_if(.., is_lost).collect();
+        lost.iter().for_each(|(_, asked)| self.leave_out(*asked));
         is_retry || !lost.is_empty()
     }
 

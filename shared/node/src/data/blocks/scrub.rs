@@ -23,8 +23,10 @@ pub(super) struct Scrub {
     /// The cursor, in name order. It starts at random, so that a node that restarts often still covers all blocks.
     last: Option<BlockName>,
     pass: Pass,
-    blocks: u64,
-    passed_at: Option<Time>,
+    /// The number of blocks scrubbed since startup.
+    pub blocks: u64,
+    /// When the last full pass ended.
+    pub passed_at: Option<Time>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -78,16 +80,6 @@ impl Scrub {
         self.due = Some(context.now + share.max(gentle));
     }
 
-    /// The number of blocks scrubbed since startup.
-    pub fn blocks(&self) -> u64 {
-        self.blocks
-    }
-
-    /// When the last full pass ended.
-    pub fn passed_at(&self) -> Option<Time> {
-        self.passed_at
-    }
-
     pub fn deadline(&self, inventory: &Inventory) -> Option<Time> {
         self.due.filter(|_| !self.is_reading && inventory.len() > 0)
     }
@@ -98,8 +90,9 @@ pub(super) const BLOCKS_KNOWN_MAX: usize = 4096;
 
 #[derive(Debug, Default)]
 pub(super) struct Damage {
-    blocks: u64,
-    blocks_repaired: u64,
+    /// The number of damaged blocks found since startup.
+    pub blocks: u64,
+    pub blocks_repaired: u64,
     /// Damaged blocks that have not been replaced yet.
     open: BTreeSet<BlockName>,
 }
@@ -115,14 +108,5 @@ impl Damage {
     /// Records that an intact copy was stored.
     pub fn repaired(&mut self, name: BlockName) {
         self.blocks_repaired += u64::from(self.open.remove(&name));
-    }
-
-    /// The number of damaged blocks found since startup.
-    pub fn blocks(&self) -> u64 {
-        self.blocks
-    }
-
-    pub fn blocks_repaired(&self) -> u64 {
-        self.blocks_repaired
     }
 }

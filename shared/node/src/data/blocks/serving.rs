@@ -1,9 +1,9 @@
 //! Handles the block requests of peers, with limits on the load that they can cause.
 
 use super::operations::Purpose;
-use super::{Blocks, User};
+use super::{BlockResult, Blocks, User};
 use crate::context::Context;
-use crate::contract::{BlockError, BlockName, BlockOutcome, Ticket};
+use crate::contract::{BlockName, BlockOutcome, Ticket};
 use crate::wire::peer::{BlockMessage, BlockRefusal, PeerMessage};
 use crate::wire::session::Class;
 use base::ids::NodeId;
@@ -15,20 +15,37 @@ impl Blocks {
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
         match message {
             BlockMessage::Put { ticket, hash, manifest } => {
-                let purpose = Purpose::Take { from, ticket, manifest };
-                self.take_put(context, BlockName::Content(hash), bulk, purpose);
+                let name = BlockName::Content(hash);
+                if self.inventory.contains(name) {
+                    self.claim(context, name, manifest);
+                    send(context, from, BlockMessage::Stored { ticket });
+                } else if bulk.is_empty() || bulk.len() > limits::BLOCK_BYTES_MAX {
+                    refuse(context, from, ticket, BlockRefusal::Damaged);
+                } else if self.is_busy(bulk.len() as u64) {
+                    refuse(context, from, ticket, BlockRefusal::Busy);
+                } else {
+                    self.put(context, name, bulk, Purpose::Take { from, ticket, manifest });
+                }
             }
             BlockMessage::Copy { ticket, hash, manifest, sources } => {
                 let name = BlockName::Content(hash);
                 if self.fetches.is_full(name) {
-                    self.refuse(context, from, ticket, BlockRefusal::Busy);
+                    refuse(context, from, ticket, BlockRefusal::Busy);
                 } else {
                     let user = User::Peer { node: from, ticket, manifest };
                     self.fetch(context, name, &sources, user);
                 }
             }
             BlockMessage::Get { ticket, name, offset, bytes_max } => {
-                self.give(context, from, ticket, name, offset, bytes_max);
+                let bytes_max = bytes_max.min(limits::FETCH_BYTES as u32);
+                if !self.inventory.contains(name) || matches!(name, BlockName::Receipt(_)) {
+                    send(context, from, BlockMessage::Missing { ticket });
+                } else if self.is_busy(bytes_max.into()) {
+                    refuse(context, from, ticket, BlockRefusal::Busy);
+                } else {
+                    self.inventory.touch(name, context.now);
+                    self.get(context, name, offset, bytes_max, Purpose::Give { to: from, ticket });
+                }
             }
             BlockMessage::Data { ticket, total } => {
                 let step = self.fetches.data(context, from, ticket, total, &bulk);
@@ -51,47 +68,13 @@ impl Blocks {
         }
     }
 
-    fn take_put(&mut self, context: &mut Context<'_>, name: BlockName, bulk: Bytes, purpose: Purpose) {
-        let Purpose::Take { from, ticket, manifest } = purpose else { return };
-        if self.inventory.contains(name) {
-            self.claim(context, name, manifest);
-            self.send(context, from, BlockMessage::Stored { ticket });
-        } else if bulk.is_empty() || bulk.len() > limits::BLOCK_BYTES_MAX {
-            self.refuse(context, from, ticket, BlockRefusal::Damaged);
-        } else if self.is_busy(bulk.len() as u64) {
-            self.refuse(context, from, ticket, BlockRefusal::Busy);
-        } else {
-            self.put(context, name, bulk, purpose);
-        }
-    }
-
-    fn give(
-        &mut self,
-        context: &mut Context<'_>,
-        to: NodeId,
-        ticket: Ticket,
-        name: BlockName,
-        offset: u64,
-        bytes_max: u32,
-    ) {
-        let bytes_max = bytes_max.min(limits::FETCH_BYTES as u32);
-        if !self.inventory.contains(name) || matches!(name, BlockName::Receipt(_)) {
-            self.send(context, to, BlockMessage::Missing { ticket });
-        } else if self.is_busy(bytes_max.into()) {
-            self.refuse(context, to, ticket, BlockRefusal::Busy);
-        } else {
-            self.inventory.touch(name, context.now);
-            self.get(context, name, offset, bytes_max, Purpose::Give { to, ticket });
-        }
-    }
-
     pub(super) fn given(
         &mut self,
         context: &mut Context<'_>,
         name: BlockName,
         to: NodeId,
         ticket: Ticket,
-        result: Result<BlockOutcome, BlockError>,
+        result: BlockResult,
     ) {
         match result {
             Ok(BlockOutcome::Data { bytes, total }) => {
@@ -101,25 +84,9 @@ impl Blocks {
             Ok(_) => {}
             Err(error) => {
                 self.read_failed(context, name, &error);
-                self.send(context, to, BlockMessage::Missing { ticket });
+                send(context, to, BlockMessage::Missing { ticket });
             }
         }
-    }
-
-    pub(super) fn send(&self, context: &mut Context<'_>, to: NodeId, message: BlockMessage) {
-        if to != context.me {
-            context.control(to, &PeerMessage::Block(message));
-        }
-    }
-
-    pub(super) fn refuse(
-        &self,
-        context: &mut Context<'_>,
-        to: NodeId,
-        ticket: Ticket,
-        refusal: BlockRefusal,
-    ) {
-        self.send(context, to, BlockMessage::Refused { ticket, refusal });
     }
 
     /// Whether another operation for a peer would exceed the limits.
@@ -127,4 +94,14 @@ impl Blocks {
         self.served_bytes + more_bytes > limits::SERVED_BYTES_MAX
             || self.operations.len() >= limits::STORE_OPERATIONS_MAX
     }
+}
+
+pub(super) fn send(context: &mut Context<'_>, to: NodeId, message: BlockMessage) {
+    if to != context.me {
+        context.control(to, &PeerMessage::Block(message));
+    }
+}
+
+pub(super) fn refuse(context: &mut Context<'_>, to: NodeId, ticket: Ticket, refusal: BlockRefusal) {
+    send(context, to, BlockMessage::Refused { ticket, refusal });
 }

@@ -132,10 +132,7 @@ impl Scheduler {
     }
 
     fn workers(&self, context: &Context<'_>) -> Workers {
-        let threads = |node: NodeId| match node == context.me {
-            true => context.profile.threads,
-            false => context.peers.get(&node).map_or(1, |profile| profile.threads),
-        };
+        let threads = |node: NodeId| context.profile_of(node).map_or(1, |profile| profile.threads);
         let is_trusted =
             |node: NodeId| !context.state.quarantined.contains(node) && !self.accused.contains_key(&node);
         let mut workers: Workers = (placement::places(context).into_iter())
@@ -418,7 +415,7 @@ fn start(run: &mut Run, context: &Context<'_>, task: u32, node: NodeId) -> Attem
 }
 
 fn share_of(context: &Context<'_>, node: NodeId) -> WorkerShare {
-    let profile = if node == context.me { Some(context.profile) } else { context.peers.get(&node) };
+    let profile = context.profile_of(node);
     let name = profile.map(|profile| profile.name.clone()).unwrap_or_default();
     let mut members = context.peers.iter().chain([(&context.me, context.profile)]);
     let is_shared =
@@ -473,11 +470,8 @@ impl Scheduler {
                 holders.any(|node| context.is_online(node))
             };
             let lost_input = |&task: &u32| {
-                let lost = run
-                    .slice(task)?
-                    .places
-                    .iter()
-                    .find(|(document, index)| losses.is_lost(*document, *index));
+                let places = &run.slice(task)?.places;
+                let lost = places.iter().find(|(document, index)| losses.is_lost(*document, *index));
                 lost.filter(|_| !is_counted(task)).map(|(document, _)| *document)
             };
             run.waiting.iter().filter(|_| run.committing.is_none()).find_map(lost_input)

@@ -180,11 +180,9 @@ impl Run {
             task += *tasks as usize;
         }
         result.documents = vec![Totals::default(); totals.len()];
-        self.cut
-            .positions
-            .iter()
-            .zip(totals)
-            .for_each(|(at, totals)| result.documents[*at as usize] = totals);
+        for (at, totals) in self.cut.positions.iter().zip(totals) {
+            result.documents[*at as usize] = totals;
+        }
         if result.documents.len() == 1 {
             result.documents.clear();
         }
@@ -295,11 +293,7 @@ impl Run {
     }
 
     pub fn end_attempts(&mut self, task: u32) -> Vec<(u32, Running)> {
-        let of_task: Vec<u32> = (self.running.iter())
-            .filter(|(_, running)| running.task == task)
-            .map(|(number, _)| *number)
-            .collect();
-        of_task.into_iter().filter_map(|number| Some((number, self.running.remove(&number)?))).collect()
+        self.running.extract_if(.., |_, running| running.task == task).collect()
     }
 
     /// Removes and returns all reduce attempts.
@@ -313,9 +307,7 @@ impl Run {
         let state = &mut self.states[task as usize];
         let had = !state.holders.is_empty();
         match node {
-            Some(node) => {
-                state.holders.remove(&node);
-            }
+            Some(node) => _ = state.holders.remove(&node),
             None => state.holders.clear(),
         }
         if !had || !state.holders.is_empty() {

@@ -269,8 +269,7 @@ impl Scheduler {
             return;
         };
         let Some(state) = run.states.get_mut(attempt.task as usize) else { return };
-        let domain = if from == context.me { Some(context.profile) } else { context.peers.get(&from) };
-        let Some(domain) = domain.map(|profile| profile.domain) else { return };
+        let Some(domain) = context.profile_of(from).map(|profile| profile.domain) else { return };
         if self.accused.contains_key(&from) || !state.votes.receive(from, domain, report) {
             return;
         }

@@ -36,10 +36,13 @@ pub(crate) struct Uploads {
     wake: Option<Time>,
 }
 
+/// An upload, and a chunk's position in it.
+pub(crate) type ChunkId = (UploadId, u32);
+
 /// A copy of a chunk that a holder has not confirmed yet.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
-    chunk: (UploadId, u32),
+    chunk: ChunkId,
     at: Time,
 }
 
@@ -69,7 +72,7 @@ impl Uploads {
             UploadRequest::Chunk { upload, position, hash, bytes } => {
                 let block = BlockRef { hash, bytes: u32::try_from(bytes.len()).unwrap_or(u32::MAX) };
                 let chunk = Chunk::new(block, bytes, id, context.now);
-                self.take(context, blocks, upload, position, chunk)
+                self.take(context, blocks, (upload, position), chunk)
             }
             UploadRequest::Keep(upload) => self.keep(context, upload),
             UploadRequest::Finish { upload, origin } => self.finish(context, id, upload, origin),
@@ -101,7 +104,19 @@ impl Uploads {
         let upload = UploadId::random(context.rng);
         let is_named = document.is_some();
         let document = document.unwrap_or_else(|| DocumentId::random(context.rng));
-        self.uploads.insert(upload, Upload::new(name, retention, document, is_named, context.now));
+        let opened = Upload {
+            name,
+            retention,
+            opened_at: context.now,
+            fed_at: context.now,
+            stored: BTreeMap::new(),
+            under_way: BTreeMap::new(),
+            document,
+            is_named,
+            is_finished: false,
+            finishing: None,
+        };
+        self.uploads.insert(upload, opened);
         self.wake = None;
         Ok(Some(Reply::UploadOpened { upload }))
     }
@@ -110,9 +125,8 @@ impl Uploads {
         &mut self,
         context: &mut Context<'_>,
         blocks: &mut Blocks,
-        upload_id: UploadId,
-        position: u32,
-        chunk: Chunk,
+        (upload_id, position): ChunkId,
+        mut chunk: Chunk,
     ) -> Answer {
         let upload = self.uploads.get_mut(&upload_id).ok_or_else(|| refusals::no_upload(upload_id))?;
         let bytes = chunk.bytes.len();
@@ -142,10 +156,9 @@ impl Uploads {
         self.waiting_bytes += bytes;
         self.late.retain(|_, until| *until > context.now);
         self.slow.retain(|_, until| *until > context.now);
-        let mut chunk = chunk;
         chunk.pass_over(self.late.keys().copied());
         upload.under_way.insert(position, chunk);
-        self.advance(context, blocks, upload_id, position);
+        self.advance(context, blocks, (upload_id, position));
         Ok(None)
     }
 
@@ -181,9 +194,9 @@ impl Uploads {
             self.wake = None;
             return Ok(None);
         }
-        self.command(context, upload_id, origin)
-            .into_iter()
-            .for_each(|command| context.submit(command, Some(id)));
+        if let Some(command) = self.command(context, upload_id, origin) {
+            context.submit(command, Some(id));
+        }
         self.forget_if_committed(context, upload_id);
         Ok(None)
     }
@@ -236,13 +249,7 @@ impl Uploads {
     }
 
     /// Takes the next step in replicating a chunk.
-    fn advance(
-        &mut self,
-        context: &mut Context<'_>,
-        blocks: &mut Blocks,
-        upload_id: UploadId,
-        position: u32,
-    ) {
+    fn advance(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, (upload_id, position): ChunkId) {
         self.wake = None;
         let Some(upload) = self.uploads.get_mut(&upload_id) else { return };
         let Some(chunk) = upload.under_way.get_mut(&position) else { return };
@@ -252,12 +259,12 @@ impl Uploads {
             Next::Stored(holders) => {
                 let block = chunk.block;
                 upload.stored.insert(position, Stored { block, holders });
-                self.settle(context, upload_id, position, Ok(Reply::Done));
+                self.settle(context, (upload_id, position), Ok(Reply::Done));
             }
             Next::Full if chunk.may_wait_for_space(context.now) && results::can_make_way(context) => {
                 chunk.wait_for_space(context.now);
             }
-            Next::Full => self.settle(context, upload_id, position, Err(refusals::full())),
+            Next::Full => self.settle(context, (upload_id, position), Err(refusals::full())),
             Next::Put(nodes) => {
                 let (block, bytes) = (chunk.block, chunk.bytes.clone());
                 let manifest = Manifest::Document(upload.document);
@@ -277,17 +284,12 @@ impl Uploads {
         }
     }
 
-    fn settle(
-        &mut self,
-        context: &mut Context<'_>,
-        upload_id: UploadId,
-        position: u32,
-        result: Result<Reply, RequestError>,
-    ) {
+    fn settle(&mut self, context: &mut Context<'_>, id: ChunkId, result: Result<Reply, RequestError>) {
+        let (upload_id, position) = id;
         let upload = self.uploads.get_mut(&upload_id);
         let Some(chunk) = upload.and_then(|upload| upload.under_way.remove(&position)) else { return };
         self.waiting_bytes -= chunk.bytes.len();
-        self.asked.retain(|_, asked| asked.chunk != (upload_id, position));
+        self.asked.retain(|_, asked| asked.chunk != id);
         for request in chunk.waiting {
             context.reply(request, result.clone());
         }
@@ -311,23 +313,12 @@ impl Uploads {
         self.holder_answered(context, blocks, chunk, from, Some(ticket), result);
     }
 
-    /// Handles the local store's response to a put.
-    pub fn kept_here(
+    /// Handles a holder's response to a put. That of the local store has no ticket.
+    pub fn holder_answered(
         &mut self,
         context: &mut Context<'_>,
         blocks: &mut Blocks,
-        upload: UploadId,
-        position: u32,
-        result: Result<(), BlockRefusal>,
-    ) {
-        self.holder_answered(context, blocks, (upload, position), context.me, None, result);
-    }
-
-    fn holder_answered(
-        &mut self,
-        context: &mut Context<'_>,
-        blocks: &mut Blocks,
-        (upload_id, position): (UploadId, u32),
+        (upload_id, position): ChunkId,
         node: NodeId,
         ticket: Option<Ticket>,
         result: Result<(), BlockRefusal>,
@@ -339,19 +330,18 @@ impl Uploads {
         }
         // Only the hash shows whether client or holder is at fault. It is checked only after a holder's complaint.
         if chunk.is_doubted() && Hash::of(&chunk.bytes) != chunk.block.hash {
-            self.settle(context, upload_id, position, Err(refusals::wrong_hash(position)));
+            self.settle(context, (upload_id, position), Err(refusals::wrong_hash(position)));
             return;
         }
-        self.advance(context, blocks, upload_id, position);
+        self.advance(context, blocks, (upload_id, position));
     }
 
     /// Ends the finished uploads of a committed document. An unfinished upload with the same id continues if its client chose
     /// the id, and the state machine later compares the texts. Otherwise its id is taken, and it cannot succeed.
     pub fn document_added(&mut self, context: &mut Context<'_>, document: DocumentId) {
-        let over = self
-            .uploads
-            .iter()
-            .filter(|(_, upload)| upload.document == document && (upload.is_finished || !upload.is_named));
+        let is_over =
+            |upload: &Upload| upload.document == document && (upload.is_finished || !upload.is_named);
+        let over = self.uploads.iter().filter(|(_, upload)| is_over(upload));
         let over: Vec<(UploadId, bool)> = over.map(|(id, upload)| (*id, upload.is_finished)).collect();
         for (id, is_finished) in over {
             // Another upload of this text was faster. The state machine compares the two.
@@ -392,14 +382,14 @@ impl Uploads {
                 for node in chunk.expire(|node| context.is_online(node), context.now) {
                     self.late.insert(node, context.now + LATE_HOLDER_TIME);
                 }
-                open.push((*id, *position, context.now.since(chunk.since)));
+                open.push(((*id, *position), context.now.since(chunk.since)));
             }
         }
-        for (upload, position, age) in open {
+        for (chunk, age) in open {
             if age >= limits::UPLOAD_CHUNK_WAIT_MAX {
-                self.settle(context, upload, position, Err(refusals::no_holders(context.leader.is_some())));
+                self.settle(context, chunk, Err(refusals::no_holders(context.leader.is_some())));
             } else {
-                self.advance(context, blocks, upload, position);
+                self.advance(context, blocks, chunk);
             }
         }
         self.wake = self.next_wake();
@@ -458,23 +448,6 @@ struct Stored {
 }
 
 impl Upload {
-    fn new(name: String, retention: Retention, document: DocumentId, is_named: bool, now: Time) -> Upload {
-        let (stored, under_way) = (BTreeMap::new(), BTreeMap::new());
-        let (opened_at, fed_at, is_finished, finishing) = (now, now, false, None);
-        Upload {
-            name,
-            retention,
-            opened_at,
-            fed_at,
-            stored,
-            under_way,
-            document,
-            is_named,
-            is_finished,
-            finishing,
-        }
-    }
-
     fn at(&self, position: u32) -> Option<BlockRef> {
         let stored = self.stored.get(&position).map(|stored| stored.block);
         stored.or_else(|| self.under_way.get(&position).map(|chunk| chunk.block))

@@ -42,7 +42,8 @@ impl Story {
     /// All holders have the chunk.
     fn store(&mut self, upload: UploadId) -> DocumentId {
         let (puts, document) = self.puts();
-        self.uploads.kept_here(&mut self.desk.context(), &mut self.blocks, upload, 0, Ok(()));
+        let context = &mut self.desk.context();
+        self.uploads.holder_answered(context, &mut self.blocks, (upload, 0), context.me, None, Ok(()));
         for (holder, ticket) in puts {
             assert_ne!(holder, node(0));
             self.uploads.answered(&mut self.desk.context(), &mut self.blocks, holder, ticket, Ok(()));

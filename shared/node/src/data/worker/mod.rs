@@ -6,7 +6,7 @@
 mod tests;
 
 use super::blocks::replication::Replication;
-use super::blocks::{Blocks, FetchError, User};
+use super::blocks::{Blocks, User};
 use crate::compute::{Function, Reduced, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
@@ -26,7 +26,8 @@ pub(crate) struct Worker {
     tasks_so_far: u64,
     computing: BTreeMap<Ticket, u64>,
     outbox: Vec<(NodeId, TaskMessage)>,
-    speed: u64,
+    /// A moving average of bytes per second and thread; 0 before the first task.
+    pub speed: u64,
 }
 
 #[derive(Debug)]
@@ -53,11 +54,6 @@ enum Phase {
 impl Worker {
     pub fn take_outbox(&mut self) -> Vec<(NodeId, TaskMessage)> {
         std::mem::take(&mut self.outbox)
-    }
-
-    /// A moving average of bytes per second and thread; 0 before the first task.
-    pub fn speed(&self) -> u64 {
-        self.speed
     }
 
     pub fn busy(&self, threads: u16) -> u16 {
@@ -162,7 +158,7 @@ impl Worker {
         context: &mut Context<'_>,
         blocks: &mut Blocks,
         name: BlockName,
-        result: &Result<(), FetchError>,
+        result: &Result<(), BlockRefusal>,
     ) {
         let mut failed = Vec::new();
         for (id, task) in &mut self.tasks {
@@ -175,8 +171,8 @@ impl Worker {
             match result {
                 Ok(()) if waits => {}
                 Ok(()) => task.phase = Phase::Ready,
-                Err(FetchError::NoSource) => failed.push((*id, TaskFailure::InputMissing(name))),
-                Err(FetchError::Full) => failed.push((*id, TaskFailure::Full)),
+                Err(BlockRefusal::NoSource) => failed.push((*id, TaskFailure::InputMissing(name))),
+                Err(BlockRefusal::Full) => failed.push((*id, TaskFailure::Full)),
                 Err(error) => failed.push((*id, TaskFailure::Unable(error.to_string()))),
             }
             if result.is_ok()
@@ -239,7 +235,8 @@ impl Worker {
                 self.finish(id, output);
             }
             Ok(TaskOutput::Reduced(reduced)) => {
-                let Some(job) = task.job() else { return };
+                // Any of the jobs that requested the task will do.
+                let Some(job) = task.requesters.first().map(|(attempt, _)| attempt.job) else { return };
                 let blocks = reduced.table.iter().map(|block| (block.hash, vec![context.me]));
                 task.phase = Phase::Replicating(Replication::new(Manifest::Table(job), blocks), reduced);
                 self.replicate(context, id);
@@ -367,10 +364,7 @@ impl Worker {
         ticket: Ticket,
         result: &Result<(), BlockRefusal>,
     ) {
-        let mut replications = self.replications();
-        let asked = replications
-            .find_map(|(id, replication)| replication.answered(from, ticket, result).then_some(id));
-        drop(replications);
+        let asked = self.replications().find_map(|(id, it)| it.answered(from, ticket, result).then_some(id));
         if let Some(id) = asked {
             self.replicate(context, id);
         }
@@ -402,11 +396,6 @@ impl Worker {
 }
 
 impl Task {
-    /// One of the jobs that requested this task.
-    fn job(&self) -> Option<JobId> {
-        self.requesters.first().map(|(attempt, _)| attempt.job)
-    }
-
     /// Protects a partial until the requesting jobs end.
     fn claim_partial(&self, context: &Context<'_>, blocks: &mut Blocks, name: BlockName) {
         if !matches!(name, BlockName::Content(_)) {

@@ -152,7 +152,7 @@ fn fetches_end_with_the_last_task_that_waits_for_them() {
         assert_eq!(story.blocks.take_event().is_some(), is_wanted, "text {n}");
     }
     // The second task cannot be done without its first text, so it does not need the other either.
-    let result = Err(FetchError::NoSource);
+    let result = Err(BlockRefusal::NoSource);
     story.worker.fetched(&mut story.desk.context(), &mut story.blocks, text(2), &result);
     assert!(story.worker.tasks.is_empty());
     story.missing(ticket(4));

@@ -2,7 +2,6 @@ mod capacity;
 mod scrub;
 
 use super::*;
-use crate::contract::{BlockError, BlockOutcome};
 use crate::state_machine::Command;
 use crate::testing::desk::{Desk, node};
 use crate::wire::peer::PeerMessage;
@@ -117,7 +116,7 @@ impl Story {
         names.collect()
     }
 
-    fn fetched(&mut self) -> Option<Result<(), FetchError>> {
+    fn fetched(&mut self) -> Option<Result<(), BlockRefusal>> {
         match self.blocks.take_event()? {
             BlockEvent::Fetched { result, .. } => Some(result),
             other => panic!("{other:?}"),
@@ -167,7 +166,7 @@ fn sources_that_lack_it_or_are_late_or_gone_or_damaged_give_way_to_the_next() {
     story.desk.env.peers.remove(&node(2));
     story.blocks.tick(&mut story.desk.context());
     story.receive(2, BlockMessage::Data { ticket, total }, SMALL);
-    assert_eq!(story.fetched(), Some(Err(FetchError::NoSource)));
+    assert_eq!(story.fetched(), Some(Err(BlockRefusal::NoSource)));
 }
 
 #[test]
@@ -187,7 +186,7 @@ fn answers_out_of_bounds_are_worth_nothing() {
         story.fetch(content(SMALL), &[1], User::Worker);
         let (ticket, _) = story.asked(1);
         story.receive(1, BlockMessage::Data { ticket, total }, bulk);
-        assert_eq!(story.fetched(), Some(Err(FetchError::NoSource)), "{total} {bulk:?}");
+        assert_eq!(story.fetched(), Some(Err(BlockRefusal::NoSource)), "{total} {bulk:?}");
     }
 }
 
@@ -200,7 +199,7 @@ fn a_busy_source_is_asked_again_a_bounded_number_of_times() {
         assert!(story.fetched().is_none());
         story.receive(1, BlockMessage::Refused { ticket, refusal: BlockRefusal::Busy }, b"");
     }
-    assert_eq!(story.fetched(), Some(Err(FetchError::NoSource)));
+    assert_eq!(story.fetched(), Some(Err(BlockRefusal::NoSource)));
 }
 
 #[test]

@@ -98,5 +98,5 @@ fn the_damage_that_is_remembered_is_bounded() {
     (0..=BLOCKS_KNOWN_MAX).for_each(|n| damage.found(block(n)));
     (0..=BLOCKS_KNOWN_MAX).for_each(|n| damage.repaired(block(n)));
     let known = BLOCKS_KNOWN_MAX as u64;
-    assert_eq!((damage.blocks(), damage.blocks_repaired()), (known + 1, known));
+    assert_eq!((damage.blocks, damage.blocks_repaired), (known + 1, known));
 }
