@@ -8,7 +8,7 @@
 
 use super::index::{EXTENTS, Index};
 use super::space::Space;
-use super::{CopyOnWrite, IndexStorage, StorageError, guarded, legacy};
+use super::{CopyOnWrite, IndexStorage, StorageError, guarded, legacy, lock};
 use crate::block::{BlockError, BlockName};
 use base::ids::Hash;
 use base::limits;
@@ -17,7 +17,7 @@ use bytes::Bytes;
 use redb::{Database, ReadableTable as _, StorageBackend};
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use twox_hash::xxhash3_128;
 
 pub(super) const NAME_BYTES: usize = 33;
@@ -353,10 +353,6 @@ impl Contents {
             self.space.give_back(extent.start, extent.length);
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Covers the name too, so that a row with a corrupt name fails verification.

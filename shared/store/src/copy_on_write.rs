@@ -1,9 +1,10 @@
 //! An in-memory file, optionally layered over a real file that must not be modified.
 
+use super::lock;
 use redb::StorageBackend;
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 const PAGE_BYTES: u64 = 4096;
 
@@ -37,10 +38,6 @@ impl CopyOnWrite {
         self.read(0, &mut bytes)?;
         Ok(bytes)
     }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl State {
@@ -73,11 +70,11 @@ fn pages(offset: u64, bytes: usize) -> impl Iterator<Item = (u64, usize, usize)>
 
 impl StorageBackend for CopyOnWrite {
     fn len(&self) -> io::Result<u64> {
-        Ok(self.state().length)
+        Ok(lock(&self.0).length)
     }
 
     fn read(&self, offset: u64, mut out: &mut [u8]) -> io::Result<()> {
-        let state = self.state();
+        let state = lock(&self.0);
         if offset.checked_add(out.len() as u64).is_none_or(|end| end > state.length) {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
@@ -90,7 +87,7 @@ impl StorageBackend for CopyOnWrite {
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
-        let mut state = self.state();
+        let mut state = lock(&self.0);
         let _cut_off = state.changed.split_off(&length.div_ceil(PAGE_BYTES));
         if let Some(last) = state.changed.get_mut(&(length / PAGE_BYTES)) {
             last[(length % PAGE_BYTES) as usize..].fill(0);
@@ -105,7 +102,7 @@ impl StorageBackend for CopyOnWrite {
     }
 
     fn write(&self, offset: u64, mut data: &[u8]) -> io::Result<()> {
-        let mut state = self.state();
+        let mut state = lock(&self.0);
         state.length = state.length.max(offset + data.len() as u64);
         for (number, start, length) in pages(offset, data.len()) {
             let (part, rest) = data.split_at(length);

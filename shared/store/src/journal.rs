@@ -84,7 +84,7 @@ impl Journal {
         };
         if newest.is_none() {
             journal.refuse_remains(FRONT + record_bytes(first))?;
-            journal.rewrite([first])?;
+            journal.rewrite(std::iter::once(first))?;
             journal.read(visit)?;
             return Ok(journal);
         }
@@ -110,12 +110,10 @@ impl Journal {
     }
 
     /// Replaces all records atomically.
-    pub fn rewrite<'a, T>(&mut self, records: T) -> Result<(), StorageError>
-    where
-        T: IntoIterator<Item = &'a [u8]>,
-        T::IntoIter: Clone,
-    {
-        let records = records.into_iter();
+    pub fn rewrite<'a>(
+        &mut self,
+        records: impl Iterator<Item = &'a [u8]> + Clone,
+    ) -> Result<(), StorageError> {
         let bytes: u64 = records.clone().map(record_bytes).sum();
         self.begin_draft(bytes, 0)?;
         for body in records {

@@ -30,6 +30,7 @@ use redb::{Database, DatabaseError, ReadableTable as _, StorageBackend, TableDef
 use std::io;
 use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Pages that a database keeps in memory, dirty ones included.
 const CACHE_BYTES_MAX: usize = 4 << 20;
@@ -105,6 +106,10 @@ impl From<StorageError> for BlockError {
 fn guarded<T, E: From<StorageError>>(work: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     catch_unwind(AssertUnwindSafe(work))
         .unwrap_or_else(|_| Err(StorageError::Damaged("its pages contradict each other".to_owned()).into()))
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A database whose drop is guarded too, since closing it writes.

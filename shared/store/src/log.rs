@@ -87,11 +87,9 @@ impl LogStore {
         let beginning = encode(&Beginning::default());
         let journal = Journal::open(backend, &beginning, |record| reader.take(record))?;
         let (cluster, stored) = reader.finish()?;
-        Ok((
-            LogStore { journal, cluster, stored: stored.clone(), compaction: None, compacted: Vec::new() },
-            cluster,
-            stored,
-        ))
+        let store =
+            LogStore { journal, cluster, stored: stored.clone(), compaction: None, compacted: Vec::new() };
+        Ok((store, cluster, stored))
     }
 
     /// Applies the writes in order, atomically and durably. After an error, the store must be reopened.
@@ -259,7 +257,6 @@ impl Write<'_> {
 struct Reader {
     beginning: Option<Beginning>,
     snapshot: Vec<u8>,
-    snapshot_bytes: u64,
     entries: Vec<Entry>,
 }
 
@@ -269,8 +266,7 @@ impl Reader {
             self.beginning = Some(decode("the beginning of the log", record)?);
             return Ok(());
         };
-        if beginning.snapshot.as_ref().is_some_and(|snapshot| self.snapshot_bytes < snapshot.bytes) {
-            self.snapshot_bytes += record.len() as u64;
+        if beginning.snapshot.as_ref().is_some_and(|snapshot| (self.snapshot.len() as u64) < snapshot.bytes) {
             self.snapshot.extend_from_slice(record);
             return Ok(());
         }
@@ -287,7 +283,7 @@ impl Reader {
     fn finish(self) -> Result<(Option<ClusterId>, Stored), StorageError> {
         let Beginning { cluster, hard_state, snapshot } = self.beginning.unwrap_or_default();
         let snapshot = match snapshot {
-            Some(SnapshotRecord { meta, bytes }) if bytes == self.snapshot_bytes => {
+            Some(SnapshotRecord { meta, bytes }) if bytes == self.snapshot.len() as u64 => {
                 Some(Snapshot { meta, data: self.snapshot.into() })
             }
             Some(_) => return Err(StorageError::Damaged("the snapshot is not whole".to_owned())),

@@ -1,11 +1,11 @@
 //! A simulated disk with realistic faults: a crash keeps, loses or tears unsynced writes, and after a failed sync the
 //! page cache shows data that the disk lacks.
 
-use super::{IndexFile, StorageError};
+use super::{IndexFile, StorageError, lock};
 use base::rng::Rng;
 use redb::StorageBackend;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 /// The unit of atomic writes.
 const SECTOR_BYTES: usize = 512;
@@ -117,9 +117,8 @@ impl MemoryDisk {
 
     /// Flips a bit, as a dying disk does.
     pub fn flip_bit(&self, byte: usize, bit: u8) {
-        let mut platter = self.platter();
-        for image in [true, false] {
-            let bytes = if image { &mut platter.durable } else { &mut platter.current };
+        let Platter { durable, current, .. } = &mut *self.platter();
+        for bytes in [durable, current] {
             if let Some(byte) = bytes.get_mut(byte) {
                 *byte ^= 1 << (bit % 8);
             }
@@ -324,8 +323,4 @@ impl IndexFile for MemoryName {
         lock(&self.0).durable = file;
         Ok(())
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -71,7 +71,8 @@ impl Tracer {
         self.ids.iter().map(|(node, member)| (*node, *member))
     }
 
-    fn id(&mut self, node: NodeId) -> MemberId {
+    /// Adds a member under its default name, unless it is known.
+    pub(crate) fn id(&mut self, node: NodeId) -> MemberId {
         self.add(node, || node::friendly_name(node))
     }
 

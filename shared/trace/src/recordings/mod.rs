@@ -2,7 +2,7 @@
 
 mod timeline;
 
-use crate::{Content, MemberId, Micros, Observation, Observer, Process, Trace, Tracer};
+use crate::{Content, Micros, Observation, Observer, Process, Trace, Tracer};
 use base::ids::{Hash, NodeId};
 use base::time::Time;
 use node::recording::{Divergence, End, ReadError, Reader, Record, Replay};
@@ -86,10 +86,9 @@ impl Loader {
                 (Record::End { why, .. }, Some((.., recording))) => recording.end = Some(why),
                 (Record::End { .. }, None) => {}
                 (Record::Input { before, at, input }, _) => {
-                    self.last
-                        .replace((at, input))
-                        .into_iter()
-                        .for_each(|(at, input)| self.replay_input(at, input));
+                    if let Some((at, input)) = self.last.replace((at, input)) {
+                        self.replay_input(at, input);
+                    }
                     self.replay.iter().try_for_each(|(replay, ..)| replay.compare(before))?;
                 }
             }
@@ -171,12 +170,8 @@ struct Merger {
 }
 
 impl Merger {
-    fn member(&mut self, node: NodeId) -> MemberId {
-        self.tracer.add(node, || node::friendly_name(node))
-    }
-
     fn add(&mut self, at: Micros, recording: &Recording, position: usize) {
-        let (moment, me) = (&recording.moments[position], self.member(recording.node));
+        let (moment, me) = (&recording.moments[position], self.tracer.id(recording.node));
         let name = self.tracer.trace().names(&[me]);
         if position == 0 {
             let text = match recording.is_truncated {
@@ -190,7 +185,7 @@ impl Merger {
         }
         let mut received = Vec::new();
         for Envelope { peer, hash, content } in &moment.received {
-            let from = self.member(*peer);
+            let from = self.tracer.id(*peer);
             let message = self.in_flight.remove(&(*peer, recording.node, *hash));
             let message = message.unwrap_or_else(|| self.tracer.send([from, me], content, [at, at]));
             self.tracer.arrive(message, at);
@@ -198,7 +193,7 @@ impl Merger {
         }
         self.tracer.observe(at, me, &moment.observation, &received);
         for Envelope { peer, hash, content } in &moment.sent {
-            let to = self.member(*peer);
+            let to = self.tracer.id(*peer);
             let message = self.tracer.send([me, to], content, [at, at]);
             if self.tracer.trace().members[to].state().process != Process::Unknown {
                 // Until the receiver's recording shows otherwise.

@@ -60,14 +60,12 @@ fn messages(recordings: &[Recording]) -> Vec<(Position, Position)> {
     let (mut sent, mut received) = (BTreeMap::<Identity, Vec<Position>>::new(), BTreeMap::new());
     for (number, Recording { node, moments, .. }) in recordings.iter().enumerate() {
         for (input, moment) in moments.iter().enumerate() {
-            moment
-                .sent
-                .iter()
-                .for_each(|it| sent.entry((*node, it.peer, it.hash)).or_default().push((number, input)));
-            moment
-                .received
-                .iter()
-                .for_each(|it| _ = received.entry((it.peer, *node, it.hash)).or_insert((number, input)));
+            for it in &moment.sent {
+                sent.entry((*node, it.peer, it.hash)).or_default().push((number, input));
+            }
+            for it in &moment.received {
+                received.entry((it.peer, *node, it.hash)).or_insert((number, input));
+            }
         }
     }
     let unique = sent.into_iter().filter(|(_, positions)| positions.iter().all(|it| it.0 == positions[0].0));

@@ -86,9 +86,8 @@ pub fn trace(report: &Report, has_heartbeats: bool) -> Trace {
         match event {
             Event::Sent(number) => inference.sent(number),
             Event::Delivered(number) => inference.delivered(at, number),
-            Event::FaultBegins(fault) | Event::FaultEnds(fault) => {
-                inference.fault(at, fault, matches!(event, Event::FaultBegins(_)))
-            }
+            Event::FaultBegins(fault) => inference.fault(at, fault, true),
+            Event::FaultEnds(fault) => inference.fault(at, fault, false),
         };
     }
     // Without all heartbeats, it is not known when a leader that has been replaced fell silent.
@@ -214,13 +213,8 @@ impl<'a> Inference<'a> {
         }
         // A member that has sent nothing yet is in no known state.
         state.broadcast?;
-        self.observe(
-            at,
-            member,
-            Some((Cause::Message(packet.from, packet.content.clone()), message)),
-            None,
-            false,
-        );
+        let cause = (Cause::Message(packet.from, packet.content.clone()), message);
+        self.observe(at, member, Some(cause), None, false);
         Some(())
     }
 
