@@ -1,7 +1,7 @@
 //! Files as the corpus of a question.
 
 use crate::pieces::Pieces;
-use crate::{Error, ErrorKind, Fields, Files, Input};
+use crate::{Error, ErrorKind, Fields, Files, Input, on_threads};
 use base::read_buffer::ReadBuffer;
 use parking_lot::Mutex;
 use questions::{Corpus, Scan, Text};
@@ -27,9 +27,8 @@ impl Corpus for Files {
         end: impl Fn(S) -> Result<T, questions::Error> + Sync,
     ) -> Result<Vec<(Text, T)>, Error> {
         let search = |input: &Input, pieces: &Pieces, threads| {
-            let (state, segmenter) = (begin(None), Some(Segmenter::new(&scan.query, scan.span)));
-            let source = Source { input, pieces, segmenter, buffer: ReadBuffer::new(), files: self };
-            source.for_each(threads, &|segment| add(&state, segment))?;
+            let state = begin(None);
+            for_each_segment(self, input, pieces, scan, threads, &|segment| add(&state, segment))?;
             Ok(state)
         };
         let mut found = self.for_each_text(search, end)?;
@@ -61,46 +60,34 @@ pub fn value_of<'a>(fields: &'a Fields, name: &str) -> Option<&'a String> {
     fields.iter().find(|(known, _)| folded(known) == name).map(|(_, value)| value)
 }
 
-/// A text, which threads read in turn.
-struct Source<'a> {
-    input: &'a Input,
-    pieces: &'a Pieces,
-    /// `None` once the text has ended.
-    segmenter: Option<Segmenter>,
-    buffer: Box<ReadBuffer>,
-    files: &'a Files,
-}
-
-impl Source<'_> {
-    fn for_each(
-        self,
-        threads: usize,
-        add: &(dyn Fn(&Segment) -> Result<(), questions::Error> + Sync),
-    ) -> Result<(), Error> {
-        let (input, pieces, source) = (self.input, self.pieces, Mutex::new(self));
-        let work = || loop {
-            let Some(segment) = source.lock().next()? else { return Ok(()) };
-            add(&segment).inspect_err(|_| pieces.end()).map_err(|error| unsearchable(input, &error))?;
-        };
-        std::thread::scope(|scope| {
-            let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
-            work()?;
-            others.into_iter().try_for_each(|other| other.join().expect("searching does not panic"))
-        })
-    }
-
-    fn next(&mut self) -> Result<Option<Segment>, Error> {
-        while let Some(segmenter) = &mut self.segmenter {
-            let piece = self.pieces.next(&mut self.buffer);
-            let piece = piece.map_err(|error| Error::input(self.input.name(), &error))?;
-            let Some((_, bytes)) = piece else { return Ok(self.segmenter.take().map(Segmenter::finish)) };
-            self.files.advance(bytes)?;
-            if let Some(segment) = segmenter.push(bytes).map_err(|error| unsearchable(self.input, &error))? {
+/// The threads read the text in turn, and call `add` in parallel.
+fn for_each_segment(
+    files: &Files,
+    input: &Input,
+    pieces: &Pieces,
+    scan: &Scan,
+    threads: usize,
+    add: &(dyn Fn(&Segment) -> Result<(), questions::Error> + Sync),
+) -> Result<(), Error> {
+    // The segmenter is `None` once the text has ended.
+    let source = Mutex::new((Some(Segmenter::new(&scan.query, scan.span)), ReadBuffer::new()));
+    let next = || -> Result<Option<Segment>, Error> {
+        let (unfinished, buffer) = &mut *source.lock();
+        while let Some(segmenter) = unfinished {
+            let piece = pieces.next(buffer).map_err(|error| Error::input(input.name(), &error))?;
+            let Some((_, bytes)) = piece else { return Ok(unfinished.take().map(Segmenter::finish)) };
+            files.advance(bytes)?;
+            if let Some(segment) = segmenter.push(bytes).map_err(|error| unsearchable(input, &error))? {
                 return Ok(Some(segment));
             }
         }
         Ok(None)
-    }
+    };
+    let work = |_| loop {
+        let Some(segment) = next()? else { return Ok(()) };
+        add(&segment).inspect_err(|_| pieces.end()).map_err(|error| unsearchable(input, &error))?;
+    };
+    on_threads(0..threads, work).into_iter().collect()
 }
 
 fn unsearchable(input: &Input, error: &impl std::fmt::Display) -> Error {

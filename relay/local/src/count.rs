@@ -1,8 +1,7 @@
 //! Counts words on all cores.
 
 use crate::pieces::{Claim, Pieces};
-use crate::{Error, Files, HAS_THREADS, Input, Text};
-use base::read_buffer::ReadBuffer;
+use crate::{Error, Files, Input, Text, on_threads};
 use parking_lot::Mutex;
 use questions::{Hidden, MergedCounts};
 use words::{
@@ -113,12 +112,7 @@ fn word_report(mode: Mode, overview: &Overview, texts: &[Text<Counted>]) -> Coun
 
 /// Runs each task on its own thread.
 fn at_once(tasks: Vec<Task<'_>>) {
-    std::thread::scope(|scope| {
-        let mut tasks = tasks.into_iter();
-        let own = tasks.next();
-        tasks.for_each(|task| if HAS_THREADS { _ = scope.spawn(task) } else { task() });
-        own.into_iter().for_each(|task| task());
-    });
+    on_threads(tasks, |task| task());
 }
 
 fn count_text(
@@ -128,61 +122,19 @@ fn count_text(
     counters: &mut [ThreadCounter],
     files: &Files,
 ) -> Result<EdgeMerger, Error> {
-    let text = SharedCount { input, pieces, merger: Mutex::new(merger), files, threads: counters.len() };
-    match counters {
-        [counter] => text.count(counter)?,
-        counters => std::thread::scope(|scope| {
-            let threads: Vec<_> =
-                counters.iter_mut().map(|counter| scope.spawn(|| text.count(counter))).collect();
-            threads.into_iter().try_for_each(|thread| thread.join().expect("counting does not panic"))
-        })?,
-    }
+    let (merger, threads) = (Mutex::new(merger), counters.len());
+    let count = |counter: &mut ThreadCounter| {
+        files.for_each_piece(input, pieces, Claim::new(threads), |index, bytes| {
+            let merged = counter.count(bytes).and_then(|edges| merger.lock().add(index, edges));
+            merged.map_err(|error| Error::uncountable(input.name(), error))
+        })
+    };
+    on_threads(counters, count).into_iter().collect::<Result<(), _>>()?;
     if !pieces.were_utf_8() {
         // Pieces are missing, so the merger cannot finish. The caller reads the file again in another encoding.
         return Err(Error::failed(format!("{} is not UTF-8", input.name())));
     }
-    Ok(text.merger.into_inner())
-}
-
-/// The state shared by the threads that count one text.
-struct SharedCount<'a> {
-    input: &'a Input,
-    pieces: &'a Pieces,
-    merger: Mutex<EdgeMerger>,
-    files: &'a Files,
-    threads: usize,
-}
-
-impl SharedCount<'_> {
-    /// Counts pieces until none are left. An error stops the other threads too.
-    fn count(&self, counter: &mut ThreadCounter) -> Result<(), Error> {
-        let (mut claim, mut buffer) = (Claim::new(self.threads), ReadBuffer::new());
-        loop {
-            let counted = self.count_next(counter, &mut claim, &mut buffer);
-            if !matches!(counted, Ok(true)) {
-                self.pieces.end();
-                return counted.map(drop);
-            }
-        }
-    }
-
-    /// Whether there was another piece.
-    fn count_next(
-        &self,
-        counter: &mut ThreadCounter,
-        claim: &mut Claim,
-        buffer: &mut ReadBuffer,
-    ) -> Result<bool, Error> {
-        let next =
-            self.pieces.next_in(claim, buffer).map_err(|error| Error::input(self.input.name(), &error))?;
-        let Some((index, bytes)) = next else { return Ok(false) };
-        self.files.advance(bytes)?;
-        let edges = counter.count(bytes);
-        let mut merger = self.merger.lock();
-        (edges.and_then(|edges| merger.add(index, edges)))
-            .map_err(|error| Error::failed(format!("{} cannot be counted: {error}", self.input.name())))?;
-        Ok(true)
-    }
+    Ok(merger.into_inner())
 }
 
 #[cfg(test)]

@@ -51,6 +51,10 @@ impl Error {
     pub(crate) fn failed(message: String) -> Error {
         Error::new(ErrorKind::Failed, message, "")
     }
+
+    pub(crate) fn uncountable(name: &str, error: impl std::fmt::Display) -> Error {
+        Error::failed(format!("{name} cannot be counted: {error}"))
+    }
 }
 
 impl From<questions::Error> for Error {

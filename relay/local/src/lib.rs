@@ -124,3 +124,17 @@ impl Files {
 }
 
 const HAS_THREADS: bool = !cfg!(target_family = "wasm");
+
+/// Works on each item on its own thread, and on the first one on this thread. Returns the results in order.
+fn on_threads<I: Send, T: Send>(items: impl IntoIterator<Item = I>, work: impl Fn(I) -> T + Sync) -> Vec<T> {
+    let mut items = items.into_iter();
+    if !HAS_THREADS {
+        return items.map(work).collect();
+    }
+    std::thread::scope(|scope| {
+        let own = items.next();
+        let others: Vec<_> = items.map(|item| scope.spawn(|| work(item))).collect();
+        let others = others.into_iter().map(|other| other.join().expect("the work does not panic"));
+        own.map(&work).into_iter().chain(others).collect()
+    })
+}

@@ -1,9 +1,8 @@
 //! Counts n-grams locally, in two passes to bound memory. The first partitions the n-grams and spills them to a
 //! temporary file; the second counts one partition at a time per thread.
 
-use crate::pieces::Pieces;
-use crate::{Error, ErrorKind, Files, Input, Text, count};
-use base::read_buffer::ReadBuffer;
+use crate::pieces::{Claim, Pieces};
+use crate::{Error, ErrorKind, Files, Input, Text, count, on_threads};
 use parking_lot::Mutex;
 use questions::Hidden;
 use std::collections::BTreeMap;
@@ -47,8 +46,7 @@ impl Files {
         let collect = |input: &Input, pieces: &Pieces, threads| {
             let (text, mut taken) =
                 counters.lock().take(threads, || NgramThreadCounter::new(mode, length, parts));
-            let pass = TextPass { input, pieces, merger: Mutex::default(), spill: &spill, files: self };
-            let counted = pass.count(&mut taken);
+            let counted = collect_text(input, pieces, &mut taken, &spill, self);
             counters.lock().idle.extend(taken);
             counted.map(|()| text)
         };
@@ -99,7 +97,7 @@ impl Ngrams {
 
     fn count_partitions(&self, top: usize, all_from: u64) -> Result<NgramStats, Error> {
         let parts = Mutex::new(0..self.parts);
-        let count_partitions = || {
+        let count_partitions = |_| {
             let mut seen = NgramStats::new(top, all_from);
             let mut next = || {
                 let part = parts.lock().next()?;
@@ -108,15 +106,9 @@ impl Ngrams {
             self.found.count_partitions(&mut next, &mut seen);
             seen
         };
-        let seen = std::thread::scope(|scope| {
-            let others: Vec<_> =
-                (1..self.threads.min(self.parts)).map(|_| scope.spawn(count_partitions)).collect();
-            let mut seen = count_partitions();
-            for other in others {
-                seen.absorb(other.join().expect("counting does not panic"));
-            }
-            seen
-        });
+        let mut shares = on_threads(0..self.threads.min(self.parts), count_partitions).into_iter();
+        let mut seen = shares.next().expect("there is a thread, and a partition");
+        shares.for_each(|share| seen.absorb(share));
         match self.spill.0.lock().unreadable.take() {
             Some(error) => Err(spill_failure(error)),
             None => Ok(seen),
@@ -150,67 +142,29 @@ impl CounterPool {
     }
 }
 
-struct TextPass<'a> {
-    input: &'a Input,
-    pieces: &'a Pieces,
-    merger: Mutex<NgramEdgeMerger>,
-    spill: &'a SpillFile,
-    files: &'a Files,
-}
-
-impl TextPass<'_> {
-    /// Runs one thread per counter.
-    fn count(self, counters: &mut [(usize, NgramThreadCounter)]) -> Result<(), Error> {
-        let [first, others @ ..] = counters else { return Ok(()) };
-        std::thread::scope(|scope| {
-            let others: Vec<_> =
-                others.iter_mut().map(|counter| scope.spawn(|| self.count_in(counter))).collect();
-            let own = self.count_in(first);
-            others
-                .into_iter()
-                .map(|thread| thread.join().expect("counting does not panic"))
-                .fold(own, Result::and)
-        })?;
-        if !self.pieces.were_utf_8() {
-            // The caller reads it again in another encoding.
-            return Ok(());
-        }
-        let merger = self.merger.into_inner();
-        merger.close(&mut first.1).map_err(|error| uncountable(self.input, &error))
+/// Runs one thread per counter.
+fn collect_text(
+    input: &Input,
+    pieces: &Pieces,
+    counters: &mut [(usize, NgramThreadCounter)],
+    spill: &SpillFile,
+    files: &Files,
+) -> Result<(), Error> {
+    let merger = Mutex::new(NgramEdgeMerger::default());
+    let uncountable = |error| Error::uncountable(input.name(), error);
+    let count = |(number, counter): &mut (usize, NgramThreadCounter)| {
+        files.for_each_piece(input, pieces, Claim::SINGLE, |index, bytes| {
+            let edges = counter.count(bytes).map_err(uncountable)?;
+            merger.lock().add(index, edges, counter).map_err(uncountable)?;
+            counter.take_blocks(BLOCK_BYTES, |part, bytes| spill.put(part, *number, bytes))
+        })
+    };
+    on_threads(&mut *counters, count).into_iter().collect::<Result<(), _>>()?;
+    if !pieces.were_utf_8() {
+        // The caller reads it again in another encoding.
+        return Ok(());
     }
-
-    /// Counts pieces until none is left. An error also stops the other threads.
-    fn count_in(&self, (number, counter): &mut (usize, NgramThreadCounter)) -> Result<(), Error> {
-        let mut buffer = ReadBuffer::new();
-        loop {
-            let counted = self.count_next(*number, counter, &mut buffer);
-            if !matches!(counted, Ok(true)) {
-                self.pieces.end();
-                return counted.map(drop);
-            }
-        }
-    }
-
-    /// Whether there was another piece.
-    fn count_next(
-        &self,
-        number: usize,
-        counter: &mut NgramThreadCounter,
-        buffer: &mut ReadBuffer,
-    ) -> Result<bool, Error> {
-        let next = self.pieces.next(buffer).map_err(|error| Error::input(self.input.name(), &error))?;
-        let Some((index, bytes)) = next else { return Ok(false) };
-        self.files.advance(bytes)?;
-        let edges = counter.count(bytes);
-        (edges.and_then(|edges| self.merger.lock().add(index, edges, counter)))
-            .map_err(|error| uncountable(self.input, &error))?;
-        counter.take_blocks(BLOCK_BYTES, |part, bytes| self.spill.put(part, number, bytes))?;
-        Ok(true)
-    }
-}
-
-fn uncountable(input: &Input, error: &dyn std::fmt::Display) -> Error {
-    Error::failed(format!("{} cannot be counted: {error}", input.name()))
+    merger.into_inner().close(&mut counters[0].1).map_err(uncountable)
 }
 
 /// An append-only temporary file with the blocks of all partitions.

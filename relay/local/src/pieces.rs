@@ -1,6 +1,6 @@
 //! Hands out numbered pieces of an input to the counting threads, and validates UTF-8 on the way.
 
-use crate::{Error, Input};
+use crate::{Error, Files, Input};
 #[cfg(unix)]
 use base::read_buffer::READ_BYTES;
 use base::read_buffer::ReadBuffer;
@@ -44,6 +44,9 @@ pub struct Claim {
 }
 
 impl Claim {
+    /// Reserves one piece at a time.
+    pub const SINGLE: Claim = Claim { indices: 0..0, threads: u64::MAX };
+
     pub fn new(threads: usize) -> Claim {
         Claim { indices: 0..0, threads: threads as u64 }
     }
@@ -128,7 +131,8 @@ impl Pieces {
 
     /// Reads the next piece, and returns it with its index.
     pub fn next<'a>(&self, buffer: &'a mut ReadBuffer) -> io::Result<Option<(u64, &'a [u8])>> {
-        self.next_in(&mut Claim { indices: 0..0, threads: u64::MAX }, buffer)
+        let mut claim = Claim::SINGLE;
+        self.next_in(&mut claim, buffer)
     }
 
     /// Like [`Pieces::next`], but a thread gets long runs of a file's pieces. Distant parts of a corpus share fewer words
@@ -166,6 +170,29 @@ impl Pieces {
             Pieces::File { bytes, next, .. } => next.store(*bytes, Ordering::Relaxed),
             Pieces::Stream(stream) => stream.lock().source = None,
         }
+    }
+}
+
+impl Files {
+    /// Calls `take` with one thread's pieces and their indices, until none are left. An error stops the other threads too.
+    pub(crate) fn for_each_piece(
+        &self,
+        input: &Input,
+        pieces: &Pieces,
+        mut claim: Claim,
+        mut take: impl FnMut(u64, &[u8]) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let (mut buffer, unreadable) = (ReadBuffer::new(), |error| Error::input(input.name(), &error));
+        let mut take_all = || {
+            while let Some((index, bytes)) = pieces.next_in(&mut claim, &mut buffer).map_err(unreadable)? {
+                self.advance(bytes)?;
+                take(index, bytes)?;
+            }
+            Ok(())
+        };
+        let taken = take_all();
+        pieces.end();
+        taken
     }
 }
 
