@@ -104,14 +104,8 @@ impl<T: Transport> Room<'_, T> {
         let top = self.call.options.limit()?.min(limits::REPORT_TOP_MAX as usize);
         let request =
             Request::get("compare").query(&self.call.own::<Compare>()?).query(&[("a", a), ("b", b)]);
-        self.client
-            .fetch(
-                request
-                    .query(&[("mode", self.call.options.mode)])
-                    .query(&[("top", top)])
-                    .query(&self.hiding()),
-            )
-            .await
+        let request = request.query(&[("mode", self.call.options.mode)]).query(&[("top", top)]);
+        self.client.fetch(request.query(&self.hiding())).await
     }
 
     /// Submits a job, waits for it, and reads its words.
@@ -130,11 +124,8 @@ impl<T: Transport> Room<'_, T> {
             return Err(Error::new(code::NOT_READY, message, "upgrade them, or use the mode unicode"));
         }
         let parameters = [&self.hiding()[..], &[("min", Some(min.to_string()))]].concat();
-        let words = self
-            .client
-            .retry(true, &|_| {}, async || self.client.words(id, &parameters, limit as u64).await)
-            .await?
-            .words;
+        let fetch = async || self.client.words(id, &parameters, limit as u64).await;
+        let words = self.client.retry(true, &|_| {}, fetch).await?.words;
         let (total, unique) = job.figures.map(|figures| (figures.total, figures.unique)).unzip();
         Ok(json!({ "words": words, "mode": mode, "total": total, "unique": unique }))
     }

@@ -1,10 +1,9 @@
 //! Converts between the client's types and the plain values of a host language.
 
 use api::Error;
-use api::client::{Broken, Client, HeaderMap, HeaderName, Lease, Request, Timeouts, Transport};
+use api::client::{Broken, Client, HeaderMap, HeaderName, Lease, Request, Timeouts, Transport, are_loopback};
 use base::time::Duration;
 use serde::{Deserialize, Serialize};
-use session::host::is_loopback;
 use session::link::RoomLink;
 use std::collections::BTreeMap;
 
@@ -29,10 +28,7 @@ impl Address {
     pub fn parse(link: &str) -> Result<Address, Error> {
         let RoomLink { origins, room, fragment } = parse(link)?;
         Ok(Address {
-            is_loopback: origins
-                .iter()
-                .filter_map(|origin| origin.split_once("://"))
-                .all(|(_, host)| is_loopback(host)),
+            is_loopback: are_loopback(&origins),
             origins,
             room: room.to_string(),
             has_token: fragment.pass.is_some(),

@@ -8,6 +8,7 @@ use futures_util::future::join;
 use futures_util::stream::FuturesUnordered;
 use http::{HeaderMap, Method, StatusCode};
 use parking_lot::Mutex;
+use session::host::is_loopback;
 
 /// How long a host has to answer before the next one is asked, too.
 const HEAD_START: Duration = Duration::from_millis(250);
@@ -42,6 +43,11 @@ enum Standing {
     Served(Time),
     /// Any other host that is ready is preferred.
     Suspect,
+}
+
+/// Whether all these origins are on this machine.
+pub fn are_loopback(origins: &[String]) -> bool {
+    origins.iter().filter_map(|origin| origin.split_once("://")).all(|(_, host)| is_loopback(host))
 }
 
 /// `None` if the host does not answer in time.

@@ -108,10 +108,8 @@ impl<T: Transport> Lease<T> {
     pub async fn release(&self) {
         let release = async {
             let Holder::Us(version) = self.holder().await? else { return Ok(()) };
-            self.client
-                .send(Request::for_key(Method::DELETE, &self.key).only_if(Some(version)))
-                .await
-                .map(drop)
+            let request = Request::for_key(Method::DELETE, &self.key).only_if(Some(version));
+            self.client.send(request).await.map(drop)
         };
         let _expires = self.in_time(release).await;
     }

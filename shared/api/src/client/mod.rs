@@ -21,6 +21,7 @@ mod transport;
 mod upload;
 
 pub use events::{Event, Events};
+pub use hosts::are_loopback;
 pub use http::{HeaderMap, HeaderName, Method, StatusCode};
 pub use jobs::{JobEvent, check_done};
 pub use lease::Lease;
@@ -162,14 +163,11 @@ impl<T: Transport> Client<T> {
             let sending = self.send_to(origin, &request, Body::Whole(request.body.clone()));
             let answer = self.timeout(timeouts.answer, sending).await.unwrap_or(Err(Broken::Silent));
             let may_move = match &answer {
-                // A proxy's 503 lacks this header, and does not promise that nothing has changed.
-                Ok(it)
-                    if it.status == StatusCode::SERVICE_UNAVAILABLE
-                        && it.headers.contains_key(RETRY_AFTER) =>
-                {
-                    true
+                Ok(Response { status, headers, .. }) => {
+                    // A proxy's 503 lacks this header, and does not promise that nothing has changed.
+                    *status == StatusCode::SERVICE_UNAVAILABLE && headers.contains_key(RETRY_AFTER)
+                        || request.is_repeatable() && is_gateway_failure(*status)
                 }
-                Ok(response) => request.is_repeatable() && is_gateway_failure(response.status),
                 Err(Broken::Unsent(_)) => true,
                 Err(Broken::Lost(_) | Broken::Silent) => {
                     may_have_arrived = true;
@@ -207,10 +205,8 @@ impl<T: Transport> Client<T> {
         origin: &str,
         work: impl Future<Output = Result<R, Broken>>,
     ) -> impl Future<Output = Result<R, Broken>> {
-        race(
-            work,
-            self.0.hosts.until_failing(&self.0.transport, origin, "livez").map(|()| Err(Broken::Silent)),
-        )
+        let hung = self.0.hosts.until_failing(&self.0.transport, origin, "livez");
+        race(work, hung.map(|()| Err(Broken::Silent)))
     }
 
     /// Also makes the next request check that its relay is ready.
@@ -289,11 +285,8 @@ impl<T: Transport> Response<T> {
 
     fn parse<A: DeserializeOwned>(&self, body: &[u8]) -> Result<A, Error> {
         // A proxy may end a broken response properly.
-        if let Some(error) = body
-            .trim_ascii_start()
-            .starts_with(b"{\"error\"")
-            .then(|| Error::in_body(self.status, body))
-            .flatten()
+        if body.trim_ascii_start().starts_with(b"{\"error\"")
+            && let Some(error) = Error::in_body(self.status, body)
         {
             return Err(error);
         }

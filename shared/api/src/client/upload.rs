@@ -1,6 +1,6 @@
 //! Uploads a file. Timeouts measure stalls rather than total time, so that large files and slow pipes work.
 
-use super::{Body, Broken, Client, Request, STATUS_HINT, Shared, Transport, race};
+use super::{Body, Broken, Client, Request, STATUS_HINT, Shared, Transport, are_loopback, race};
 use crate::{AddedFile, Cause, Error, code, idempotency};
 use base::limits;
 use base::time::Duration;
@@ -10,7 +10,6 @@ use futures_util::stream::{self, BoxStream};
 use futures_util::{FutureExt as _, StreamExt as _};
 use http::{Method, StatusCode};
 use serde::de::DeserializeOwned;
-use session::host::is_loopback;
 use std::io::{self, Read};
 use std::task::Poll;
 
@@ -69,14 +68,7 @@ impl<T: Transport> Client<T> {
     /// Stores a file once, however often it has to be sent.
     pub async fn upload(&self, file: Upload<'_>) -> Result<AddedFile, Error> {
         let transfer = Transfer { client: self, file, key: self.unique_name() };
-        let is_near = self
-            .0
-            .hosts
-            .origins
-            .iter()
-            .filter_map(|origin| origin.split_once("://"))
-            .all(|(_, host)| is_loopback(host));
-        let added = if T::STREAMS && is_near && transfer.file.is_rereadable {
+        let added = if T::STREAMS && are_loopback(&self.0.hosts.origins) && transfer.file.is_rereadable {
             // No proxy limits the request, resending is cheap, and a resumable upload takes 50% longer.
             let send = async || transfer.send_whole((transfer.file.open)()?).await;
             self.retry(false, transfer.file.waiting, send).await
@@ -149,7 +141,8 @@ impl<T: Transport> Transfer<'_, T> {
     /// Returns when the relay stalls, or the file cannot be read. Time spent waiting for the input does not count.
     async fn stalled(&self, stages: &mut UnboundedReceiver<Stage>) -> Error {
         let (timeouts, name) = (self.client.0.timeouts, self.file.name);
-        let mut stage = Stage::Sending;
+        // The channel closes when the connection drops the body.
+        let (mut stage, mut stages) = (Stage::Sending, stages.chain(stream::pending()));
         loop {
             let time_max = match stage {
                 Stage::Reading => Duration::MAX,
@@ -157,14 +150,7 @@ impl<T: Transport> Transfer<'_, T> {
                 Stage::Sent => timeouts.upload_answer,
                 Stage::Unreadable(error) => return error,
             };
-            // The channel closes when the connection drops the body.
-            let next = async {
-                match stages.next().await {
-                    Some(next) => next,
-                    None => std::future::pending().await,
-                }
-            };
-            let Some(next) = self.client.timeout(time_max, next).await else {
+            let Some(Some(next)) = self.client.timeout(time_max, stages.next()).await else {
                 self.client.distrust_relay();
                 let message = match stage {
                     Stage::Sent => format!("the relay has received {name}, but does not answer"),
@@ -182,26 +168,19 @@ impl<T: Transport> Transfer<'_, T> {
             let mut missing = 0;
             for number in 0.. {
                 let document = idempotency::document(&self.key, route, number);
-                match self.client.delete(&format!("documents/{document}")).await {
-                    Ok(()) => missing = 0,
-                    // Texts after the first are stored concurrently, so their numbers can have gaps.
-                    Err(error)
-                        if error.is(code::NOT_FOUND)
-                            && number > 0
-                            && missing + 1 < limits::SMALL_TEXTS_MAX =>
-                    {
-                        missing += 1
-                    }
+                let Err(error) = self.client.delete(&format!("documents/{document}")).await else {
+                    missing = 0;
+                    continue;
+                };
+                missing += 1;
+                // Texts after the first are stored concurrently, so their numbers can have gaps.
+                if error.is(code::NOT_FOUND) && number > 0 && missing < limits::SMALL_TEXTS_MAX {
+                    continue;
+                }
+                match error.status() {
                     // A link that cannot delete texts cannot have stored any.
-                    Err(error)
-                        if matches!(
-                            error.status(),
-                            Some(StatusCode::NOT_FOUND | StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)
-                        ) =>
-                    {
-                        break;
-                    }
-                    Err(error) => return Err(error),
+                    Some(StatusCode::NOT_FOUND | StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => break,
+                    _ => return Err(error),
                 }
             }
         }
