@@ -93,15 +93,16 @@ impl Concordance {
         let span = Span { left: request.width, right: request.width };
         for_each_hit(query, segment, span, |hit| {
             found.hits += 1;
-            let last =
-                found.lines.last_key_value().filter(|_| found.len() >= request.limit).map(|(last, _)| last);
+            let is_full = found.len() >= request.limit;
+            let last = found.lines.last_key_value().filter(|_| is_full).map(|(last, _)| last);
             let words = match request.sort {
                 Sort::Text => Vec::new(),
                 Sort::Left => sorted_by(hit.left(), last),
                 Sort::Right => sorted_by(hit.right(), last),
             };
             let key = SortKey { words, text, at: hit.position() };
-            if request.takes(&key) && !found.is_full_before(&key, request.limit) {
+            let fits = !is_full || last.is_some_and(|last| key <= *last);
+            if fits && request.after.as_ref().is_none_or(|after| *after < key) {
                 found.lines.insert(key, ConcordanceLine::of(&hit));
                 found.cut(request.limit);
             }
@@ -138,20 +139,10 @@ impl Concordance {
         self.lines.into_iter()
     }
 
-    fn is_full_before(&self, key: &SortKey, limit: usize) -> bool {
-        self.lines.len() >= limit && self.lines.last_key_value().is_none_or(|(last, _)| last < key)
-    }
-
     fn cut(&mut self, limit: usize) {
         while self.lines.len() > limit {
             self.lines.pop_last();
         }
-    }
-}
-
-impl ConcordanceRequest {
-    fn takes(&self, key: &SortKey) -> bool {
-        self.after.as_ref().is_none_or(|after| after < key)
     }
 }
 

@@ -2,7 +2,7 @@
 
 /// A glob pattern for one normalised word.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pattern(Vec<Part>);
+pub struct Pattern(pub Vec<Part>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
@@ -14,10 +14,6 @@ pub enum Part {
 }
 
 impl Pattern {
-    pub fn new(parts: Vec<Part>) -> Pattern {
-        Pattern(parts)
-    }
-
     pub fn has_wildcards(&self) -> bool {
         self.0.iter().any(|part| !matches!(part, Part::Byte(_)))
     }

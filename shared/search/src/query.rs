@@ -14,9 +14,9 @@ use words::{Mode, PLACEHOLDERS, for_each_token};
 pub struct Query {
     mode: Mode,
     /// The alternatives, longest first.
-    phrases: Vec<Phrase>,
+    pub(crate) phrases: Vec<Phrase>,
     /// The index of the word that the needles come from, and one needle per phrase. `None` if there is no prefilter.
-    needles: Option<(usize, Vec<Needle>)>,
+    pub(crate) needles: Option<(usize, Vec<Needle>)>,
 }
 
 type Phrase = Vec<Pattern>;
@@ -66,7 +66,7 @@ impl Query {
 
     /// Finds every word, as `*` alone does.
     pub fn any_word(mode: Mode) -> Query {
-        Query { mode, phrases: vec![vec![Pattern::new(vec![Part::AnyLetters])]], needles: None }
+        Query { mode, phrases: vec![vec![Pattern(vec![Part::AnyLetters])]], needles: None }
     }
 
     /// Returns the tokenization mode.
@@ -77,14 +77,6 @@ impl Query {
     /// Returns the number of words in the longest alternative.
     pub fn words(&self) -> usize {
         self.phrases.first().map_or(0, Vec::len)
-    }
-
-    pub(crate) fn phrases(&self) -> &[Phrase] {
-        &self.phrases
-    }
-
-    pub(crate) fn needles(&self) -> Option<&(usize, Vec<Needle>)> {
-        self.needles.as_ref()
     }
 
     #[cfg(test)]
@@ -100,14 +92,14 @@ impl Query {
             b'?' => Part::OneLetter,
             byte => Part::Byte(byte),
         };
-        let pattern = |word: &String| Pattern::new(word.bytes().map(part).collect());
+        let pattern = |word: &String| Pattern(word.bytes().map(part).collect());
         self.phrases == [words.iter().map(pattern).collect::<Vec<_>>()]
     }
 
     /// Whether the query is exactly this literal word.
     #[cfg(test)]
     pub(crate) fn has_word(&self, word: &[u8]) -> bool {
-        self.phrases == [[Pattern::new(word.iter().copied().map(Part::Byte).collect())]]
+        self.phrases == [[Pattern(word.iter().copied().map(Part::Byte).collect())]]
     }
 }
 
@@ -181,5 +173,5 @@ fn pattern(mut word: &[u8], [any, one]: [char; 2]) -> Pattern {
         parts.push(part);
         word = &word[bytes..];
     }
-    Pattern::new(parts)
+    Pattern(parts)
 }

@@ -20,7 +20,7 @@ pub struct Span {
 pub struct Segment {
     text: Vec<u8>,
     /// The segment without its overlap. Hits that start here belong to it.
-    own: Range<usize>,
+    pub(crate) own: Range<usize>,
     /// The offset of `text` in the whole text.
     offset: u64,
     number: u64,
@@ -39,10 +39,6 @@ impl Segment {
 
     pub(crate) fn text(&self) -> &[u8] {
         &self.text
-    }
-
-    pub(crate) fn own_range(&self) -> Range<usize> {
-        self.own.clone()
     }
 
     /// Converts an offset in the segment to an offset in the whole text.
