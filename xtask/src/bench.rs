@@ -15,6 +15,9 @@ const SIZE_PACKAGES: [&str; 2] = ["size-core", "size-raft-rs"];
 /// The typical size of one counting task.
 const TASK_BYTES: u64 = 8 << 20;
 const TASK_CORPORA: [&str; 3] = ["kjv", "english", "languages"];
+/// Folders under `target`, because /tmp may be in memory.
+const CORPORA: &str = "bench-corpora";
+const DATA: &str = "bench-data";
 
 /// Cargo for the benchmarks' workspace, with the main target folder.
 pub fn cargo(workspace: &Workspace, subcommand: &str) -> Command {
@@ -25,29 +28,33 @@ pub fn cargo(workspace: &Workspace, subcommand: &str) -> Command {
 
 /// Runs a benchmark. Returns false if its name is unknown.
 pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool> {
-    match arguments.first().map(String::as_str) {
-        Some("raft") => check(cargo(workspace, "run").args(["--release", "--"]).args(arguments))?,
-        Some("size") => size(workspace)?,
-        Some("writes") if arguments.get(1).is_some_and(|option| option == "--tabs") => {
-            tabs(workspace, &arguments[2..])?;
+    let Some((name, options)) = arguments.split_first() else { return Ok(false) };
+    let begins_with = |option: &str| options.first().is_some_and(|first| first == option);
+    match name.as_str() {
+        "raft" => check(cargo(workspace, "run").args(["--release", "--"]).args(arguments))?,
+        "size" => size(workspace)?,
+        "writes" if begins_with("--tabs") => tabs(workspace, &options[1..])?,
+        "cluster" => check(clusters(workspace)?.args(arguments))?,
+        "questions" => {
+            let text = download(workspace, "english", u64::MAX)?;
+            check(clusters(workspace)?.args(arguments).env("TEXT", text))?;
         }
-        Some("cluster") => check(clusters(workspace)?.args(arguments))?,
-        Some("questions") => questions(workspace, arguments)?,
-        Some("failover") => {
+        "failover" => {
             test_tools::network_tools(workspace)?;
             test_tools::chromium(workspace)?;
             servers(workspace, arguments)?;
         }
-        Some("growth" | "writes") => servers(workspace, arguments)?,
-        Some("words") if arguments.get(1).is_some_and(|option| option == "--equal") => {
-            let (mut words, directory) = texts(workspace)?;
-            check(words.arg("equal").arg(directory))?;
+        "growth" | "writes" => servers(workspace, arguments)?,
+        "words" if begins_with("--equal") => {
+            check(harness(workspace, "words").arg("equal").arg(folder(workspace, CORPORA)?))?;
         }
-        Some("corpus") => corpus(workspace, &arguments[1..])?,
-        Some("browser") => browser(workspace, &arguments[1..])?,
-        Some("python") => python(workspace, &arguments[1..])?,
-        Some("storage") => storage(workspace, &arguments[1..])?,
-        Some("words") => words(workspace, &arguments[1..])?,
+        "corpus" => corpus(workspace, options)?,
+        "browser" => browser(workspace, options)?,
+        "python" => python(workspace, options)?,
+        "storage" => {
+            check(harness(workspace, "storage").args(options).env("TMPDIR", folder(workspace, DATA)?))?
+        }
+        "words" => words(workspace, options)?,
         _ => return Ok(false),
     }
     Ok(true)
@@ -69,47 +76,39 @@ fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
 }
 
 fn words(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    let mut command = with_wordraft(workspace, &["--release", "--package", "words"])?;
+    let mut command = cargo(workspace, "run");
+    command.args(["--release", "--package", "words", "--"]).env("WORDRAFT", program(workspace)?);
     check(command.args(options).env("BENCH_TARGET", workspace.target()))
 }
 
-/// The harness only starts other programs, so a profile that builds quickly is enough.
 fn corpus(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    let mut command = with_wordraft(workspace, &["--profile", "clients", "--package", "corpus"])?;
-    check(command.args(options).env("BENCH_TARGET", workspace.target()))?;
+    let mut command = harness(workspace, "corpus");
+    check(
+        command.args(options).env("WORDRAFT", program(workspace)?).env("BENCH_TARGET", workspace.target()),
+    )?;
     // The peers are installed now, which this test needs.
     let mut test = cargo(workspace, "test");
     test.args(["--profile", "clients", "--package", "corpus", "--test", "same_answers", "--", "--ignored"]);
     check(test.env("WORDRAFT", program(workspace)?).env("BENCH_TARGET", workspace.target()))
 }
 
-/// Returns the command that downloads corpora, and their folder.
-fn texts(workspace: &Workspace) -> anyhow::Result<(Command, PathBuf)> {
-    let directory = workspace.target().join("bench-corpora");
-    std::fs::create_dir_all(&directory)?;
-    let mut command = cargo(workspace, "run");
-    command.args(["--profile", "clients", "--package", "words", "--"]);
-    Ok((command, directory))
-}
-
-/// Measures questions about English texts stored in a cluster.
-fn questions(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
-    let (mut words, directory) = texts(workspace)?;
-    check(words.args(["corpus", "english"]).arg(&directory).arg(u64::MAX.to_string()))?;
-    check(clusters(workspace)?.args(arguments).env("TEXT", directory.join("english.txt")))
+/// Downloads so many bytes of a corpus, and returns their file.
+fn download(workspace: &Workspace, corpus: &str, bytes: u64) -> anyhow::Result<PathBuf> {
+    let directory = folder(workspace, CORPORA)?;
+    check(harness(workspace, "words").args(["corpus", corpus]).arg(&directory).arg(bytes.to_string()))?;
+    Ok(directory.join(corpus).with_extension("txt"))
 }
 
 /// Compares the Python package with the command line and with other packages, on 100 MB of English.
 fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     const PEERS: [&str; 3] = ["nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
-    let (mut words, directory) = texts(workspace)?;
-    check(words.args(["corpus", "english"]).arg(&directory).arg("100000000"))?;
+    let text = download(workspace, "english", 100_000_000)?;
     test_tools::from_pypi(workspace, "python-peers", &PEERS)?;
     Wheel::Optimised.build(workspace)?;
     let installed = workspace.emptied("bench-wheel")?;
     Wheel::Optimised.install(workspace, &installed)?;
     let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
-    python.arg("benches/python/count.py").arg(program(workspace)?).arg(directory.join("english.txt"));
+    python.arg("benches/python/count.py").arg(program(workspace)?).arg(text);
     check(python.args(options).env("PYTHONPATH", installed))
 }
 
@@ -121,36 +120,32 @@ fn browser(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         _ => bail!("the only option is --rounds N"),
     };
     let chromium = test_tools::chromium(workspace)?;
-    let mut made = Vec::new();
-    for corpus in TASK_CORPORA {
-        let (mut words, directory) = texts(workspace)?;
-        check(words.args(["corpus", corpus]).arg(&directory).arg(TASK_BYTES.to_string()))?;
-        made.push(directory.join(corpus).with_extension("txt"));
-    }
+    let texts = TASK_CORPORA.iter().map(|corpus| download(workspace, corpus, TASK_BYTES));
+    let texts = texts.collect::<anyhow::Result<Vec<_>>>()?;
     let mut test =
         page::cargo_with_page(workspace, &["test", "--release", "--locked", "--package", "wordraft"])?;
     test.args(["--test", "browser", "--", "--include-ignored", "--nocapture", "counter::"])
         .env("ROUNDS", rounds);
-    test.env("TEXTS", std::env::join_paths(made)?);
+    test.env("TEXTS", std::env::join_paths(texts)?);
     check(test.envs(chromium.variables()))
 }
 
-fn storage(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+/// Runs a package with a profile that builds quickly, which is enough for one that only starts other programs.
+fn harness(workspace: &Workspace, package: &str) -> Command {
     let mut command = cargo(workspace, "run");
-    command.args(["--profile", "clients", "--package", "storage", "--"]).args(options);
-    check(command.env("TMPDIR", data(workspace)?))
+    command.args(["--profile", "clients", "--package", package, "--"]);
+    command
 }
 
-/// A folder for benchmark data. It is under `target`, because /tmp may be in memory.
-fn data(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    let data = workspace.target().join("bench-data");
-    std::fs::create_dir_all(&data)?;
-    Ok(data)
+fn folder(workspace: &Workspace, name: &str) -> anyhow::Result<PathBuf> {
+    let folder = workspace.target().join(name);
+    std::fs::create_dir_all(&folder)?;
+    Ok(folder)
 }
 
 fn clusters(workspace: &Workspace) -> anyhow::Result<Command> {
-    let mut command = with_wordraft(workspace, &["--profile", "clients", "--package", "clusters"])?;
-    command.env("TMPDIR", data(workspace)?);
+    let mut command = harness(workspace, "clusters");
+    command.env("WORDRAFT", program(workspace)?).env("TMPDIR", folder(workspace, DATA)?);
     Ok(command)
 }
 
@@ -161,13 +156,6 @@ fn program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     Ok(workspace.target().join("dist/wordraft"))
 }
 
-/// A command that runs a benchmark against wordraft.
-fn with_wordraft(workspace: &Workspace, package: &[&str]) -> anyhow::Result<Command> {
-    let mut command = cargo(workspace, "run");
-    command.args(package).arg("--").env("WORDRAFT", program(workspace)?);
-    Ok(command)
-}
-
 fn size(workspace: &Workspace) -> anyhow::Result<()> {
     let target = page::build(workspace)?;
     let mut build = workspace.wasm_cargo(&target, &["build", "--locked", "--manifest-path", MANIFEST]);
@@ -175,10 +163,6 @@ fn size(workspace: &Workspace) -> anyhow::Result<()> {
     check(build.args(SIZE_PACKAGES.iter().flat_map(|package| ["--package", package])))?;
     let built = workspace.target().join(WASM_TARGET).join("size");
     let modules = SIZE_PACKAGES.map(|package| built.join(package.replace('-', "_")).with_extension("wasm"));
-    check(
-        cargo(workspace, "run")
-            .args(["--release", "--", "size"])
-            .args(modules)
-            .arg(workspace.root().join("dist")),
-    )
+    let dist = workspace.root().join("dist");
+    check(cargo(workspace, "run").args(["--release", "--", "size"]).args(modules).arg(dist))
 }

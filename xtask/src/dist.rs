@@ -27,7 +27,7 @@ pub fn dist(workspace: &Workspace) -> anyhow::Result<()> {
     let program = program(workspace, &host)?;
     let package = workspace.target().join("package");
     let name = format!("wordraft-{}-{host}", env!("CARGO_PKG_VERSION"));
-    let directory = package.join(&name);
+    let directory = workspace.emptied(&format!("package/{name}"))?;
     fill(workspace, &program, &directory)?;
     let archive = format!("{name}.tar.gz");
     check(workspace.command("tar").current_dir(&package).args(["-czf", &archive, &name]))?;
@@ -59,9 +59,6 @@ fn program(workspace: &Workspace, host: &str) -> anyhow::Result<PathBuf> {
 
 /// Fills `directory` with the contents of the release archive.
 fn fill(workspace: &Workspace, program: &Path, directory: &Path) -> anyhow::Result<()> {
-    if directory.exists() {
-        std::fs::remove_dir_all(directory)?;
-    }
     // The Dockerfile copies the empty `data` folder to set the owner of its volume.
     for inner in ["completions", "man", "data"] {
         std::fs::create_dir_all(directory.join(inner))?;
@@ -95,10 +92,8 @@ fn debian_package(
     let made = output_of(&mut command).with_context(|| {
         format!("{} failed; run it yourself to see why", crate::workspace::shown(&command))
     })?;
-    match Path::new(made.lines().last().unwrap_or_default()).file_name() {
-        Some(file) => Ok(file.to_string_lossy().into_owned()),
-        None => bail!("cargo-deb did not print the package's path"),
-    }
+    let file = Path::new(made.lines().last().unwrap_or_default()).file_name();
+    Ok(file.context("cargo-deb did not print the package's path")?.to_string_lossy().into_owned())
 }
 
 fn finish(workspace: &Workspace, package: &Path, file: &str) -> anyhow::Result<()> {

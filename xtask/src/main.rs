@@ -19,6 +19,7 @@ mod tools;
 mod trunk;
 mod workspace;
 
+use anyhow::bail;
 use std::process::ExitCode;
 use test::Selection;
 use wasm_build::Site;
@@ -88,58 +89,54 @@ fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode>
         eprintln!("{USAGE}");
         return Ok(ExitCode::from(2));
     };
-    let workspace = Workspace::find(may_install)?;
-    match command.as_str() {
-        "run" => match run::Options::parse(rest) {
-            Ok(options) => run::run(&workspace, &options)?,
+    let workspace = &Workspace::find(may_install)?;
+    match (command.as_str(), rest) {
+        ("run", _) => match run::Options::parse(rest) {
+            Ok(options) => run::run(workspace, &options)?,
             Err(message) => return Ok(usage_error(&message)),
         },
-        "test" => match Selection::parse(rest) {
-            Ok(selection) => return Ok(test::test(&workspace, &selection)),
+        ("test", _) => match Selection::parse(rest) {
+            Ok(selection) => return Ok(test::test(workspace, &selection)),
             Err(message) => return Ok(usage_error(&message)),
         },
-        "page" => match rest {
-            [] => drop(page::build(&workspace)?),
-            [dev] if dev == "--dev" => page::build_dev(&workspace, &[Site::Application])?,
-            [dev, lab] if dev == "--dev" && lab == "--lab" => page::build_dev(&workspace, &Site::ALL)?,
-            _ => return Ok(usage_error(&format!("page does not take \"{}\"", rest.join(" ")))),
-        },
-        "sim" => workspace.cargo_run_release("simulator", "simulator", rest)?,
-        "fuzz" => match fuzz::Options::parse(rest) {
-            Ok(options) => fuzz::fuzz(&workspace, &options)?,
-            Err(message) => return Ok(usage_error(&message)),
-        },
-        "store" => released::keep_store(&workspace, rest)?,
-        "record" => released::record(&workspace, rest)?,
-        "upgrade-test" => released::upgrade_test(&workspace, rest)?,
-        "bench" if bench::bench(&workspace, rest)? => {}
-        "bench" => return Ok(usage_error("unknown benchmark")),
-        "install" => dist::install(&workspace, rest)?,
-        "help" | "--help" | "-h" => println!("{USAGE}"),
-        _ if rest.is_empty() => return without_arguments(&workspace, command),
-        _ => return Ok(usage_error(&format!("unknown command or option in \"{}\"", arguments.join(" ")))),
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
-fn without_arguments(workspace: &Workspace, command: &str) -> anyhow::Result<ExitCode> {
-    match command {
-        "check" => return Ok(test::test(workspace, &Selection::Static)),
+        ("check", []) => return Ok(test::test(workspace, &Selection::Static)),
         // Released names, which scripts may still use.
-        "ci" => return Ok(test::test(workspace, &Selection::All)),
-        "test-packages" => return dispatch(&["test", "packages"].map(str::to_owned), workspace.may_install),
-        "clippy" => test::lints::clippy(workspace)?,
-        "tools" => {
+        ("ci", []) => return Ok(test::test(workspace, &Selection::All)),
+        ("test-packages", []) => return dispatch(&["test", "packages"].map(str::to_owned), may_install),
+        ("clippy", []) => test::lints::clippy(workspace)?,
+        ("tools", []) => {
             page::ensure_target(workspace)?;
             tools::ensure(workspace)?;
         }
-        "trunk-hook" => trunk::hook(workspace)?,
-        "screenshots" => test::screenshots(workspace)?,
-        "packages" => packages::build(workspace)?,
-        "compilers" => compilers::compare(workspace)?,
-        "dist" => dist::dist(workspace)?,
-        "tag" => dist::tag(workspace)?,
-        unknown => return Ok(usage_error(&format!("unknown command \"{unknown}\""))),
+        ("page", []) => drop(page::build(workspace)?),
+        ("page", _) if rest == ["--dev"] => page::build_dev(workspace, &[Site::Application])?,
+        ("page", _) if rest == ["--dev", "--lab"] => page::build_dev(workspace, &Site::ALL)?,
+        ("page", _) => return Ok(usage_error(&format!("page does not take \"{}\"", rest.join(" ")))),
+        ("trunk-hook", []) => trunk::hook(workspace)?,
+        ("screenshots", []) => test::screenshots(workspace)?,
+        ("sim", _) => {
+            let run = ["run", "--release", "--locked", "--package", "simulator", "--bin", "simulator", "--"];
+            workspace::check(workspace.cargo(&run).args(rest))?;
+        }
+        ("fuzz", _) => match fuzz::Options::parse(rest) {
+            Ok(options) => fuzz::fuzz(workspace, &options)?,
+            Err(message) => return Ok(usage_error(&message)),
+        },
+        ("store", [commit]) => released::keep_store(workspace, commit)?,
+        ("store", _) => bail!("store takes the commit of a release"),
+        ("record", [commit]) => compatibility::record(workspace, commit)?,
+        ("record", _) => bail!("record takes the commit of the release that is checked out"),
+        ("upgrade-test", _) => released::upgrade_test(workspace, rest)?,
+        ("compilers", []) => compilers::compare(workspace)?,
+        ("bench", _) if bench::bench(workspace, rest)? => {}
+        ("bench", _) => return Ok(usage_error("unknown benchmark")),
+        ("install", _) => dist::install(workspace, rest)?,
+        ("dist", []) => dist::dist(workspace)?,
+        ("packages", []) => packages::build(workspace)?,
+        ("tag", []) => dist::tag(workspace)?,
+        ("help" | "--help" | "-h", _) => println!("{USAGE}"),
+        (unknown, []) => return Ok(usage_error(&format!("unknown command \"{unknown}\""))),
+        _ => return Ok(usage_error(&format!("unknown command or option in \"{}\"", arguments.join(" ")))),
     }
     Ok(ExitCode::SUCCESS)
 }

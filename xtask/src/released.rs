@@ -1,7 +1,7 @@
 //! Builds earlier releases from the Git history, to test upgrades and old stores.
 
+use crate::test_tools;
 use crate::workspace::{Step, Workspace, check, note};
-use crate::{compatibility, test_tools};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -33,8 +33,7 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
 }
 
 /// Has a release's own code write samples of its formats, as fixtures for the compatibility tests.
-pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
-    let [commit] = arguments else { bail!("store takes the commit of a release") };
+pub fn keep_store(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
     let released = program(workspace, commit)?;
     let chromium = test_tools::chromium(workspace)?;
     let step =
@@ -61,12 +60,6 @@ pub fn keep_store(workspace: &Workspace, arguments: &[String]) -> anyhow::Result
     }
     step.done();
     Ok(())
-}
-
-/// Records what the release that is checked out offers to programs.
-pub fn record(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<()> {
-    let [commit] = arguments else { bail!("record takes the commit of the release that is checked out") };
-    compatibility::record(workspace, commit)
 }
 
 fn source(workspace: &Workspace, commit: &str) -> PathBuf {

@@ -60,7 +60,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
     };
     match ended {
         Ended::Asked => {
-            eprintln!("\nStopped. Your data is still in {}", server.data().display());
+            eprintln!("\nStopped. Your data is still in {}", server.data.display());
             Ok(())
         }
         Ended::Unexpectedly(status) => {
@@ -118,7 +118,7 @@ fn start(workspace: &Workspace, options: &Options) -> anyhow::Result<Server> {
         note(&format!("port {} is in use; using {port}", options.port));
     }
     let mut server = Server::start(workspace, port, options.nodes)?;
-    note(&format!("data in {}, log in {}", server.data().display(), server.log().display()));
+    note(&format!("data in {}, log in {}", server.data.display(), server.log.display()));
     server.wait_until_ready(READY_TIME_MAX)?;
     step.done();
     Ok(server)
@@ -133,7 +133,7 @@ fn free_port(wanted: u16) -> anyhow::Result<u16> {
 }
 
 fn announce(workspace: &Workspace, server: &Server, answer: &str, elapsed: Duration) {
-    let (link, program) = (server.link(), shown_path(&workspace.program()));
+    let (link, program) = (&server.link, shown_path(&workspace.program()));
     println!("\nwordraft is running ({}). Open this link:\n\n    {link}{answer}\n", seconds(elapsed));
     if !link.contains(&format!(":{DEFAULT_PORT}/")) {
         println!("In other terminals, first:  export WORDRAFT_RELAY={link}");

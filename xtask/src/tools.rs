@@ -8,45 +8,15 @@ use std::path::Path;
 use std::process::Command;
 
 const TRUNK: Tool = Tool {
-    package: "trunk",
-    programs: &["trunk"],
-    // 0.22 needs a newer compiler than the oldest that we support.
-    version: "0.21.14",
     arguments: &["--no-default-features"],
-    why: "it serves and rebuilds the page during development",
+    // 0.22 needs a newer compiler than the oldest that we support.
+    ..Tool::new(&["trunk"], "0.21.14", "it serves and rebuilds the page during development")
 };
 
-pub const CARGO_DEB: Tool = Tool {
-    package: "cargo-deb",
-    programs: &["cargo-deb"],
-    version: "3.8.0",
-    arguments: &[],
-    why: "it builds the Debian package",
-};
-
-pub const CARGO_DENY: Tool = Tool {
-    package: "cargo-deny",
-    programs: &["cargo-deny"],
-    version: "0.19.0",
-    arguments: &[],
-    why: "it checks the dependencies",
-};
-
-pub const CARGO_FUZZ: Tool = Tool {
-    package: "cargo-fuzz",
-    programs: &["cargo-fuzz"],
-    version: "0.13.2",
-    arguments: &[],
-    why: "it instruments programs for libFuzzer",
-};
-
-pub const GECKODRIVER: Tool = Tool {
-    package: "geckodriver",
-    programs: &["geckodriver"],
-    version: "0.37.1",
-    arguments: &[],
-    why: "it drives Firefox",
-};
+pub const CARGO_DEB: Tool = Tool::new(&["cargo-deb"], "3.8.0", "it builds the Debian package");
+pub const CARGO_DENY: Tool = Tool::new(&["cargo-deny"], "0.19.0", "it checks the dependencies");
+pub const CARGO_FUZZ: Tool = Tool::new(&["cargo-fuzz"], "0.13.2", "it instruments programs for libFuzzer");
+pub const GECKODRIVER: Tool = Tool::new(&["geckodriver"], "0.37.1", "it drives Firefox");
 
 pub struct Tool<'a> {
     /// The name on crates.io.
@@ -75,7 +45,12 @@ pub fn wasm_bindgen(workspace: &Workspace) -> anyhow::Result<()> {
     wasm_bindgen.ensure(workspace)
 }
 
-impl Tool<'_> {
+impl<'a> Tool<'a> {
+    /// A tool whose package is named after its first program.
+    const fn new(programs: &'a [&'a str], version: &'a str, why: &'a str) -> Tool<'a> {
+        Tool { package: programs[0], programs, version, arguments: &[], why }
+    }
+
     /// Installs the tool, unless this exact version is present.
     pub fn ensure(&self, workspace: &Workspace) -> anyhow::Result<()> {
         let is_present =

@@ -1,6 +1,6 @@
 //! The workspace's folders, commands that run there with a clean environment, and progress output.
 
-use anyhow::{Context, bail};
+use anyhow::{Context, ensure};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -72,15 +72,11 @@ impl Workspace {
         if is_ci() {
             command.envs(NOT_INCREMENTAL);
         }
-        for (name, _) in std::env::vars_os() {
-            let private = name.to_str().is_some_and(|name| {
-                name.starts_with("CARGO_PKG_")
-                    || name.starts_with("CARGO_MANIFEST_")
-                    || name == "CARGO_BIN_NAME"
-            });
-            if private {
-                command.env_remove(&name);
-            }
+        let is_private = |name: &str| {
+            name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "CARGO_BIN_NAME"
+        };
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_private)) {
+            command.env_remove(name);
         }
         command
     }
@@ -109,12 +105,6 @@ impl Workspace {
         command
     }
 
-    pub fn cargo_run_release(&self, package: &str, binary: &str, arguments: &[String]) -> anyhow::Result<()> {
-        let mut command =
-            self.cargo(&["run", "--release", "--locked", "--package", package, "--bin", binary, "--"]);
-        check(command.args(arguments))
-    }
-
     /// Looks up a program on the PATH of [`Workspace::command`].
     pub fn which(&self, program: &str) -> Option<PathBuf> {
         std::env::split_paths(&self.search_path())
@@ -133,9 +123,7 @@ impl Workspace {
 /// Runs a command, and returns an error that names it if it fails.
 pub fn check(command: &mut Command) -> anyhow::Result<()> {
     let status = command.status().with_context(|| format!("cannot start {}", shown(command)))?;
-    if !status.success() {
-        bail!("{} ended with {status}", shown(command));
-    }
+    ensure!(status.success(), "{} ended with {status}", shown(command));
     Ok(())
 }
 
@@ -148,14 +136,8 @@ pub fn output_of(command: &mut Command) -> Option<String> {
 pub fn printed_by(command: &mut Command) -> anyhow::Result<String> {
     let output =
         command.stdin(Stdio::null()).output().with_context(|| format!("cannot start {}", shown(command)))?;
-    if !output.status.success() {
-        bail!(
-            "{} ended with {}\n{}",
-            shown(command),
-            output.status,
-            String::from_utf8_lossy(&output.stderr).trim()
-        );
-    }
+    let messages = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{} ended with {}\n{}", shown(command), output.status, messages.trim());
     Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 

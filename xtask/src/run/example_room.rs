@@ -16,7 +16,7 @@ pub fn fill(workspace: &Workspace, server: &Server) -> anyhow::Result<bool> {
     let folder = workspace.target().join("run");
     let wordraft = |arguments: &[&str]| {
         let mut command = workspace.command(workspace.program());
-        command.args(arguments).current_dir(&folder).env("WORDRAFT_RELAY", server.link());
+        command.args(arguments).current_dir(&folder).env("WORDRAFT_RELAY", &server.link);
         command
     };
     let is_of_example = |text: &Value| {
@@ -28,7 +28,7 @@ pub fn fill(workspace: &Workspace, server: &Server) -> anyhow::Result<bool> {
         listed["documents"].as_array().into_iter().flatten().filter(|text| text["expires_at"].is_null());
     let (of_example, own): (Vec<_>, Vec<_>) = kept.partition(|text| is_of_example(text));
     // Written last, so that an interrupted run is completed, and a deleted example does not come back.
-    let marker = server.data().join("example-stored");
+    let marker = server.data.join("example-stored");
     if marker.exists() || !own.is_empty() {
         return Ok(!of_example.is_empty());
     }

@@ -9,7 +9,7 @@ use std::fs::File;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
@@ -24,9 +24,9 @@ pub struct Server {
     signals: Signals,
     stop_asked: bool,
     port: u16,
-    link: String,
-    data: PathBuf,
-    log: PathBuf,
+    pub link: String,
+    pub data: PathBuf,
+    pub log: PathBuf,
 }
 
 pub enum Ended {
@@ -54,18 +54,6 @@ impl Server {
         let child = command.spawn().with_context(|| format!("cannot start {}", program.display()))?;
         let link = format!("http://{listen}/r/lobby");
         Ok(Server { child, signals, stop_asked: false, port, link, data, log })
-    }
-
-    pub fn link(&self) -> &str {
-        &self.link
-    }
-
-    pub fn data(&self) -> &Path {
-        &self.data
-    }
-
-    pub fn log(&self) -> &Path {
-        &self.log
     }
 
     /// Waits until the cluster has a leader and serves requests.

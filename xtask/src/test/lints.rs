@@ -2,7 +2,7 @@
 
 use super::Run;
 use crate::workspace::{Workspace, check};
-use crate::{bench, fuzz, page, test_tools, tools};
+use crate::{bench, fuzz, page, test_tools};
 use std::process::Command;
 use wasm_build::{WASM_TARGET, WasmTarget};
 
@@ -97,10 +97,6 @@ pub fn dependencies(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()
         tally.skip("Advisories", "RustSec's database is unreachable");
     }
     Ok(())
-}
-
-pub fn install_deny(workspace: &Workspace) -> anyhow::Result<()> {
-    tools::CARGO_DENY.ensure(workspace)
 }
 
 fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<()> {

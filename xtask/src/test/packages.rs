@@ -68,11 +68,6 @@ fn check_licences(workspace: &Workspace, package: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn with_program(workspace: &Workspace, mut command: Command) -> Command {
-    command.env("WORDRAFT", workspace.program());
-    command
-}
-
 fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let installed = workspace.emptied("package-tests/python")?;
     Wheel::ForTests.build(workspace)?;
@@ -82,8 +77,8 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
         &installed.join(concat!("wordraft-", env!("CARGO_PKG_VERSION"), ".dist-info/licenses")),
     )?;
     let tool = |name| {
-        let mut command =
-            with_program(workspace, workspace.command(test_tools::python_tool(workspace, name)));
+        let mut command = workspace.command(test_tools::python_tool(workspace, name));
+        command.env("WORDRAFT", workspace.program());
         command.env("PYTHONPATH", &installed).env("PYTHONDONTWRITEBYTECODE", "1");
         command
     };
@@ -102,8 +97,8 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
     packages::npm(workspace)?;
     let folder = workspace.emptied("package-tests/javascript")?;
     let there = |program| {
-        let mut command = with_program(workspace, workspace.command(program));
-        command.current_dir(&folder).env("CHROMIUM", &chromium.browser);
+        let mut command = workspace.command(program);
+        command.current_dir(&folder).env("WORDRAFT", workspace.program()).env("CHROMIUM", &chromium.browser);
         command
     };
     check(there("cp".into()).arg("-R").arg(workspace.root().join("bindings/javascript/tests/.")).arg("."))?;

@@ -131,16 +131,11 @@ fn suites_in(output: &str) -> anyhow::Result<BTreeMap<Option<&'static str>, Vec<
         output.lines().filter_map(|line| line.strip_prefix("test ")?.split_once(" ... ignored"))
     {
         let Some((_, suite)) = reason.split_once(COMMAND) else { continue };
-        let suite =
-            match suite.trim() {
-                "" => None,
-                suite => {
-                    let known = suites::with_ignored_tests().find(|known| *known == suite);
-                    Some(known.with_context(|| {
-                        format!("the test {name}: no suite \"{suite}\" runs ignored tests")
-                    })?)
-                }
-            };
+        let known = |suite| {
+            let known = suites::with_ignored_tests().find(|known| *known == suite);
+            known.with_context(|| format!("the test {name}: no suite \"{suite}\" runs ignored tests"))
+        };
+        let suite = Some(suite.trim()).filter(|suite| !suite.is_empty()).map(known).transpose()?;
         found.entry(suite).or_default().push(name.to_owned());
     }
     Ok(found)

@@ -65,7 +65,7 @@ pub static SUITES: [Suite; 15] = [
         name: "dependencies",
         inputs: &[".cargo/deny.toml", "Cargo.lock"],
         minutes: 1,
-        install: &[lints::install_deny],
+        install: &[|workspace| tools::CARGO_DENY.ensure(workspace)],
         steps: Steps::Other(lints::dependencies),
     },
     Suite {

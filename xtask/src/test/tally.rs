@@ -177,11 +177,9 @@ fn run_tests(mut command: Command, failures: &mut Vec<String>) -> std::io::Resul
             let line = String::from_utf8_lossy(&line?).into_owned();
             println!("{line}");
             counts += counts_in(&line).unwrap_or_default();
-            wanted = if line.starts_with("---- ") && line.ends_with(" stdout ----") {
-                FAILURE_LINES
-            } else {
-                wanted
-            };
+            if line.starts_with("---- ") && line.ends_with(" stdout ----") {
+                wanted = FAILURE_LINES;
+            }
             if wanted > 0 {
                 wanted -= 1;
                 failures.push(line.chars().take(FAILURE_COLUMNS).collect());
