@@ -3,7 +3,7 @@
 use super::failure::Failure;
 use super::output::{Output, first_columns, last_columns, printable};
 use super::size::thousands;
-use super::text_table::{Align, TextTable};
+use super::text_table;
 use questions::concordance::LineView;
 use questions::report::Block;
 use tables::{Cell, Sheet};
@@ -18,7 +18,7 @@ pub fn write(report: Vec<Block<'_>>, output: &mut Output) -> Result<(), Failure>
         Block::Heading(text) => output.line(output.bold(printable(&text))),
         Block::Note(text) => output.line(output.dim(printable(&text))),
         Block::Gap => output.line(""),
-        Block::Table(sheet, decimals) => table(sheet, &decimals).write("", output),
+        Block::Table(sheet, decimals) => write_table(sheet, &decimals, output),
         Block::Concordance(lines) => {
             let with_names = lines.windows(2).any(|two| two[0].document != two[1].document);
             for [name, left, hit, right] in
@@ -31,23 +31,23 @@ pub fn write(report: Vec<Block<'_>>, output: &mut Output) -> Result<(), Failure>
     })
 }
 
-fn table(sheet: Sheet<'_>, decimals: &[usize]) -> TextTable {
-    let align = |column| match sheet.rows.first().map(|row| &row[column]) {
-        _ if column == 0 => Align::Word,
-        Some(Cell::Text(_)) => Align::Left,
-        _ => Align::Right,
-    };
-    let mut table =
-        TextTable::new(sheet.head.iter().copied().zip((0..decimals.len().min(sheet.head.len())).map(align)));
-    for row in sheet.rows {
-        table.row(row.into_iter().zip(decimals).map(|(cell, &decimals)| match cell {
+fn write_table(sheet: Sheet<'_>, decimals: &[usize], output: &mut Output) -> Result<(), Failure> {
+    let shown = |(column, (cell, &decimals)): (usize, (Cell, &usize))| {
+        let (name, is_text) = (sheet.head[column], matches!(cell, Cell::Text(_)));
+        let text = match cell {
             Cell::Text(text) | Cell::Before(text) => text,
             Cell::Number(number) if decimals == 0 => thousands(number.round() as u64),
             Cell::Number(number) => format!("{number:.decimals$}"),
             Cell::Empty => "-".to_owned(),
-        }));
-    }
-    table
+        };
+        match column {
+            0 => text_table::word(name, &text),
+            _ if is_text => text_table::left(name, text),
+            _ => text_table::right(name, text),
+        }
+    };
+    let row = |row: Vec<Cell>| row.into_iter().zip(decimals).enumerate().map(shown).collect::<Vec<_>>();
+    text_table::write(sheet.rows.into_iter().map(row), "", output)
 }
 
 /// Fits name, left context, hit and right context into `columns`, with the hits aligned.

@@ -65,18 +65,15 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
         return Err(Failure::usage("--json cannot be used when the backup is written to standard output")
             .hint("name a file"));
     }
-    let mut file = if is_piped {
-        None
-    } else {
-        Some(temporary_file(path).map_err(|error| Failure::unwritable(path, &error))?)
-    };
+    let unwritable = |error| Failure::unwritable(path, &error);
+    let mut file = if is_piped { None } else { Some(temporary_file(path).map_err(unwritable)?) };
     let response = match client.send(Request::get("backup?incomplete=true")).await {
         // Earlier versions do not know the parameter.
         Err(error) if error.is(api::code::BAD_REQUEST) => client.send(Request::get("backup")).await?,
         response => response?,
     };
     let (manifest, bytes) = receive(response, |piece| match &mut file {
-        Some(file) => file.write_all(piece).map_err(|error| Failure::unwritable(path, &error)),
+        Some(file) => file.write_all(piece).map_err(unwritable),
         None => output.bytes(piece),
     })
     .await?;
@@ -86,21 +83,11 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
     };
     // The earlier backup may contain what is missing now.
     let keeps_earlier = !manifest.missing.is_empty() && path.exists();
-    let path = if keeps_earlier { incomplete_path(path) } else { path.to_owned() };
+    let path = if keeps_earlier { path.with_added_extension("incomplete") } else { path.to_owned() };
     backup::keep(file, &path).map_err(|error| Failure::unwritable(&path, &error))?;
     print_message!("wordraft: {} has {}, {} bytes", path.display(), contents(&manifest), thousands(bytes));
-    if output.is_json() {
-        output.json(&described(&manifest, bytes)?)?;
-        output.flush()?;
-    }
+    output.json_if_wanted(described(&manifest, bytes))?;
     check_complete(&manifest, &path.display().to_string())
-}
-
-/// `monday.backup.incomplete`
-fn incomplete_path(path: &Path) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(".incomplete");
-    name.into()
 }
 
 /// Scripts have to notice an incomplete backup by its exit code.
@@ -157,11 +144,16 @@ async fn receive(
     Ok((manifest.ok_or(ReadError::Damaged).map_err(unusable)?, bytes))
 }
 
+/// Opens a backup, with a progress bar for checking it.
+fn open(path: &Path, name: &str) -> Result<(File, ProgressBar), Failure> {
+    let opened = File::open(path).and_then(|file| Ok((file.metadata()?.len(), file)));
+    let (total, file) = opened.map_err(|error| Failure::input(name, &error))?;
+    Ok((file, progress::bytes("checking", Some(total))))
+}
+
 fn check(path: &Path, output: &mut Output) -> Result<(), Failure> {
     let name = path.display().to_string();
-    let opened = File::open(path).and_then(|file| Ok((file.metadata()?.len(), file)));
-    let (total, file) = opened.map_err(|error| Failure::input(&name, &error))?;
-    let bar = progress::bytes("checking", Some(total));
+    let (file, bar) = open(path, &name)?;
     let checked = backup::check(file, |bytes| bar.set_position(bytes));
     bar.finish_and_clear();
     let Checked { manifest, bytes, .. } = checked.map_err(|error| match error {
@@ -169,7 +161,7 @@ fn check(path: &Path, output: &mut Output) -> Result<(), Failure> {
         error => Failure::failed(format!("{name} cannot be restored: {error}")).hint("use another backup"),
     })?;
     if output.is_json() {
-        return output.json(&described(&manifest, bytes)?);
+        return output.json(&described(&manifest, bytes));
     }
     output.line(format!("{name} can be restored. It has {}.", contents(&manifest)))
 }
@@ -177,17 +169,13 @@ fn check(path: &Path, output: &mut Output) -> Result<(), Failure> {
 pub fn restore(arguments: RestoreArguments, output: &mut Output) -> Result<(), Failure> {
     let RestoreArguments { file, data } = arguments;
     let name = file.display().to_string();
-    let opened = File::open(&file).and_then(|file| Ok((file.metadata()?.len(), file)));
-    let (total, opened) = opened.map_err(|error| Failure::input(&name, &error))?;
-    let run = |bar: &ProgressBar| -> Result<(Manifest, u64, _), RestoreError> {
-        backup::check_empty(&data)?;
-        let checked: Checked = backup::check(opened, |bytes| bar.set_position(bytes))?;
+    let (file, bar) = open(&file, &name)?;
+    let restored = backup::check_empty(&data).and_then(|()| {
+        let checked = backup::check(file, |bytes| bar.set_position(bytes))?;
         bar.set_prefix("restoring");
         let (manifest, bytes) = (checked.manifest.clone(), checked.bytes);
         Ok((manifest, bytes, checked.restore(&data, |bytes| bar.set_position(bytes))?))
-    };
-    let bar = progress::bytes("checking", Some(total));
-    let restored = run(&bar);
+    });
     bar.finish_and_clear();
     let (manifest, bytes, cluster) = restored.map_err(|error| not_restored(&name, error))?;
     print_message!(
@@ -201,30 +189,25 @@ pub fn restore(arguments: RestoreArguments, output: &mut Output) -> Result<(), F
             "wordraft: the backup lacks {missing}: `wordraft documents ls` shows them, once a relay runs"
         );
     }
-    if !output.is_json() {
-        return Ok(());
-    }
-    let mut described = described(&manifest, bytes)?;
+    let mut described = described(&manifest, bytes);
     described["former"] = described["cluster"].take();
     described["cluster"] = serde_json::json!(cluster);
-    output.json(&described)
+    output.json_if_wanted(described)
 }
 
 fn contents(manifest: &Manifest) -> String {
-    let Manifest { index, keys, texts, results, .. } = manifest;
-    format!("{}, as of entry {}", amounts(*keys, *texts, *results), thousands(index.get()))
+    format!("{}, as of entry {}", amounts(manifest), thousands(manifest.index.get()))
 }
 
 /// "100 keys, 1 text and 3 results"
-pub fn amounts(keys: u64, texts: u64, results: u64) -> String {
+pub fn amounts(&Manifest { keys, texts, results, .. }: &Manifest) -> String {
     format!("{}, {} and {}", counted(keys, "key"), counted(texts, "text"), counted(results, "result"))
 }
 
-fn described(manifest: &Manifest, bytes: u64) -> Result<serde_json::Value, Failure> {
-    let mut described = serde_json::to_value(manifest)
-        .map_err(|error| Failure::failed(format!("the answer cannot be written as JSON: {error}")))?;
+fn described(manifest: &Manifest, bytes: u64) -> serde_json::Value {
+    let mut described = serde_json::json!(manifest);
     described["bytes"] = bytes.into();
-    Ok(described)
+    described
 }
 
 /// Creates a private temporary file in the folder of `path`.

@@ -29,11 +29,14 @@ pub async fn run(
     let top = arguments.top.filter(|_| !arguments.csv);
     top.map_or(Ok(()), report::check_top)?;
     let client = client::of(&global.relay)?;
-    let cleanup = Cleanup::default();
+    let cleanup = Arc::new(Cleanup::default());
     let (interrupted, on_signal) = (client.clone(), cleanup.clone());
     let forget = arguments.forget;
     signals::exit_on_signal(global.json, move || async move {
-        on_signal.cancel(&interrupted).await;
+        let running = *on_signal.job.lock();
+        if let Some(job) = running {
+            let _ended_already = interrupted.delete(&format!("jobs/{job}")).await;
+        }
         if forget {
             on_signal.forget(&interrupted).await;
         }
@@ -46,48 +49,28 @@ pub async fn run(
 }
 
 /// The job and temporary texts to remove from the cluster after a signal, or with `--forget`.
-#[derive(Clone, Default)]
-struct Cleanup(Arc<Mutex<Created>>);
-
-#[derive(Clone, Default)]
-struct Created {
-    job: Option<JobId>,
+#[derive(Default)]
+struct Cleanup {
+    job: Mutex<Option<JobId>>,
     /// The job has finished. Its result outlives the texts.
-    has_result: bool,
-    documents: Vec<DocumentId>,
+    has_result: Mutex<bool>,
+    documents: Mutex<Vec<DocumentId>>,
 }
 
 impl Cleanup {
-    fn note(&self, note: impl FnOnce(&mut Created)) {
-        note(&mut self.0.lock());
-    }
-
-    fn created(&self) -> Created {
-        self.0.lock().clone()
-    }
-
-    async fn cancel(&self, client: &Client) {
-        if let Some(job) = self.created().job {
-            let _ended_already = client.delete(&format!("jobs/{job}")).await;
-        }
-    }
-
     /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
-        let Created { documents, has_result, .. } = self.created();
+        let (documents, has_result) = (self.documents.lock().clone(), *self.has_result.lock());
         let mut is_result_lost = false;
         for document in documents {
-            let delete = async || client.delete(&format!("documents/{document}")).await;
-            let deleted = match has_result {
-                false => delete().await,
-                true => match documents::delete_only(client, document).await {
-                    // Earlier programs refuse that, and deleting the texts matters more than keeping the result.
-                    Err(refusal) if refusal.is(code::BAD_REQUEST) || refusal.is(code::CONFLICT) => {
-                        delete().await.inspect(|()| is_result_lost = true)
-                    }
-                    other => other,
-                },
-            };
+            let mut deleted = documents::delete(client, document, has_result).await;
+            // Earlier programs refuse to keep the result, and deleting the texts matters more.
+            if has_result
+                && deleted.as_ref().is_err_and(|it| it.is(code::BAD_REQUEST) || it.is(code::CONFLICT))
+            {
+                deleted = documents::delete(client, document, false).await;
+                is_result_lost |= deleted.is_ok();
+            }
             if let Err(failure) = deleted {
                 tracing::warn!(%document, "the text could not be deleted: {failure}");
             }
@@ -137,10 +120,8 @@ async fn run_on_cluster(
             .hint(format!("the count is finished: `wordraft jobs show {id}` shows its result"))
     };
     let bar = ProgressBar::hidden();
-    let view: JobView = client
-        .retry(true, &upload::show_waiting(&bar), async || client.get(&path).await)
-        .await
-        .map_err(later)?;
+    let (waiting, fetch) = (upload::show_waiting(&bar), async || client.get(&path).await);
+    let view: JobView = client.retry(true, &waiting, fetch).await.map_err(later)?;
     if view.sequence.unwrap_or(1) != sequence {
         return Err(Failure::failed("the relay runs an earlier version, which counted single words")
             .hint("update it, or count with --local"));
@@ -150,8 +131,8 @@ async fn run_on_cluster(
     let csv = Request::get(format!("jobs/{id}/words"));
     let csv = csv.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
     if arguments.csv {
-        let limit = arguments.top.map(|top| ("limit", top));
-        client::copy(client.send(csv.query(limit.as_slice())).await.map_err(later)?, output).await?;
+        let response = client.send(csv.query(&[("limit", arguments.top)])).await.map_err(later)?;
+        client::copy(response, output).await?;
     } else {
         let mut report = view.result.ok_or_else(|| Failure::failed(format!("job {id} has no result")))?;
         if !hidden.is_empty() {
@@ -220,7 +201,7 @@ impl io::Read for Download<'_> {
 
 /// Shows the job's progress until it ends. Meanwhile, a signal cancels it.
 async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(), Failure> {
-    cleanup.note(|created| created.job = Some(id));
+    *cleanup.job.lock() = Some(id);
     let bar = progress::job();
     let mut absent = Vec::new();
     let ended = client
@@ -237,14 +218,15 @@ async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(
         .await;
     bar.finish_and_clear();
     check_done(ended?)?;
-    cleanup.note(|created| (created.job, created.has_result) = (None, true));
+    *cleanup.has_result.lock() = true;
+    *cleanup.job.lock() = None;
     Ok(())
 }
 
 /// Printed even without a progress bar, since nothing else explains the delay.
 fn report_offline(members: &[String]) {
     if !members.is_empty() {
-        let names = members.iter().map(|name| printable(name).to_string()).collect::<Vec<_>>().join(" and ");
+        let names = members.iter().map(|name| printable(name)).collect::<Vec<_>>().join(" and ");
         print_message!("wordraft: waiting for {names}, which have parts of the texts");
     }
 }
@@ -262,7 +244,7 @@ async fn upload_files(
     let refused = upload::all(client, &inputs, names, &arguments.reading, arguments.keep, |_, document| {
         documents.push(document.document.id);
         if !arguments.keep {
-            cleanup.note(|created| created.documents.push(document.document.id));
+            cleanup.documents.lock().push(document.document.id);
         }
         Ok(())
     })

@@ -1,8 +1,8 @@
 //! `wordraft compare`: chooses the two corpora, as files or stored texts, and prints their keywords.
 
 use super::client;
-use super::count::mode_parser;
-use super::failure::{Failure, Kind};
+use super::count::ModeParser;
+use super::failure::Failure;
 use super::hiding::Hiding;
 use super::output::Output;
 use super::reading::{self, Reading};
@@ -32,9 +32,9 @@ pub struct Arguments {
     reference: Option<PathBuf>,
     /// Compare stored texts: A and B are names, ids or conditions such as 'year<1815', separated by commas, or the id of a finished job
     #[arg(long, conflicts_with_all = ["local", "threads", "encoding", "column", "taken_as"])]
-    stored: bool,
+    pub stored: bool,
     /// Word rules, as for `wordraft count`
-    #[arg(long, default_value_t, value_parser = mode_parser())]
+    #[arg(long, default_value_t, value_parser = ModeParser)]
     mode: Mode,
     #[command(flatten)]
     question: Compare,
@@ -58,12 +58,6 @@ pub struct Arguments {
 
 /// Keywords per side in a terminal.
 const TOP_DEFAULT: u32 = 10;
-
-impl Arguments {
-    pub fn needs_relay(&self) -> bool {
-        self.stored
-    }
-}
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     arguments.top.map_or(Ok(()), report::check_top)?;
@@ -101,10 +95,7 @@ fn count(
     refused: &mut Vec<RefusedFile>,
 ) -> Result<(String, Table), Failure> {
     let Arguments { mode, threads, reading, .. } = arguments;
-    let inputs = input::all(vec![path.to_owned()]).map_err(|failure| match failure.kind() {
-        Kind::NotFound => failure.hint("check the path, or use --stored for stored texts"),
-        _ => failure,
-    })?;
+    let inputs = input::all_or_suggest(vec![path.to_owned()], "--stored")?;
     let settings = reading.settings(*mode, *threads);
     let (local::Counts { table, .. }, unreadable) =
         tokio::task::block_in_place(|| input::read("counting", inputs, settings, local::Files::count))?;

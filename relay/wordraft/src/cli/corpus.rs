@@ -2,8 +2,8 @@
 
 use super::client::Client;
 use super::cluster_job::check_number;
-use super::count::mode_parser;
-use super::failure::{Failure, Kind};
+use super::count::ModeParser;
+use super::failure::Failure;
 use super::name_fields;
 use super::reading::Reading;
 use super::{fields, input, upload};
@@ -29,7 +29,7 @@ pub struct CorpusArguments {
     #[arg(long, value_name = "N", requires = "local")]
     threads: Option<NonZeroUsize>,
     /// Word rules, as for `wordraft count`
-    #[arg(long, default_value_t, value_parser = mode_parser())]
+    #[arg(long, default_value_t, value_parser = ModeParser)]
     pub mode: Mode,
     #[command(flatten)]
     reading: Reading,
@@ -42,10 +42,7 @@ const NAMED_MAX: usize = 3_000;
 
 impl CorpusArguments {
     fn inputs(&self) -> Result<Vec<Input>, Failure> {
-        input::all(self.files.clone()).map_err(|failure| match failure.kind() {
-            Kind::NotFound => failure.hint("check the path, or use --documents for stored texts"),
-            _ => failure,
-        })
+        input::all_or_suggest(self.files.clone(), "--documents")
     }
 
     /// Runs `ask` on the files in this process.

@@ -1,16 +1,15 @@
 //! `wordraft count`.
 
-use super::cluster_job;
 use super::failure::Failure;
 use super::hiding::Hiding;
 use super::output::Output;
 use super::reading::{self, Reading};
 use super::table_file::TableFile;
-use super::{Global, input, report};
+use super::{input, report};
 use api::RefusedFile;
 use base::limits;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
-use local::{Counts, Files};
+use local::Files;
 use questions::Hidden;
 use std::ffi::OsStr;
 use std::num::NonZeroUsize;
@@ -30,7 +29,7 @@ const PLACE: &str = "On the cluster, or without one";
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     #[command(flatten)]
-    counting: CountOptions,
+    pub counting: CountOptions,
     /// Count only words, lines and bytes, which is as fast as reading the text. A word hyphenated at the end of a line counts as two
     #[arg(long, help_heading = None, requires = "local", conflicts_with_all = ["csv", "top", "min", "output", "stop_words", "without"])]
     totals: bool,
@@ -46,7 +45,7 @@ pub struct CountOptions {
     #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "encoding", "column", "taken_as"])]
     pub documents: Option<String>,
     /// Word rules. Options follow `words`, separated by commas
-    #[arg(long, default_value_t, value_parser = mode_parser())]
+    #[arg(long, default_value_t, value_parser = ModeParser)]
     pub mode: Mode,
     /// Number of entries to show, by frequency [default: 10; with --csv all]
     #[arg(long, alias = "limit", value_name = "N")]
@@ -69,7 +68,7 @@ pub struct CountOptions {
     #[arg(long, help_heading = PLACE, value_name = "N", requires = "local")]
     pub threads: Option<NonZeroUsize>,
     /// Have this many members count each part and compare their results. Members that count wrong are reported, and get no more tasks
-    #[arg(long, help_heading = PLACE, value_name = "K", default_value_t = 1, value_parser = verify_parser())]
+    #[arg(long, help_heading = PLACE, value_name = "K", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=i64::from(limits::VERIFY_MAX)))]
     pub verify: u8,
     /// Store the texts permanently
     #[arg(long, help_heading = PLACE, conflicts_with_all = ["forget", "local"])]
@@ -79,12 +78,6 @@ pub struct CountOptions {
     pub forget: bool,
     #[command(flatten, next_help_heading = "How files are read")]
     pub reading: Reading,
-}
-
-impl Arguments {
-    pub fn is_local(&self) -> bool {
-        self.counting.local
-    }
 }
 
 impl CountOptions {
@@ -101,12 +94,8 @@ impl CountOptions {
         &self,
         count: impl FnOnce(&Files) -> Result<T, local::Error>,
     ) -> Result<(T, Vec<RefusedFile>), Failure> {
-        input::read(
-            "counting",
-            input::all(self.files.clone())?,
-            self.reading.settings(self.mode, self.threads),
-            count,
-        )
+        let settings = self.reading.settings(self.mode, self.threads);
+        input::read("counting", input::all(self.files.clone())?, settings, count)
     }
 
     /// Adds the time to a local report, and applies `--min`.
@@ -122,12 +111,8 @@ impl CountOptions {
 }
 
 /// Parses a mode, and lists the possible values for help and completion.
-pub fn mode_parser() -> impl TypedValueParser<Value = Mode> {
-    ModeParser
-}
-
 #[derive(Clone)]
-struct ModeParser;
+pub struct ModeParser;
 
 impl TypedValueParser for ModeParser {
     type Value = Mode;
@@ -157,14 +142,6 @@ impl TypedValueParser for ModeParser {
     }
 }
 
-fn verify_parser() -> impl clap::builder::TypedValueParser<Value = u8> {
-    clap::value_parser!(u8).range(1..=i64::from(limits::VERIFY_MAX))
-}
-
-pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    cluster_job::run(global, arguments.counting, 1, output).await
-}
-
 /// Counts in this process.
 pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let Arguments { counting: arguments, totals } = arguments;
@@ -188,9 +165,15 @@ pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failur
         return reading::check_refused(&refused);
     }
     let (counts, refused) = arguments.locally(Files::count)?;
-    if !counts.is_empty() && arguments.csv {
-        write_csv(&counts, &arguments, &hidden, output)?;
-    } else if !counts.is_empty() {
+    if counts.is_empty() {
+        return reading::check_refused(&refused);
+    }
+    if arguments.csv && arguments.top.is_some() {
+        let words = counts.top(top, &hidden).into_iter().map(|word| (word.word, word.count));
+        write_rows(words, &arguments, &hidden, output)?;
+    } else if arguments.csv {
+        write_rows(ByCount::of(&mut counts.table.entries()).iter(), &arguments, &hidden, output)?;
+    } else {
         let report = arguments.complete(counts.report(top, &hidden), start);
         if let Some(file) = file {
             let words = ByCount::of(&mut counts.table.entries());
@@ -215,22 +198,6 @@ fn write_sums(mode: Mode, sums: Sums, output: &mut Output) -> Result<(), Failure
 
 pub fn write_report(report: &CountReport, hidden: &Hidden, output: &mut Output) -> Result<(), Failure> {
     if output.is_json() { output.json(report) } else { report::write(report, hidden.is_empty(), output) }
-}
-
-fn write_csv(
-    counts: &Counts,
-    arguments: &CountOptions,
-    hidden: &Hidden,
-    output: &mut Output,
-) -> Result<(), Failure> {
-    match arguments.top {
-        Some(top) => {
-            let words = counts.top(top as usize, hidden);
-            let words = words.iter().map(|word| (word.word.as_slice(), word.count));
-            write_rows(words, arguments, hidden, output)
-        }
-        None => write_rows(ByCount::of(&mut counts.table.entries()).iter(), arguments, hidden, output),
-    }
 }
 
 /// Writes CSV. `rows` must be sorted by descending count.

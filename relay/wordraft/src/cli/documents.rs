@@ -6,7 +6,7 @@ use super::fields::Fields;
 use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
-use super::text_table::{Align, TextTable};
+use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload};
 use api::client::Request;
 use api::{DescribedText, DocumentList, DocumentView, MissingChunks};
@@ -117,17 +117,7 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
         return output.json(&DocumentList { documents });
     }
     documents.sort_by_cached_key(|document| sort_key(&document.name));
-    let mut table = TextTable::new([
-        ("id", Align::Left),
-        ("bytes", Align::Right),
-        ("chunks", Align::Right),
-        ("added", Align::Left),
-        ("kept", Align::Left),
-        ("kind", Align::Left),
-        ("name", Align::Left),
-        ("fields", Align::Left),
-    ]);
-    for document in documents {
+    let rows = documents.into_iter().map(|document| {
         let DocumentView { id, name, bytes, chunks, added_at, expires_at, incomplete, .. } = document;
         let missing = match incomplete {
             None => String::new(),
@@ -137,23 +127,19 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
             Some(MissingChunks { lost, .. }) => format!(", {} lost", thousands(lost.into())),
         };
         let kept = expires_at.map_or_else(|| "for good".to_owned(), |at| format!("for {}", time::until(at)));
-        table.row([
-            id.to_string(),
-            thousands(bytes),
-            format!("{}{missing}", thousands(chunks)),
-            time::ago(added_at),
-            kept,
-            document.kind.unwrap_or_default(),
-            name,
-            document
-                .fields
-                .iter()
-                .map(|(name, value)| format!("{name}={value}"))
-                .collect::<Vec<_>>()
-                .join(", "),
-        ]);
-    }
-    table.write("No texts are stored. `wordraft documents add FILE` stores one.", output)
+        let fields: Vec<_> = document.fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        [
+            left("id", id),
+            right("bytes", thousands(bytes)),
+            right("chunks", thousands(chunks) + &missing),
+            left("added", time::ago(added_at)),
+            left("kept", kept),
+            left("kind", document.kind.unwrap_or_default()),
+            left("name", name),
+            left("fields", fields.join(", ")),
+        ]
+    });
+    text_table::write(rows, "No texts are stored. `wordraft documents add FILE` stores one.", output)
 }
 
 async fn add(
@@ -191,12 +177,8 @@ async fn add(
     })
     .await;
     // Set the fields of the stored texts even if a later upload failed.
-    let described =
-        if described.is_empty() { Ok(()) } else { fields::describe(client, described).await.map(drop) };
-    if output.is_json() {
-        output.json(&serde_json::json!({"documents": documents}))?;
-        output.flush()?;
-    }
+    let described = fields::describe(client, described).await.map(drop);
+    output.json_if_wanted(serde_json::json!({"documents": documents}))?;
     check_refused(&sent?)?;
     described
 }
@@ -237,9 +219,13 @@ async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Fa
     client::copy(client.send(request).await?, output).await
 }
 
-/// Deletes a text, and keeps the results of its counts.
-pub async fn delete_only(client: &Client, document: DocumentId) -> Result<(), api::Error> {
-    let path = format!("documents/{document}?keep_results=true");
+/// Deletes a text, and the results of its counts unless they are to be kept.
+pub async fn delete(client: &Client, document: DocumentId, keep_results: bool) -> Result<(), api::Error> {
+    let path = format!("documents/{document}");
+    if !keep_results {
+        return client.delete(&path).await;
+    }
+    let path = format!("{path}?keep_results=true");
     client.when_ready(|| client.delete(&path)).await
 }
 
@@ -257,12 +243,7 @@ async fn remove(
         };
         documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
     }
-    let removals = documents.clone().into_iter().map(|document| async move {
-        match keep_results {
-            true => delete_only(client, document).await,
-            false => client.delete(&format!("documents/{document}")).await,
-        }
-    });
+    let removals = documents.iter().map(|document| delete(client, *document, keep_results));
     futures_util::stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE).try_collect::<()>().await?;
     match (output.is_json(), documents.len()) {
         (true, _) => output.json(&serde_json::json!({"removed": documents})),

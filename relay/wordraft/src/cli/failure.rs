@@ -6,36 +6,26 @@ use api::{Cause, code};
 use std::fmt;
 use std::io;
 use std::path::Path;
-use std::process::ExitCode;
 
 /// The kinds that scripts can tell apart by the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Broken pipe on standard output. The command exits silently.
-    OutputClosed,
-    Failed,
-    Usage,
+    OutputClosed = 0,
+    Failed = 1,
+    Usage = 2,
     /// No relay, no leader or no quorum.
-    Unavailable,
-    NotAllowed,
+    Unavailable = 3,
+    NotAllowed = 4,
     /// Not found, or a conflict.
-    NotFound,
-    TimedOut,
-    Interrupted,
+    NotFound = 5,
+    TimedOut = 6,
+    Interrupted = 130,
 }
 
 impl Kind {
     pub const fn exit_code(self) -> u8 {
-        match self {
-            Kind::OutputClosed => 0,
-            Kind::Failed => 1,
-            Kind::Usage => 2,
-            Kind::Unavailable => 3,
-            Kind::NotAllowed => 4,
-            Kind::NotFound => 5,
-            Kind::TimedOut => 6,
-            Kind::Interrupted => 130,
-        }
+        self as u8
     }
 
     pub const ALL: [Kind; 8] = [
@@ -70,9 +60,9 @@ impl Kind {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Failure {
-    kind: Kind,
+    pub kind: Kind,
     /// The API's error code, if the relay answered with one.
-    code: Option<String>,
+    pub code: Option<String>,
     message: String,
     hint: Option<String>,
 }
@@ -170,31 +160,20 @@ impl Failure {
         Failure { code: Some(code.into()), ..self }
     }
 
-    pub fn api_code(&self) -> Option<&str> {
-        self.code.as_deref()
-    }
-
     /// The same obstacle, after a wait for it to go has run out.
     pub fn timed_out(self) -> Failure {
         Failure { kind: Kind::TimedOut, ..self }
     }
 
-    pub fn kind(&self) -> Kind {
-        self.kind
-    }
-
-    pub fn exit_code(&self) -> ExitCode {
-        ExitCode::from(self.kind.exit_code())
-    }
-
-    /// Prints the failure to standard error. With `json`, it has the format of the API's errors.
-    pub fn report(&self, json: bool) {
+    /// Prints the failure to standard error, and returns its exit code. With `json`, it has the format of the API's errors.
+    pub fn report(&self, json: bool) -> u8 {
         match self.kind {
             Kind::OutputClosed => {}
             _ if json => print_message!("{}", self.to_json()),
             _ if logging::is_json() => tracing::error!(hint = self.hint, "{}", self.message),
             _ => print_message!("wordraft: {}", printable_lines(&self.to_string())),
         }
+        self.kind.exit_code()
     }
 
     fn to_json(&self) -> serde_json::Value {
@@ -230,7 +209,7 @@ mod tests {
     fn answers_become_the_exit_codes_of_the_manual() {
         let check = |status: u16, code: &str| {
             let cause = Cause::Relay(status.try_into().unwrap());
-            Failure::from(api::Error { cause, ..api::Error::new(code, "", "") }).kind().exit_code()
+            Failure::from(api::Error { cause, ..api::Error::new(code, "", "") }).kind.exit_code()
         };
         assert_eq!(check(503, "no_quorum"), 3);
         assert_eq!(check(503, "no_node"), 3);

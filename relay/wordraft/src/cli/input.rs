@@ -1,6 +1,6 @@
 //! A command's file arguments: files, directories, glob patterns and standard input.
 
-use super::failure::Failure;
+use super::failure::{Failure, Kind};
 use super::progress;
 use super::reading::print_notes;
 use api::RefusedFile;
@@ -25,6 +25,14 @@ pub fn all(paths: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
     Ok(inputs)
 }
 
+/// Like [`all`], for a command that takes stored texts with `option`.
+pub fn all_or_suggest(paths: Vec<PathBuf>, option: &str) -> Result<Vec<Input>, Failure> {
+    all(paths).map_err(|failure| match failure.kind {
+        Kind::NotFound => failure.hint(format!("check the path, or use {option} for stored texts")),
+        _ => failure,
+    })
+}
+
 /// Runs `work` in this process with a progress bar, and prints its warnings. Also returns the unreadable files.
 pub fn read<T>(
     activity: &'static str,
@@ -41,9 +49,6 @@ pub fn read<T>(
     let result = work(&files);
     bar.finish_and_clear();
     print_notes(files.take_notes());
-    let refused = files.take_refused().into_iter();
-    Ok((
-        result?,
-        refused.map(|Refused { name, message, hint }| RefusedFile { name, message, hint }).collect(),
-    ))
+    let refused = |Refused { name, message, hint }| RefusedFile { name, message, hint };
+    Ok((result?, files.take_refused().into_iter().map(refused).collect()))
 }

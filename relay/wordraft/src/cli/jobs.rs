@@ -5,7 +5,7 @@ use super::failure::Failure;
 use super::hiding::Hiding;
 use super::output::{Output, printable};
 use super::size::{counted, show as show_bytes, thousands};
-use super::text_table::{Align, TextTable};
+use super::text_table::{self, left, right, word};
 use super::{Global, progress, report, time};
 use api::client::{JobEvent, Request, check_done};
 use api::{DeletedView, JobList, JobView, StateView};
@@ -82,13 +82,13 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Command::Words(arguments) => words(&client, arguments, output).await,
         Command::Cancel { job } => {
             client.delete(&format!("jobs/{job}")).await?;
-            if output.is_json() { output.json(&serde_json::json!({"cancelled": job})) } else { Ok(()) }
+            output.json_if_wanted(serde_json::json!({"cancelled": job}))
         }
         Command::Rm { jobs } => {
             for job in &jobs {
                 client.delete(&format!("jobs/{job}?forget=true")).await?;
             }
-            if output.is_json() { output.json(&serde_json::json!({"removed": jobs})) } else { Ok(()) }
+            output.json_if_wanted(serde_json::json!({"removed": jobs}))
         }
     }
 }
@@ -98,37 +98,28 @@ async fn list(client: &Client, output: &mut Output) -> Result<(), Failure> {
     if output.is_json() {
         return output.json(&list);
     }
-    let mut table = TextTable::new([
-        ("id", Align::Left),
-        ("state", Align::Left),
-        ("mode", Align::Left),
-        ("texts", Align::Right),
-        ("words", Align::Right),
-        ("different", Align::Right),
-        ("seconds", Align::Right),
-        ("submitted", Align::Left),
-    ]);
-    for job in list.jobs {
-        let JobView {
-            id, state, mode, sequence, documents, submitted_at, figures, deleted, waiting_for, ..
-        } = job;
-        let figure = |number: Option<u64>| number.map(thousands).unwrap_or_default();
-        table.row([
-            id.to_string(),
-            match deleted {
-                Some(_) => "done, result deleted".to_owned(),
-                None if waiting_for.is_empty() => state_name(state).to_owned(),
-                None => format!("waiting for {}", waiting_for.join(" and ")),
-            },
-            sequence.map_or_else(|| mode.to_string(), |words| format!("{mode}, {words}-grams")),
-            thousands(documents.len() as u64),
-            figure(figures.as_ref().map(|figures| figures.total)),
-            figure(figures.as_ref().map(|figures| figures.unique)),
-            figures.map(|figures| format!("{:.2}", figures.seconds)).unwrap_or_default(),
-            time::ago(submitted_at),
-        ]);
-    }
-    table.write("There are no counts yet. `wordraft count FILE` starts one.", output)
+    let rows = list.jobs.into_iter().map(|job| {
+        let JobView { mode, figures, .. } = job;
+        let state = match job.deleted {
+            Some(_) => "done, result deleted".to_owned(),
+            None if job.waiting_for.is_empty() => state_name(job.state).to_owned(),
+            None => format!("waiting for {}", job.waiting_for.join(" and ")),
+        };
+        let figures =
+            figures.map(|it| [thousands(it.total), thousands(it.unique), format!("{:.2}", it.seconds)]);
+        let [total, unique, seconds] = figures.unwrap_or_default();
+        [
+            left("id", job.id),
+            left("state", state),
+            left("mode", job.sequence.map_or_else(|| mode.to_string(), |n| format!("{mode}, {n}-grams"))),
+            right("texts", thousands(job.documents.len() as u64)),
+            right("words", total),
+            right("different", unique),
+            right("seconds", seconds),
+            left("submitted", time::ago(job.submitted_at)),
+        ]
+    });
+    text_table::write(rows, "There are no counts yet. `wordraft count FILE` starts one.", output)
 }
 
 fn state_name(state: StateView) -> &'static str {
@@ -192,18 +183,14 @@ async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) 
     let order = order.to_possible_value().expect("no order is hidden").get_name().to_owned();
     let parameters = [vec![("prefix", prefix), ("order", order)], hiding.parameters()?].concat();
     if csv {
-        let limit = limit.map(|limit| ("limit", limit));
         let request = Request::get(format!("jobs/{job}/words")).query(&parameters);
-        let request = request.query(&[("format", "csv")]).query(&limit.as_slice());
+        let request = request.query(&[("format", "csv")]).query(&[("limit", limit)]);
         return client::copy(client.send(request).await?, output).await;
     }
     let found = client.words(job, &parameters, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;
     if output.is_json() {
         return output.json(&found);
     }
-    let mut table = TextTable::new([("word", Align::Word), ("count", Align::Right)]);
-    for word in found.words {
-        table.row([word.word, thousands(word.count)]);
-    }
-    table.write("No word has this prefix.", output)
+    let rows = found.words.iter().map(|it| [word("word", &it.word), right("count", thousands(it.count))]);
+    text_table::write(rows, "No word has this prefix.", output)
 }

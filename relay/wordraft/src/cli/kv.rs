@@ -5,7 +5,7 @@ use super::client::{self, Client};
 use super::failure::Failure;
 use super::output::{Output, printable, printable_lines};
 use super::size::thousands;
-use super::text_table::{Align, TextTable};
+use super::text_table::{self, left, right};
 use api::client::{Event, Method, Request};
 use api::{KeyChanged, KeyEventView, KeyList, KeyRow, Ttl, ValueView};
 use base::key::{Key, Version};
@@ -44,8 +44,6 @@ enum Command {
         key: Key,
         #[command(flatten)]
         value: Value,
-        #[command(flatten)]
-        lifetime: Lifetime,
     },
     /// Delete a key
     Delete {
@@ -65,8 +63,6 @@ enum Command {
         expected: Expected,
         #[command(flatten)]
         value: Value,
-        #[command(flatten)]
-        lifetime: Lifetime,
     },
     /// List the keys with this prefix
     Ls {
@@ -104,10 +100,6 @@ struct Value {
     /// Read the value from a file
     #[arg(long, value_name = "FILE", value_parser = NonEmptyStringValueParser::new())]
     file: Option<String>,
-}
-
-#[derive(Debug, clap::Args)]
-struct Lifetime {
     /// Expire the key after this time, such as 30s, 5m, 2h or 7d
     #[arg(long, value_name = "TIME")]
     ttl: Option<Ttl>,
@@ -160,16 +152,14 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Get { key, stale } => get(&client, key, stale, output).await,
-        Command::Put { key, value, lifetime } => {
-            put(&client, Request::for_key(Method::PUT, &key), value, lifetime, output).await
-        }
-        Command::Cas { key, expected: Expected(version), value, lifetime } => {
-            put(&client, Request::for_key(Method::PUT, &key).only_if(version), value, lifetime, output).await
+        Command::Put { key, value } => put(&client, Request::for_key(Method::PUT, &key), value, output).await,
+        Command::Cas { key, expected: Expected(version), value } => {
+            put(&client, Request::for_key(Method::PUT, &key).only_if(version), value, output).await
         }
         Command::Delete { key, if_version } => {
             let request = Request::for_key(Method::DELETE, &key);
             client.send(if if_version.is_some() { request.only_if(if_version) } else { request }).await?;
-            if output.is_json() { output.json(&serde_json::json!({"deleted": key})) } else { Ok(()) }
+            output.json_if_wanted(serde_json::json!({"deleted": key}))
         }
         Command::Ls { prefix, values, stale } => list(&client, &prefix, values, stale, output).await,
         Command::Watch { prefix, after, stale } => follow(&client, &prefix, after, stale, output).await,
@@ -190,15 +180,8 @@ async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Res
         .get(CHANGED_BY_HEADER)
         .map(|by| percent_decode(by.as_bytes()).decode_utf8_lossy().into_owned());
     if output.is_json() {
-        let bytes = value.len() as u64;
-        return output.json(&KeyRow {
-            key,
-            version,
-            bytes,
-            ttl,
-            changed_by,
-            value: Some(ValueView::of(&value)),
-        });
+        let (bytes, value) = (value.len() as u64, Some(ValueView::of(&value)));
+        return output.json(&KeyRow { key, version, bytes, ttl, changed_by, value });
     }
     match output.is_terminal() {
         true => output.line(printable_lines(&String::from_utf8_lossy(&value))),
@@ -206,15 +189,9 @@ async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Res
     }
 }
 
-async fn put(
-    client: &Client,
-    request: Request,
-    value: Value,
-    Lifetime { ttl }: Lifetime,
-    output: &mut Output,
-) -> Result<(), Failure> {
-    let ttl = ttl.map(|Ttl(ttl)| ("ttl", format!("{}ms", ttl.as_millis())));
-    let request = request.query(&ttl.as_slice()).body(value.read()?);
+async fn put(client: &Client, request: Request, value: Value, output: &mut Output) -> Result<(), Failure> {
+    let ttl = value.ttl.map(|Ttl(ttl)| format!("{}ms", ttl.as_millis()));
+    let request = request.query(&[("ttl", ttl)]).body(value.read()?);
     let changed: KeyChanged = client.fetch(request).await?;
     if output.is_json() { output.json(&changed) } else { output.line(changed.version) }
 }
@@ -226,45 +203,29 @@ async fn list(
     stale: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let mut found = KeyList { keys: Vec::new(), cursor: None, version: Version::ZERO };
-    loop {
-        let limit = limits::KEYS_PAGE_MAX.to_string();
-        let values = values.to_string();
-        let parameters = [("prefix", prefix), ("limit", limit.as_str()), ("values", values.as_str())];
-        let cursor = found.cursor.take().map(|cursor| ("cursor", cursor));
-        let request = Request::get("kv").query(&parameters).query(&cursor.as_slice());
-        let page: KeyList = client.fetch(consistency(request, stale)).await?;
-        // Keep the first page's version, so that a watch from there misses no change.
-        if found.version == Version::ZERO {
-            found.version = page.version;
-        }
-        found.keys.extend(page.keys);
-        found.cursor = page.cursor;
-        if found.cursor.is_none() {
-            break;
-        }
+    let request = Request::get("kv").query(&[("prefix", prefix)]).query(&[("limit", limits::KEYS_PAGE_MAX)]);
+    let request = request.query(&[("values", values)]);
+    let page = |cursor: Option<Key>| consistency(request.clone().query(&[("cursor", cursor)]), stale);
+    // It keeps the first page's version, so that a watch from there misses no change.
+    let mut found: KeyList = client.fetch(page(None)).await?;
+    while found.cursor.is_some() {
+        let KeyList { keys, cursor, .. } = client.fetch(page(found.cursor)).await?;
+        found.keys.extend(keys);
+        found.cursor = cursor;
     }
     if output.is_json() {
         return output.json(&found);
     }
-    let mut table = TextTable::new([
-        ("key", Align::Left),
-        ("version", Align::Right),
-        ("bytes", Align::Right),
-        ("kept", Align::Left),
-        ("changed by", Align::Left),
-    ]);
-    for KeyRow { key, version, bytes, ttl, changed_by, .. } in found.keys {
-        let kept = ttl.map_or_else(|| "for good".to_owned(), |seconds| format!("for {seconds} s"));
-        table.row([
-            key.to_string(),
-            version.to_string(),
-            thousands(bytes),
-            kept,
-            changed_by.unwrap_or_default(),
-        ]);
-    }
-    table.write("No key has this prefix. `wordraft kv put KEY VALUE` creates one.", output)
+    let rows = found.keys.into_iter().map(|KeyRow { key, version, bytes, ttl, changed_by, .. }| {
+        [
+            left("key", key),
+            right("version", version),
+            right("bytes", thousands(bytes)),
+            left("kept", ttl.map_or_else(|| "for good".to_owned(), |seconds| format!("for {seconds} s"))),
+            left("changed by", changed_by.unwrap_or_default()),
+        ]
+    });
+    text_table::write(rows, "No key has this prefix. `wordraft kv put KEY VALUE` creates one.", output)
 }
 
 /// Prints changes, and resumes after a lost connection. With `--json`, prints one event per line.

@@ -4,9 +4,7 @@ use base::ids::RoomName;
 use node::wire::fragment::{Fingerprint, Fragment, Pass};
 use node::wire::invitation::Credential;
 use node::wire::link::{ParseLinkError, RoomLink};
-use server::http::origin::PublicUrl;
 use std::fmt;
-use std::net::SocketAddr;
 use std::str::FromStr;
 
 pub const DEFAULT: &str = "http://127.0.0.1:3000/r/lobby";
@@ -21,19 +19,9 @@ pub struct Link {
 }
 
 impl Link {
-    /// A relay at an address of the local network, with TLS if it has an authority.
-    pub fn to_address(address: SocketAddr, room: RoomName, authority: Option<Fingerprint>) -> Link {
-        let scheme = if authority.is_some() { "https" } else { "http" };
-        Link {
-            origins: vec![format!("{scheme}://{address}")],
-            room,
-            fragment: Fragment { pass: None, authority },
-        }
-    }
-
-    /// A relay at the address for which it has a certificate.
-    pub fn to_url(url: &PublicUrl, room: RoomName) -> Link {
-        Link { origins: vec![url.as_str().to_owned()], room, fragment: Fragment::default() }
+    /// A link to one relay, without a secret.
+    pub fn new(origin: String, room: RoomName, authority: Option<Fingerprint>) -> Link {
+        Link { origins: vec![origin], room, fragment: Fragment { pass: None, authority } }
     }
 
     /// With a placeholder for the secret, for hints.

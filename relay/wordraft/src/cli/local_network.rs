@@ -95,13 +95,12 @@ fn secret_needed(relay: &FoundRelay, link: &Link) -> Failure {
 }
 
 fn link_to(relay: &FoundRelay) -> Link {
-    match &relay.certificate {
-        Some(Certificate::Url(url)) => Link::to_url(url, relay.room.clone()),
-        Some(Certificate::Authority(authority)) => {
-            Link::to_address(relay.address, relay.room.clone(), Some(*authority))
-        }
-        None => Link::to_address(relay.address, relay.room.clone(), None),
-    }
+    let (origin, authority) = match &relay.certificate {
+        Some(Certificate::Url(url)) => (url.as_str().to_owned(), None),
+        Some(Certificate::Authority(authority)) => (format!("https://{}", relay.address), Some(*authority)),
+        None => (format!("http://{}", relay.address), None),
+    };
+    Link::new(origin, relay.room.clone(), authority)
 }
 
 fn read_secret(file: &Path) -> Result<Pass, Failure> {

@@ -122,20 +122,17 @@ pub fn main() -> ExitCode {
     let mut output = Output::new(global.json);
     let end = match command {
         // Local counts skip the async runtime and logging, which take longer to start than a small text to count.
-        Command::Count(arguments) if arguments.is_local() => {
+        Command::Count(arguments) if arguments.counting.local => {
             run_local(&global, || count::run_local(arguments, &mut output))
         }
-        Command::Ngrams(arguments) if arguments.is_local() => {
+        Command::Ngrams(arguments) if arguments.counting.local => {
             run_local(&global, || ngrams::run_local(arguments, &mut output))
         }
         command => connect(&global, command, &mut output),
     };
     match end.and_then(|()| output.flush()) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => {
-            failure.report(global.json);
-            failure.exit_code()
-        }
+        Err(failure) => failure.report(global.json).into(),
     }
 }
 
@@ -146,13 +143,11 @@ fn usage_error(error: &clap::Error) -> ExitCode {
     }
     let text = error.render().to_string();
     let (message, hint) = text.split_once("\n\n").unwrap_or((&text, ""));
-    let failure = Failure::usage(message.trim_start_matches("error: ")).hint(hint.trim());
-    failure.report(true);
-    failure.exit_code()
+    Failure::usage(message.trim_start_matches("error: ")).hint(hint.trim()).report(true).into()
 }
 
 fn run_local(global: &Global, run: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
-    if global.logging.format() == logging::LogFormat::Json {
+    if global.logging.log_format == logging::LogFormat::Json {
         let _rate_limit = global.logging.start();
     }
     signals::exit_on_signal_blocking(global.json);
@@ -185,7 +180,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         signals::exit_on_signal(global.json, || std::future::ready(()));
     }
     let needs_relay = match &command {
-        Command::Compare(arguments) => arguments.needs_relay(),
+        Command::Compare(arguments) => arguments.stored,
         Command::Question(arguments) => arguments.needs_relay(),
         Command::Relay(_)
         | Command::Restore(_)
@@ -198,10 +193,10 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     let found = if needs_relay { global.search.link(&global.relay).await? } else { global.relay.clone() };
     let global = &Global { relay: found, ..global.clone() };
     let end = match command {
-        Command::Relay(arguments) => relay::run(*arguments, global.logging.format(), output).await,
+        Command::Relay(arguments) => relay::run(*arguments, global.logging.log_format, output).await,
         Command::Node(arguments) => node::run(global, arguments, output).await,
-        Command::Count(arguments) => count::run(global, arguments, output).await,
-        Command::Ngrams(arguments) => ngrams::run(global, arguments, output).await,
+        Command::Count(arguments) => cluster_job::run(global, arguments.counting, 1, output).await,
+        Command::Ngrams(ngrams) => cluster_job::run(global, ngrams.counting, ngrams.length, output).await,
         Command::Compare(arguments) => compare::run(global, arguments, output).await,
         Command::Question(arguments) => arguments.run(global, output).await,
         Command::Documents(arguments) => documents::run(global, arguments, output).await,

@@ -1,11 +1,10 @@
 //! `wordraft ngrams`.
 
-use super::cluster_job;
 use super::count::{self, CountOptions};
 use super::failure::Failure;
 use super::output::Output;
+use super::reading;
 use super::table_file::TableFile;
-use super::{Global, reading};
 use std::time::Instant;
 use words::NgramLength;
 
@@ -16,19 +15,9 @@ use words::NgramLength;
 pub struct Arguments {
     /// Number of words in a phrase, 2 to 5
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=i64::from(NgramLength::MAX)))]
-    length: u8,
+    pub length: u8,
     #[command(flatten)]
-    counting: CountOptions,
-}
-
-impl Arguments {
-    pub fn is_local(&self) -> bool {
-        self.counting.local
-    }
-}
-
-pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    cluster_job::run(global, arguments.counting, arguments.length, output).await
+    pub counting: CountOptions,
 }
 
 pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {

@@ -2,7 +2,7 @@
 
 use super::failure::{Failure, Kind};
 use super::output::Output;
-use super::relay::{LevelMax, MachineName, Memcached, unusable};
+use super::relay::{NodeArguments, unusable};
 use super::{Global, folder, other_cluster, signals, size};
 use node::wire::fragment::Pass;
 use node::wire::invitation::Permission;
@@ -42,11 +42,7 @@ pub struct Arguments {
     #[arg(long, value_name = "SIZE", value_parser = size::parse)]
     store_max: Option<u64>,
     #[command(flatten)]
-    memcached: Memcached,
-    #[command(flatten)]
-    machine: MachineName,
-    #[command(flatten)]
-    level: LevelMax,
+    node: NodeArguments,
     /// Record all of the node's inputs, including texts, in a new file for `wordraft replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
@@ -73,19 +69,9 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     };
     let threads = threads.map(NonZeroUsize::get);
     let record = record.map(|path| RecordingOptions { path, bytes_max: record_limit });
-    let config = super::relay::config(arguments.store_max, &arguments.level);
-    let mut options = NodeOptions {
-        relay,
-        data,
-        name,
-        http: None,
-        domain: Some(arguments.machine.domain()),
-        threads,
-        record,
-        voter,
-        config,
-    };
-    let memcached = arguments.memcached.address();
+    let (domain, config) = (Some(arguments.node.domain()), arguments.node.config(arguments.store_max));
+    let mut options = NodeOptions { relay, data, name, http: None, domain, threads, record, voter, config };
+    let memcached = arguments.node.memcached();
     let has_explicit_folder = options.data.is_some();
     options.data.iter().for_each(|folder| folder::check(folder));
     let mut signal = pin!(signals::received());
@@ -130,22 +116,18 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 
 fn announce(global: &Global, running: &StandaloneNode, output: &mut Output) -> Result<(), Failure> {
     let (node, name, http) = (running.node.id(), running.node.profile().name, running.http);
+    let memcached = running.memcached;
     let version = env!("CARGO_PKG_VERSION");
     let folder = running.node.folder().display();
     tracing::info!(%node, name, relay = %global.relay, room = %global.relay.room(), version, %folder, "the node runs");
     if let Some(http) = http {
         tracing::info!(%http, "answers HTTP");
     }
-    if let Some(memcached) = running.memcached {
+    if let Some(memcached) = memcached {
         tracing::info!(%memcached, "serving memcached clients");
     }
-    if output.is_json() {
-        let memcached = running.memcached;
-        output
-            .json(&serde_json::json!({"node": node, "name": name, "http": http, "memcached": memcached}))?;
-        output.flush()?;
-    }
-    Ok(())
+    output
+        .json_if_wanted(serde_json::json!({"node": node, "name": name, "http": http, "memcached": memcached}))
 }
 
 fn not_started(error: StandaloneError) -> Failure {

@@ -5,7 +5,7 @@ use super::backup::amounts;
 use super::client;
 use super::size::thousands;
 use api::{DocumentList, KeyList};
-use server::backup::{Manifest, manifest};
+use server::backup::manifest;
 use server::driver::idle::IdleNode;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -26,8 +26,7 @@ pub fn start_over(folder: &Path) -> bool {
 /// A hint that describes both clusters and lists the operator's options.
 pub async fn remedies(global: &Global, folder: &Path) -> String {
     let own = IdleNode::open(folder).map(|IdleNode { cluster, known, .. }| {
-        let Manifest { keys, texts, results, .. } = manifest(Some(cluster), known.last.index, &known.machine);
-        amounts(keys, texts, results)
+        amounts(&manifest(Some(cluster), known.last.index, &known.machine))
     });
     let own = own.unwrap_or_else(|_| "data that cannot be read now".to_owned());
     let room = tokio::time::timeout(ANSWER_TIMEOUT, amounts_in_room(global)).await.ok().flatten();

@@ -48,14 +48,14 @@ impl Output {
 
     /// Writes a value: pretty-printed on a terminal, otherwise on one line.
     pub fn json(&mut self, value: &impl Serialize) -> Result<(), Failure> {
-        let text = if io::stdout().is_terminal() {
-            serde_json::to_string_pretty(value)
-        } else {
-            serde_json::to_string(value)
-        };
-        let text =
-            text.map_err(|error| Failure::failed(format!("the answer cannot be written as JSON: {error}")))?;
-        self.line(text)
+        let write = if self.is_terminal() { serde_json::to_string_pretty } else { serde_json::to_string };
+        let unwritable = |error| Failure::failed(format!("the answer cannot be written as JSON: {error}"));
+        self.line(write(value).map_err(unwritable)?)
+    }
+
+    /// For commands that have no other output: writes the value at once with `--json`, and otherwise nothing.
+    pub fn json_if_wanted(&mut self, value: serde_json::Value) -> Result<(), Failure> {
+        if self.json { self.json(&value).and_then(|()| self.flush()) } else { Ok(()) }
     }
 
     pub fn flush(&mut self) -> Result<(), Failure> {

@@ -32,10 +32,8 @@ pub fn rows(unit: &str) -> ProgressBar {
 }
 
 pub fn job() -> ProgressBar {
-    let bar = bytes("waiting", Some(0));
     let template = "{prefix:<10} {bar:32} {bytes:>11} of {total_bytes}  {wide_msg}";
-    bar.set_style(style(template));
-    bar
+    bytes("waiting", Some(0)).with_style(style(template))
 }
 
 pub fn show_job(bar: &ProgressBar, update: &JobEvent) {
@@ -60,11 +58,8 @@ pub fn show_job(bar: &ProgressBar, update: &JobEvent) {
     };
     let speed = match progress.seconds_left {
         Some(seconds) if progress.stage == Stage::Counting => {
-            format!(
-                "{}/s, {} left, ",
-                show(progress.bytes_per_second),
-                HumanDuration(Duration::from_secs(seconds.into()))
-            )
+            let left = HumanDuration(Duration::from_secs(seconds.into()));
+            format!("{}/s, {left} left, ", show(progress.bytes_per_second))
         }
         _ => String::new(),
     };

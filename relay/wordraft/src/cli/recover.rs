@@ -10,7 +10,7 @@ use super::{Global, time};
 use base::ids::JobId;
 use node::state_machine::State;
 use server::api::ClusterView;
-use server::backup::{Manifest, manifest};
+use server::backup::manifest;
 use server::driver::idle::{IdleError, IdleNode};
 use server::recovery::{Missing, Recovery, RecoveryError};
 use std::fmt::Write as _;
@@ -47,14 +47,10 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         "Done. Start it as before: wordraft {program} --data {} …\nOther servers and relays must join with new data folders. Tabs rejoin automatically.",
         data.display()
     );
-    if output.is_json() {
-        let Missing { texts, results } = missing;
-        return output.json(&serde_json::json!({
-            "cluster": cluster, "former": former, "index": last.index,
-            "missing_texts": texts, "missing_results": results,
-        }));
-    }
-    Ok(())
+    output.json_if_wanted(serde_json::json!({
+        "cluster": cluster, "former": former, "index": last.index,
+        "missing_texts": missing.texts, "missing_results": missing.results,
+    }))
 }
 
 /// Refuses to recover a cluster that still has a quorum, which would cause a split brain.
@@ -71,8 +67,7 @@ async fn check_that_it_is_lost(global: &Global, survivor: &IdleNode) -> Result<(
 
 fn findings(survivor: &IdleNode, missing: &Missing) -> String {
     let State { members, now, .. } = survivor.known.machine.state();
-    let Manifest { index, keys, texts, results, .. } =
-        manifest(Some(survivor.cluster), survivor.known.last.index, &survivor.known.machine);
+    let manifest = manifest(Some(survivor.cluster), survivor.known.last.index, &survivor.known.machine);
     let name = members
         .get(&survivor.node)
         .map_or_else(|| survivor.node.to_string(), |record| printable(&record.name));
@@ -80,9 +75,9 @@ fn findings(survivor: &IdleNode, missing: &Missing) -> String {
     let mut text = format!(
         "{name} was one of {} voters. It knows the cluster up to entry {}, of {}: {}.\n",
         voters.len(),
-        thousands(index.get()),
+        thousands(manifest.index.get()),
         time::ago(*now),
-        amounts(keys, texts, results),
+        amounts(&manifest),
     );
     text.push_str(
         "It will found a new cluster with this data. You will permanently lose:\n\

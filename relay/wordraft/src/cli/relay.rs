@@ -61,11 +61,7 @@ pub struct Arguments {
     #[arg(long, value_name = "SIZE", value_parser = size::parse)]
     store_max: Option<u64>,
     #[command(flatten)]
-    memcached: Memcached,
-    #[command(flatten)]
-    machine: MachineName,
-    #[command(flatten)]
-    level: LevelMax,
+    node: NodeArguments,
     /// Allow managers of the room to inject network faults between members, and show the room in the lab
     #[arg(long)]
     chaos: bool,
@@ -99,11 +95,11 @@ impl Arguments {
             new_secret,
             public_url,
             tls,
-            memcached: self.memcached.address(),
+            memcached: self.node.memcached(),
             chaos,
-            domain: Some(self.machine.domain()),
+            domain: Some(self.node.domain()),
             threads: None,
-            config: config(self.store_max, &self.level),
+            config: self.node.config(self.store_max),
         })
     }
 }
@@ -173,61 +169,47 @@ fn joining(link: &Link, room: Option<RoomName>, only_here: bool) -> Result<Join,
     Ok(Join { origins: link.origins().to_vec(), secret, authority: link.authority() })
 }
 
+// Options shared by `relay` and `node`. A doc comment here would replace the command's description.
 #[derive(Debug, clap::Args)]
-pub struct MachineName {
-    /// Name of this machine, for containers and virtual machines that fail independently on one host [default: the host]
-    #[arg(long, value_name = "NAME", env = "WORDRAFT_MACHINE")]
-    machine: Option<String>,
-}
-
-impl MachineName {
-    pub fn domain(&self) -> u64 {
-        machine::domain(self.machine.as_deref())
-    }
-}
-
-#[derive(Debug, clap::Args)]
-pub struct Memcached {
+pub struct NodeArguments {
     /// Answer memcached clients on this address, such as 127.0.0.1:11211. Other clients see their keys with the prefix mc/
     #[arg(long, value_name = "ADDRESS")]
     memcached: Option<SocketAddr>,
-}
-
-impl Memcached {
-    pub fn address(&self) -> Option<SocketAddr> {
-        let address = self.memcached?;
-        if !address.ip().is_loopback() {
-            // The memcached protocol has no authentication.
-            tracing::warn!(%address, "memcached has no authentication: any client that reaches this address can read and change its keys");
-        }
-        Some(address)
-    }
-}
-
-#[derive(Debug, clap::Args)]
-pub struct LevelMax {
+    /// Name of this machine, for containers and virtual machines that fail independently on one host [default: the host]
+    #[arg(long, value_name = "NAME", env = "WORDRAFT_MACHINE")]
+    machine: Option<String>,
     /// Keep the cluster at this protocol level, so that you can return to an earlier version [default: the newest level]
     #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u8).range(i64::from(Level::FIRST.get())..=i64::from(Level::NEWEST.get())))]
     level_max: Option<u8>,
 }
 
-pub fn config(store_max: Option<u64>, LevelMax { level_max }: &LevelMax) -> NodeConfig {
-    NodeConfig {
-        store_bytes_max: store_max.unwrap_or(limits::UNBOUNDED),
-        level_max: level_max.and_then(Level::spoken).unwrap_or(Level::NEWEST),
-        ..NodeConfig::default()
+impl NodeArguments {
+    pub fn memcached(&self) -> Option<SocketAddr> {
+        if let Some(address) = self.memcached.filter(|address| !address.ip().is_loopback()) {
+            tracing::warn!(%address, "memcached has no authentication: any client that reaches this address can read and change its keys");
+        }
+        self.memcached
+    }
+
+    pub fn domain(&self) -> u64 {
+        machine::domain(self.machine.as_deref())
+    }
+
+    pub fn config(&self, store_max: Option<u64>) -> NodeConfig {
+        NodeConfig {
+            store_bytes_max: store_max.unwrap_or(limits::UNBOUNDED),
+            level_max: self.level_max.and_then(Level::spoken).unwrap_or(Level::NEWEST),
+            ..NodeConfig::default()
+        }
     }
 }
 
 fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> Result<(), Failure> {
-    if output.is_json() {
-        let nodes: Vec<String> = running.nodes.iter().map(|node| node.id().to_string()).collect();
-        output.json(&serde_json::json!({
-            "link": running.link, "other_links": running.other_links, "listen": running.addr, "nodes": nodes,
-            "memcached": running.memcached, "lab_link": running.lab_link
-        }))?;
-        output.flush()?;
-    }
+    let nodes: Vec<String> = running.nodes.iter().map(|node| node.id().to_string()).collect();
+    output.json_if_wanted(serde_json::json!({
+        "link": running.link, "other_links": running.other_links, "listen": running.addr, "nodes": nodes,
+        "memcached": running.memcached, "lab_link": running.lab_link
+    }))?;
     // Print the secret only on a terminal: logs are stored, and read by others.
     let link = running.link.split('#').next();
     let authority = running.link.find("&ca=").map(|at| &running.link[at..]);

@@ -4,7 +4,7 @@ use super::Global;
 use super::client;
 use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
-use super::text_table::{Align, TextTable};
+use super::text_table::{self, left, or_dash, right};
 use server::api::{ClusterView, RelayStateView, RelayView};
 
 /// List the cluster's relays, or remove one
@@ -33,12 +33,10 @@ enum Command {
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let client = client::of(&global.relay)?;
     let ClusterView { relays, .. } = client.get("cluster").await?;
-    let Command::Remove { which, force } = arguments.command else {
-        return if output.is_json() {
-            output.json(&serde_json::json!({"relays": relays}))
-        } else {
-            write(&relays, output)
-        };
+    let (which, force) = match arguments.command {
+        Command::Ls if output.is_json() => return output.json(&serde_json::json!({"relays": relays})),
+        Command::Ls => return write(&relays, output),
+        Command::Remove { which, force } => (which, force),
     };
     let RelayView { relay, .. } = relays.iter().find(|relay| is_called(relay, &which)).ok_or_else(|| {
         Failure::new(Kind::NotFound, format!("there is no relay \"{}\"", printable(&which)))
@@ -49,7 +47,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     if relays.len() <= 3 {
         print_message!("wordraft: warning: fewer than three relays are left, so new rooms need all of them");
     }
-    if output.is_json() { output.json(&serde_json::json!({"removed": relay})) } else { Ok(()) }
+    output.json_if_wanted(serde_json::json!({"removed": relay}))
 }
 
 /// Whether this is the relay's id, or its address with or without the scheme.
@@ -59,22 +57,15 @@ pub fn is_called(relay: &RelayView, name: &str) -> bool {
 }
 
 pub fn write(relays: &[RelayView], output: &mut Output) -> Result<(), Failure> {
-    let columns =
-        [("relay", Align::Left), ("address", Align::Left), ("state", Align::Left), ("members", Align::Right)];
-    let mut table = TextTable::new(columns);
-    for RelayView { relay, address, state, away_seconds, members, .. } in relays {
+    let rows = relays.iter().map(|RelayView { relay, address, state, away_seconds, members, .. }| {
         let state = match state {
             RelayStateView::Here => "here".to_owned(),
             RelayStateView::Linked => "linked".to_owned(),
             RelayStateView::OtherCluster => "has another cluster".to_owned(),
             RelayStateView::Away => format!("away for {} s", away_seconds.unwrap_or_default()),
         };
-        table.row([
-            relay.to_string(),
-            address.clone().unwrap_or_else(|| "-".to_owned()),
-            state,
-            members.to_string(),
-        ]);
-    }
-    table.write("This server is a node: ask a relay.", output)
+        let address = or_dash(address.as_ref());
+        [left("relay", relay), left("address", address), left("state", state), right("members", members)]
+    });
+    text_table::write(rows, "This server is a node: ask a relay.", output)
 }

@@ -4,9 +4,7 @@ use super::failure::Failure;
 use super::output::{Output, printable};
 use super::size::thousands;
 use base::time::Time;
-use node::recording::{
-    End, ReadError, Reader, Record, Replay, Rest, Start, Topic, Transcriber, TranscriptLine,
-};
+use node::recording::{ReadError, Reader, Record, Replay, Rest, Start, Topic, Transcriber, TranscriptLine};
 use serde_json::json;
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -57,10 +55,9 @@ fn topics() -> impl clap::builder::TypedValueParser<Value = Topic> {
 
 pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let mut recording = RecordingFile::open(&arguments)?;
-    let start = recording.start()?;
+    let start = recording.read(Reader::start)?.ok_or_else(|| recording.unreadable(ReadError::NoStart))?;
     let mut transcript = Transcript::new(&arguments, &start, output)?;
-    let mut replay =
-        Replay::new(start).map_err(|error| Failure::failed(format!("{}: {error}", recording.name)))?;
+    let mut replay = Replay::new(start).map_err(|error| recording.unreadable(error))?;
     let same = |replay: &Replay, before| {
         replay.compare(before).map_err(|divergence| {
             Failure::failed(divergence.to_string()).hint(format!(
@@ -70,11 +67,11 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
         })
     };
     let ending = loop {
-        match recording.record()? {
+        match recording.read(Reader::record)? {
             Some(Record::Input { before, at, input }) => {
                 same(&replay, before)?;
                 if arguments.to == Some(replay.inputs()) {
-                    break Ending::Enough;
+                    break "the recording continues".to_owned();
                 }
                 let mut told = vec![transcript.teller.input(&input)];
                 // The recording may contain the input that made the node panic.
@@ -93,35 +90,19 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
             }
             Some(Record::End { before, why }) => {
                 before.map_or(Ok(()), |before| same(&replay, before))?;
-                break Ending::Marked(why);
+                break format!("the recording ends here: {why}");
             }
-            None => break Ending::Cut(recording.reader.rest()),
+            // It has no end marker.
+            None => {
+                let rest = match recording.reader.rest() {
+                    Rest::Nothing => String::new(),
+                    Rest::Cut(bytes) => format!(", with {bytes} bytes of an incomplete input"),
+                };
+                break format!("the recording ends here{rest}: the node was killed, or still runs");
+            }
         }
     };
-    transcript.finish(&replay, ending)
-}
-
-enum Ending {
-    Marked(End),
-    /// The recording has no end marker.
-    Cut(Rest),
-    /// `--to` was reached.
-    Enough,
-}
-
-impl Ending {
-    fn text(&self) -> String {
-        match self {
-            Ending::Marked(why) => format!("the recording ends here: {why}"),
-            Ending::Cut(Rest::Nothing) => {
-                "the recording ends here: the node was killed, or still runs".to_owned()
-            }
-            Ending::Cut(Rest::Cut(bytes)) => format!(
-                "the recording ends here, with {bytes} bytes of an incomplete input: the node was killed, or still runs"
-            ),
-            Ending::Enough => "the recording continues".to_owned(),
-        }
-    }
+    transcript.finish(&replay, &ending)
 }
 
 /// Reads a recording incrementally.
@@ -137,21 +118,8 @@ impl RecordingFile {
     fn open(arguments: &Arguments) -> Result<RecordingFile, Failure> {
         let name = arguments.file.display().to_string();
         let file = File::open(&arguments.file).map_err(|error| Failure::input(&name, &error))?;
-        Ok(RecordingFile {
-            name,
-            file,
-            reader: Reader::default(),
-            piece: vec![0; PIECE_BYTES],
-            has_ended: false,
-        })
-    }
-
-    fn start(&mut self) -> Result<Start, Failure> {
-        self.read(Reader::start)?.ok_or_else(|| self.unreadable(&ReadError::NoStart))
-    }
-
-    fn record(&mut self) -> Result<Option<Record>, Failure> {
-        self.read(Reader::record)
+        let piece = vec![0; PIECE_BYTES];
+        Ok(RecordingFile { name, file, reader: Reader::default(), piece, has_ended: false })
     }
 
     fn read<T>(
@@ -159,7 +127,7 @@ impl RecordingFile {
         next: impl Fn(&mut Reader) -> Result<Option<T>, ReadError>,
     ) -> Result<Option<T>, Failure> {
         loop {
-            let found = next(&mut self.reader).map_err(|error| self.unreadable(&error))?;
+            let found = next(&mut self.reader).map_err(|error| self.unreadable(error))?;
             if found.is_some() || self.has_ended {
                 return Ok(found);
             }
@@ -170,7 +138,7 @@ impl RecordingFile {
         }
     }
 
-    fn unreadable(&self, error: &ReadError) -> Failure {
+    fn unreadable(&self, error: impl std::fmt::Display) -> Failure {
         Failure::failed(format!("{}: {error}", self.name))
     }
 }
@@ -258,17 +226,14 @@ impl<'a> Transcript<'a> {
         Ok(())
     }
 
-    fn finish(mut self, replay: &Replay, ending: Ending) -> Result<(), Failure> {
-        let (inputs, fingerprint) = (replay.inputs(), replay.fingerprint());
+    fn finish(mut self, replay: &Replay, ending: &str) -> Result<(), Failure> {
+        let (inputs, fingerprint) = (replay.inputs(), replay.fingerprint().to_string());
         if self.output.is_json() {
-            let end = ending.text();
-            let fingerprint = fingerprint.to_string();
-            return self
-                .output
-                .json(&json!({"inputs": inputs, "same": true, "fingerprint": fingerprint, "end": end}));
+            let verdict = json!({"inputs": inputs, "same": true, "fingerprint": fingerprint, "end": ending});
+            return self.output.json(&verdict);
         }
         self.mention_routine()?;
-        self.output.line(ending.text())?;
+        self.output.line(ending)?;
         self.output.line(format!("{} inputs, the same bytes out ({fingerprint})", thousands(inputs)))
     }
 }

@@ -83,8 +83,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
             }
             // The relay that answers may be the one that was just replaced.
             Err(failure)
-                if matches!(failure.kind(), Kind::Unavailable | Kind::TimedOut)
-                    || failure.kind() == Kind::NotFound && failure.api_code().is_none() =>
+                if matches!(failure.kind, Kind::Unavailable | Kind::TimedOut)
+                    || failure.kind == Kind::NotFound && failure.code.is_none() =>
             {
                 (None, failure)
             }

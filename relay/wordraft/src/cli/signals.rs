@@ -2,9 +2,12 @@
 
 use super::failure::Failure;
 use super::table_file;
-use std::future::Future;
+#[cfg(unix)]
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+#[cfg(unix)]
+use tokio::signal::unix::{SignalKind, signal};
 
 const CLEANUP_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -44,9 +47,7 @@ where
 /// Exits at the first signal. For commands without an async runtime.
 #[cfg(unix)]
 pub fn exit_on_signal_blocking(json: bool) {
-    use signal_hook::consts::{SIGINT, SIGTERM};
-    use signal_hook::iterator::Signals;
-    if let Ok(mut signals) = Signals::new([SIGINT, SIGTERM]) {
+    if let Ok(mut signals) = signal_hook::iterator::Signals::new([SIGINT, SIGTERM]) {
         std::thread::spawn(move || {
             signals.forever().next();
             ENDING.store(true, Ordering::SeqCst);
@@ -61,9 +62,7 @@ pub fn exit_on_signal_blocking(_json: bool) {}
 
 fn exit(json: bool) -> ! {
     table_file::remove_unfinished();
-    let failure = Failure::interrupted();
-    failure.report(json);
-    std::process::exit(i32::from(failure.kind().exit_code()))
+    std::process::exit(Failure::interrupted().report(json).into())
 }
 
 /// Runs a step of a server's start, unless `signal` comes first. It listens before the step does anything: a server answers
@@ -86,44 +85,29 @@ pub async fn stop(signal: &str, stopping: impl Future<Output = ()>) -> Result<()
 }
 
 /// Waits for a termination signal, and returns its name.
-#[cfg(unix)]
 pub async fn received() -> &'static str {
-    use tokio::signal::unix::{SignalKind, signal};
+    #[cfg(unix)]
     if let Ok(mut terminate) = signal(SignalKind::terminate()) {
-        tokio::select! {
+        return tokio::select! {
             _ = tokio::signal::ctrl_c() => "SIGINT",
             _ = terminate.recv() => "SIGTERM",
-        }
-    } else {
-        interrupted().await
+        };
     }
-}
-
-#[cfg(not(unix))]
-pub async fn received() -> &'static str {
-    interrupted().await
+    drop(tokio::signal::ctrl_c().await);
+    "SIGINT"
 }
 
 /// Like [`received`], and also for a closed terminal and Ctrl-\. From its first call on, Ctrl-Z does not suspend this process.
 pub async fn received_from_terminal() -> &'static str {
     #[cfg(unix)]
+    if let [Ok(mut hangup), Ok(mut quit), _] =
+        [SIGHUP, SIGQUIT, SIGTSTP].map(SignalKind::from_raw).map(signal)
     {
-        use signal_hook::consts::{SIGHUP, SIGQUIT, SIGTSTP};
-        use tokio::signal::unix::{SignalKind, signal};
-        if let [Ok(mut hangup), Ok(mut quit), _] =
-            [SIGHUP, SIGQUIT, SIGTSTP].map(|it| signal(SignalKind::from_raw(it)))
-        {
-            return tokio::select! {
-                name = received() => name,
-                _ = hangup.recv() => "SIGHUP",
-                _ = quit.recv() => "SIGQUIT",
-            };
-        }
+        return tokio::select! {
+            name = received() => name,
+            _ = hangup.recv() => "SIGHUP",
+            _ = quit.recv() => "SIGQUIT",
+        };
     }
     received().await
-}
-
-async fn interrupted() -> &'static str {
-    drop(tokio::signal::ctrl_c().await);
-    "SIGINT"
 }

@@ -1,22 +1,20 @@
 //! `wordraft status`, `members` and `leader`.
 
-use super::client::{self, Client};
+use super::client;
 use super::failure::{Failure, Kind};
 use super::output::{Output, printable};
 use super::size::{show, thousands};
-use super::text_table::{Align, TextTable};
+use super::text_table::{self, left, or_dash, right};
 use super::{Global, relays, safety, time};
 use api::client::{Method, Request};
 use base::ids::NodeId;
 use node::api::{BlockedView, Problem, RoleView};
-use node::program::Program;
 use node::state_machine::MemberPolicy;
 use server::api::{
     ClusterView, MemberAnswer, MemberList, MemberView, NoVoteView, PolicyChange, QuorumView, Transfer,
 };
 use server::service::some_of;
 use std::collections::BTreeMap;
-use std::io::IsTerminal as _;
 
 /// Show the cluster's members, leader and replication progress
 #[derive(Debug, clap::Args)]
@@ -71,18 +69,6 @@ enum PolicyArgument {
     Auto,
 }
 
-impl From<PolicyArgument> for PolicyChange {
-    fn from(argument: PolicyArgument) -> PolicyChange {
-        let policy = match argument {
-            PolicyArgument::Voter => Some(MemberPolicy::Voter),
-            PolicyArgument::NonVoter => Some(MemberPolicy::NonVoter),
-            PolicyArgument::Blocked => Some(MemberPolicy::Blocked),
-            PolicyArgument::Auto => None,
-        };
-        PolicyChange { policy }
-    }
-}
-
 /// Show the leader, or transfer leadership
 #[derive(Debug, clap::Args)]
 pub struct LeaderArguments {
@@ -112,13 +98,13 @@ pub async fn status(global: &Global, arguments: StatusArguments, output: &mut Ou
         return write_answers(&client.get("cluster/members").await?, output);
     }
     if !arguments.watch {
-        return write_view(&fetch(&client).await?, output);
+        return write_view(&client.get("cluster").await?, output);
     }
     let mut events = client.events(Request::get("cluster/events"), false);
     loop {
         let event = events.next().await?;
         if event.name == "cluster" {
-            if std::io::stdout().is_terminal() && !output.is_json() {
+            if output.is_terminal() && !output.is_json() {
                 output.bytes(CLEAR_SCREEN)?;
             }
             write_view(&event.parse()?, output)?;
@@ -133,7 +119,7 @@ pub async fn members(
     output: &mut Output,
 ) -> Result<(), Failure> {
     let client = client::of(&global.relay)?;
-    let view = fetch(&client).await?;
+    let view: ClusterView = client.get("cluster").await?;
     match arguments.command {
         MembersCommand::Ls if output.is_json() => output.json(&serde_json::json!({"members": view.members})),
         MembersCommand::Ls => write_members(&view, output),
@@ -146,23 +132,27 @@ pub async fn members(
                     "wordraft: warning: some texts have parts that only offline members hold. Keep its data folder"
                 );
             }
-            if output.is_json() { output.json(&serde_json::json!({"removed": node})) } else { Ok(()) }
+            output.json_if_wanted(serde_json::json!({"removed": node}))
         }
         MembersCommand::Set { member, policy } => {
             let node = id_of(&view, &member)?;
-            let change = PolicyChange::from(policy);
-            let request = Request::new(Method::PUT, format!("cluster/members/{node}/policy")).json(&change);
-            client.send(request).await?;
-            if matches!(policy, PolicyArgument::NonVoter | PolicyArgument::Blocked) {
+            let policy = match policy {
+                PolicyArgument::Voter => Some(MemberPolicy::Voter),
+                PolicyArgument::NonVoter => Some(MemberPolicy::NonVoter),
+                PolicyArgument::Blocked => Some(MemberPolicy::Blocked),
+                PolicyArgument::Auto => None,
+            };
+            let request = Request::new(Method::PUT, format!("cluster/members/{node}/policy"));
+            client.send(request.json(&PolicyChange { policy })).await?;
+            if matches!(policy, Some(MemberPolicy::NonVoter | MemberPolicy::Blocked)) {
                 safety::warn_of_loss(&client, &view, node).await;
             }
-            let set = serde_json::json!({"node": node, "policy": change.policy});
-            if output.is_json() { output.json(&set) } else { Ok(()) }
+            output.json_if_wanted(serde_json::json!({"node": node, "policy": policy}))
         }
         MembersCommand::Pardon { member } => {
             let node = id_of(&view, &member)?;
             client.delete(&format!("cluster/members/{node}/quarantine")).await?;
-            if output.is_json() { output.json(&serde_json::json!({"pardoned": node})) } else { Ok(()) }
+            output.json_if_wanted(serde_json::json!({"pardoned": node}))
         }
     }
 }
@@ -170,10 +160,10 @@ pub async fn members(
 pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Output) -> Result<(), Failure> {
     let client = client::of(&global.relay)?;
     match arguments.command {
-        LeaderCommand::Show => write_leader(&fetch(&client).await?, output),
+        LeaderCommand::Show => write_leader(&client.get("cluster").await?, output),
         LeaderCommand::Transfer { member } => {
             let to = match member {
-                Some(member) => Some(find(&fetch(&client).await?, &member)?.node),
+                Some(member) => Some(find(&client.get("cluster").await?, &member)?.node),
                 None => None,
             };
             let request = Request::new(Method::POST, "cluster/transfer").json(&Transfer { to });
@@ -186,10 +176,6 @@ pub async fn leader(global: &Global, arguments: LeaderArguments, output: &mut Ou
             write_leader(&view, output)
         }
     }
-}
-
-async fn fetch(client: &Client) -> Result<ClusterView, Failure> {
-    Ok(client.get("cluster").await?)
 }
 
 /// Resolves an id or name, including those of blocked members. Removed members need an id.
@@ -210,8 +196,7 @@ fn find<'a>(view: &'a ClusterView, member: &str) -> Result<&'a MemberView, Failu
         [found] => Ok(found),
         [] => Err(Failure::new(Kind::NotFound, format!("there is no member \"{member}\""))
             .hint("`wordraft members ls` lists their names and ids")),
-        _ => Err(Failure::new(Kind::NotFound, format!("several members are called \"{member}\""))
-            .hint("use the id")),
+        _ => Err(Failure::conflict(format!("several members are called \"{member}\"")).hint("use the id")),
     }
 }
 
@@ -232,7 +217,7 @@ fn leader_line(leader: &MemberView, term: u64) -> String {
 
 fn no_leader(view: &ClusterView) -> Failure {
     let trouble = printable(view.trouble.as_deref().unwrap_or("an election is under way"));
-    let remedy = printable(view.remedy.as_deref().unwrap_or("try again in a moment")).to_string();
+    let remedy = printable(view.remedy.as_deref().unwrap_or("try again in a moment"));
     Failure::new(Kind::Unavailable, format!("there is no leader: {trouble}")).hint(remedy)
 }
 
@@ -285,7 +270,7 @@ fn headline(view: &ClusterView) -> String {
 
 /// All problems and warnings, with their remedies. Earlier relays report only the worst.
 fn problem_lines(view: &ClusterView, output: &Output) -> Vec<String> {
-    let plain = |line: &String| printable(line).to_string();
+    let plain = |line: &String| printable(line);
     if view.problems.is_empty() {
         let trouble = view.trouble.iter().map(|trouble| output.bold(printable(trouble)));
         return trouble.chain(view.remedy.iter().chain(&view.warning).map(plain)).collect();
@@ -302,25 +287,9 @@ fn leader_of(view: &ClusterView) -> Option<&MemberView> {
 }
 
 fn write_members(view: &ClusterView, output: &mut Output) -> Result<(), Failure> {
-    let mut table = TextTable::new([
-        ("node", Align::Left),
-        ("name", Align::Left),
-        ("kind", Align::Left),
-        ("role", Align::Left),
-        ("address", Align::Left),
-        ("term", Align::Right),
-        ("last", Align::Right),
-        ("commit", Align::Right),
-        ("applied", Align::Right),
-        ("lag", Align::Right),
-        ("chunks", Align::Right),
-        ("free", Align::Right),
-        ("speed", Align::Right),
-        ("program", Align::Left),
-    ]);
     let mut members: Vec<&MemberView> = view.members.iter().collect();
     members.sort_by_key(|member| (rank(member.role), &member.name));
-    for member in members {
+    let rows = members.into_iter().map(|member| {
         let mut role = member.role.to_string();
         role.push_str(if member.online { "" } else { ", away" });
         role.push_str(if member.durable == Some(false) { ", no disk" } else { "" });
@@ -330,32 +299,27 @@ fn write_members(view: &ClusterView, output: &mut Output) -> Result<(), Failure>
             Some(MemberPolicy::NonVoter) => ", non-voter",
             Some(MemberPolicy::Blocked) | None => "",
         });
-        table.row([
-            member.node.to_string(),
-            member.name.clone(),
-            member.kind.to_string(),
-            role,
-            member.address.clone().unwrap_or_else(|| "-".to_owned()),
-            member.term.to_string(),
-            thousands(member.last),
-            thousands(member.commit),
-            thousands(member.applied),
-            thousands(member.lag),
-            if member.store.is_full() {
-                format!("{}, full", thousands(member.chunks))
-            } else {
-                thousands(member.chunks)
-            },
-            member.disk_free.map_or_else(|| "-".to_owned(), show),
-            if member.speed == 0 { "-".to_owned() } else { format!("{}/s", show(member.speed)) },
-            member.program.as_ref().map_or_else(|| "-".to_owned(), Program::to_string),
-        ]);
-    }
-    table.write("There are no members yet.", output)?;
-    let blocked = view.blocked.iter().map(|BlockedView { node, name, by, .. }| {
-        format!("blocked by {}: {} ({node})", printable(by), printable(name))
+        [
+            left("node", member.node),
+            left("name", &member.name),
+            left("kind", member.kind),
+            left("role", role),
+            left("address", or_dash(member.address.as_ref())),
+            right("term", member.term),
+            right("last", thousands(member.last)),
+            right("commit", thousands(member.commit)),
+            right("applied", thousands(member.applied)),
+            right("lag", thousands(member.lag)),
+            right("chunks", thousands(member.chunks) + if member.store.is_full() { ", full" } else { "" }),
+            right("free", or_dash(member.disk_free.map(show))),
+            right("speed", or_dash((member.speed > 0).then(|| show(member.speed) + "/s"))),
+            left("program", or_dash(member.program.as_ref())),
+        ]
     });
-    blocked.into_iter().try_for_each(|line| output.line(line))
+    text_table::write(rows, "There are no members yet.", output)?;
+    view.blocked.iter().try_for_each(|BlockedView { node, name, by, .. }| {
+        output.line(format!("blocked by {}: {} ({node})", printable(by), printable(name)))
+    })
 }
 
 /// The leader first, then those that vote.
@@ -376,38 +340,22 @@ fn write_answers(list: &MemberList, output: &mut Output) -> Result<(), Failure> 
         let member = list.members.iter().find(|member| member.node == node);
         member.map_or_else(|| node.to_string(), |member| member.name.clone())
     };
-    let mut table = TextTable::new([
-        ("name", Align::Left),
-        ("answered", Align::Right),
-        ("leader", Align::Left),
-        ("term", Align::Right),
-        ("last", Align::Right),
-        ("commit", Align::Right),
-        ("applied", Align::Right),
-        ("state", Align::Left),
-        ("says", Align::Left),
-    ]);
-    for MemberAnswer { name, online, answer, .. } in &list.members {
-        let Some(answer) = answer else {
-            let why = if *online { "no answer" } else { "offline" };
-            let [answered, leader, term, last, commit, applied, state, says] =
-                [why, "-", "-", "-", "-", "-", "-", ""].map(str::to_owned);
-            table.row([name.clone(), answered, leader, term, last, commit, applied, state, says]);
-            continue;
-        };
-        table.row([
-            name.clone(),
-            format!("{} ms", answer.after_ms),
-            answer.leader.map_or_else(|| "none".to_owned(), name_of),
-            answer.term.to_string(),
-            thousands(answer.last),
-            thousands(answer.commit),
-            thousands(answer.applied),
-            answer.digest.chars().take(DIGEST_CHARACTERS).collect(),
-            answer.trouble.clone().unwrap_or_else(|| "all is well".to_owned()),
-        ]);
-    }
-    table.write("There are no members yet.", output)
+    let rows = list.members.iter().map(|MemberAnswer { name, online, answer, .. }| {
+        let (answer, silence) = (answer.as_ref(), if *online { "no answer" } else { "offline" });
+        let digest = answer.map(|it| it.digest.chars().take(DIGEST_CHARACTERS).collect::<String>());
+        [
+            left("name", name),
+            right("answered", answer.map_or_else(|| silence.to_owned(), |it| format!("{} ms", it.after_ms))),
+            left("leader", or_dash(answer.map(|it| it.leader.map_or_else(|| "none".to_owned(), name_of)))),
+            right("term", or_dash(answer.map(|it| it.term))),
+            right("last", or_dash(answer.map(|it| thousands(it.last)))),
+            right("commit", or_dash(answer.map(|it| thousands(it.commit)))),
+            right("applied", or_dash(answer.map(|it| thousands(it.applied)))),
+            left("state", or_dash(digest)),
+            left("says", answer.map_or("", |it| it.trouble.as_deref().unwrap_or("all is well"))),
+        ]
+    });
+    text_table::write(rows, "There are no members yet.", output)
 }
 
 #[cfg(test)]

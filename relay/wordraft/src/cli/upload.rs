@@ -92,10 +92,8 @@ async fn upload(
         Ok(pieces.boxed())
     };
     let (waiting, is_rereadable) = (show_waiting(bar), input.size().is_some());
-    match client
-        .upload(Upload { name: input.name(), parameters, is_rereadable, open: &open, waiting: &waiting })
-        .await
-    {
+    let file = Upload { name: input.name(), parameters, is_rereadable, open: &open, waiting: &waiting };
+    match client.upload(file).await {
         Ok(added) => Ok(Ok(added)),
         Err(api::Error { code, message, hint, .. }) if code == code::UNREADABLE_FILE => {
             Ok(Err(RefusedFile { name: input.name().to_owned(), message, hint }))
@@ -131,10 +129,8 @@ fn read(mut source: Box<dyn Read + Send>, name: String, failure: ReadFailure) ->
     let (sender, mut pieces) = mpsc::channel(PIECES_WAITING);
     std::thread::spawn(move || {
         while let Some(piece) = read_piece(&mut source).transpose() {
-            if sender
-                .blocking_send(piece.map_err(|error| failure.keep(Failure::input(&name, &error))))
-                .is_err()
-            {
+            let piece = piece.map_err(|error| failure.keep(Failure::input(&name, &error)));
+            if sender.blocking_send(piece).is_err() {
                 return;
             }
         }

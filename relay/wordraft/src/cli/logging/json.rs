@@ -3,7 +3,6 @@
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::fmt;
 use tracing::field::{Field, Visit};
 use tracing::{Event, Subscriber};
@@ -52,15 +51,12 @@ where
         let Fields(mut fields) = Fields::of(event);
         let target = fields.get(TARGET_OF_LOG).and_then(Value::as_str).map(str::to_owned);
         fields.retain(|name, _| !name.starts_with("log."));
+        let said = fields.iter().map(|(name, value)| (name.as_str(), value));
         let line = Record {
             timestamp: &timestamp,
             message: fields.get("message").and_then(Value::as_str).unwrap_or_default(),
             level: event.metadata().level().as_str(),
-            said: fields
-                .iter()
-                .map(|(name, value)| (name.as_str(), value))
-                .filter(|(name, _)| !RESERVED.contains(name))
-                .collect(),
+            said: said.filter(|(name, _)| !RESERVED.contains(name)).collect(),
             target: target.as_deref().unwrap_or(event.metadata().target()),
             fields: &fields,
         };
@@ -87,10 +83,6 @@ impl Visit for Fields {
 
     fn record_str(&mut self, field: &Field, value: &str) {
         self.add(field, value);
-    }
-
-    fn record_error(&mut self, field: &Field, value: &(dyn Error + 'static)) {
-        self.add(field, value.to_string());
     }
 
     fn record_bool(&mut self, field: &Field, value: bool) {

@@ -22,7 +22,7 @@ static JSON: AtomicBool = AtomicBool::new(false);
 pub struct Logging {
     /// Format of log messages on standard error
     #[arg(long, global = true, value_name = "FORMAT", env = "WORDRAFT_LOG_FORMAT", default_value = "text")]
-    log_format: LogFormat,
+    pub log_format: LogFormat,
     /// Minimum level of log messages [default: RUST_LOG, or info]
     #[arg(long, global = true, value_name = "LEVEL", env = "WORDRAFT_LOG_LEVEL")]
     log_level: Option<LogLevel>,
@@ -51,10 +51,6 @@ enum LogLevel {
 }
 
 impl Logging {
-    pub fn format(self) -> LogFormat {
-        self.log_format
-    }
-
     /// Installs the global subscriber. Returns its rate limiter, which can report suppressed messages.
     pub fn start(self) -> RateLimit {
         let rate_limit = RateLimit::default();
@@ -62,8 +58,9 @@ impl Logging {
         let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).log_internal_errors(false);
         let lines = match self.log_format {
             LogFormat::Json => lines.event_format(JsonLines).boxed(),
-            LogFormat::Text if journal::is_reader() => {
-                lines.with_ansi(false).event_format(JournalLines::new()).boxed()
+            LogFormat::Text if is_for_journal() => {
+                let format = JournalLines(Format::default().without_time().with_level(false));
+                lines.with_ansi(false).event_format(format).boxed()
             }
             LogFormat::Text => lines.with_ansi(output::stderr_is_coloured()).boxed(),
         };
@@ -105,12 +102,6 @@ pub fn is_json() -> bool {
 /// The format for journald: no timestamp, and a priority prefix (sd-daemon(3)) so that `journalctl -p warning` works.
 struct JournalLines(Format<Full, ()>);
 
-impl JournalLines {
-    fn new() -> JournalLines {
-        JournalLines(Format::default().without_time().with_level(false))
-    }
-}
-
 impl<S, N> FormatEvent<S, N> for JournalLines
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
@@ -133,17 +124,11 @@ where
     }
 }
 
-mod journal {
-    /// Whether standard error is connected to the journal, according to `JOURNAL_STREAM` (systemd.exec(5)).
+/// Whether standard error is connected to the journal, according to `JOURNAL_STREAM` (systemd.exec(5)).
+fn is_for_journal() -> bool {
     #[cfg(target_os = "linux")]
-    pub fn is_reader() -> bool {
-        let said = std::env::var("JOURNAL_STREAM").unwrap_or_default();
-        let stream = rustix::fs::fstat(std::io::stderr());
-        stream.is_ok_and(|stream| said == format!("{}:{}", stream.st_dev, stream.st_ino))
+    if let (Ok(said), Ok(stream)) = (std::env::var("JOURNAL_STREAM"), rustix::fs::fstat(std::io::stderr())) {
+        return said == format!("{}:{}", stream.st_dev, stream.st_ino);
     }
-
-    #[cfg(not(target_os = "linux"))]
-    pub fn is_reader() -> bool {
-        false
-    }
+    false
 }
