@@ -1,7 +1,8 @@
-//! Reports JavaScript exceptions and worker panics. Panics need a hook, because a trap inside a promise never reaches
-//! the parent's `onerror`.
+//! Reports failed requests, JavaScript exceptions and worker panics. Panics need a hook, because a trap inside a promise
+//! never reaches the parent's `onerror`.
 
 use js_sys::Reflect;
+use node::api::{ErrorCode, RequestError};
 use std::cell::RefCell;
 use std::panic;
 use wasm_bindgen::prelude::*;
@@ -34,4 +35,8 @@ pub fn text_of(thrown: &JsValue) -> String {
 /// The message of an exception or an error event, if it has one.
 pub fn message_of(error: &JsValue) -> Option<String> {
     Reflect::get(error, &"message".into()).ok()?.as_string()
+}
+
+pub fn request_error(code: ErrorCode, message: &str, hint: &str) -> RequestError {
+    RequestError { code, message: message.to_owned(), hint: hint.to_owned() }
 }

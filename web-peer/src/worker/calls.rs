@@ -2,6 +2,7 @@
 
 use super::tell_page;
 use crate::bridge::{CallId, ToPage, fits};
+use crate::failure::request_error;
 use base::codec;
 use base::limits;
 use futures_channel::oneshot;
@@ -19,7 +20,7 @@ struct Waiting {
     is_change: bool,
 }
 
-enum Caller {
+pub enum Caller {
     /// A call, and the request's index in it.
     Page(CallId, usize),
     Upload(oneshot::Sender<Answer>),
@@ -39,11 +40,6 @@ struct PageCall {
 }
 
 impl Calls {
-    /// Assigns an id to an upload's request, or replies `Busy` if too many are pending.
-    pub fn add_upload(&mut self, request: &Request, reply: oneshot::Sender<Answer>) -> Option<RequestId> {
-        self.add(request, Caller::Upload(reply))
-    }
-
     /// Assigns ids to the page's requests, and returns those that were accepted.
     pub fn add_page(&mut self, call: CallId, requests: Vec<Request>) -> Vec<(RequestId, Request)> {
         let missing = requests.len();
@@ -58,14 +54,11 @@ impl Calls {
             .collect()
     }
 
-    fn add(&mut self, request: &Request, caller: Caller) -> Option<RequestId> {
+    /// Assigns an id to a request, or replies `Busy` if too many are pending.
+    pub fn add(&mut self, request: &Request, caller: Caller) -> Option<RequestId> {
         if self.waiting.len() >= limits::REQUESTS_WAITING_MAX {
-            let busy = RequestError {
-                code: ErrorCode::Busy,
-                message: format!("{} requests are already pending", limits::REQUESTS_WAITING_MAX),
-                hint: "try again in a moment".to_owned(),
-            };
-            self.tell(caller, Err(busy));
+            let message = format!("{} requests are already pending", limits::REQUESTS_WAITING_MAX);
+            self.tell(caller, Err(request_error(ErrorCode::Busy, &message, "try again in a moment")));
             return None;
         }
         self.last += 1;
@@ -116,11 +109,8 @@ pub fn replies(id: CallId, results: Vec<Answer>) -> ToPage {
     {
         let is_large = |result: &&mut Answer| codec::encoded_bytes(*result) > SMALL_ANSWER_BYTES_MAX;
         for large in results.iter_mut().filter(is_large) {
-            *large = Err(RequestError {
-                code: ErrorCode::TooLarge,
-                message: "the answers are too large for one reply".to_owned(),
-                hint: "ask for less at once".to_owned(),
-            });
+            let message = "the answers are too large for one reply";
+            *large = Err(request_error(ErrorCode::TooLarge, message, "ask for less at once"));
         }
     }
     message

@@ -9,7 +9,7 @@ use crate::failure::text_of;
 use bytes::Bytes;
 use js_sys::Uint8Array;
 use node::wire::peer::Ticket;
-use node::{BlockError, BlockName, ComputeError, ComputeTask, TaskOutput};
+use node::{BlockError, BlockName, ComputeError, ComputeTask};
 use std::collections::VecDeque;
 use wasm_bindgen::prelude::*;
 use web_sys::{Event, MessageEvent, Worker};
@@ -192,8 +192,7 @@ impl Pool {
             State::Starting => self.failed_starts += 1,
             State::Idle => {}
             State::Busy { task, .. } => {
-                let result: Result<TaskOutput, ComputeError> =
-                    Err(ComputeError::Unable(format!("the counting worker crashed: {message}")));
+                let result = Err(ComputeError::Unable(format!("the counting worker crashed: {message}")));
                 blocks.add(Work::Computed { ticket: task.ticket, result });
             }
         }

@@ -1,31 +1,43 @@
 //! The event loop: feeds inputs to the node and executes each `Ready`, with group commit for the log.
 
 use super::blocks::{Blocks, Outcome, Work};
-use super::calls::Calls;
-use super::clock::{Alarm, Clock, Turns};
-use super::counting::Pool;
-use super::home::{Files, is_name};
+use super::calls::{Caller, Calls};
+use super::clock::{Alarm, Clock, Turns, scope};
+use super::counting::{Pool, pool_size};
+use super::home::{self, Files, NodeStorage, is_name};
 use super::recording;
-use super::signal::{Signal, Signals, Usage};
+use super::signal::{Signal, Signals, Usage, watch_usage};
 use super::tell_page;
-use super::transport::{Link, LinkOutcome};
+use super::transport::{Credentials, Link, LinkOutcome};
 use super::upload::Upload;
-use crate::bridge::{Attachment, CallId, SelfView, StoragePlace, StorageView, ToPage, ToWorker, in_pieces};
+use crate::bridge::{
+    Attachment, CallId, SelfView, Start, StoragePlace, StorageView, ToPage, ToWorker, in_pieces,
+};
+use crate::failure::text_of;
 use base::ids::ClusterId;
 use base::limits;
+use base::rng::Rng;
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
 use node::api::{Event, Request};
-use node::storage::{BlockStore, LogStore, StorageError};
-use node::wire::session::Profile;
+use node::recording::Start as NodeStart;
+use node::storage::{LogStore, StorageError};
+use node::wire::invitation::{Credential, Permission};
+use node::wire::session::{Eligibility, Kind, Profile};
 use node::{
-    Deadline, Input, Node, Outgoing, Persist, PersistOp, PersistSequence, Ready, RelayNotice, RequestId,
+    Deadline, Input, Node, NodeConfig, Outgoing, Persist, PersistOp, PersistSequence, Ready, RelayNotice,
+    RequestId,
 };
 use std::collections::BTreeMap;
+use std::ops::Range;
 use wasm_bindgen::JsValue;
 
 /// Signals that share one sync of the log at most.
 const SIGNALS_PER_SYNC_MAX: usize = 256;
+
+/// Explains to the user why the earlier node and its texts are not in use.
+const OTHER_CLUSTER: &str = "This room now belongs to a different cluster. \
+    The tab has joined as a new node; its earlier data is kept.";
 
 pub enum End {
     Stopped,
@@ -33,22 +45,6 @@ pub enum End {
     OtherCluster,
     Fatal(String),
     Disk(StorageError),
-}
-
-pub struct Parts {
-    pub node: Node,
-    pub clock: Clock,
-    pub log: LogStore,
-    pub blocks: BlockStore,
-    pub files: Files,
-    pub place: StoragePlace,
-    pub remark: Option<String>,
-    pub link: Link,
-    pub pool: Pool,
-    pub profile: Profile,
-    pub view: SelfView,
-    pub cluster: Option<ClusterId>,
-    pub signals: Signals,
 }
 
 /// Field order matters: the stores must be dropped before their files.
@@ -87,39 +83,52 @@ struct Unsynced {
 }
 
 impl Driver {
-    pub fn new(parts: Parts) -> Result<Driver, JsValue> {
-        let Parts {
-            node,
-            clock,
-            log,
-            blocks,
-            files,
-            place,
-            remark,
-            link,
-            pool,
-            profile,
-            view,
-            cluster,
-            signals,
-        } = parts;
+    /// Puts a node together from what one of these slots holds.
+    pub async fn assemble(
+        start: &Start,
+        slots: &Range<u32>,
+        disk_failure: Option<&str>,
+        signals: Signals,
+    ) -> Result<Driver, String> {
+        let mut rng = Rng::new(random_seed().map_err(|_| "this browser has no random number generator")?);
+        let home = home::open(start, slots, disk_failure, rng.bytes(), || tell_page(&ToPage::Opened)).await;
+        let home = home.map_err(|error| format!("the node cannot make a store: {error}"))?;
+        let clock = Clock::start().ok_or("this browser has no clock")?;
+        let (me, profile, cluster) = (home.identity.id(), profile_of(start, &home), home.stored.cluster);
+        let Profile { threads, returned, .. } = profile;
+        let view = SelfView { node: me, name: home.name, slot: home.slot, threads, returned };
+        tell_page(&ToPage::Identity(view.clone()));
+        let (config, seed, at) = (NodeConfig::default(), rng.bytes(), clock.now());
+        let node_start = NodeStart { me, profile, config, stored: home.stored, seed, at };
+        let unrecorded = start.record.then(|| recording::begin(&node_start)).and_then(Result::err);
+        let remark = home.remark.or_else(|| (slots.start > 0).then(|| OTHER_CLUSTER.to_owned()));
+        let remark = remark.or_else(|| unrecorded.map(|error| format!("There is no recording: {error}.")));
+        let node = node_start
+            .node()
+            .map_err(|error| format!("this tab's node cannot start from what it has stored: {error}"))?;
+        let credentials = Credentials {
+            origin: start.url.split("/ws/").next().unwrap_or(&start.url).replacen("ws", "http", 1),
+            room: start.room.clone(),
+            token: start.token.clone(),
+            identity: home.identity,
+            proposed: ClusterId::random(&mut rng),
+        };
+        watch_usage(signals.clone());
         let turns_for = |signal: fn() -> Signal| {
             let signals = signals.clone();
-            Turns::new(move || signals.send(signal()))
+            Turns::new(move || signals.send(signal())).map_err(|error| text_of(&error))
         };
-        let (turns, write_turns) = (turns_for(|| Signal::StorageTurn)?, turns_for(|| Signal::WriteTurn)?);
-        let storage = StorageView { place, used_bytes: 0, quota_bytes: 0, remark };
-        tell_page(&ToPage::Storage(storage.clone()));
-        Ok(Driver {
+        let driver = Driver {
+            profile: node.introduction().clone(),
             node,
             clock,
-            link,
-            pool,
-            log,
-            blocks: Blocks::new(blocks),
-            files,
-            turns,
-            write_turns,
+            link: Link::connect(credentials, signals.clone(), rng.fork()),
+            pool: Pool::new(threads, signals.clone()),
+            turns: turns_for(|| Signal::StorageTurn)?,
+            write_turns: turns_for(|| Signal::WriteTurn)?,
+            log: home.log,
+            blocks: Blocks::new(home.blocks),
+            files: home.files,
             alarm: Alarm::default(),
             signals,
             calls: Calls::default(),
@@ -128,11 +137,16 @@ impl Driver {
             ready: Ready::default(),
             unsynced: Unsynced::default(),
             deadline: None,
-            profile,
             view,
-            storage,
+            storage: StorageView { place: home.place, used_bytes: 0, quota_bytes: 0, remark },
             cluster,
-        })
+        };
+        tell_page(&ToPage::Storage(driver.storage.clone()));
+        Ok(driver)
+    }
+
+    pub fn slot(&self) -> u32 {
+        self.view.slot
     }
 
     pub fn has_disk(&self) -> bool {
@@ -202,7 +216,7 @@ impl Driver {
             }
             Signal::WriteTurn => self.write_turns.came(),
             Signal::Call { request, reply } => {
-                if let Some(id) = self.calls.add_upload(&request, reply) {
+                if let Some(id) = self.calls.add(&request, Caller::Upload(reply)) {
                     return self.feed(Input::request(id, request));
                 }
             }
@@ -394,4 +408,24 @@ impl Driver {
             self.storage = view;
         }
     }
+}
+
+fn profile_of(start: &Start, home: &NodeStorage) -> Profile {
+    Profile {
+        threads: pool_size(),
+        hidden: start.hidden,
+        domain: home.domain,
+        durable: matches!(home.place, StoragePlace::Disk { .. }),
+        returned: home.returned,
+        reserves: true,
+        permission: start.token.as_ref().map_or(Permission::Manage, Credential::permission),
+        eligibility: Eligibility::of(start.token.as_ref(), false),
+        ..Profile::new(home.name.clone(), Kind::Tab)
+    }
+}
+
+fn random_seed() -> Result<[u8; 32], JsValue> {
+    let mut seed = [0; 32];
+    scope().crypto()?.get_random_values_with_u8_array(&mut seed)?;
+    Ok(seed)
 }

@@ -54,20 +54,15 @@ impl Files {
     }
 }
 
-/// Even the in-memory store could not be created.
-#[derive(Debug, thiserror::Error)]
-#[error("the node cannot make a store: {0}")]
-pub struct OpenError(#[from] StorageError);
-
 /// Takes a free one of these slots and opens what is in it, unless its disk has failed. `on_files` is called once the browser has
-/// opened the files.
+/// opened the files. Fails if even the in-memory store cannot be created.
 pub async fn open(
     start: &Start,
     slots: &Range<u32>,
     disk_failure: Option<&str>,
     fresh_seed: [u8; 32],
     on_files: impl FnOnce(),
-) -> Result<NodeStorage, OpenError> {
+) -> Result<NodeStorage, StorageError> {
     let Some(slot) = take_slot(&start.room, slots, start.former_slot).await else {
         let reason = match scope().is_secure_context() {
             true => "this browser has no locks to tell its tabs apart",
@@ -75,18 +70,15 @@ pub async fn open(
         };
         return in_memory(start, fresh_seed, None, reason);
     };
-    let number = slot.number;
     if let Some(reason) = disk_failure {
-        return in_memory(start, fresh_seed, Some(slot), reason)
-            .map(|home| NodeStorage { slot: number, ..home });
+        return in_memory(start, fresh_seed, Some(slot), reason);
     }
     match on_disk(start, &slot, fresh_seed, on_files).await {
         Ok(mut home) => {
             home.files._slot = Some(slot);
             Ok(home)
         }
-        Err(error) => in_memory(start, fresh_seed, Some(slot), &error.to_string())
-            .map(|home| NodeStorage { slot: number, ..home }),
+        Err(error) => in_memory(start, fresh_seed, Some(slot), &error.to_string()),
     }
 }
 
@@ -187,12 +179,12 @@ fn in_memory(
     fresh_seed: [u8; 32],
     slot: Option<Slot>,
     reason: &str,
-) -> Result<NodeStorage, OpenError> {
+) -> Result<NodeStorage, StorageError> {
     let identity = Identity::from_seed(fresh_seed);
     let (log, cluster, raft) = LogStore::open(InMemoryBackend::new())?;
     Ok(NodeStorage {
         name: name_for(start, &identity, None),
-        slot: 0,
+        slot: slot.as_ref().map_or(0, |slot| slot.number),
         domain: u64::from_le_bytes(first_bytes(&fresh_seed)),
         returned: false,
         stored: Stored { cluster, raft, blocks: Inventory::new() },

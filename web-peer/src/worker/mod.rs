@@ -19,34 +19,19 @@ mod tests;
 mod transport;
 mod upload;
 
-use crate::bridge::{
-    Attachment, FormerSlot, READY, SelfView, Start, StoragePlace, ToPage, ToWorker, from_value, post,
-};
+use crate::bridge::{Attachment, FormerSlot, READY, Start, ToPage, ToWorker, from_value, post};
 use crate::failure::report_panics;
-use base::ids::ClusterId;
-use base::rng::Rng;
 use base::time::Duration;
-use clock::{Clock, scope};
-use counting::{Pool, pool_size};
-use driver::{Driver, End, Parts};
+use clock::scope;
+use driver::{Driver, End};
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
-use home::NodeStorage;
-use node::NodeConfig;
-use node::recording::Start as NodeStart;
-use node::wire::invitation::{Credential, Permission};
-use node::wire::session::{Eligibility, Kind, Profile};
+use node::wire::session::Profile;
 use signal::{Signal, Signals};
 use slots::SLOTS_MAX;
-use std::ops::Range;
-use transport::{Credentials, Link};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
-
-/// Explains to the user why the earlier node and its texts are not in use.
-const OTHER_CLUSTER: &str = "This room now belongs to a different cluster. \
-    The tab has joined as a new node; its earlier data is kept.";
 
 /// A disk that fails again within this time is not opened a third time.
 const DISK_TRUSTED_AFTER_MS: f64 = 60_000.0;
@@ -113,7 +98,8 @@ async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
     let mut has_voted = false;
     loop {
         let (signals, inbox) = signal::queue();
-        let (driver, slot) = assemble(&start, &slots, disk_failure.as_deref(), signals).await?;
+        let driver = Driver::assemble(&start, &slots, disk_failure.as_deref(), signals).await?;
+        let slot = driver.slot();
         // A voter must not silently become a new node: the cluster may need its vote.
         if has_voted && !driver.has_disk() {
             return Err(
@@ -146,79 +132,6 @@ async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
             }
         }
     }
-}
-
-/// Puts a node together from what one of these slots holds.
-async fn assemble(
-    start: &Start,
-    slots: &Range<u32>,
-    disk_failure: Option<&str>,
-    signals: Signals,
-) -> Result<(Driver, u32), String> {
-    let random = random_seed().map_err(|_| "this browser has no random number generator".to_owned())?;
-    let mut rng = Rng::new(random);
-    let home = home::open(start, slots, disk_failure, rng.bytes(), || tell_page(&ToPage::Opened)).await;
-    let home = home.map_err(|error| error.to_string())?;
-    let NodeStorage { identity, name, slot, domain, returned, stored, log, blocks, files, place, remark } =
-        home;
-    let remark = remark.or_else(|| (slots.start > 0).then(|| OTHER_CLUSTER.to_owned()));
-    let clock = Clock::start().ok_or("this browser has no clock")?;
-    let threads = pool_size();
-    let durable = matches!(place, StoragePlace::Disk { .. });
-    let hidden = start.hidden;
-    let profile = Profile {
-        threads,
-        hidden,
-        domain,
-        durable,
-        returned,
-        reserves: true,
-        permission: start.token.as_ref().map_or(Permission::Manage, Credential::permission),
-        eligibility: Eligibility::of(start.token.as_ref(), false),
-        ..Profile::new(name, Kind::Tab)
-    };
-    let me = identity.id();
-    let cluster = stored.cluster;
-    let view = SelfView { node: me, name: profile.name.clone(), slot, threads, returned };
-    tell_page(&ToPage::Identity(view.clone()));
-    let (config, seed, at) = (NodeConfig::default(), rng.bytes(), clock.now());
-    let node_start = NodeStart { me, profile, config, stored, seed, at };
-    let unrecorded = start.record.then(|| recording::begin(&node_start)).and_then(Result::err);
-    let remark = remark.or_else(|| unrecorded.map(|error| format!("There is no recording: {error}.")));
-    let node = node_start
-        .node()
-        .map_err(|error| format!("this tab's node cannot start from what it has stored: {error}"))?;
-    let profile = node.introduction().clone();
-    let credentials = Credentials {
-        url: start.url.clone(),
-        room: start.room.clone(),
-        token: start.token.clone(),
-        identity,
-        proposed: ClusterId::random(&mut rng),
-    };
-    signal::watch_usage(signals.clone());
-    let driver = Driver::new(Parts {
-        node,
-        clock,
-        log,
-        blocks,
-        files,
-        place,
-        remark,
-        link: Link::connect(credentials, signals.clone(), rng.fork()),
-        pool: Pool::new(threads, signals.clone()),
-        profile,
-        view,
-        cluster,
-        signals,
-    });
-    Ok((driver.map_err(|error| crate::failure::text_of(&error))?, slot))
-}
-
-fn random_seed() -> Result<[u8; 32], JsValue> {
-    let mut seed = [0; 32];
-    scope().crypto()?.get_random_values_with_u8_array(&mut seed)?;
-    Ok(seed)
 }
 
 fn tell_page(message: &ToPage) {

@@ -2,11 +2,10 @@
 
 use super::clock::scope;
 use super::counting::CounterSignal;
-use super::slots::pause;
 use super::transport::LinkSignal;
 use crate::bridge::{Attachment, CallId, ToPage, ToWorker};
-use base::time::Duration;
 use futures_channel::{mpsc, oneshot};
+use gloo_timers::future::TimeoutFuture;
 use node::api::{Reply, Request, RequestError};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -60,7 +59,7 @@ impl Signals {
     }
 }
 
-const USAGE_INTERVAL: Duration = Duration::from_secs(5);
+const USAGE_INTERVAL_MS: u32 = 5000;
 
 /// Polls the browser for this origin's storage usage and quota.
 pub fn watch_usage(signals: Signals) {
@@ -70,7 +69,7 @@ pub fn watch_usage(signals: Signals) {
             && !signals.are_unheard()
         {
             signals.send(Signal::Usage(usage));
-            pause(USAGE_INTERVAL).await;
+            TimeoutFuture::new(USAGE_INTERVAL_MS).await;
         }
     });
 }

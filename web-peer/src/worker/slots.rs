@@ -1,13 +1,15 @@
 //! Node identities of this browser in a room. A slot is an OPFS directory that one tab at a time holds with a Web Lock.
 //! A reloaded or new tab takes a free slot, and so restarts the node stored there.
 
-use super::clock::{after, scope};
+use super::clock::scope;
 use super::storage::{OpfsFile, io_error};
 use crate::bridge::{FOLDER, FormerSlot};
 use crate::failure::text_of;
 use base::ids::RoomName;
 use base::time::Duration;
 use futures_channel::oneshot;
+use futures_util::future::{Either, select};
+use gloo_timers::future::TimeoutFuture;
 use js_sys::{Object, Promise, Reflect};
 use std::io;
 use std::ops::Range;
@@ -15,7 +17,7 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{
     AbortSignal, FileSystemDirectoryHandle, FileSystemFileHandle, FileSystemGetDirectoryOptions,
-    FileSystemGetFileOptions, FileSystemSyncAccessHandle,
+    FileSystemGetFileOptions,
 };
 
 /// Tabs of one browser in one room.
@@ -33,7 +35,7 @@ const CLOSED_SLOT_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// A file whose lock is free may stay open for a moment while its former worker is torn down.
 const REOPEN_ATTEMPTS_MAX: u32 = 40;
-const REOPEN_INTERVAL: Duration = Duration::from_millis(50);
+const REOPEN_INTERVAL_MS: u32 = 50;
 
 #[wasm_bindgen]
 extern "C" {
@@ -54,18 +56,12 @@ impl Drop for Lock {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-pub enum LockWait {
-    None,
-    AtMost(Duration),
-}
-
-/// Takes a lock. `None` if it was not released in time.
-pub async fn lock(name: &str, wait: LockWait) -> Result<Option<Lock>, JsValue> {
+/// Takes a lock, waiting for at most `wait`, or not at all. `None` if it was not released in time.
+async fn lock(name: &str, wait: Option<Duration>) -> Result<Option<Lock>, JsValue> {
     let options = Object::new();
     match wait {
-        LockWait::None => Reflect::set(&options, &"ifAvailable".into(), &JsValue::TRUE)?,
-        LockWait::AtMost(wait) => {
+        None => Reflect::set(&options, &"ifAvailable".into(), &JsValue::TRUE)?,
+        Some(wait) => {
             let signal = AbortSignal::timeout_with_u32(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX));
             Reflect::set(&options, &"signal".into(), &signal)?
         }
@@ -84,12 +80,11 @@ pub async fn lock(name: &str, wait: LockWait) -> Result<Option<Lock>, JsValue> {
     });
     let ended = JsFuture::from(lock_request(name, &options, callback.as_ref())?);
     // The request stays pending while the lock is held, so it ends first only if the lock was refused.
-    let refused = async { ended.await.is_ok() };
-    let granted = futures_util::future::select(receiver, Box::pin(refused)).await;
+    let granted = select(receiver, ended).await;
     drop(callback);
     Ok(match granted {
-        futures_util::future::Either::Left((lock, _)) => lock.ok(),
-        futures_util::future::Either::Right(_) => None,
+        Either::Left((lock, _)) => lock.ok(),
+        Either::Right(_) => None,
     })
 }
 
@@ -104,12 +99,12 @@ pub struct Slot {
 pub async fn take_slot(room: &RoomName, slots: &Range<u32>, preferred: Option<FormerSlot>) -> Option<Slot> {
     if let Some(FormerSlot { number, is_closed }) = preferred.filter(|slot| slots.contains(&slot.number)) {
         let wait = if is_closed { CLOSED_SLOT_WAIT_MAX } else { SLOT_WAIT_MAX };
-        if let Ok(Some(lock)) = lock(&lock_name(room, number), LockWait::AtMost(wait)).await {
+        if let Ok(Some(lock)) = lock(&lock_name(room, number), Some(wait)).await {
             return Some(Slot { number, _lock: lock });
         }
     }
     for number in slots.clone() {
-        if let Some(lock) = lock(&lock_name(room, number), LockWait::None).await.ok()? {
+        if let Some(lock) = lock(&lock_name(room, number), None).await.ok()? {
             return Some(Slot { number, _lock: lock });
         }
     }
@@ -158,17 +153,14 @@ impl Directory {
         let file: FileSystemFileHandle = settled(self.0.get_file_handle_with_options(name, &options)).await?;
         let mut attempt = 1;
         loop {
-            match settled::<FileSystemSyncAccessHandle>(file.create_sync_access_handle()).await {
-                Ok(handle) => return Ok(OpfsFile::new(handle)),
+            match settled(file.create_sync_access_handle()).await {
                 Err(error)
-                    if error.kind() != io::ErrorKind::ResourceBusy || attempt == REOPEN_ATTEMPTS_MAX =>
+                    if error.kind() == io::ErrorKind::ResourceBusy && attempt < REOPEN_ATTEMPTS_MAX =>
                 {
-                    return Err(error);
-                }
-                Err(_) => {
-                    pause(REOPEN_INTERVAL).await;
+                    TimeoutFuture::new(REOPEN_INTERVAL_MS).await;
                     attempt += 1;
                 }
+                opened => return opened.map(OpfsFile::new),
             }
         }
     }
@@ -176,7 +168,7 @@ impl Directory {
 
 /// The failure domain shared by all tabs of this browser.
 pub async fn browser_domain(fresh: [u8; 8]) -> Result<u64, io::Error> {
-    let lock = lock("wordraft/browser", LockWait::AtMost(SLOT_WAIT_MAX)).await;
+    let lock = lock("wordraft/browser", Some(SLOT_WAIT_MAX)).await;
     let file = Directory::root().await?.open(BROWSER_FILE).await?;
     let domain = match file.read_all()?.try_into() {
         Ok(known) => known,
@@ -188,14 +180,6 @@ pub async fn browser_domain(fresh: [u8; 8]) -> Result<u64, io::Error> {
     drop(file);
     drop(lock);
     Ok(u64::from_le_bytes(domain))
-}
-
-pub async fn pause(delay: Duration) {
-    let (sender, receiver) = oneshot::channel();
-    let _timer = after(delay, move || {
-        let _nobody_waits = sender.send(());
-    });
-    let _rang = receiver.await;
 }
 
 async fn settled<T: JsCast>(promise: Promise) -> Result<T, io::Error> {

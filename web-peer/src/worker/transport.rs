@@ -43,7 +43,8 @@ pub enum LinkEvent {
 }
 
 pub struct Credentials {
-    pub url: String,
+    /// The relay that has served the page.
+    pub origin: String,
     pub room: RoomName,
     pub token: Option<Credential>,
     pub identity: Identity,
@@ -97,7 +98,7 @@ enum State {
 impl Link {
     pub fn connect(credentials: Credentials, signals: Signals, rng: Rng) -> Link {
         let mut link = Link {
-            relays: RelayList::new(credentials.origin(), Vec::new(), rng),
+            relays: RelayList::new(credentials.origin.clone(), Vec::new(), rng),
             attempt: Attempt::of_run(Time::from_millis(js_sys::Date::now() as u64)),
             is_retrying: false,
             refusal: None,
@@ -119,31 +120,25 @@ impl Link {
             return LinkOutcome::Nothing;
         }
         match signal.what {
-            LinkEvent::Message(data) => self.read(&data, cluster, profile),
-            LinkEvent::Closed { reason } => self.retry(reason),
-            LinkEvent::HandshakeTooSlow => self.retry("the relay does not answer".to_owned()),
-            LinkEvent::PauseOver => {
-                self.probe();
-                LinkOutcome::Nothing
-            }
-            LinkEvent::Reachable => {
-                self.open();
-                LinkOutcome::Nothing
-            }
+            LinkEvent::Message(data) => return self.read(&data, cluster, profile),
+            LinkEvent::Closed { reason } => return self.retry(reason),
+            LinkEvent::HandshakeTooSlow => return self.retry("the relay does not answer".to_owned()),
+            LinkEvent::PauseOver => self.probe(),
+            LinkEvent::Reachable => self.open(),
             LinkEvent::KeepAlive => {
                 if !std::mem::take(&mut self.has_sent) {
                     self.notify(&ClientFrame::Profile(profile.clone()));
                 }
                 self.restart_timer(limits::KEEP_ALIVE_INTERVAL, LinkEvent::KeepAlive);
-                self.check_connection()
+                return self.check_connection();
             }
             LinkEvent::Pump => {
                 if let State::Up(socket, _) = &mut self.state {
                     socket.pump();
                 }
-                LinkOutcome::Nothing
             }
         }
+        LinkOutcome::Nothing
     }
 
     pub fn send(&mut self, Outgoing { to, class, frame }: Outgoing) {
@@ -244,18 +239,21 @@ impl Link {
             (RelayFrame::Refused(refusal), _) => self.refused(refusal),
             (RelayFrame::Challenge { nonce }, State::Handshaking(socket, _)) => {
                 socket.set_version(version);
-                socket.send(&ClientFrame::Hello(self.credentials.hello(
-                    &nonce,
-                    cluster,
-                    profile,
-                    self.attempt.advance(),
-                )));
+                let Credentials { room, token, identity, proposed, .. } = &self.credentials;
+                socket.send(&ClientFrame::Hello(Hello {
+                    public_key: identity.public_key(),
+                    proof: identity.prove(room, &nonce),
+                    token: token.clone(),
+                    claim: cluster.map_or(Claim::Fresh { proposed: *proposed }, Claim::Member),
+                    profile: profile.clone(),
+                    attempt: self.attempt.advance(),
+                }));
                 // The relay is there, but may have to ask the others.
                 self.restart_timer(limits::HANDSHAKE_TIME_MAX, LinkEvent::HandshakeTooSlow);
                 LinkOutcome::Nothing
             }
             (RelayFrame::Relays(addresses), State::Up(..)) => {
-                self.relays.learn(Relays::usable_from(&self.credentials.origin(), addresses));
+                self.relays.learn(Relays::usable_from(&self.credentials.origin, addresses));
                 self.relay_news = Some(Relays::of(&self.relays));
                 LinkOutcome::Nothing
             }
@@ -329,29 +327,5 @@ impl Link {
     fn timer(&self, delay: Duration, what: LinkEvent) -> Timeout {
         let (connection, signals) = (self.connection, self.signals.clone());
         after(delay, move || signals.send(Signal::Link(LinkSignal { connection, what })))
-    }
-}
-
-impl Credentials {
-    /// The relay that has served the page.
-    fn origin(&self) -> String {
-        self.url.split("/ws/").next().unwrap_or(&self.url).replacen("ws", "http", 1)
-    }
-
-    fn hello(
-        &self,
-        nonce: &[u8; 32],
-        cluster: Option<ClusterId>,
-        profile: &Profile,
-        attempt: Attempt,
-    ) -> Hello {
-        Hello {
-            public_key: self.identity.public_key(),
-            proof: self.identity.prove(&self.room, nonce),
-            token: self.token.clone(),
-            claim: cluster.map_or(Claim::Fresh { proposed: self.proposed }, Claim::Member),
-            profile: profile.clone(),
-            attempt,
-        }
     }
 }

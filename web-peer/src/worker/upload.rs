@@ -1,17 +1,16 @@
 //! Streams a text from the page into the cluster, with a bounded window of chunks in flight.
 
 use super::signal::{Signal, Signals};
-use super::slots::pause;
 use super::tell_page;
 use crate::bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress};
-use crate::failure::text_of;
+use crate::failure::{request_error, text_of};
 use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
-use base::time::Duration;
 use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
+use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use std::cell::Cell;
 use std::rc::Rc;
@@ -24,7 +23,7 @@ const SLICE_BYTES: usize = 1 << 20;
 
 /// Retry for five minutes, in case the tab has not joined yet or the relay is restarting.
 const ATTEMPTS_MAX: u32 = 600;
-const ATTEMPT_INTERVAL: Duration = Duration::from_millis(500);
+const ATTEMPT_INTERVAL_MS: u32 = 500;
 
 /// A handle to a running upload. Dropping it has no effect; cancelling stops the upload at the next chunk.
 pub struct Upload {
@@ -80,30 +79,31 @@ impl Work {
     /// Returns the chunker, which has counted the text's words and characters.
     async fn send_chunks(&self, upload: UploadId) -> Result<Chunker, RequestError> {
         let mut progress = UploadProgress { bytes: self.text.size(), bytes_stored: 0 };
+        let mut report = |stored: u64| {
+            progress.bytes_stored += stored;
+            self.signals.send(Signal::Tell(ToPage::UploadProgress { id: self.id, progress }));
+        };
         let mut chunks = Chunks { text: &self.text, at: 0, chunker: Chunker::new() };
         let mut on_their_way = FuturesUnordered::new();
         let mut positions = 0u32..;
         while let Some(chunk) = chunks.next().await? {
             if self.cancelled.get() {
-                return Err(error(ErrorCode::Conflict, "the upload was cancelled", "start it again"));
+                return Err(request_error(ErrorCode::Conflict, "the upload was cancelled", "start it again"));
             }
             if on_their_way.len() >= limits::UPLOAD_WINDOW_CHUNKS
                 && let Some(stored) = on_their_way.next().await
             {
-                progress.bytes_stored += stored?;
-                self.tell(progress);
+                report(stored?);
             }
             let position = positions.next().ok_or_else(too_long)?;
             on_their_way.push(self.send_chunk(upload, position, chunk));
             // A chunk is not sent until its future is polled.
             if let Some(Some(stored)) = on_their_way.next().now_or_never() {
-                progress.bytes_stored += stored?;
-                self.tell(progress);
+                report(stored?);
             }
         }
         while let Some(stored) = on_their_way.next().await {
-            progress.bytes_stored += stored?;
-            self.tell(progress);
+            report(stored?);
         }
         Ok(chunks.chunker)
     }
@@ -133,7 +133,7 @@ impl Work {
                 return Err(error);
             }
             attempt += 1;
-            pause(ATTEMPT_INTERVAL).await;
+            TimeoutFuture::new(ATTEMPT_INTERVAL_MS).await;
         }
     }
 
@@ -145,10 +145,6 @@ impl Work {
             let hint = "start it again, then upload the text again";
             Err(RequestError::stopped(is_change, "this tab's node has stopped", hint))
         })
-    }
-
-    fn tell(&self, progress: UploadProgress) {
-        self.signals.send(Signal::Tell(ToPage::UploadProgress { id: self.id, progress }));
     }
 }
 
@@ -177,18 +173,14 @@ impl Chunks<'_> {
 
 fn unreadable(thrown: JsValue) -> RequestError {
     let message = format!("the file cannot be read: {}", text_of(&thrown));
-    error(ErrorCode::BadRequest, &message, "it may have been changed or deleted: choose it again")
+    request_error(ErrorCode::BadRequest, &message, "it may have been changed or deleted: choose it again")
 }
 
 fn too_long() -> RequestError {
-    error(ErrorCode::TooLarge, "the text has too many chunks", "split the text")
+    request_error(ErrorCode::TooLarge, "the text has too many chunks", "split the text")
 }
 
 fn unexpected(reply: &Reply) -> RequestError {
     let message = format!("the node sent an unexpected reply to an upload: {reply:.40?}");
-    error(ErrorCode::Internal, &message, "this is a bug in wordraft: please report it")
-}
-
-fn error(code: ErrorCode, message: &str, hint: &str) -> RequestError {
-    RequestError { code, message: message.to_owned(), hint: hint.to_owned() }
+    request_error(ErrorCode::Internal, &message, "this is a bug in wordraft: please report it")
 }
