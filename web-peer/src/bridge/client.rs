@@ -35,10 +35,6 @@ pub enum Notice {
     Stopped,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("the worker that runs this tab's node could not be started: {0}")]
-pub struct ClientError(String);
-
 /// The node of this tab. Clones are the same node.
 #[derive(Clone)]
 pub struct Client(Rc<Inner>);
@@ -73,7 +69,7 @@ struct PendingUpload {
 
 impl Client {
     /// Starts this tab's node. `on_notice` receives its notifications.
-    pub fn start(start: Start, on_notice: impl Fn(Notice) + 'static) -> Result<Client, ClientError> {
+    pub fn start(start: Start, on_notice: impl Fn(Notice) + 'static) -> Result<Client, String> {
         let client = Client(Rc::new(Inner {
             worker: RefCell::default(),
             start,
@@ -203,9 +199,7 @@ impl Client {
     }
 
     fn next_call(&self) -> CallId {
-        let id = self.0.next_call.get();
-        self.0.next_call.set(id + 1);
-        CallId(id)
+        CallId(self.0.next_call.replace(self.0.next_call.get() + 1))
     }
 
     fn post(&self, message: ToWorker) {
@@ -308,9 +302,11 @@ const OPENING_TIME_MAX_MS: u32 = 20_000;
 
 impl Client {
     /// Starts the worker, replacing one that failed to start.
-    fn launch(&self) -> Result<(), ClientError> {
+    fn launch(&self) -> Result<(), String> {
         self.terminate();
-        let worker = Worker::new(WORKER_SCRIPT).map_err(|error| ClientError(format!("{error:?}")))?;
+        let worker = Worker::new(WORKER_SCRIPT).map_err(|error| {
+            format!("the worker that runs this tab's node could not be started: {error:?}")
+        })?;
         self.listen(&worker);
         self.0.worker.replace(Some(worker));
         self.0.starts.set(self.0.starts.get() + 1);
@@ -326,8 +322,8 @@ impl Client {
             let reason = format!("the browser has not started its node for {} s", time_ms / 1000);
             let waiting = Connection::Waiting { reconnect_in: Duration::ZERO, reason };
             (client.0.on_notice)(Notice::Connection(waiting));
-            if let Err(error) = client.launch() {
-                client.take(ToPage::Failed { message: error.to_string() });
+            if let Err(message) = client.launch() {
+                client.take(ToPage::Failed { message });
             }
         };
         self.0.limit.replace(Some(Timeout::new(time_ms, restart)));

@@ -18,27 +18,16 @@ pub struct Bar {
     pub value: u64,
 }
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    /// A description for screen readers.
-    pub title: AttrValue,
-    pub bars: Vec<Bar>,
-    /// Makes each label a link.
-    #[prop_or_default]
-    pub on_word: Option<Callback<String>>,
-}
-
-/// A table whose last column is a bar.
-#[component]
-pub fn BarTable(props: &Props) -> Html {
-    let highest = props.bars.iter().map(|bar| bar.value).max().unwrap_or(0).max(1);
+/// A table whose last column is a bar. `title` is for screen readers, and `on_word` makes each label a link.
+pub fn bar_table(title: &'static str, bars: &[Bar], on_word: Option<&Callback<String>>) -> Html {
+    let highest = bars.iter().map(|bar| bar.value).max().unwrap_or(0).max(1);
     let row = |bar: &Bar| {
         let share = bar.value as f64 / highest as f64 * 100.0;
         let word = bar.label.clone();
         html! {
             <tr>
                 <th scope="row" class="word">
-                    if let Some(on_word) = &props.on_word {
+                    if let Some(on_word) = on_word {
                         <button class="link" onclick={on_word.reform(move |_| word.clone())}>{ bar.label.clone() }</button>
                     } else {
                         { word }
@@ -55,11 +44,11 @@ pub fn BarTable(props: &Props) -> Html {
     };
     html! {
         <table class="bars">
-            <caption class="unseen">{ props.title.clone() }</caption>
+            <caption class="unseen">{ title }</caption>
             <thead class="unseen">
                 <tr><th scope="col">{ "Word" }</th><th scope="col">{ "Count" }</th><td /></tr>
             </thead>
-            <tbody>{ for props.bars.iter().map(row) }</tbody>
+            <tbody>{ for bars.iter().map(row) }</tbody>
         </table>
     }
 }

@@ -2,25 +2,24 @@
 
 use super::deletion::Deletions;
 use super::export::save;
-use super::lifecycle::{self, Watch};
 use super::model::{Action, Model, Problem};
 use super::place::{self, RoomAddress};
-use super::{ask, cluster, link, relays, script, storage, table, watcher};
-use crate::bridge::{Client, ClientError, Connection, Notice, Start};
+use super::{ask, cluster, lifecycle, relays, script, storage, table, watcher};
+use crate::bridge::{Client, Connection, Notice, Start};
 use crate::files::TextsOfJob;
-use base::ids::{DocumentId, JobId, NodeId};
+use base::ids::{DocumentId, JobId};
 use futures_util::future::{join3, select};
 use gloo_timers::callback::Timeout;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{Event, Reply, Request, RequestError};
-use node::state_machine::{Job, JobKind, JobOptions, MemberPolicy, TextFields, check_fields};
+use node::state_machine::{Job, JobKind, JobOptions, TextFields, check_fields};
 use std::cell::{Cell, RefCell, RefMut};
 use std::pin::pin;
 use std::rc::Rc;
 use tables::Format;
 use words::Mode;
-use yew::UseReducerDispatcher;
 use yew::platform::spawn_local;
+use yew::{Callback, MouseEvent, UseReducerDispatcher, hook, use_context};
 
 /// Words in a result's list on the page.
 const TOP: u32 = 50;
@@ -52,7 +51,6 @@ struct Inner {
     /// The number of files that are being added.
     adding: Cell<usize>,
     next_key: Cell<u32>,
-    watch: RefCell<Option<Watch>>,
     /// The key of the [`Controller::load`] call in progress.
     loading: Cell<Option<u32>>,
     deletions: RefCell<Deletions>,
@@ -64,6 +62,11 @@ impl PartialEq for Controller {
     }
 }
 
+#[hook]
+pub fn use_controller() -> Controller {
+    use_context().expect("the page provides its controller")
+}
+
 impl Controller {
     pub fn new(dispatch: UseReducerDispatcher<Model>) -> Controller {
         Controller(Rc::new(Inner {
@@ -73,7 +76,6 @@ impl Controller {
             flush_timer: RefCell::default(),
             adding: Cell::default(),
             next_key: Cell::new(0),
-            watch: RefCell::default(),
             loading: Cell::default(),
             deletions: RefCell::default(),
         }))
@@ -93,7 +95,7 @@ impl Controller {
             Ok(client) => {
                 script::offer(&client);
                 *self.0.client.borrow_mut() = Some(client.clone());
-                *self.0.watch.borrow_mut() = Some(lifecycle::watch(client));
+                lifecycle::watch(client);
             }
             Err(message) => self.dispatch(Notice::Failed(message).into()),
         }
@@ -111,8 +113,7 @@ impl Controller {
             record: place.record,
         };
         let controller = self.clone();
-        let on_notice = move |notice: Notice| controller.hear(notice.into());
-        Client::start(start, on_notice).map_err(|error: ClientError| error.to_string())
+        Client::start(start, move |notice| controller.hear(notice.into()))
     }
 
     fn hear(&self, action: Action) {
@@ -142,11 +143,21 @@ impl Controller {
         self.0.client.borrow().clone()
     }
 
+    /// Runs a task in the background.
+    pub fn spawn(&self, task: impl AsyncFnOnce(Controller) + 'static) {
+        spawn_local(task(self.clone()));
+    }
+
+    /// The handler of a button.
+    pub fn on_click(&self, act: impl Fn(&Controller) + 'static) -> Callback<MouseEvent> {
+        let controller = self.clone();
+        Callback::from(move |_| act(&controller))
+    }
+
     /// Stops this tab's node for good; the page says so and offers to start it again.
     pub fn stop(&self) {
         let Some(client) = self.client() else { return };
-        let controller = self.clone();
-        spawn_local(async move {
+        self.spawn(async move |controller| {
             select(pin!(controller.finish_deletions()), TimeoutFuture::new(LEAVE_TIMEOUT_MS)).await;
             let others_lead = pin!(client.request(Request::Leave { returns: false }));
             select(others_lead, TimeoutFuture::new(LEAVE_TIMEOUT_MS)).await;
@@ -156,34 +167,18 @@ impl Controller {
 
     /// Deletes what this browser has stored, after [`Controller::stop`].
     pub fn erase(&self) {
-        let controller = self.clone();
-        spawn_local(async move {
-            match storage::erase().await {
-                Ok(()) => controller.dispatch(Action::Erased),
-                Err(_) => controller
-                    .report("Another tab of this site is still open. Close it, then try again.".to_owned()),
-            }
+        self.spawn(async move |controller| match storage::erase().await {
+            Ok(()) => controller.dispatch(Action::Erased),
+            Err(_) => controller
+                .report("Another tab of this site is still open. Close it, then try again.".to_owned()),
         });
-    }
-
-    /// Leaves a view-only page.
-    pub fn forget(&self) {
-        spawn_local(async {
-            link::forget().await;
-            place::go_home();
-        });
-    }
-
-    pub fn restart(&self) {
-        place::reload();
     }
 
     /// Reads the cluster's documents and jobs. A later call takes the place of this one.
     pub fn load(&self) {
         let this = Some(self.next_key());
         self.0.loading.set(this);
-        let controller = self.clone();
-        spawn_local(async move {
+        self.spawn(async move |controller| {
             while controller.0.loading.get() == this {
                 controller.dispatch(Action::Loading);
                 let lists = join3(
@@ -215,24 +210,11 @@ impl Controller {
 
     pub fn count_again(&self, document: DocumentId, mode: Mode) {
         self.open(None);
-        let controller = self.clone();
-        spawn_local(async move {
-            let _selected_already = controller.submit(vec![document], mode).await;
-        });
+        self.spawn(async move |controller| _ = controller.submit(vec![document], mode).await);
     }
 
-    /// Submits a job without showing it. Members that submit the same `id` share one job.
-    pub async fn submit_job(
-        &self,
-        id: Option<JobId>,
-        documents: Vec<DocumentId>,
-        (mode, kind): (Mode, JobKind),
-    ) -> Result<(), String> {
-        let options = JobOptions { mode, top: TOP, verify: 1 };
-        self.change(Request::SubmitJob { job: id, documents, options, kind }).await
-    }
-
-    async fn change(&self, request: Request) -> Result<(), String> {
+    /// Sends a request whose reply is not needed.
+    pub async fn change(&self, request: Request) -> Result<(), String> {
         match self.ask(request).await {
             Some(Ok(_)) => Ok(()),
             Some(Err(error)) => Err(describe(&error)),
@@ -261,34 +243,8 @@ impl Controller {
         self.dispatch(Action::Open(question));
     }
 
-    pub fn cancel(&self, job: JobId) {
-        self.send(Request::CancelJob { job });
-    }
-
-    pub fn transfer(&self, to: NodeId) {
-        self.send(Request::Transfer { to: Some(to) });
-    }
-
-    /// Lets a member vote without a trial period.
-    pub fn choose_voter(&self, node: NodeId) {
-        self.send(Request::SetPolicy { node, policy: Some(MemberPolicy::Voter) });
-    }
-
-    pub fn pardon(&self, node: NodeId) {
-        self.send(Request::Pardon { node });
-    }
-
-    /// Blocks or unblocks a member.
-    pub fn block(&self, node: NodeId, blocked: bool) {
-        self.send(Request::SetPolicy { node, policy: blocked.then_some(MemberPolicy::Blocked) });
-    }
-
     pub fn select(&self, job: JobId) {
         self.dispatch(Action::Select(job));
-    }
-
-    pub fn dismiss(&self, problem: u32) {
-        self.dispatch(Action::ProblemRead { key: problem });
     }
 
     pub fn download_recording(&self) {
@@ -302,18 +258,15 @@ impl Controller {
 
     /// Saves a job's complete table as a file.
     pub fn download(&self, form: Format, title: String, job: Rc<Job>, texts: TextsOfJob) {
-        let controller = self.clone();
-        spawn_local(async move {
-            match table::file(&controller, form, &job, texts).await {
-                Ok(file) => save(&format!("{title}.{}", form.extension()), &file),
-                Err(error) => controller.complain(&error),
-            }
+        self.spawn(async move |controller| match table::file(&controller, form, &job, texts).await {
+            Ok(file) => save(&format!("{title}.{}", form.extension()), &file),
+            Err(error) => controller.complain(&error),
         });
     }
 
-    fn send(&self, request: Request) {
-        let controller = self.clone();
-        spawn_local(async move {
+    /// Sends a request in the background, and shows a failure as a problem.
+    pub fn send(&self, request: Request) {
+        self.spawn(async move |controller| {
             if let Some(Err(error)) = controller.ask(request).await {
                 controller.complain(&error);
             }
@@ -341,11 +294,10 @@ impl Controller {
         let is_background = matches!(
             action,
             Action::Notice(_)
-                | Action::ReadingStarted { .. }
                 | Action::FilesDone(_)
-                | Action::UploadStarted { .. }
-                | Action::UploadProgress { .. }
-                | Action::UploadEnded { .. }
+                | Action::UploadStarted(..)
+                | Action::UploadProgress(..)
+                | Action::UploadEnded(..)
         );
         match action {
             Action::FilesAdded(files) => self.0.adding.update(|adding| adding + files),
@@ -378,10 +330,9 @@ impl Controller {
     }
 }
 
-/// A count of these texts together.
-pub(super) fn counting(documents: Vec<DocumentId>, mode: Mode) -> Request {
-    let options = JobOptions { mode, top: TOP, verify: 1 };
-    Request::SubmitJob { job: None, documents, options, kind: JobKind::Words }
+/// A count of these texts together. Members that submit the same `job` share it.
+pub(super) fn counting(job: Option<JobId>, documents: Vec<DocumentId>, mode: Mode, kind: JobKind) -> Request {
+    Request::SubmitJob { job, documents, options: JobOptions { mode, top: TOP, verify: 1 }, kind }
 }
 
 pub(super) fn describe(error: &RequestError) -> String {

@@ -1,16 +1,12 @@
 //! Shows things after a delay.
 
 use gloo_timers::callback::Timeout;
+use yew::html::ChildrenProps;
 use yew::prelude::*;
-
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub children: Html,
-}
 
 /// Renders its children in a later task. Yew renders a whole tree at once, which blocks input on a phone if the tree is large.
 #[component]
-pub fn Later(props: &Props) -> Html {
+pub fn Later(props: &ChildrenProps) -> Html {
     let is_due = use_lasting(true, 0);
     if is_due { props.children.clone() } else { Html::default() }
 }

@@ -2,7 +2,7 @@
 //!
 //! People who leave the page meanwhile believe that they have deleted the text, so leaving ends the wait.
 
-use super::controller::Controller;
+use super::controller::{Controller, use_controller};
 use super::lifecycle::Listener;
 use super::model::{Action, Deletion};
 use super::place;
@@ -36,7 +36,7 @@ pub type Deletions = BTreeMap<DocumentId, Pending>;
 impl Controller {
     /// Deletes the `copies` that the row of `document` stands for.
     pub fn delete(&self, document: DocumentId, copies: Vec<DocumentId>) {
-        self.dispatch(Action::Deleting { document, deletion: Deletion::Waiting });
+        self.dispatch(Action::Deleting(document, Deletion::Waiting));
         let controller = self.clone();
         let _timer = Interval::new(UNDO_TIME_MS, move || {
             let undo = window().and_then(|window| {
@@ -61,7 +61,7 @@ impl Controller {
 
     pub fn undo_deletion(&self, document: DocumentId) {
         if self.deletions().remove(&document).is_some() {
-            self.dispatch(Action::Kept { document });
+            self.dispatch(Action::Kept(document));
             // The row is back after the next render, which may take several tasks.
             spawn_local(async move {
                 for _ in 0..FOCUS_ATTEMPTS_MAX {
@@ -75,8 +75,7 @@ impl Controller {
     }
 
     fn request_deletion(&self, document: DocumentId) {
-        let controller = self.clone();
-        spawn_local(async move { controller.carry_out_deletion(document).await });
+        self.spawn(async move |controller| controller.carry_out_deletion(document).await);
     }
 
     /// Ends the wait of all pending deletions, before the node stops.
@@ -87,7 +86,7 @@ impl Controller {
 
     async fn carry_out_deletion(&self, document: DocumentId) {
         let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
-        self.dispatch(Action::Deleting { document, deletion: Deletion::Requested });
+        self.dispatch(Action::Deleting(document, Deletion::Requested));
         // All at once, because the page may be closing.
         let requests = copies.into_iter().map(|document| self.ask(Request::DeleteDocument { document }));
         for answer in join_all(requests).await {
@@ -98,7 +97,7 @@ impl Controller {
                 Some(Err(error)) => self.complain(&error),
                 None => {}
             }
-            return self.dispatch(Action::Kept { document });
+            return self.dispatch(Action::Kept(document));
         }
     }
 }
@@ -114,17 +113,14 @@ pub struct Props {
 /// Replaces the text's row while its deletion is pending.
 #[component]
 pub fn Deleting(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let document = props.document.id;
     // Move the focus from the removed *Delete* button to *Undo*.
     use_effect_with(document, |document| _ = place::focus(&format!("undo-{document}")));
-    let at_once = {
-        let controller = controller.clone();
-        move |_: MouseEvent| {
-            place::focus("stored-texts");
-            controller.request_deletion(document);
-        }
-    };
+    let at_once = controller.on_click(move |controller| {
+        place::focus("stored-texts");
+        controller.request_deletion(document);
+    });
     html! {
         <tbody><tr><td class="about" colspan={props.columns.to_string()}>
             <span class="deleting" role="status">

@@ -7,7 +7,7 @@ use crate::failure::text_of;
 use js_sys::{Array, Function, Promise, Reflect, global};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{DataTransfer, File, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
+use web_sys::{DataTransfer, File, FileList, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
 
 /// The dropped items. They must be taken from the `DataTransfer` before the event handler returns.
 pub struct Dropped {
@@ -15,7 +15,11 @@ pub struct Dropped {
     files: Vec<InputFile>,
 }
 
-pub fn brought(file: File) -> InputFile {
+pub fn files_of(list: Option<FileList>) -> Vec<InputFile> {
+    list.iter().flat_map(|list| (0..list.length()).filter_map(|at| list.get(at))).map(brought).collect()
+}
+
+fn brought(file: File) -> InputFile {
     InputFile { name: file.name(), blob: Ok(file.into()), encoding: None }
 }
 
@@ -49,9 +53,7 @@ impl Dropped {
         let items = transfer.items();
         let entries: Vec<FileSystemEntry> =
             (0..items.length()).filter_map(|at| items.get(at)?.webkit_get_as_entry().ok()?).collect();
-        let files = transfer.files().filter(|_| entries.is_empty());
-        let files = files.iter().flat_map(|files| (0..files.length()).filter_map(|at| files.get(at)));
-        Dropped { files: files.map(brought).collect(), entries }
+        Dropped { files: files_of(transfer.files().filter(|_| entries.is_empty())), entries }
     }
 
     /// Walks folders in name order, skipping hidden and system files. Files that cannot be opened are included, with their error.

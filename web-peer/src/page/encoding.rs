@@ -2,8 +2,8 @@
 
 use super::controller::Controller;
 use super::format::plural;
+use super::markup::value_of;
 use super::model::{Action, Question};
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 /// Encodings still in use, by region.
@@ -31,28 +31,17 @@ const ENCODINGS: &[(&str, &str)] = &[
     ("utf-16le", "Unicode (UTF-16)"),
 ];
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub question: Question,
-}
-
-#[component]
-pub fn EncodingQuestion(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let question = &props.question;
+pub fn encoding_question(controller: &Controller, question: &Question) -> Html {
     let key = question.key;
     let choose = {
         let (controller, question) = (controller.clone(), question.clone());
-        Callback::from(move |event: Event| {
-            let chosen = event.target_unchecked_into::<HtmlSelectElement>().value();
-            controller.read_as(question.clone(), &chosen);
-        })
+        move |event: Event| controller.read_as(question.clone(), &value_of(&event))
     };
     let files = plural(question.unsure.len() as u64, "file", "files");
     let shown = question.shown.join(", ");
     let id = format!("encoding-{key}");
     html! {
-        <div class="question" role="status">
+        <div {key} class="question" role="status">
             <p>
                 if let Some(encoding) = &question.encoding {
                     { format!("{files} read as {}, which is a guess. Are these words right? ", name_of(encoding)) }
@@ -66,7 +55,7 @@ pub fn EncodingQuestion(props: &Props) -> Html {
                 <option value="" selected=true disabled=true>{ "choose" }</option>
                 { for ENCODINGS.iter().map(|(label, name)| html! { <option value={*label}>{ *name }</option> }) }
             </select>
-            <button onclick={move |_: MouseEvent| controller.dispatch(Action::Answered { key })}>
+            <button onclick={controller.on_click(move |it| it.dispatch(Action::Answered(key)))}>
                 { if question.encoding.is_some() { "They are right" } else { "Close" } }
             </button>
         </div>

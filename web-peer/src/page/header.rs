@@ -1,14 +1,15 @@
 //! The header of all views: the room, the views, who is here, *Invite*, and the menu.
 
-use super::controller::Controller;
+use super::controller::{Controller, use_controller};
 use super::delay::Later;
 use super::export::save;
 use super::lazy::{Lazy, Part};
-use super::model::Model;
+use super::markup::value_of;
+use super::model::ModelProps;
 use super::navigation::{View, ViewLink, use_new_room};
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
-use super::text;
+use super::{link, text};
 use crate::bridge::Connection;
 use node::wire::invitation::Permission;
 use wasm_bindgen::{JsCast as _, JsValue};
@@ -16,13 +17,8 @@ use wasm_bindgen_futures::JsFuture;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Header(props: &Props) -> Html {
+pub fn Header(props: &ModelProps) -> Html {
     let model = &props.model;
     let room = RoomAddress::here().map(|place| place.room.to_string()).unwrap_or_default();
     let state = match model.connection {
@@ -31,7 +27,7 @@ pub fn Header(props: &Props) -> Html {
         Some(Connection::Refused { .. }) => "bad",
         _ => "waiting",
     };
-    let me = model.cluster.iter().flat_map(|view| &view.members).find(|member| model.is_me(member.node));
+    let me = model.own_member();
     let watches = place::only_watches();
     let views = View::ALL.into_iter().filter(|view| !watches || *view != View::Keys);
     html! {
@@ -57,13 +53,13 @@ pub fn Header(props: &Props) -> Html {
 }
 
 #[component]
-fn Menu(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+fn Menu(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let new_room = use_new_room();
     let model = &props.model;
     let leave = match place::only_watches() {
-        true => Callback::from(move |_| controller.forget()),
-        false => Callback::from(move |_| controller.stop()),
+        true => Callback::from(|_| spawn_local(forget_link())),
+        false => controller.on_click(Controller::stop),
     };
     let outside =
         |path: &'static str, label: &'static str| html! { <a href={path} target="_blank">{ label }</a> };
@@ -94,6 +90,12 @@ fn Menu(props: &Props) -> Html {
     }
 }
 
+/// Leaves a view-only page.
+async fn forget_link() {
+    link::forget().await;
+    place::go_home();
+}
+
 async fn save_metrics() -> Result<(), JsValue> {
     let response = RoomAddress::here()?.fetch_path("/metrics", None).await?;
     save("metrics.txt", &JsFuture::from(response.blob()?).await?.unchecked_into());
@@ -103,16 +105,14 @@ async fn save_metrics() -> Result<(), JsValue> {
 #[component]
 fn Theme() -> Html {
     let theme = use_state(place::remembered_theme);
-    let choose = {
-        let theme = theme.clone();
-        Callback::from(move |event: Event| {
-            let chosen = event.target_unchecked_into::<web_sys::HtmlSelectElement>().value();
-            place::set_theme(&chosen);
-            theme.set(chosen);
-        })
+    let current = (*theme).clone();
+    let choose = move |event: Event| {
+        let chosen = value_of(&event);
+        place::set_theme(&chosen);
+        theme.set(chosen);
     };
     let option = |value: &'static str, label: &'static str| {
-        html! { <option {value} selected={*theme == value}>{ label }</option> }
+        html! { <option {value} selected={current == value}>{ label }</option> }
     };
     html! {
         <label>

@@ -3,6 +3,7 @@
 use super::answer::{parameters, use_answer, use_latest};
 use super::ask::hidden_of_address;
 use super::format::plural;
+use super::markup::value_of;
 use super::model::Model;
 use super::popover::Popover;
 use super::{place, storage, text};
@@ -10,7 +11,6 @@ use node::state_machine::{JobKind, JobState};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -172,10 +172,7 @@ pub fn Hiding() -> Html {
     };
     let write = {
         let (hidden, change) = (hidden.clone(), change.clone());
-        move |event: Event| {
-            let own = event.target_unchecked_into::<HtmlInputElement>().value();
-            change(Hidden { own, ..(*hidden).clone() });
-        }
+        move |event: Event| change(Hidden { own: value_of(&event), ..(*hidden).clone() })
     };
     let list = |List { name, words, .. }: &List| {
         html! {

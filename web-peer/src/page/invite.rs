@@ -41,16 +41,16 @@ pub fn Invite(props: &Props) -> Html {
                     <code>{ format!("--listen 0.0.0.0:{}", address.port().unwrap_or(3000)) }</code>{ "." }
                 </p>
             }
-            <Addresses addresses={addresses.clone()} {chosen} />
+            { address_menu(&addresses, chosen) }
             if let Some(contribute) = links.contribute {
                 <h3>{ "To contribute" }</h3>
                 <p>{ text::invitation(contribute.as_ref()) }</p>
-                <Invited link={address.link(contribute.as_ref())} what="link to contribute" {for_phones} />
+                { invited(&address.link(contribute.as_ref()), "link to contribute", for_phones) }
             }
             if let Some(view) = links.view {
                 <h3>{ "View-only" }</h3>
                 <p>{ "Anyone with this link sees results and figures, but not the texts." }</p>
-                <Invited link={address.link(Some(&view))} what="view-only link" {for_phones} />
+                { invited(&address.link(Some(&view)), "view-only link", for_phones) }
             }
             if let Some(server) = server {
                 <details>
@@ -74,17 +74,10 @@ pub fn use_links(connected: bool) -> UseStateHandle<LinksOfRelay> {
     use_effect_with(connected, {
         let known = known.clone();
         move |connected| {
-            if !connected {
-                return;
-            }
-            spawn_local(async move {
+            if let Some(place) = RoomAddress::here().ok().filter(|_| *connected) {
                 // On failure, the page's own address is used.
-                let links = match RoomAddress::here() {
-                    Ok(place) => place.links_of_relay().await.unwrap_or_default(),
-                    Err(_) => LinksOfRelay::default(),
-                };
-                known.set(links);
-            });
+                spawn_local(async move { known.set(place.links_of_relay().await.unwrap_or_default()) });
+            }
         }
     });
     known
@@ -126,50 +119,35 @@ fn links(place: &RoomAddress, until: Option<Minute>) -> Links {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct AddressesProps {
-    addresses: Vec<Address>,
-    chosen: UseStateHandle<usize>,
-}
-
 /// A machine in several networks has an address in each.
-#[component]
-fn Addresses(props: &AddressesProps) -> Html {
-    if props.addresses.len() < 2 {
+fn address_menu(addresses: &[Address], chosen: UseStateHandle<usize>) -> Html {
+    if addresses.len() < 2 {
         return Html::default();
     }
-    let chosen = props.chosen.clone();
+    let current = *chosen;
     let choose = Callback::from(move |event: Event| {
         let index = event.target_unchecked_into::<web_sys::HtmlSelectElement>().selected_index();
         chosen.set(usize::try_from(index).unwrap_or_default());
     });
     let option = |(index, address): (usize, &Address)| {
-        html! { <option selected={index == *props.chosen}>{ address.origin().to_owned() }</option> }
+        html! { <option selected={index == current}>{ address.origin().to_owned() }</option> }
     };
     html! {
         <p><label>
             { "Relay’s address " }
-            <select onchange={choose}>{ for props.addresses.iter().enumerate().map(option) }</select>
+            <select onchange={choose}>{ for addresses.iter().enumerate().map(option) }</select>
         </label></p>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct InvitedProps {
-    link: String,
-    what: &'static str,
-    for_phones: bool,
-}
-
-#[component]
-fn Invited(props: &InvitedProps) -> Html {
+fn invited(link: &str, what: &'static str, for_phones: bool) -> Html {
     html! {
         <>
-            <Copyable text={props.link.clone()} what={props.what} />
-            if props.for_phones {
+            <Copyable text={link.to_owned()} {what} />
+            if for_phones {
                 <details>
                     <summary>{ "QR code for phones" }</summary>
-                    { qr_code(&props.link) }
+                    { qr_code(link) }
                 </details>
             }
         </>

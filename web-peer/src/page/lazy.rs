@@ -5,7 +5,6 @@
 
 use super::delay::use_lasting;
 use super::model::Model;
-use crate::bridge::Connection;
 use futures_util::future::LocalBoxFuture;
 use std::sync::OnceLock;
 use yew::platform::spawn_local;
@@ -58,7 +57,7 @@ impl Render {
         Render(|props| html! { <super::cluster::Cluster model={props.model.clone()} /> });
     pub const KEYS: Render = Render(|props| html! { <super::keys::Keys is_open={props.is_open} /> });
     pub const INVITE: Render = Render(|props| {
-        html! { <super::invite::Invite connected={props.model.connection == Some(Connection::Connected)} /> }
+        html! { <super::invite::Invite connected={props.model.is_connected()} /> }
     });
 }
 
@@ -74,7 +73,7 @@ pub(super) struct Props {
 #[component]
 pub(super) fn Lazy(props: &Props) -> Html {
     let loaded = use_state(|| None::<Option<Render>>);
-    let is_connected = props.model.connection == Some(Connection::Connected);
+    let is_connected = props.model.is_connected();
     use_effect_with((props.part, is_connected), {
         let loaded = loaded.clone();
         move |&(part, _)| {

@@ -33,11 +33,6 @@ extern "C" {
     fn get_battery(this: &Navigator) -> Result<js_sys::Promise, JsValue>;
 }
 
-/// Keeps the event listeners alive.
-pub struct Watch {
-    _listeners: Vec<Closure<dyn FnMut()>>,
-}
-
 struct Tab {
     client: Client,
     battery_low: Cell<bool>,
@@ -67,30 +62,25 @@ impl Tab {
     }
 }
 
-pub fn watch(client: Client) -> Watch {
+pub fn watch(client: Client) {
+    let Some(window) = window() else { return };
     let tab = Rc::new(Tab { client, battery_low: Cell::new(false) });
-    let mut listeners = Vec::new();
-    if let Some(window) = window() {
-        let leaving = |leaving: bool| {
-            let tab = tab.clone();
-            move || tab.client.set_leaving(leaving)
-        };
-        let (closed, shown) = (tab.clone(), tab.clone());
-        listeners.push(listen(&window, &["pagehide"], move || closed.close()));
-        listeners.push(listen(&window, &["pageshow"], move || shown.come_back()));
-        if let Some(document) = window.document() {
-            listeners.push(listen(&document, &["freeze"], leaving(true)));
-            listeners.push(listen(&document, &["resume"], leaving(false)));
-            let tab = tab.clone();
-            listeners.push(listen(&document, &["visibilitychange"], move || tab.tell_hidden()));
-        }
-        let navigator: Navigator = JsValue::from(window.navigator()).unchecked_into();
-        // Browsers without the API throw, and count as fully charged.
-        if let Ok(promise) = navigator.get_battery() {
-            watch_battery(tab, promise);
-        }
+    let on = |target: &EventTarget, event: &str, act: fn(&Tab)| {
+        let tab = tab.clone();
+        listen(target, &[event], move || act(&tab));
+    };
+    on(&window, "pagehide", Tab::close);
+    on(&window, "pageshow", Tab::come_back);
+    if let Some(document) = window.document() {
+        on(&document, "freeze", |tab| tab.client.set_leaving(true));
+        on(&document, "resume", |tab| tab.client.set_leaving(false));
+        on(&document, "visibilitychange", Tab::tell_hidden);
     }
-    Watch { _listeners: listeners }
+    let navigator: Navigator = JsValue::from(window.navigator()).unchecked_into();
+    // Browsers without the API throw, and count as fully charged.
+    if let Ok(promise) = navigator.get_battery() {
+        watch_battery(tab, promise);
+    }
 }
 
 /// Reloads when the user enters another link. Browsers do not reload if only the fragment changes.
@@ -104,13 +94,13 @@ pub fn follow_links() {
             _ => link::clean_address(),
         }
     };
-    listen(&window, &["hashchange"], follow).forget();
+    listen(&window, &["hashchange"], follow);
 }
 
 /// Calls back, as long as the page lives, when a visitor goes back or forward between answers.
 pub fn on_history(call: impl FnMut() + 'static) {
     if let Some(window) = window() {
-        listen(&window, &["popstate"], call).forget();
+        listen(&window, &["popstate"], call);
     }
 }
 
@@ -137,17 +127,16 @@ fn watch_battery(tab: Rc<Tab>, promise: js_sys::Promise) {
         let battery: Battery = battery.unchecked_into();
         tab.look_at(&battery);
         let watched = battery.clone();
-        let listener = listen(&battery, &["levelchange", "chargingchange"], move || tab.look_at(&watched));
-        // It lives as long as the page does.
-        listener.forget();
+        listen(&battery, &["levelchange", "chargingchange"], move || tab.look_at(&watched));
     });
 }
 
-fn listen(target: &EventTarget, events: &[&str], on_event: impl FnMut() + 'static) -> Closure<dyn FnMut()> {
+/// Listens as long as the page lives.
+fn listen(target: &EventTarget, events: &[&str], on_event: impl FnMut() + 'static) {
     let listener = Closure::<dyn FnMut()>::new(on_event);
     for event in events {
         // Fails only for a target that is being torn down.
         let _torn_down = target.add_event_listener_with_callback(event, listener.as_ref().unchecked_ref());
     }
-    listener
+    listener.forget();
 }

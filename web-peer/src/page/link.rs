@@ -2,7 +2,7 @@
 //! stores it for when the tab is reloaded.
 
 use super::navigation::View;
-use super::place::{RoomAddress, reload, session};
+use super::place::{RoomAddress, reload, replace_address, session};
 use super::storage;
 use base::ids::{Hash, RoomName};
 use node::wire::fragment::{Fragment, Pass, split_question};
@@ -84,11 +84,7 @@ pub fn clean_address() {
         Some(question) => fragment.with_question(question),
         None => fragment.to_string(),
     };
-    let address = format!("{}{}{fragment}", path.unwrap_or_default(), search.unwrap_or_default());
-    // The page also works without a history.
-    let _shown = window
-        .history()
-        .and_then(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&address)));
+    replace_address(&format!("{}{}{fragment}", path.unwrap_or_default(), search.unwrap_or_default()));
 }
 
 /// Whether nothing but the page's address may get into the browser's history.

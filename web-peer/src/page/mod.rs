@@ -27,6 +27,7 @@ mod lazy;
 mod lifecycle;
 mod link;
 mod lists;
+mod markup;
 mod model;
 mod navigation;
 mod notices;
@@ -74,9 +75,8 @@ fn App() -> Html {
     let controller = use_memo((), |()| Controller::new(model.dispatcher()));
     use_effect_with(controller.clone(), |controller| controller.start());
 
-    let connected = model.connection == Some(Connection::Connected);
     let has_leader = model.cluster.as_ref().is_some_and(|cluster| cluster.leader.is_some());
-    use_effect_with((controller.clone(), connected && has_leader), |(controller, ready)| {
+    use_effect_with((controller.clone(), model.is_connected() && has_leader), |(controller, ready)| {
         if *ready {
             controller.load();
         }
@@ -106,7 +106,9 @@ fn App() -> Html {
                     <hiding::Provider model={model.clone()}>
                         <header::Header model={model.clone()} />
                         <main>
-                            <Ended end={model.end.clone()} />
+                            if let Some(end) = &model.end {
+                                { ended(&controller, end) }
+                            }
                             { refusal }
                             { section(View::Texts, html! { <texts::Texts model={model.clone()} /> }) }
                             { section(View::Cluster, html! { <Lazy part={Part::Cluster} model={model.clone()} /> }) }
@@ -140,16 +142,8 @@ fn refusal(reason: &str, is_outdated: bool) -> Html {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct EndedProps {
-    end: Option<End>,
-}
-
 /// Explains why the node has stopped, and offers to restart it.
-#[component]
-fn Ended(props: &EndedProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let Some(end) = &props.end else { return Html::default() };
+fn ended(controller: &Controller, end: &End) -> Html {
     let (title, explanation) = match end {
         End::Stopped => (
             "You have left.",
@@ -163,18 +157,13 @@ fn Ended(props: &EndedProps) -> Html {
         }
         End::Failed(message) => ("This tab's node cannot continue.", message.clone()),
     };
-    let restart = {
-        let controller = controller.clone();
-        move |_: MouseEvent| controller.restart()
-    };
-    let erase = move |_: MouseEvent| controller.erase();
     html! {
         <section class="notice" role="alert">
             <h2>{ title }</h2>
             <p>{ explanation }</p>
             <p class="choices">
-                <button class="primary" onclick={restart}>{ "Join again" }</button>
-                <button id="erase" onclick={erase}>{ "Delete what is stored here" }</button>
+                <button class="primary" onclick={|_| place::reload()}>{ "Join again" }</button>
+                <button id="erase" onclick={controller.on_click(Controller::erase)}>{ "Delete what is stored here" }</button>
             </p>
             <cluster::Recording />
         </section>

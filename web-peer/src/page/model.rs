@@ -19,7 +19,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use words::Mode;
-use yew::Reducible;
+use yew::{Properties, Reducible, UseReducerHandle};
 
 /// The number of timeline entries kept.
 const HAPPENINGS_MAX: usize = 200;
@@ -79,6 +79,12 @@ pub struct Model {
     /// The job that the user selected, or whose texts the user added.
     pub selected: Option<JobId>,
     pub end: Option<End>,
+}
+
+/// The properties of a component that needs only the model.
+#[derive(PartialEq, Properties)]
+pub struct ModelProps {
+    pub model: UseReducerHandle<Model>,
 }
 
 /// Caches [`Model::texts`] until a text or field changes.
@@ -155,67 +161,51 @@ pub enum Action {
         fields: AllFields,
         level: Level,
     },
-    ReadingStarted {
-        key: u32,
-        name: String,
-    },
-    UploadStarted {
-        key: u32,
-        name: String,
-        bytes: u64,
-    },
-    UploadProgress {
-        key: u32,
-        progress: UploadProgress,
-    },
-    UploadEnded {
-        key: u32,
-    },
+    UploadStarted(Upload),
+    /// With the upload's key.
+    UploadProgress(u32, UploadProgress),
+    UploadEnded(u32),
     Problem(Problem),
-    ProblemRead {
-        key: u32,
-    },
+    /// The problem with this key was dismissed.
+    ProblemRead(u32),
     Asked(Question),
-    /// The prompt was answered or dismissed.
-    Answered {
-        key: u32,
-    },
+    /// The prompt with this key was answered or dismissed.
+    Answered(u32),
     /// The files are read again, which replaces other prompts about them.
-    ReadAgain {
-        files: Vec<InputFile>,
-    },
-    Noted {
-        document: DocumentId,
-        notes: Vec<String>,
-    },
+    ReadAgain(Vec<InputFile>),
+    Noted(DocumentId, Vec<String>),
     /// The user added this many files.
     FilesAdded(usize),
     /// This many of them have been stored, or given up.
     FilesDone(usize),
     Open(Option<ask::Question>),
     Select(JobId),
-    Deleting {
-        document: DocumentId,
-        deletion: Deletion,
-    },
+    Deleting(DocumentId, Deletion),
     /// The deletion was undone or rejected.
-    Kept {
-        document: DocumentId,
-    },
+    Kept(DocumentId),
 }
 
 impl Model {
+    pub fn is_connected(&self) -> bool {
+        self.connection == Some(Connection::Connected)
+    }
+
+    fn member(&self, node: NodeId) -> Option<&MemberView> {
+        self.cluster.as_ref()?.members.iter().find(|member| member.node == node)
+    }
+
     pub fn leader(&self) -> Option<&MemberView> {
-        let cluster = self.cluster.as_ref()?;
-        let leader = cluster.leader?;
-        cluster.members.iter().find(|member| member.node == leader)
+        self.member(self.cluster.as_ref()?.leader?)
+    }
+
+    /// This tab, as the cluster sees it.
+    pub fn own_member(&self) -> Option<&MemberView> {
+        self.member(self.me.as_ref()?.node)
     }
 
     /// Returns a member's name, or a prefix of its id if the name is unknown.
     pub fn name_of(&self, node: NodeId) -> String {
-        (self.cluster.as_ref())
-            .and_then(|cluster| cluster.members.iter().find(|member| member.node == node))
-            .map_or_else(|| format!("{node:?}"), |member| member.name.clone())
+        self.member(node).map_or_else(|| format!("{node:?}"), |member| member.name.clone())
     }
 
     pub fn is_me(&self, node: NodeId) -> bool {
@@ -331,16 +321,11 @@ impl Model {
         if self.me.as_ref().is_some_and(|me| me.name == *by) {
             return;
         }
-        let mut notice =
-            self.problems.extract_if(.., |problem| problem.key == DELETED_KEY).next().unwrap_or_else(|| {
-                Problem {
-                    key: DELETED_KEY,
-                    message: "Someone deleted what you added:".to_owned(),
-                    details: Vec::new(),
-                }
-            });
-        notice.details.push(format!("{by} deleted {name}"));
-        self.problems.push(notice);
+        let earlier = self.problems.extract_if(.., |problem| problem.key == DELETED_KEY).next();
+        let mut details = earlier.map(|notice| notice.details).unwrap_or_default();
+        details.push(format!("{by} deleted {name}"));
+        let message = "Someone deleted what you added:".to_owned();
+        self.problems.push(Problem { key: DELETED_KEY, message, details });
     }
 
     pub fn document_name(&self, id: DocumentId) -> String {
@@ -464,10 +449,6 @@ impl Model {
         }
         self.jobs.insert(job.id, Rc::new(job));
     }
-
-    fn upload(&mut self, key: u32) -> Option<&mut Upload> {
-        self.uploads.iter_mut().find(|upload| upload.key == key)
-    }
 }
 
 /// Whether one person has added the same text twice.
@@ -501,25 +482,19 @@ impl Reducible for Model {
                 model.common = model.jobs.values().filter(|job| job.is_common()).map(|job| job.id).collect();
                 (model.is_loaded, model.loaded_level, model.corpus) = (true, level, Corpus::default());
             }
-            Action::ReadingStarted { key, name } => {
-                model.uploads.push(Upload { key, name, progress: None });
-            }
-            Action::UploadStarted { key, name, bytes } => {
-                let progress = Some(UploadProgress { bytes, bytes_stored: 0 });
-                model.uploads.push(Upload { key, name, progress });
-            }
-            Action::UploadProgress { key, progress } => {
-                if let Some(upload) = model.upload(key) {
+            Action::UploadStarted(upload) => model.uploads.push(upload),
+            Action::UploadProgress(key, progress) => {
+                if let Some(upload) = model.uploads.iter_mut().find(|upload| upload.key == key) {
                     upload.progress = Some(progress);
                 }
             }
-            Action::UploadEnded { key } => model.uploads.retain(|upload| upload.key != key),
+            Action::UploadEnded(key) => model.uploads.retain(|upload| upload.key != key),
             Action::Problem(problem) => model.problems.push(problem),
-            Action::ProblemRead { key } => model.problems.retain(|problem| problem.key != key),
+            Action::ProblemRead(key) => model.problems.retain(|problem| problem.key != key),
             Action::Asked(question) => model.questions.push(question),
-            Action::Answered { key } => model.questions.retain(|question| question.key != key),
-            Action::ReadAgain { files } => model.questions.retain(|question| question.files != files),
-            Action::Noted { document, notes } => {
+            Action::Answered(key) => model.questions.retain(|question| question.key != key),
+            Action::ReadAgain(files) => model.questions.retain(|question| question.files != files),
+            Action::Noted(document, notes) => {
                 model.notes.insert(document, notes);
             }
             Action::FilesAdded(files) => model.files_added += files,
@@ -534,10 +509,10 @@ impl Reducible for Model {
                 model.asked = question;
             }
             Action::Select(job) => model.selected = Some(job),
-            Action::Deleting { document, deletion } => {
+            Action::Deleting(document, deletion) => {
                 model.deletions.insert(document, deletion);
             }
-            Action::Kept { document } => {
+            Action::Kept(document) => {
                 model.deletions.remove(&document);
             }
         }

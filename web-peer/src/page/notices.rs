@@ -1,8 +1,8 @@
 //! Problems and warnings, shown at the bottom of the window so that they do not shift the layout.
 
-use super::controller::Controller;
+use super::controller::{Controller, use_controller};
 use super::delay::use_lasting;
-use super::model::{Model, Problem};
+use super::model::{Action, Model, ModelProps, Problem};
 use super::navigation::use_new_room;
 use super::place::{self, RoomAddress};
 use super::relays::Moved;
@@ -12,19 +12,13 @@ use gloo_timers::callback::Interval;
 use node::api::{ClusterView, Reply, Request, TroubleCode};
 use node::wire::session::Kind;
 use std::rc::Rc;
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// A healthy cluster admits a new tab and elects leaders in less time: until then nothing is wrong.
 const SHOWN_AFTER_MS: u32 = 3000;
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Notices(props: &Props) -> Html {
+pub fn Notices(props: &ModelProps) -> Html {
     let Model { cluster, connection, end, problems, relays, .. } = &*props.model;
     let is_refused = matches!(connection, Some(Connection::Refused { .. }));
     // `NoRelay` says when this page is disconnected.
@@ -34,10 +28,10 @@ pub fn Notices(props: &Props) -> Html {
     let warning = view.and_then(|view| view.warning.clone());
     let (is_troubled, is_warned) =
         (use_lasting(trouble.is_some(), SHOWN_AFTER_MS), use_lasting(warning.is_some(), SHOWN_AFTER_MS));
-    let read = use_state(|| None::<String>);
+    let (controller, read) = (use_controller(), use_state(|| None::<String>));
     html! {
         <aside class="notices" aria-label="Notices" aria-live="polite">
-            { for problems.iter().map(|problem| html! { <ProblemNote key={problem.key} problem={problem.clone()} /> }) }
+            { for problems.iter().map(|problem| problem_note(&controller, problem)) }
             if let Some(relays) = relays.clone().filter(|_| end.is_none()) {
                 <Moved {relays} />
             }
@@ -57,7 +51,7 @@ pub fn Notices(props: &Props) -> Html {
 /// Says that no relay answers. A page from this machine that has never reached one was served by a development server, so its
 /// reader can start one.
 #[component]
-fn NoRelay(Props { model }: &Props) -> Html {
+fn NoRelay(ModelProps { model }: &ModelProps) -> Html {
     let was_connected = use_mut_ref(|| false);
     *was_connected.borrow_mut() |= model.connection == Some(Connection::Connected);
     // A tab also waits if its node does not start.
@@ -81,24 +75,17 @@ fn NoRelay(Props { model }: &Props) -> Html {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct ProblemProps {
-    problem: Problem,
-}
-
-#[component]
-fn ProblemNote(props: &ProblemProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let key = props.problem.key;
+fn problem_note(controller: &Controller, problem: &Problem) -> Html {
+    let key = problem.key;
     html! {
-        <div class="trouble problem" role="alert">
+        <div {key} class="trouble problem" role="alert">
             <div>
-                <p>{ props.problem.message.clone() }</p>
-                if !props.problem.details.is_empty() {
-                    <ul>{ for props.problem.details.iter().map(|detail| html! { <li>{ detail.clone() }</li> }) }</ul>
+                <p>{ problem.message.clone() }</p>
+                if !problem.details.is_empty() {
+                    <ul>{ for problem.details.iter().map(|detail| html! { <li>{ detail.clone() }</li> }) }</ul>
                 }
             </div>
-            <button onclick={move |_: MouseEvent| controller.dismiss(key)}>{ "Close" }</button>
+            <button onclick={controller.on_click(move |it| it.dispatch(Action::ProblemRead(key)))}>{ "Close" }</button>
         </div>
     }
 }
@@ -141,14 +128,14 @@ fn Trouble(props: &TroubleProps) -> Html {
 /// The names of the voters that a newcomer waits for. It has no log yet, so it asks the members that are online.
 #[hook]
 fn use_missing(is_waiting: bool) -> Vec<String> {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let missing = use_state_eq(Vec::new);
     use_effect_with(is_waiting, {
         let missing = missing.setter();
         move |is_waiting| {
             let ask = move || {
-                let (controller, missing) = (controller.clone(), missing.clone());
-                spawn_local(async move {
+                let missing = missing.clone();
+                controller.spawn(async move |controller| {
                     if let Some(Ok(Reply::Answers(answers))) = controller.ask(Request::AskMembers).await {
                         let mut lists = answers.into_iter().map(|answer| answer.view.missing);
                         missing.set(lists.find(|names| !names.is_empty()).unwrap_or_default());

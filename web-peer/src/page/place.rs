@@ -233,11 +233,13 @@ fn has_flag(flag: &str) -> bool {
 pub fn take_request_to_lead() -> bool {
     let Some(window) = window().filter(|_| has_flag(LEAD_FLAG)) else { return false };
     let (path, hash) = (window.location().pathname(), window.location().hash());
-    let address = path.unwrap_or_default() + &hash.unwrap_or_default();
-    let _shown = window
-        .history()
-        .and_then(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&address)));
+    replace_address(&(path.unwrap_or_default() + &hash.unwrap_or_default()));
     true
+}
+
+/// Changes the address bar without a step in the browser's history. The page also works if that fails.
+pub fn replace_address(address: &str) -> Option<()> {
+    window()?.history().ok()?.replace_state_with_url(&JsValue::NULL, "", Some(address)).ok()
 }
 
 pub fn permission() -> Permission {
@@ -293,13 +295,8 @@ fn change_closed_slots(change: impl FnOnce(&mut Vec<u32>)) -> Option<()> {
 pub fn remember_closing() {
     if let Some(session) = session() {
         let _refused = session.set_item(CLOSED_KEY, &js_sys::Date::now().to_string());
-        if let Some(slot) = session
-            .get_item(SLOT_KEY)
-            .ok()
-            .flatten()
-            .and_then(|slot| slot.parse().ok())
-            .filter(|_| VOTES.get())
-        {
+        let slot = session.get_item(SLOT_KEY).ok().flatten().and_then(|slot| slot.parse().ok());
+        if let Some(slot) = slot.filter(|_| VOTES.get()) {
             change_closed_slots(|slots| slots.push(slot));
         }
     }

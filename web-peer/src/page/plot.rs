@@ -108,13 +108,21 @@ pub fn label(scale: Scale, value: f64) -> String {
     }
 }
 
+/// A horizontal line of the grid, with its label to the left.
+pub fn grid_line([left, right]: [f64; 2], y: f64, label: String) -> Html {
+    html! {
+        <>
+            <path class="ground" d={format!("M{left} {y:.1}H{right}")} />
+            <text class="axis end" x={(left - 6.0).to_string()} y={format!("{:.1}", y + 4.0)}>{ label }</text>
+        </>
+    }
+}
+
 #[component]
 pub fn Plot(props: &Props) -> Html {
     let Props { title, x, y, points, drawn, beside } = props;
-    let (across, up) = (
-        Range::over(x.scale, points.iter().map(|(x, _)| *x)),
-        Range::over(y.scale, points.iter().map(|(_, y)| *y)),
-    );
+    let across = Range::over(x.scale, points.iter().map(|(x, _)| *x));
+    let up = Range::over(y.scale, points.iter().map(|(_, y)| *y));
     let (x_scale, chart) = (x.scale, use_node_ref());
     let left = |x: f64| LEFT + across.share(x) * (WIDTH - LEFT - RIGHT);
     let top = |y: f64| HEIGHT - BOTTOM - up.share(y) * (HEIGHT - TOP - BOTTOM);
@@ -125,15 +133,8 @@ pub fn Plot(props: &Props) -> Html {
     };
     let stem = |(x, y): &(f64, f64)| format!("M{:.1} {}V{:.1}", left(*x), HEIGHT - BOTTOM, top(*y));
     let stems: String = points.iter().map(stem).collect();
-    let rows = up.ticks.iter().map(|tick| {
-        let at = top(*tick);
-        html! {
-            <>
-                <path class="ground" d={format!("M{LEFT} {at:.1}H{}", WIDTH - RIGHT)} />
-                <text class="axis end" x={(LEFT - 6.0).to_string()} y={format!("{:.1}", at + 4.0)}>{ label(y.scale, *tick) }</text>
-            </>
-        }
-    });
+    let rows =
+        up.ticks.iter().map(|tick| grid_line([LEFT, WIDTH - RIGHT], top(*tick), label(y.scale, *tick)));
     let columns = across.ticks.iter().map(|tick| {
         html! {
             <text class="axis" x={format!("{:.1}", left(*tick))} y={(HEIGHT - BOTTOM + 16.0).to_string()}>{ label(x.scale, *tick) }</text>

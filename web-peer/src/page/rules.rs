@@ -1,19 +1,15 @@
 //! The word rules (tokenisation mode) for all counts and questions on the page.
 
 use super::ask::mode_of_address;
+use super::markup::value_of;
 use super::place;
-use web_sys::HtmlSelectElement;
 use words::{Mode, WordOptions};
+use yew::html::ChildrenProps;
 use yew::prelude::*;
-
-#[derive(PartialEq, Properties)]
-pub struct ProviderProps {
-    pub children: Html,
-}
 
 /// Provides the mode to its children: from the address, or as last chosen on this device.
 #[component]
-pub fn Provider(props: &ProviderProps) -> Html {
+pub fn Provider(props: &ChildrenProps) -> Html {
     let remembered = || place::remembered_mode().and_then(|mode| mode.parse().ok());
     let mode = use_state(|| mode_of_address().or_else(remembered).unwrap_or_default());
     html! {
@@ -38,10 +34,7 @@ pub fn Rules() -> Html {
     };
     let choose = {
         let change = change.clone();
-        move |event: Event| {
-            let chosen = event.target_unchecked_into::<HtmlSelectElement>().value();
-            change(chosen.parse().unwrap_or_default());
-        }
+        move |event: Event| change(value_of(&event).parse().unwrap_or_default())
     };
     let kind = if mode.is_words() { Mode::Words } else { *mode };
     let rule = |rule: Mode, label: &'static str| {

@@ -2,6 +2,7 @@
 
 use super::controller::describe;
 use crate::bridge::Client;
+use crate::failure::request_error;
 use base::limits;
 use bytes::Bytes;
 use js_sys::{Array, Error, Function, JsString, Object, Promise, Reflect, Uint8Array};
@@ -92,11 +93,8 @@ fn allow(bytes: usize) -> Result<(), JsValue> {
     if bytes <= limits::VALUE_BYTES_MAX {
         return Ok(());
     }
-    Err(thrown(&RequestError {
-        code: ErrorCode::TooLarge,
-        message: Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 }.to_string(),
-        hint: "store it as a document, or in several keys".to_owned(),
-    }))
+    let message = Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 }.to_string();
+    Err(thrown(&request_error(ErrorCode::TooLarge, &message, "store it as a document, or in several keys")))
 }
 
 fn key_of(key: &JsValue) -> Result<Key, JsValue> {

@@ -3,6 +3,7 @@
 use super::controller::Controller;
 use super::reading::Files;
 use crate::bridge::Attachment;
+use crate::failure::request_error;
 use crate::files::{FromFiles, TextsOfJob, ToFiles};
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Job, JobResult, JobState};
@@ -101,9 +102,6 @@ fn blob(parts: &js_sys::Array) -> Result<Blob, RequestError> {
 }
 
 fn broken_table(error: impl std::fmt::Display) -> RequestError {
-    RequestError {
-        code: ErrorCode::Internal,
-        message: format!("the table of this result cannot be read: {error}"),
-        hint: "count the text again".to_owned(),
-    }
+    let message = format!("the table of this result cannot be read: {error}");
+    request_error(ErrorCode::Internal, &message, "count the text again")
 }

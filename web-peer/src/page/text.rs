@@ -10,7 +10,7 @@ use node::api::trouble::NOTHING_SURVIVES;
 use node::api::{ClusterView, IncompleteView, MemberView, QuorumView};
 use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::fragment::Pass;
-use node::wire::invitation::Permission;
+use node::wire::invitation::{Invitation, Permission};
 use node::wire::peer::{JobProgress, Stage};
 use node::wire::session::Kind;
 use node::{NoVote, VotingStatus};
@@ -87,8 +87,7 @@ pub fn disk(member: &MemberView) -> &'static str {
 /// Whether this tab votes, counts or only views, and why.
 pub fn standing(model: &Model, place: &RoomAddress) -> String {
     let view = model.cluster.as_deref();
-    let me = view.and_then(|view| view.members.iter().find(|member| model.is_me(member.node)));
-    match (&model.connection, place.watches(), view.zip(me)) {
+    match (&model.connection, place.watches(), view.zip(model.own_member())) {
         (Some(Connection::Refused { .. }), Some(_), _) => "This page no longer updates.".to_owned(),
         (Some(Connection::Refused { .. }), None, _) => "This tab is not part of the cluster.".to_owned(),
         (Some(Connection::Waiting { reason, .. }), Some(_), _) => {
@@ -97,12 +96,7 @@ pub fn standing(model: &Model, place: &RoomAddress) -> String {
         (Some(Connection::Waiting { reason, .. }), None, _) => {
             format!("Disconnected. This tab is reconnecting: {reason}.")
         }
-        (_, Some(link), _) => {
-            let until = link
-                .until()
-                .map_or_else(String::new, |end| format!(" The link expires on {}.", end.in_words()));
-            format!("You see results and figures, but not the texts.{until}")
-        }
+        (_, Some(link), _) => format!("You see results and figures, but not the texts.{}", expiry(link)),
         (Some(Connection::Connected), None, Some((view, me))) if view.quorum.voters > 0 => part_of(me, view),
         _ => "This tab is joining.".to_owned(),
     }
@@ -288,34 +282,33 @@ pub fn spread_of_words(texts: u64) -> String {
 }
 
 pub fn phrases(length: u8, texts: usize) -> String {
-    match texts {
+    match texts as u64 {
         0 => format!("Phrases of {length} words"),
-        1 => format!("Phrases of {length} words in 1 text"),
-        _ => format!("Phrases of {length} words in {} texts", count(texts as u64)),
+        texts => format!("Phrases of {length} words in {}", plural(texts, "text", "texts")),
     }
 }
 
 pub const PHRASES: &str = "The most frequent phrases (n-grams). Click one to see it in \
     context.";
 
-pub const NO_PHRASES: &str = "No results. Show all words, or search for something else.";
-
 /// Concordances and phrases would reveal the text.
 pub const NO_LINES: &str = "View-only links show no passages or phrases.";
 
 /// Above the link with this invitation; `None` where the room has no secret.
 pub fn invitation(pass: Option<&Pass>) -> String {
-    let until = match pass {
-        Some(Pass::Invitation(invitation)) => invitation.until(),
-        _ => None,
+    let expires = match pass {
+        Some(Pass::Invitation(invitation)) => expiry(invitation),
+        _ => String::new(),
     };
-    let expires =
-        until.map_or_else(String::new, |until| format!(" The link expires on {}.", until.in_words()));
     let may = match pass {
         Some(_) => "add texts, count them and ask questions, and delete only what they have added",
         None => "read, add and delete texts",
     };
     format!("Anyone with this link can {may}.{expires}")
+}
+
+fn expiry(link: &Invitation) -> String {
+    link.until().map_or_else(String::new, |end| format!(" The link expires on {}.", end.in_words()))
 }
 
 /// Texts of which a field is not known.

@@ -1,10 +1,10 @@
 //! A list of texts with checkboxes.
 
+use super::markup::value_of;
 use base::ids::DocumentId;
 use node::state_machine::Document;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// A longer list can be searched.
@@ -45,7 +45,7 @@ pub fn Ticks(props: &Props) -> Html {
     };
     let search = {
         let wanted = wanted.clone();
-        move |event: InputEvent| wanted.set(event.target_unchecked_into::<HtmlInputElement>().value())
+        move |event: InputEvent| wanted.set(value_of(&event))
     };
     html! {
         <>

@@ -3,11 +3,11 @@
 use super::answer::{parameters, use_latest};
 use super::chart::Bar;
 use super::hiding::Hidden;
+use super::markup::value_of;
 use base::ids::JobId;
 use gloo_timers::future::TimeoutFuture;
 use node::state_machine::JobResult;
 use serde::Deserialize;
-use web_sys::HtmlInputElement;
 use words::SummaryWord;
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -30,13 +30,6 @@ pub struct Word {
     pub count: u64,
 }
 
-#[derive(Clone, Copy)]
-pub struct WordRequest<'a> {
-    pub prefix: &'a str,
-    pub hidden: &'a Hidden,
-    pub limit: u64,
-}
-
 pub struct Top {
     pub bars: Vec<Bar>,
     pub has_more: bool,
@@ -44,8 +37,13 @@ pub struct Top {
 
 /// `None` while loading. The first words come from the job's summary, and a list stays visible while more are loaded.
 #[hook]
-pub fn use_top(job: JobId, result: &JobResult, wanted: WordRequest<'_>) -> Option<Result<Top, String>> {
-    let WordRequest { prefix, hidden, limit } = wanted;
+pub fn use_top(
+    job: JobId,
+    result: &JobResult,
+    prefix: &str,
+    hidden: &Hidden,
+    limit: u64,
+) -> Option<Result<Top, String>> {
     let is_known = prefix.is_empty()
         && hidden.is_empty()
         && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
@@ -84,7 +82,7 @@ pub fn use_typed() -> (UseStateHandle<String>, Callback<InputEvent>) {
     let on_input = {
         let typed = typed.clone();
         Callback::from(move |event: InputEvent| {
-            let text = event.target_unchecked_into::<HtmlInputElement>().value().trim().to_owned();
+            let text = value_of(&event).trim().to_owned();
             latest.replace(text.clone());
             let (typed, latest) = (typed.clone(), latest.clone());
             spawn_local(async move {

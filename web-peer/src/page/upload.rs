@@ -1,21 +1,20 @@
 //! Counts the user's files: extracts their texts, uploads them, and submits one job for all.
 
 use super::controller::{Controller, counting};
-use super::model::{Action, Problem, Question};
+use super::model::{Action, Problem, Question, Upload};
 use super::place;
 use super::reading::{InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
-use crate::bridge::{Client, UploadOptions};
+use crate::bridge::{Client, UploadOptions, UploadProgress};
 use crate::files::RefusedFile;
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::state_machine::{Retention, TextFields};
+use node::state_machine::{JobKind, Retention, TextFields};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use words::Mode;
-use yew::platform::spawn_local;
 
 const UPLOADS_AT_ONCE: usize = 4;
 
@@ -40,8 +39,7 @@ impl Controller {
         if let Some(note) = texts::remove_page_parts(&mut files, |file| &file.name) {
             self.report(note + ".");
         }
-        let controller = self.clone();
-        spawn_local(async move { controller.count_with_fields(files, Vec::new(), mode).await });
+        self.spawn(async move |controller| controller.count_with_fields(files, Vec::new(), mode).await);
     }
 
     /// Like [`Controller::count`], and gives the texts of each file its `fields`.
@@ -73,10 +71,9 @@ impl Controller {
     /// Reads the files again, the uncertain ones in `encoding`. Discards the earlier texts and job.
     pub fn read_as(&self, question: Question, encoding: &str) {
         let Question { mut files, unsure, documents, job, mode, .. } = question;
-        self.dispatch(Action::ReadAgain { files: files.clone() });
+        self.dispatch(Action::ReadAgain(files.clone()));
         unsure.into_iter().for_each(|at| files[at].encoding = Some(encoding.to_owned()));
-        let controller = self.clone();
-        spawn_local(async move {
+        self.spawn(async move |controller| {
             // The job may have finished, and the texts may be deleted already.
             if let Some(job) = job {
                 let _ = controller.ask(Request::CancelJob { job }).await;
@@ -102,9 +99,9 @@ impl Controller {
         let read =
             stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
                 let (file, key) = (files.get(at)?, self.next_key());
-                self.dispatch(Action::ReadingStarted { key, name: file.name.clone() });
+                self.dispatch(Action::UploadStarted(Upload { key, name: file.name.clone(), progress: None }));
                 let texts = reading.read(file, plain.next().await?).await;
-                self.dispatch(Action::UploadEnded { key });
+                self.dispatch(Action::UploadEnded(key));
                 let texts = texts.into_iter().map(move |text| (at, text));
                 Some((stream::iter(texts), (reading, plain, at + 1)))
             });
@@ -128,16 +125,17 @@ impl Controller {
         (text, content): ReadText,
     ) -> Result<Taken, RequestError> {
         let (key, name, origin) = (self.next_key(), text.name, text.origin);
-        self.dispatch(Action::UploadStarted { key, name: name.clone(), bytes: content.size() });
+        let progress = Some(UploadProgress { bytes: content.size(), bytes_stored: 0 });
+        self.dispatch(Action::UploadStarted(Upload { key, name: name.clone(), progress }));
         let controller = self.clone();
-        let on_progress = move |to| controller.dispatch(Action::UploadProgress { key, progress: to });
+        let on_progress = move |to| controller.dispatch(Action::UploadProgress(key, to));
         let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
         let options = UploadOptions { name, retention: Retention::Keep, origin: Some(origin) };
         let stored = client.upload(content, options, on_progress).await;
-        self.dispatch(Action::UploadEnded { key });
+        self.dispatch(Action::UploadEnded(key));
         let document = stored?;
         if !text.notes.is_empty() {
-            self.dispatch(Action::Noted { document, notes: text.notes });
+            self.dispatch(Action::Noted(document, text.notes));
         }
         Ok(Taken::Stored { document, file, fields: text.fields, guess })
     }
@@ -192,24 +190,19 @@ impl Controller {
 
     pub(super) async fn submit(&self, documents: Vec<DocumentId>, mode: Mode) -> Option<JobId> {
         if documents.len() > limits::JOB_DOCUMENTS_MAX {
-            self.complain(&RequestError {
-                code: ErrorCode::TooLarge,
-                message: format!("These are {} texts", documents.len()),
-                hint: format!("count {} at a time, at most", limits::JOB_DOCUMENTS_MAX),
-            });
+            let hint = format!("count {} at a time, at most", limits::JOB_DOCUMENTS_MAX);
+            self.report(api::one_line(&format!("These are {} texts", documents.len()), &hint));
             return None;
         }
+        let is_temporary = |code| matches!(code, ErrorCode::NotReady | ErrorCode::NoQuorum | ErrorCode::Busy);
         let mut attempt = 1;
         loop {
-            match self.ask(counting(documents.clone(), mode)).await? {
+            match self.ask(counting(None, documents.clone(), mode, JobKind::Words)).await? {
                 Ok(Reply::Job(job)) => {
                     self.select(job.id);
                     return Some(job.id);
                 }
-                Err(RequestError {
-                    code: ErrorCode::NotReady | ErrorCode::NoQuorum | ErrorCode::Busy,
-                    ..
-                }) if attempt < ATTEMPTS_MAX => {
+                Err(error) if is_temporary(error.code) && attempt < ATTEMPTS_MAX => {
                     attempt += 1;
                     TimeoutFuture::new(ATTEMPT_INTERVAL_MS).await;
                 }

@@ -2,6 +2,7 @@
 
 use super::super::fields::{Field, Value, written};
 use super::super::format::plural;
+use super::super::markup::value_of;
 use super::super::popover::Popover;
 use super::super::text;
 use super::super::ticks::Ticks;
@@ -9,7 +10,6 @@ use base::ids::DocumentId;
 use node::state_machine::Document;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 /// The parsed `documents` parameter.
@@ -139,7 +139,7 @@ pub fn Texts(props: &Props) -> Html {
             let groups: Vec<(String, Value)> =
                 groups.iter().map(|(field, value)| (field.name.clone(), (*value).clone())).collect();
             on_choose.reform(move |event: Event| {
-                let label = event.target_unchecked_into::<HtmlSelectElement>().value();
+                let label = value_of(&event);
                 let value = |field: &'_ Field| {
                     if field.name == name {
                         return field.choices().find(|value| value.label == label).cloned();

@@ -4,6 +4,7 @@ use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::format::count;
 use super::super::hiding::{Hiding, use_hidden};
+use super::super::markup::headings;
 use super::super::rules::use_mode;
 use super::super::text;
 use super::figures::{Row, bar, largest, shown, without};
@@ -57,14 +58,7 @@ fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
             <p class="quiet">{ text::COLLOCATES }</p>
             <table class="figures">
                 <caption class="unseen">{ "Collocates" }</caption>
-                <thead>
-                    <tr>
-                        <th scope="col">{ "Word" }</th>
-                        <th scope="col" class="number">{ "Together" }</th>
-                        <th scope="col" class="number">{ "logDice" }</th>
-                        <td />
-                    </tr>
-                </thead>
+                <thead><tr>{ headings(&["Word"], &["Together", "logDice"]) }<td /></tr></thead>
                 <tbody>{ for collocates.iter().map(row) }</tbody>
             </table>
             if collocates.is_empty() {

@@ -3,6 +3,7 @@
 use super::super::answer::{Stop, ask_until, parameters};
 use super::super::export;
 use super::super::folder::{Folder, use_folder};
+use super::super::markup::{value_of, warning};
 use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::text;
@@ -10,7 +11,7 @@ use super::passage::Passage;
 use questions::Answer as _;
 use questions::concordance::{LineList, LineView};
 use std::rc::Rc;
-use web_sys::{Element, HtmlSelectElement};
+use web_sys::Element;
 use yew::prelude::*;
 
 /// Scrolling within this many pixels of the end loads the next page.
@@ -114,9 +115,7 @@ pub fn Concordance(props: &Props) -> Html {
     };
     let choose = {
         let order = order.clone();
-        Callback::from(move |event: Event| {
-            order.set(event.target_unchecked_into::<HtmlSelectElement>().value())
-        })
+        move |event: Event| order.set(value_of(&event))
     };
     let shown = lines.list.as_ref().map_or(&[][..], |list| &list.lines);
     let has_texts = model.documents.len() > 1;
@@ -177,7 +176,7 @@ pub fn Concordance(props: &Props) -> Html {
                 </table>
             </div>
             if let Some(trouble) = &lines.trouble {
-                <p class="warning" role="alert">{ trouble.clone() }</p>
+                { warning(trouble) }
             }
             if lines.is_waiting {
                 <p class="quiet">{ "Searching …" }</p>

@@ -3,12 +3,13 @@
 use super::super::answer::Answer;
 use super::super::chart::{Row, RowsPicture, Shape};
 use super::super::export;
-use super::super::folder::use_folder;
+use super::super::folder::{Folder, use_folder};
 use super::super::format::count;
+use super::super::markup::headings;
 use super::super::model::Model;
 use super::super::place;
 use super::super::text;
-use super::figures::Formulas;
+use super::figures::formulas;
 use super::passage::Marked;
 use base::ids::DocumentId;
 use questions::Answer as _;
@@ -74,17 +75,14 @@ pub fn Dispersion(props: &Props) -> Html {
                 <table class="strips">
                     <thead>
                         <tr>
-                            <th scope="col">{ "Text" }</th>
-                            <th scope="col" class="number">{ "Times" }</th>
+                            { headings(&["Text"], &["Times"]) }
                             if may_read {
                                 <th scope="col">{ "Position in the text" }</th>
                             }
                         </tr>
                     </thead>
                     <tbody>
-                        { for spread.texts.iter().map(|text| html! {
-                            <Strip key={text.document.to_string()} text={text.clone()} on_open={text.document.parse().ok().filter(|_| may_read).map(open)} />
-                        }) }
+                        { for spread.texts.iter().map(|text| strip(text, &folder, text.document.parse().ok().filter(|_| may_read).map(open))) }
                     </tbody>
                 </table>
             </div>
@@ -96,24 +94,16 @@ pub fn Dispersion(props: &Props) -> Html {
                         rows={spread.texts.iter().map(row).collect::<Vec<_>>()} />
                 }
                 if !spread.formulas.is_empty() {
-                    <details><summary>{ "Formulas" }</summary><Formulas formulas={spread.formulas.clone()} /></details>
+                    <details><summary>{ "Formulas" }</summary>{ formulas(&spread.formulas) }</details>
                 }
             </div>
         </div>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct StripProps {
-    text: SpreadView,
-    /// `None` for view-only links.
-    on_open: Option<Callback<usize>>,
-}
-
 /// A click opens the nearest hit. For keyboard users, the count opens the first.
-#[component]
-fn Strip(props: &StripProps) -> Html {
-    let (StripProps { text, on_open }, folder) = (props, use_folder());
+/// `on_open` is `None` for view-only links.
+fn strip(text: &SpreadView, folder: &Folder, on_open: Option<Callback<usize>>) -> Html {
     let marks = text.places.iter().fold(String::new(), |mut marks, place| {
         let _to_a_string = write!(marks, "M{:.1} 2V18", place * 1000.0);
         marks
@@ -134,7 +124,7 @@ fn Strip(props: &StripProps) -> Html {
         })
     };
     html! {
-        <tr>
+        <tr key={text.document.clone()}>
             <th scope="row" class="name" title={text.name.clone()}><bdi>{ folder.shorten(&text.name) }</bdi></th>
             <td class="number">
                 if let Some(on_open) = on_open.as_ref().filter(|_| text.hits > 0) {

@@ -1,6 +1,7 @@
 //! Figures with their bars and, a click away, their formulas.
 
-use super::super::format::figure;
+use super::super::format::{count, figure, rate};
+use super::super::markup::warning;
 use yew::prelude::*;
 
 /// A figure with a bar below it, as long as its share of the largest.
@@ -21,6 +22,18 @@ pub fn largest(values: impl Iterator<Item = Option<f64>>) -> f64 {
     values.flatten().fold(0.0f64, |largest, value| largest.max(value.abs()))
 }
 
+/// The first cells in a list of words or phrases. `most` is the highest number of `times` in it.
+pub fn frequency(word: &str, times: u64, most: f64, per_million: f64, on_word: &Callback<String>) -> Html {
+    let asked = word.to_owned();
+    html! {
+        <>
+            <th scope="row"><button class="link" onclick={on_word.reform(move |_| asked.clone())}><bdi>{ word }</bdi></button></th>
+            <td class="number">{ count(times) }{ bar(Some(times as f64), most) }</td>
+            <td class="number">{ rate(per_million) }</td>
+        </>
+    }
+}
+
 #[derive(PartialEq, Properties)]
 pub struct RowProps {
     /// The row's header.
@@ -37,11 +50,8 @@ pub struct RowProps {
 /// A click on the figures shows how they are computed, a click on a word asks about it.
 #[component]
 pub fn Row(props: &RowProps) -> Html {
-    let open = use_state(|| false);
-    let toggle = {
-        let open = open.clone();
-        Callback::from(move |_: MouseEvent| open.set(!*open))
-    };
+    let is_open = use_state(|| false);
+    let (open, toggle) = (*is_open, move |_: MouseEvent| is_open.set(!*is_open));
     let word = match props.on_word.clone() {
         None => html! { <bdi>{ props.word.clone() }</bdi> },
         Some(on_word) => {
@@ -53,7 +63,7 @@ pub fn Row(props: &RowProps) -> Html {
             html! { <button class="link" onclick={ask}>{ props.word.clone() }</button> }
         }
     };
-    let how = format!("{} for {}", if *open { "Hide the formulas" } else { "Formulas" }, props.word);
+    let how = format!("{} for {}", if open { "Hide the formulas" } else { "Formulas" }, props.word);
     html! {
         <>
             <tr class="explained" onclick={toggle}>
@@ -61,27 +71,21 @@ pub fn Row(props: &RowProps) -> Html {
                 { props.children.clone() }
                 <td><button class="small" aria-expanded={open.to_string()} aria-label={how} title="Formulas">{ "=" }</button></td>
             </tr>
-            if *open {
-                <tr><td colspan={(props.columns + 1).to_string()}><Formulas formulas={props.formulas.clone()} /></td></tr>
+            if open {
+                <tr><td colspan={(props.columns + 1).to_string()}>{ formulas(&props.formulas) }</td></tr>
             }
         </>
     }
 }
 
-#[derive(PartialEq, Properties)]
-pub struct FormulasProps {
-    pub formulas: Vec<String>,
-}
-
-#[component]
-pub fn Formulas(props: &FormulasProps) -> Html {
-    html! { <ul class="formulas">{ for props.formulas.iter().map(|formula| html! { <li>{ formula.clone() }</li> }) }</ul> }
+pub fn formulas(formulas: &[String]) -> Html {
+    html! { <ul class="formulas">{ for formulas.iter().map(|formula| html! { <li>{ formula.clone() }</li> }) }</ul> }
 }
 
 /// A placeholder while an answer loads, or its error.
 pub fn without<T>(answer: Option<&Result<T, String>>) -> Html {
     match answer {
-        Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },
+        Some(Err(reason)) => warning(reason),
         _ => html! { <p class="quiet" role="status">{ "Searching …" }</p> },
     }
 }

@@ -3,15 +3,16 @@
 use super::super::answer::{parameters, use_answer};
 use super::super::chart::{Bar, Row, RowsPicture};
 use super::super::cloud::Cloud;
-use super::super::controller::Controller;
+use super::super::controller::use_controller;
 use super::super::export;
-use super::super::format::{count, plural, rate};
-use super::super::hiding::{Hiding, use_hidden};
+use super::super::format::{count, plural};
+use super::super::hiding::use_hidden;
+use super::super::markup::{filters, headings, numbers};
 use super::super::model::Model;
 use super::super::rules::use_mode;
 use super::super::text;
 use super::super::top::use_typed;
-use super::figures::{bar, shown, without};
+use super::figures::{frequency, shown, without};
 use super::phrases::use_texts;
 use node::state_machine::JobKind;
 use questions::Answer as _;
@@ -45,8 +46,7 @@ pub fn Frequent(props: &Props) -> Html {
         ("limit", LIMITS[*limit]),
     ];
     let answer = use_answer::<FrequencyList>(format!("words?{}", parameters(&asked)));
-    let (controller, selected) =
-        (use_context::<Controller>().expect("the page provides its controller"), use_texts(texts));
+    let (controller, selected) = (use_controller(), use_texts(texts));
     let show_count = {
         let (model, mode) = (model.clone(), *mode);
         move |_: MouseEvent| {
@@ -76,10 +76,7 @@ pub fn Frequent(props: &Props) -> Html {
         <div id="frequent">
             <h2 class="asked">{ "Frequent words" }{ among.clone() }</h2>
             <button id="totals" class="link" onclick={show_count}>{ "Totals, all words as a file, and other counts" }</button>
-            <div class="filters">
-                <input id="begins" type="search" placeholder="Starting with" aria-label="Words starting with" autocomplete="off" spellcheck="false" oninput={on_input} />
-                <Hiding />
-            </div>
+            { filters("begins", "Words starting with", on_input) }
             { words }
         </div>
     }
@@ -110,18 +107,11 @@ fn table(answer: &FrequencyList, on_word: &Callback<String>) -> Html {
     let most = answer.words.iter().map(|word| word.count).max().unwrap_or_default() as f64;
     let has_texts = answer.texts > 1;
     let row = |word: &FrequencyView| {
-        let ask = on_word.reform({
-            let word = word.word.clone();
-            move |_: MouseEvent| word.clone()
-        });
         html! {
             <tr key={word.word.clone()}>
-                <th scope="row"><button class="link" onclick={ask}><bdi>{ word.word.clone() }</bdi></button></th>
-                <td class="number">{ count(word.count) }{ bar(Some(word.count as f64), most) }</td>
-                <td class="number">{ rate(word.per_million) }</td>
+                { frequency(&word.word, word.count, most, word.per_million, on_word) }
                 if has_texts {
-                    <td class="number">{ count(word.texts) }</td>
-                    <td class="number">{ shown(word.dp) }</td>
+                    { numbers(&[count(word.texts), shown(word.dp)]) }
                 }
             </tr>
         }
@@ -134,12 +124,9 @@ fn table(answer: &FrequencyList, on_word: &Callback<String>) -> Html {
             <table class="phrases">
                 <thead>
                     <tr>
-                        <th scope="col">{ "Word" }</th>
-                        <th scope="col" class="number">{ "Times" }</th>
-                        <th scope="col" class="number">{ "Per million" }</th>
+                        { headings(&["Word"], &["Times", "Per million"]) }
                         if has_texts {
-                            <th scope="col" class="number">{ "Texts" }</th>
-                            <th scope="col" class="number">{ "DP" }</th>
+                            { headings(&[], &["Texts", "DP"]) }
                         }
                     </tr>
                 </thead>

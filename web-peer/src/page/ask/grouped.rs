@@ -6,6 +6,7 @@ use super::super::export;
 use super::super::fields::{Field, fields_of};
 use super::super::folder::use_folder;
 use super::super::format::{count, rate};
+use super::super::markup::{headings, value_of};
 use super::super::model::Model;
 use super::super::plot::{Axis, Drawn, Plot, Scale};
 use super::super::rules::use_mode;
@@ -14,7 +15,6 @@ use super::figures::{bar, without};
 use questions::Answer as _;
 use questions::dispersion::{GroupView, SpreadList, SpreadView};
 use questions::fields::positions;
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 /// Fewer make no line.
@@ -48,11 +48,13 @@ pub fn Grouped(props: &Props) -> Html {
     if spread.hits == 0 || spread.texts.len() < 2 {
         return Html::default();
     }
-    let choose = on_by.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value());
-    let groups = match (by.is_empty(), grouped.as_deref()) {
-        (true, _) => Ok(spread.clone()),
-        (false, Some(Ok(grouped))) => Ok(grouped.clone()),
-        (false, other) => Err(without(other)),
+    let choose = on_by.reform(|event: Event| value_of(&event));
+    let groups =
+        |list: &SpreadList| html! { <Groups phrase={phrase.clone()} by={by.clone()} list={list.clone()} /> };
+    let groups = match grouped.as_deref() {
+        _ if by.is_empty() => groups(spread),
+        Some(Ok(grouped)) => groups(grouped),
+        other => without(other),
     };
     html! {
         <div id="grouped">
@@ -70,10 +72,7 @@ pub fn Grouped(props: &Props) -> Html {
                     </span>
                 }
             </div>
-            { match groups {
-                Ok(list) => html! { <Groups phrase={phrase.clone()} by={by.clone()} {list} /> },
-                Err(waiting) => waiting,
-            } }
+            { groups }
         </div>
     }
 }
@@ -123,8 +122,7 @@ fn Groups(props: &GroupsProps) -> Html {
                         if !by.is_empty() {
                             <th scope="col" class="number">{ "Texts" }</th>
                         }
-                        <th scope="col" class="number">{ "Times" }</th>
-                        <th scope="col" class="number">{ "Per million" }</th>
+                        { headings(&[], &["Times", "Per million"]) }
                     </tr>
                 </thead>
                 <tbody>{ for groups.iter().map(row) }</tbody>

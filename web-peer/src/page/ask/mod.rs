@@ -21,14 +21,14 @@ mod word;
 pub use chosen::Chosen;
 pub use question::{Question, hidden_of_address, mode_of_address};
 
-use super::controller::Controller;
+use super::controller::use_controller;
 use super::copyable::{CopyButton, Copyable};
 use super::delay::Later;
 use super::fields::{fields_of, written};
 use super::format::plural;
 use super::hiding::{Hidden, use_hidden};
 use super::invite::use_links;
-use super::model::Model;
+use super::model::{Model, ModelProps};
 use super::place::{self, RoomAddress};
 use super::rules::{Rules, use_mode};
 use super::texts::Jobs;
@@ -47,7 +47,7 @@ const LISTED_MAX: usize = 1000;
 /// Keeps the question and the address in step.
 #[hook]
 pub fn use_question_in_address(asked: Option<Question>) {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let (mode, [hidden, _], shown) = (use_mode(), use_hidden().parameters(), use_mut_ref(|| None));
     shown.replace(asked.clone());
     use_effect_with((asked, *mode, hidden), |(asked, mode, hidden)| {
@@ -65,18 +65,12 @@ pub fn use_question_in_address(asked: Option<Question>) {
     });
 }
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-    pub connected: bool,
-}
-
 #[component]
-pub fn Ask(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+pub fn Ask(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let (model, mode, hidden) = (&props.model, use_mode(), use_hidden());
     // A view-only page does not know them, and passes on its own.
-    let links = use_links(props.connected && !place::only_watches());
+    let links = use_links(model.is_connected() && !place::only_watches());
     let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
     let query = model.asked.as_ref().map(|question| question.query(*mode, &hidden.parameters()[0]));
     let query = query.filter(|query| query.len() <= api::PATH_BYTES_MAX);

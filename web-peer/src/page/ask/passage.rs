@@ -1,7 +1,8 @@
 //! Shows a hit in its passage, read from the cluster through this tab's node.
 
 use super::super::answer::{parameters, use_answer};
-use super::super::controller::{Controller, describe};
+use super::super::controller::{Controller, describe, use_controller};
+use super::super::markup::warning;
 use super::super::rules::use_mode;
 use super::figures::without;
 use node::api::{Reply, Request};
@@ -24,7 +25,7 @@ pub struct Props {
 
 #[component]
 pub fn Passage(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let passage = use_state(|| None);
     use_effect_with((props.document.clone(), props.at, props.length), {
         let passage = passage.clone();
@@ -35,7 +36,7 @@ pub fn Passage(props: &Props) -> Html {
     });
     match &*passage {
         None => html! { <p class="quiet" role="status">{ "Reading …" }</p> },
-        Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },
+        Some(Err(reason)) => warning(reason),
         Some(Ok([before, place, after])) => html! {
             <blockquote class="passage" dir="auto" aria-live="polite">{ before }<mark>{ place }</mark>{ after }</blockquote>
         },

@@ -2,15 +2,16 @@
 
 use super::super::answer::{Answer, parameters, use_answer};
 use super::super::chart::{Bar, Row, RowsPicture};
-use super::super::controller::Controller;
+use super::super::controller::{counting, use_controller};
 use super::super::export;
-use super::super::format::{count, percent, rate};
-use super::super::hiding::{Hiding, use_hidden};
+use super::super::format::percent;
+use super::super::hiding::use_hidden;
+use super::super::markup::{filters, headings, progress_bar, value_of, warning};
 use super::super::model::Model;
 use super::super::rules::use_mode;
-use super::super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
+use super::super::top::{SHOWN, Top, use_top, use_typed};
 use super::super::{place, text};
-use super::figures::{bar, without};
+use super::figures::{frequency, without};
 use super::question::LENGTHS;
 use crate::files::TextsOfJob;
 use base::ids::DocumentId;
@@ -20,7 +21,6 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use tables::{Format, Sheet};
-use web_sys::HtmlSelectElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -43,7 +43,7 @@ pub struct Props {
 
 #[component]
 pub fn Phrases(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let mode = use_mode();
     let Props { model, length, texts, among, on_word, on_length } = props;
     let (answer, attempts, trouble) = (use_texts(texts), use_state(|| 0), use_state(|| None::<String>));
@@ -62,10 +62,8 @@ pub fn Phrases(props: &Props) -> Html {
             if let Some(documents) = documents.clone().filter(|_| is_wanted) {
                 let (mode, kind) = (*mode, *kind);
                 let id = is_first.then(|| Job::common_id(&documents, mode, kind));
-                spawn_local(async move {
-                    let documents = documents.into_iter().collect();
-                    trouble.set(controller.submit_job(id, documents, (mode, kind)).await.err());
-                });
+                let request = counting(id, documents.into_iter().collect(), mode, kind);
+                spawn_local(async move { trouble.set(controller.change(request).await.err()) });
             }
         }
     });
@@ -79,11 +77,9 @@ pub fn Phrases(props: &Props) -> Html {
         },
         (Some(job), Some(JobState::Running)) => running(model, job),
         _ if documents.is_none() => without(answer.as_deref()),
-        (Some(job), _) => {
-            html! { <><p class="warning" role="alert">{ text::job_state(job, None) }</p>{ again }</> }
-        }
+        (Some(job), _) => html! { <>{ warning(&text::job_state(job, None)) }{ again }</> },
         (None, _) => match &*trouble {
-            Some(trouble) => html! { <><p class="warning" role="alert">{ trouble.clone() }</p>{ again }</> },
+            Some(trouble) => html! { <>{ warning(trouble) }{ again }</> },
             None => html! { <p class="quiet" role="status">{ "Asking for a count …" }</p> },
         },
     };
@@ -100,9 +96,7 @@ pub fn Phrases(props: &Props) -> Html {
 }
 
 fn lengths(chosen: u8, on_length: &Callback<u8>) -> Html {
-    let choose = on_length.reform(move |event: Event| {
-        event.target_unchecked_into::<HtmlSelectElement>().value().parse().unwrap_or(chosen)
-    });
+    let choose = on_length.reform(move |event: Event| value_of(&event).parse().unwrap_or(chosen));
     html! {
         <select id="length" ~value={chosen.to_string()} aria-label="Length of phrases" onchange={choose}>
             { for LENGTHS.map(|length| html! { <option value={length.to_string()} selected={length == chosen}>{ format!("{length} words") }</option> }) }
@@ -113,15 +107,9 @@ fn lengths(chosen: u8, on_length: &Callback<u8>) -> Html {
 fn running(model: &Model, job: &Job) -> Html {
     let progress = model.progress.get(&job.id);
     let [done, all] = progress.map_or([0, 0], |progress| [progress.bytes_done, progress.bytes]);
-    html! {
-        <div class="progress">
-            <label for="phrases-progress">
-                { text::job_state(job, progress.map(Rc::as_ref)) }
-                <span>{ percent(done, all) }</span>
-            </label>
-            <progress id="phrases-progress" max={all.max(1).to_string()} value={done.to_string()} />
-        </div>
-    }
+    let label =
+        html! { <>{ text::job_state(job, progress.map(Rc::as_ref)) }<span>{ percent(done, all) }</span></> };
+    progress_bar("phrases-progress", label, Some([done, all]))
 }
 
 #[derive(PartialEq, Properties)]
@@ -135,10 +123,10 @@ struct TableProps {
 
 #[component]
 fn Table(props: &TableProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let TableProps { job, result, name, texts, on_word } = props;
     let (hidden, (prefix, on_input), limit) = (use_hidden(), use_typed(), use_state(|| SHOWN));
-    let top = use_top(job.id, result, WordRequest { prefix: &prefix, hidden: &hidden, limit: *limit });
+    let top = use_top(job.id, result, &prefix, &hidden, *limit);
     let total = result.summary.totals.total;
     let download = {
         let (name, job, texts) = (format!("phrases of {name}"), job.clone(), texts.clone());
@@ -146,31 +134,17 @@ fn Table(props: &TableProps) -> Html {
     };
     let phrases = match top {
         None => without::<()>(None),
-        Some(Err(reason)) => without::<()>(Some(&Err(reason))),
-        Some(Ok(Top { bars, .. })) if bars.is_empty() => html! { <p class="quiet">{ text::NO_PHRASES }</p> },
+        Some(Err(reason)) => warning(&reason),
+        Some(Ok(Top { bars, .. })) if bars.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
         Some(Ok(Top { bars, has_more })) => {
             let most = bars.first().map_or(0.0, |first| first.value as f64);
-            let rows = bars.iter().map(|phrase| {
-                let ask = on_word.reform({
-                    let phrase = phrase.label.clone();
-                    move |_: MouseEvent| phrase.clone()
-                });
-                html! {
-                    <tr key={phrase.label.clone()}>
-                        <th scope="row"><button class="link" onclick={ask}><bdi>{ phrase.label.clone() }</bdi></button></th>
-                        <td class="number">{ count(phrase.value) }{ bar(Some(phrase.value as f64), most) }</td>
-                        <td class="number">{ rate(per_million(phrase.value, total)) }</td>
-                    </tr>
-                }
+            let rows = bars.iter().map(|Bar { label, value }| {
+                let cells = frequency(label, *value, most, per_million(*value, total), on_word);
+                html! { <tr key={label.clone()}>{ cells }</tr> }
             });
-            let rows: Html = rows.collect();
             let export = {
-                let row = |phrase: &Bar| {
-                    vec![
-                        phrase.label.as_str().into(),
-                        phrase.value.into(),
-                        per_million(phrase.value, total).into(),
-                    ]
+                let row = |Bar { label, value }: &Bar| {
+                    vec![label.as_str().into(), (*value).into(), per_million(*value, total).into()]
                 };
                 let (head, rows) = (vec!["phrase", "times", "per million"], bars.iter().map(row).collect());
                 export::table("phrases", Sheet { name: "phrases", head, rows })
@@ -180,14 +154,8 @@ fn Table(props: &TableProps) -> Html {
             html! {
                 <>
                     <table class="phrases">
-                        <thead>
-                            <tr>
-                                <th scope="col">{ "Phrase" }</th>
-                                <th scope="col" class="number">{ "Times" }</th>
-                                <th scope="col" class="number">{ "Per million" }</th>
-                            </tr>
-                        </thead>
-                        <tbody>{ rows }</tbody>
+                        <thead><tr>{ headings(&["Phrase"], &["Times", "Per million"]) }</tr></thead>
+                        <tbody>{ for rows }</tbody>
                     </table>
                     <p class="saves">
                         if has_more && shown < MOST {
@@ -206,10 +174,7 @@ fn Table(props: &TableProps) -> Html {
     html! {
         <>
             <p class="quiet">{ text::PHRASES }</p>
-            <div class="filters">
-                <input id="begin" type="search" placeholder="Starting with" aria-label="Phrases starting with" autocomplete="off" spellcheck="false" oninput={on_input} />
-                <Hiding />
-            </div>
+            { filters("begin", "Phrases starting with", on_input) }
             { phrases }
         </>
     }

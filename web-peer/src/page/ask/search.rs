@@ -1,6 +1,7 @@
 //! The search field, the selection of texts, and the tabs. All tabs share the same words and texts.
 
 use super::super::fields::fields_of;
+use super::super::markup::value_in;
 use super::super::model::Model;
 use super::super::place;
 use super::chosen::{Texts, still_there};
@@ -74,9 +75,7 @@ pub fn Search(props: &Props) -> Html {
     );
     let typed = {
         let input = input.clone();
-        move || {
-            input.cast::<HtmlInputElement>().map(|input| input.value().trim().to_owned()).unwrap_or_default()
-        }
+        move || value_in(&input).trim().to_owned()
     };
     let submit = on_ask.reform({
         let (typed, texts, asked) = (typed.clone(), chosen.clone(), model.asked.clone());

@@ -1,12 +1,12 @@
 //! The form that selects the target and the reference corpus: texts, groups, or counts.
 
 use super::super::fields::{Field, Value};
+use super::super::markup::value_in;
 use super::super::model::Model;
 use super::super::text;
 use super::question::Question;
 use node::state_machine::{Document, JobKind, JobState};
 use std::rc::Rc;
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -23,16 +23,13 @@ pub struct Props {
 pub fn Sides(props: &Props) -> Html {
     let (here, there) = (use_node_ref(), use_node_ref());
     let Props { model, texts, fields, a, b, .. } = props;
-    let submit = {
-        let (here, there, on_ask) = (here.clone(), there.clone(), props.on_ask.clone());
-        Callback::from(move |_: Event| {
-            let value = |select: &NodeRef| select.cast::<HtmlSelectElement>().map(|select| select.value());
-            on_ask.emit(Question::Typical {
-                a: value(&here).unwrap_or_default(),
-                b: value(&there).unwrap_or_default(),
-            });
-        })
-    };
+    let submit = props.on_ask.reform({
+        let menus = [here.clone(), there.clone()];
+        move |_: Event| {
+            let [a, b] = menus.each_ref().map(value_in);
+            Question::Typical { a, b }
+        }
+    });
     let is_counted =
         |kind: JobKind, state: &JobState| kind == JobKind::Words && matches!(state, JobState::Done(_));
     let counts =

@@ -4,13 +4,14 @@
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::format::{count, rate};
+use super::super::markup::value_of;
 use super::super::rules::use_mode;
 use super::figures::without;
 use super::question::Question;
 use questions::Answer;
 use questions::frequencies::FrequencyTable;
 use tables::{Cell, Sheet};
-use web_sys::{HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement};
+use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
 pub const TABLES: &[Table] = &[Table {
@@ -128,7 +129,7 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
                 <label class="pair">
                     { "By" }
                     <select ~value={values[at].clone()} autocomplete="off"
-                        onchange={set.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().value())}>
+                        onchange={set.reform(|event: Event| value_of(&event))}>
                         <option value="" selected={values[at].is_empty()}>{ "text" }</option>
                         { for fields.iter().map(|name| html! { <option value={name.clone()} selected={*name == values[at]}>{ name }</option> }) }
                     </select>

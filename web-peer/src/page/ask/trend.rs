@@ -6,9 +6,10 @@ use super::super::fields::Field;
 use super::super::folder::{Folder, use_folder};
 use super::super::format::{plural, rate, sentence, shorten};
 use super::super::lifecycle::Listener;
+use super::super::markup::value_of;
 use super::super::model::Model;
 use super::super::place;
-use super::super::plot::{Range, Scale, label};
+use super::super::plot::{Range, Scale, grid_line, label};
 use super::super::rules::use_mode;
 use super::concordance::Concordance;
 use super::figures::without;
@@ -17,7 +18,7 @@ use super::tabular;
 use questions::Answer as _;
 use questions::fields::{number_of, positions};
 use questions::frequencies::FrequencyTable;
-use web_sys::{HtmlSelectElement, window};
+use web_sys::window;
 use yew::prelude::*;
 
 /// More lines are hard to tell apart, so further words get further charts.
@@ -68,9 +69,10 @@ pub fn Trend(props: &Props) -> Html {
     }
     let choose = on_ask.reform({
         let (words, texts) = (words.clone(), texts.clone());
-        move |event: Event| {
-            let by = event.target_unchecked_into::<HtmlSelectElement>().value();
-            Question::Trend { words: words.clone(), by, texts: texts.clone() }
+        move |event: Event| Question::Trend {
+            words: words.clone(),
+            by: value_of(&event),
+            texts: texts.clone(),
         }
     });
     let menu = html! {
@@ -129,10 +131,7 @@ fn passages(
     let shown = points.iter().position(|(point, ..)| Some(point) == selected);
     let choose = on_point.reform({
         let points: Vec<Point> = points.iter().map(|(point, ..)| point.clone()).collect();
-        move |event: Event| {
-            let value = event.target_unchecked_into::<HtmlSelectElement>().value();
-            points.get(value.parse::<usize>().ok()?).cloned()
-        }
+        move |event: Event| points.get(value_of(&event).parse::<usize>().ok()?).cloned()
     });
     html! {
         <div id="point">
@@ -155,11 +154,8 @@ fn passages(
 /// The field that orders texts in time: `year`, or else any field of numbers, if most texts have it.
 fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
     let is_usual = |field: &&Field| {
-        2 * if field.values.is_empty() { &field.spans } else { &field.values }
-            .iter()
-            .map(|value| value.texts.len())
-            .sum::<usize>()
-            >= stored
+        let values = if field.values.is_empty() { &field.spans } else { &field.values };
+        2 * values.iter().map(|value| value.texts.len()).sum::<usize>() >= stored
     };
     let is_year = |field: &Field| field.name.eq_ignore_ascii_case("year");
     let numeric = fields.iter().filter(is_usual).filter(|field| {
@@ -350,12 +346,7 @@ fn drawing(ChartProps { series, point, on_point, .. }: &ChartProps, width: f64) 
     let ys = Range::over(up, series.lines.iter().flat_map(|(_, rates)| rates.iter().copied()).chain([1.0]));
     let x = |at: f64| LEFT + 12.0 + xs.share(at) * (right - LEFT - 12.0);
     let y = |rate: f64| HEIGHT - BOTTOM - ys.share(rate) * (HEIGHT - TOP - BOTTOM);
-    let rows = ys.ticks.iter().map(|tick| html! {
-        <>
-            <path class="ground" d={format!("M{LEFT} {:.1}H{right}", y(*tick))} />
-            <text class="axis end" x={(LEFT - 6.0).to_string()} y={format!("{:.1}", y(*tick) + 4.0)}>{ label(up, *tick) }</text>
-        </>
-    });
+    let rows = ys.ticks.iter().map(|tick| grid_line([LEFT, right], y(*tick), label(up, *tick)));
     let every = (series.columns.len() as f64 * 110.0 / (right - LEFT)).ceil().max(1.0) as usize;
     let mut ticks: Vec<(f64, String)> = match series.is_numeric && every > 1 {
         true => xs.ticks.iter().map(|tick| (*tick, label(across, *tick))).collect(),

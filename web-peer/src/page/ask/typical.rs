@@ -2,7 +2,7 @@
 
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
-use super::super::folder::use_folder;
+use super::super::folder::{Folder, use_folder};
 use super::super::format::{plural, rate, shorten};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
@@ -32,6 +32,7 @@ pub struct Props {
 #[component]
 pub fn Typical(props: &Props) -> Html {
     let Props { a, b, names, on_word } = props;
+    let folder = use_folder();
     let (mode, [stop_words, without_these]) = (use_mode(), use_hidden().parameters());
     let asked = [
         ("a", a.as_str()),
@@ -51,7 +52,7 @@ pub fn Typical(props: &Props) -> Html {
                 if report.mode != *mode {
                     <p class="quiet">{ text::other_rules(report.mode) }</p>
                 }
-                { sides(report, names, on_word) }
+                { sides(report, names, &folder, on_word) }
             </>
         },
         _ => without(answer.as_deref()),
@@ -65,47 +66,41 @@ pub fn Typical(props: &Props) -> Html {
     }
 }
 
-fn sides(report: &ComparisonReport, names: &[Option<String>; 2], on_word: &Callback<String>) -> Html {
+fn sides(
+    report: &ComparisonReport,
+    names: &[Option<String>; 2],
+    folder: &Folder,
+    on_word: &Callback<String>,
+) -> Html {
     let export = export::table("keywords", Sheet::from(report));
-    let sides = [&report.typical.a, &report.typical.b];
-    let words = || sides.into_iter().flatten();
-    let name = |side: usize| names[side].clone().unwrap_or_else(|| report.texts[side].name.clone());
-    // Bars of both sides can be compared.
-    let longest = [largest(words().map(|word| word.g2)), largest(words().map(|word| word.log_ratio))];
     html! {
         <>
-            <div class="charts">
-                { for sides.into_iter().enumerate().map(|(side, words)| html! {
-                    <Words {side} names={[name(side), name(1 - side)]} total={report.texts[side].total} words={words.clone()} {longest} on_word={on_word.clone()} />
-                }) }
-            </div>
+            <div class="charts">{ for [0, 1].map(|side| keywords(report, side, names, folder, on_word)) }</div>
             <p class="saves">{ export }</p>
         </>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct WordsProps {
+fn keywords(
+    report: &ComparisonReport,
     side: usize,
-    /// Of this side, and of the other.
-    names: [String; 2],
-    total: u64,
-    words: Vec<ComparedWord>,
-    /// The most evidence, and the largest difference.
-    longest: [f64; 2],
-    on_word: Callback<String>,
-}
-
-#[component]
-fn Words(props: &WordsProps) -> Html {
-    let WordsProps { side, names, total, words, longest: [evidence, size], on_word } = props;
-    let folder = use_folder();
+    names: &[Option<String>; 2],
+    folder: &Folder,
+    on_word: &Callback<String>,
+) -> Html {
+    let sides = [&report.typical.a, &report.typical.b];
+    let (words, all_words) = (sides[side], || sides.into_iter().flatten());
+    let names =
+        [side, 1 - side].map(|side| names[side].clone().unwrap_or_else(|| report.texts[side].name.clone()));
+    // Bars of both sides can be compared.
+    let evidence = largest(all_words().map(|word| word.g2));
+    let size = largest(all_words().map(|word| word.log_ratio));
     let row = |word: &ComparedWord| {
         html! {
             <Row key={word.word.clone()} word={word.word.clone()} columns=5 formulas={word.formulas.clone()} on_word={on_word.clone()}>
-                { for [*side, 1 - side].map(|side| html! { <td class="number">{ rate(word.per_million[side]) }</td> }) }
-                <td class="number">{ shown(word.g2.map(f64::abs)) }{ bar(word.g2, *evidence) }</td>
-                <td class="number size">{ shown(word.log_ratio.map(f64::abs)) }{ bar(word.log_ratio, *size) }</td>
+                { for [side, 1 - side].map(|side| html! { <td class="number">{ rate(word.per_million[side]) }</td> }) }
+                <td class="number">{ shown(word.g2.map(f64::abs)) }{ bar(word.g2, evidence) }</td>
+                <td class="number size">{ shown(word.log_ratio.map(f64::abs)) }{ bar(word.log_ratio, size) }</td>
             </Row>
         }
     };
@@ -116,7 +111,7 @@ fn Words(props: &WordsProps) -> Html {
         <table class="figures">
             <caption>
                 { "Keywords of " }<bdi>{ names[0].clone() }</bdi>
-                <span class="quiet">{ format!(" {}", plural(*total, "word", "words")) }</span>
+                <span class="quiet">{ format!(" {}", plural(report.texts[side].total, "word", "words")) }</span>
             </caption>
             <thead>
                 <tr>

@@ -4,6 +4,7 @@ use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::folder::{Folder, use_folder};
 use super::super::format::{count, plural};
+use super::super::markup::{headings, numbers, value_of};
 use super::super::place;
 use super::super::plot::{Axis, Plot, Scale};
 use super::super::rules::use_mode;
@@ -13,7 +14,6 @@ use super::question::{WINDOW_OF_VIEWERS, WINDOWS};
 use questions::Answer as _;
 use questions::variety::{VarietyList, VarietyView, ZipfView};
 use tables::Sheet;
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -34,20 +34,14 @@ pub fn Variety(props: &Props) -> Html {
         "variety?{}",
         parameters(&[("documents", texts), ("mode", mode.as_str()), ("window", &words)])
     ));
-    let choose = {
-        let on_window = on_window.clone();
-        move |event: Event| {
-            let chosen = event.target_unchecked_into::<HtmlSelectElement>().value();
-            chosen.parse().into_iter().for_each(|words| on_window.emit(words));
-        }
-    };
+    let choose = on_window.filter_reform(|event: Event| value_of(&event).parse().ok());
     html! {
         <div id="variety">
             <h2 class="asked">{ "Vocabulary richness" }{ among.clone() }</h2>
             <p class="quiet">{ text::VARIETY }</p>
             <label class="choices">
                 { "Window" }
-                <select onchange={choose}>
+                <select onchange={move |event| _ = choose.emit(event)}>
                     { for WINDOWS.iter().filter(|words| !place::only_watches() || **words == WINDOW_OF_VIEWERS).map(|words| html! {
                         <option value={words.to_string()} selected={words == window}>{ plural(u64::from(*words), "word", "words") }</option>
                     }) }
@@ -56,7 +50,7 @@ pub fn Variety(props: &Props) -> Html {
             if let Some(Ok(list)) = answer.as_deref() {
                 <div class="charts uneven">
                     { table(list, &folder) }
-                    <ZipfPlot zipf={list.zipf.clone()} />
+                    { zipf_plot(&list.zipf) }
                 </div>
             } else {
                 { without(answer.as_deref()) }
@@ -67,12 +61,11 @@ pub fn Variety(props: &Props) -> Html {
 
 fn table(list: &VarietyList, folder: &Folder) -> Html {
     let VarietyList { texts, together, .. } = list;
-    let ratio = |ratio: Option<f64>| html! { <td class="number">{ shown(ratio) }</td> };
     let row = |text: &VarietyView| {
         html! {
             <Row key={text.document.clone()} word={folder.shorten(&text.name)} columns=7 formulas={text.formulas.clone()}>
-                { for [text.total, text.different, text.once].map(|number| html! { <td class="number">{ count(number) }</td> }) }
-                { for [Some(text.ttr), text.standardised_ttr, text.moving_ttr].map(ratio) }
+                { numbers(&[text.total, text.different, text.once].map(count)) }
+                { numbers(&[Some(text.ttr), text.standardised_ttr, text.moving_ttr].map(shown)) }
             </Row>
         }
     };
@@ -81,27 +74,13 @@ fn table(list: &VarietyList, folder: &Folder) -> Html {
         <div>
             <div class="scroll" tabindex="0" role="region" aria-label="Vocabulary richness, text by text">
                 <table class="figures">
-                    <thead>
-                        <tr>
-                            <th scope="col">{ "Text" }</th>
-                            <th scope="col" class="number">{ "Words" }</th>
-                            <th scope="col" class="number">{ "Different" }</th>
-                            <th scope="col" class="number">{ "Once" }</th>
-                            <th scope="col" class="number">{ "TTR" }</th>
-                            <th scope="col" class="number">{ "Standardised TTR" }</th>
-                            <th scope="col" class="number">{ "Moving TTR" }</th>
-                            <td />
-                        </tr>
-                    </thead>
+                    <thead><tr>{ headings(&["Text"], &["Words", "Different", "Once", "TTR", "Standardised TTR", "Moving TTR"]) }<td /></tr></thead>
                     <tbody>{ for texts.iter().map(row) }</tbody>
                     if texts.len() > 1 {
                         <tfoot>
                             <tr>
                                 <th scope="row">{ "Together" }</th>
-                                { for [together.total, together.different, together.once].map(|number| html! {
-                                    <td class="number">{ count(number) }</td>
-                                }) }
-                                { ratio(Some(together.ttr)) }
+                                { numbers(&[count(together.total), count(together.different), count(together.once), shown(Some(together.ttr))]) }
                                 <td colspan="3" />
                             </tr>
                         </tfoot>
@@ -113,24 +92,15 @@ fn table(list: &VarietyList, folder: &Folder) -> Html {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct ZipfProps {
-    zipf: ZipfView,
-}
-
 /// Ranks and counts on logarithmic axes, where most texts come near a straight line.
-#[component]
-fn ZipfPlot(props: &ZipfProps) -> Html {
-    let ZipfView { slope, points, formula } = &props.zipf;
+fn zipf_plot(ZipfView { slope, points, formula }: &ZipfView) -> Html {
     let (Some([_, most]), Some([last, _])) = (points.first().copied(), points.last().copied()) else {
         return Html::default();
     };
     // The word of rank 2 comes half as often as the first, that of rank 3 a third as often.
     let end = last.min(most).max(1) as f64;
     let expected = [(1.0, most as f64), (end, most as f64 / end)];
-    let row = |[rank, times]: &[u64; 2]| {
-        html! { <tr><td class="number">{ count(*rank) }</td><td class="number">{ count(*times) }</td></tr> }
-    };
+    let row = |point: &[u64; 2]| html! { <tr>{ numbers(&point.map(count)) }</tr> };
     let sheet = Sheet {
         name: "ranks",
         head: vec!["rank", "times"],
@@ -150,7 +120,7 @@ fn ZipfPlot(props: &ZipfProps) -> Html {
                 <p>{ formula.clone() }</p>
                 <div class="scroll" tabindex="0" role="region" aria-label="Ranks and frequencies">
                     <table>
-                        <thead><tr><th scope="col" class="number">{ "Rank" }</th><th scope="col" class="number">{ "Times" }</th></tr></thead>
+                        <thead><tr>{ headings(&[], &["Rank", "Times"]) }</tr></thead>
                         <tbody>{ for points.iter().map(row) }</tbody>
                     </table>
                 </div>

@@ -3,22 +3,23 @@
 //! Browsers open one tab per click, which is enough with a relay's three servers: two tabs make five voters. The new tab asks to lead
 //! by itself, because it is the visible one, and a hidden leader would hand over.
 
-use super::super::controller::Controller;
-use super::super::navigation::use_new_room;
+use super::super::controller::use_controller;
+use super::super::model::ModelProps;
 use super::super::place::{self, RoomAddress};
 use super::super::text;
-use super::{Props, slow_count, votes};
-use node::api::{MemberView, RoleView};
+use super::{slow_count, votes};
+use base::ids::NodeId;
+use node::api::{MemberView, Request, RoleView};
+use node::state_machine::MemberPolicy;
 use node::wire::invitation::Permission;
 use node::wire::session::{Eligibility, Kind};
 use node::{NoVote, VotingStatus};
 use yew::prelude::*;
 
 #[component]
-pub fn Experiment(Props { model }: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let view = model.cluster.as_deref();
-    let me = view.and_then(|view| view.members.iter().find(|member| model.is_me(member.node)));
+pub fn Experiment(ModelProps { model }: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (view, me) = (model.cluster.as_deref(), model.own_member());
     // No tab votes by invitation, or without a disk next to members that have one.
     let may_vote = place::permission() == Permission::Manage
         && view
@@ -31,10 +32,10 @@ pub fn Experiment(Props { model }: &Props) -> Html {
         let (controller, wants_to_lead) = (controller.clone(), wants_to_lead.clone());
         move |&states| match states {
             _ if !*wants_to_lead => {}
-            (Some(me), _) => controller.choose_voter(me),
+            (Some(me), _) => controller.send(skip_trial(me)),
             (_, Some(me)) => {
                 wants_to_lead.set(false);
-                controller.transfer(me);
+                controller.send(Request::Transfer { to: Some(me) });
             }
             _ => {}
         }
@@ -58,11 +59,11 @@ pub fn Experiment(Props { model }: &Props) -> Html {
         _ if may_vote => "The new tab takes the lead. Close it during a count to see an election.".to_owned(),
         _ => "An election appears here when the leader stops or hands over.".to_owned(),
     };
-    let skip_trial = move |_: MouseEvent| on_trial.into_iter().for_each(|me| controller.choose_voter(me));
+    let on_open = move |_: MouseEvent| on_trial.into_iter().for_each(|me| controller.send(skip_trial(me)));
     html! {
         <div id="experiment" class="choices">
             if may_vote {
-                <a id="open-voter" class="button" href={place.link_to_leading_tab()} target="_blank" onclick={skip_trial}>{ "Open a voting tab" }</a>
+                <a id="open-voter" class="button" href={place.link_to_leading_tab()} target="_blank" onclick={on_open}>{ "Open a voting tab" }</a>
             }
             <slow_count::Start model={model.clone()} />
             <p class="quiet">{ hint }</p>
@@ -77,18 +78,15 @@ fn is_on_trial(member: &MemberView) -> bool {
         && member.policy.is_none()
 }
 
-#[derive(PartialEq, Properties)]
-pub struct MajorityProps {
-    pub has_servers: bool,
+fn skip_trial(node: NodeId) -> Request {
+    Request::SetPolicy { node, policy: Some(MemberPolicy::Voter) }
 }
 
 /// Says how to cause the loss of the majority.
-#[component]
-pub fn Majority(props: &MajorityProps) -> Html {
-    let new_room = use_new_room();
+pub fn majority(has_servers: bool, new_room: Option<String>) -> Html {
     html! {
         <p id="majority" class="quiet">
-            if !props.has_servers {
+            if !has_servers {
                 { "A closing tab hands over first, and the cluster soon stops counting on its vote. To lose the majority, close all \
                     tabs but one." }
             } else if let Some(new_room) = new_room {

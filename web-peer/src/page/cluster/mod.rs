@@ -11,16 +11,16 @@ mod timeline;
 pub use table::Recording;
 pub use timeline::Announcer;
 
-use super::controller::Controller;
+use super::controller::{Controller, use_controller};
 use super::delay::use_lasting;
 use super::format::{self, count, plural};
-use super::model::Model;
+use super::model::{Model, ModelProps};
+use super::navigation::use_new_room;
 use super::place::{self, RoomAddress};
 use super::popover::Popover;
 use super::text;
-use crate::bridge::Connection;
 use election::{Election, Replay};
-use node::api::{ClusterView, MemberView, RoleView};
+use node::api::{ClusterView, MemberView, Request, RoleView};
 use node::wire::invitation::Permission;
 use node::wire::session::Kind;
 use yew::prelude::*;
@@ -38,15 +38,10 @@ const VOTERS: &str = "Voters elect the leader, and a change is saved once a majo
 const LOG: &str = "The log lists all changes, in the same order on every member. An entry is committed once a majority of the \
     voters has written it, and is then never lost.";
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Cluster(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let (model, step) = (&props.model, use_state_eq(|| None::<usize>));
+pub fn Cluster(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (model, step, new_room) = (&props.model, use_state_eq(|| None::<usize>), use_new_room());
     let standing = RoomAddress::here().map(|place| text::standing(model, &place)).unwrap_or_default();
     // Rows that arrive while the tab joins would push everything else down.
     let has_waited = use_lasting(true, JOINING_MS);
@@ -103,7 +98,7 @@ pub fn Cluster(props: &Props) -> Html {
                 <span>{ "– not there yet" }</span>
             </p>
             <Replay {election} {step} />
-            <experiment::Majority has_servers={voters.iter().any(|voter| voter.kind != Kind::Tab)} />
+            { experiment::majority(voters.iter().any(|voter| voter.kind != Kind::Tab), new_room) }
             <div id="helpers">
                 <h3>{ match others.len() as u64 {
                     0 => "All members that are online are listed above".to_owned(),
@@ -134,7 +129,7 @@ pub fn votes(member: &MemberView) -> bool {
 /// Names the leader, or the problem. A problem replaces these lines, and never adds one.
 fn headline(model: &Model, view: &ClusterView) -> Html {
     let quorum = view.quorum;
-    let is_connected = model.connection == Some(Connection::Connected);
+    let is_connected = model.is_connected();
     let missing = u64::from(quorum.needed.saturating_sub(quorum.online));
     let (title, detail) = match model.leader() {
         _ if !is_connected => ("Not connected".to_owned(), "This page is waiting for the relay.".to_owned()),
@@ -212,10 +207,10 @@ fn doing(view: &ClusterView, member: &MemberView) -> String {
 
 fn make_leader(controller: &Controller, view: &ClusterView, member: &MemberView) -> Html {
     let may_lead = member.role == RoleView::Follower && member.online && view.leader.is_some();
-    let (controller, node) = (controller.clone(), member.node);
+    let to = Some(member.node);
     html! {
         if may_lead && place::permission() == Permission::Manage {
-            <button class="link" onclick={move |_: MouseEvent| controller.transfer(node)}
+            <button class="link" onclick={controller.on_click(move |it| it.send(Request::Transfer { to }))}
                 aria-label={format!("Make leader: {}", member.name)}>{ "Make leader" }</button>
         }
     }

@@ -2,13 +2,12 @@
 //!
 //! Its text is stored for a day only, so questions about the room's own texts leave it out.
 
-use super::super::controller::{Controller, describe};
+use super::super::controller::{Controller, counting, describe, use_controller};
 use super::super::copyable::Copyable;
 use super::super::export::blob_of;
 use super::super::format::{count, percent, plural};
-use super::super::model::Model;
+use super::super::model::{Model, ModelProps};
 use super::super::text;
-use super::Props;
 use crate::bridge::{Attachment, UploadOptions, UploadProgress};
 use base::ids::{DocumentId, JobId, NodeId};
 use gloo_timers::future::TimeoutFuture;
@@ -17,7 +16,6 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use words::Mode;
 use words::sample::{Sample, SampleOptions};
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// A text has at most 16 tasks, of at least 1 MiB each.
@@ -30,17 +28,17 @@ fn newest(model: &Model) -> Option<&Rc<Job>> {
 }
 
 #[component]
-pub fn Start(Props { model }: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+pub fn Start(ModelProps { model }: &ModelProps) -> Html {
+    let controller = use_controller();
     // The bytes that are stored, from the click until the job is submitted.
     let stored = use_state_eq(|| None::<u64>);
     let known = model.documents.values().find(|text| text.name == TEXT_NAME && text.bytes == TEXT_BYTES);
     let start = {
         let (known, stored) = (known.map(|text| text.id), stored.setter());
         move |_: MouseEvent| {
-            let (controller, stored) = (controller.clone(), stored.clone());
+            let stored = stored.clone();
             stored.set(Some(if known.is_some() { TEXT_BYTES } else { 0 }));
-            spawn_local(async move {
+            controller.spawn(async move |controller| {
                 if let Err(message) = start(&controller, known, stored.clone()).await {
                     controller.report(message);
                 }
@@ -76,7 +74,7 @@ async fn start(
         }
     };
     let id = Job::slow_id(((js_sys::Math::random() * f64::from(u32::MAX)) as u32).to_le_bytes());
-    controller.submit_job(Some(id), vec![document], (Mode::default(), JobKind::Words)).await
+    controller.change(counting(Some(id), vec![document], Mode::default(), JobKind::Words)).await
 }
 
 /// The same text as that of `wordraft sample`. The page stays responsive meanwhile.
@@ -106,7 +104,7 @@ fn share(model: &Model, job: &Job, node: NodeId) -> (u32, u32) {
 type Seen = BTreeMap<NodeId, (String, u32)>;
 
 #[component]
-pub fn Parts(Props { model }: &Props) -> Html {
+pub fn Parts(ModelProps { model }: &ModelProps) -> Html {
     let seen = use_mut_ref(|| (None::<JobId>, Seen::new()));
     let (Some(job), Some(view)) = (newest(model), &model.cluster) else { return Html::default() };
     let (seen_job, seen) = &mut *seen.borrow_mut();

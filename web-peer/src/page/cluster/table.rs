@@ -1,47 +1,36 @@
 //! The members' Raft state and storage as a table, with the controls that remove and pardon members.
 
-use super::super::controller::Controller;
+use super::super::controller::{Controller, use_controller};
 use super::super::format::{bytes, count};
-use super::super::model::Model;
+use super::super::markup::{headings, numbers};
+use super::super::model::{Model, ModelProps};
 use super::super::place::{self, RoomAddress};
 use super::super::text;
-use crate::bridge::StorageView;
-use node::api::{BlockedView, ClusterView, MemberView};
-use node::state_machine::Quarantine;
+use base::ids::NodeId;
+use node::api::{BlockedView, ClusterView, MemberView, Request};
+use node::state_machine::{MemberPolicy, Quarantine};
 use node::wire::invitation::Permission;
-use std::rc::Rc;
 use yew::prelude::*;
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Members(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+pub fn Members(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let model = &props.model;
     let Some(view) = &model.cluster else { return Html::default() };
     html! {
         <>
             <div class="scroll" tabindex="0" role="region" aria-label="Members and their figures">
                 <table id="members">
-                    <thead>
-                        <tr>
-                            <th scope="col">{ "Member" }</th>
-                            <th scope="col">{ "Role" }</th>
-                            <th scope="col" class="number">{ "Term" }</th>
-                            <th scope="col" class="number">{ "Last" }</th>
-                            <th scope="col" class="number">{ "Commit" }</th>
-                            <th scope="col" class="number">{ "Applied" }</th>
-                            <th scope="col" class="number">{ "Stored" }</th>
-                        </tr>
-                    </thead>
+                    <thead><tr>{ headings(&["Member", "Role"], &["Term", "Last", "Commit", "Applied", "Stored"]) }</tr></thead>
                     <tbody>{ for super::in_order(model, view.members.iter().collect()).into_iter().map(|member| row(&controller, model, view, member)) }</tbody>
                 </table>
             </div>
-            <Blocked view={view.clone()} />
-            <StorageLine storage={model.storage.clone().map(Rc::new)} />
+            if !view.blocked.is_empty() {
+                <ul id="blocked" class="quiet">{ for view.blocked.iter().map(|member| blocked(&controller, member)) }</ul>
+            }
+            if let Some(storage) = &model.storage {
+                <p class="quiet" id="storage">{ text::storage(storage) }</p>
+            }
             <p class="quiet" id="level">{ format!("All members support protocol level {}.", view.level) }</p>
             <Recording />
         </>
@@ -62,10 +51,7 @@ fn row(controller: &Controller, model: &Model, view: &ClusterView, member: &Memb
                 </span>
             </th>
             <td>{ member.role.to_string() }{ quarantine(controller, member) }{ removal(controller, model, member) }</td>
-            <td class="number">{ member.term }</td>
-            <td class="number">{ count(member.last) }</td>
-            <td class="number">{ count(member.commit) }</td>
-            <td class="number">{ count(member.applied) }</td>
+            { numbers(&[member.term.to_string(), count(member.last), count(member.commit), count(member.applied)]) }
             <td class="number" title={format!("{} chunks", member.chunks)}>
                 { bytes(member.bytes) }
                 if member.speed > 0 {
@@ -90,7 +76,7 @@ fn quarantine(controller: &Controller, member: &MemberView) -> Html {
             <span class="quiet quarantine" title={format!("Outvoted in count {job}")}>
                 { "⚠ counted wrong, gets no tasks" }
             </span>
-            <button class="link" onclick={move |_: MouseEvent| controller.pardon(node)}
+            <button class="link" onclick={move |_: MouseEvent| controller.send(Request::Pardon { node })}
                 aria-label={format!("Trust again: {}", member.name)}>{ "Trust again" }</button>
         </>
     }
@@ -101,38 +87,26 @@ fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html 
     if !member.online || model.is_me(member.node) || place::permission() != Permission::Manage {
         return Html::default();
     }
-    let (controller, node) = (controller.clone(), member.node);
     html! {
-        <button class="link" onclick={move |_: MouseEvent| controller.block(node, true)}
+        <button class="link" onclick={set_policy(controller, member.node, Some(MemberPolicy::Blocked))}
             title="Disconnects it and keeps it out" aria-label={format!("Remove: {}", member.name)}>{ "Remove" }</button>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct BlockedProps {
-    view: Rc<ClusterView>,
+/// A blocked member, with the button that unblocks it.
+fn blocked(controller: &Controller, BlockedView { node, name, by, .. }: &BlockedView) -> Html {
+    html! {
+        <li key={node.to_string()} data-node={node.to_string()}>
+            { format!("{name} was removed by {by} and cannot connect. ") }
+            if place::permission() == Permission::Manage {
+                <button class="link" onclick={set_policy(controller, *node, None)} aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
+            }
+        </li>
+    }
 }
 
-/// Lists blocked members, with buttons to unblock them.
-#[component]
-fn Blocked(props: &BlockedProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let blocked = props.view.blocked.iter().map(|BlockedView { node, name, by, .. }| {
-        let (controller, node) = (controller.clone(), *node);
-        html! {
-            <li key={node.to_string()} data-node={node.to_string()}>
-                { format!("{name} was removed by {by} and cannot connect. ") }
-                if place::permission() == Permission::Manage {
-                    <button class="link" onclick={move |_: MouseEvent| controller.block(node, false)}
-                        aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
-                }
-            </li>
-        }
-    });
-    match props.view.blocked.is_empty() {
-        true => Html::default(),
-        false => html! { <ul id="blocked" class="quiet">{ for blocked }</ul> },
-    }
+fn set_policy(controller: &Controller, node: NodeId, policy: Option<MemberPolicy>) -> Callback<MouseEvent> {
+    controller.on_click(move |controller| controller.send(Request::SetPolicy { node, policy }))
 }
 
 /// A member's status. Different digests at the same applied index reveal a bug; index 0 means the state is unknown.
@@ -155,28 +129,16 @@ fn state(view: &ClusterView, member: &MemberView) -> String {
 /// The button that saves the recording, if the tab makes one.
 #[component]
 pub fn Recording() -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     if !RoomAddress::here().is_ok_and(|place| place.record) {
         return Html::default();
     }
-    let save = Callback::from(move |_: MouseEvent| controller.download_recording());
     html! {
         <p>
-            <button class="recording" onclick={save}
+            <button class="recording" onclick={controller.on_click(Controller::download_recording)}
                 title="All inputs of this tab's node, including texts, for `wordraft replay`">
                 { "Save the recording" }
             </button>
         </p>
     }
-}
-
-#[derive(PartialEq, Properties)]
-struct StorageProps {
-    storage: Option<Rc<StorageView>>,
-}
-
-#[component]
-fn StorageLine(props: &StorageProps) -> Html {
-    let Some(storage) = &props.storage else { return Html::default() };
-    html! { <p class="quiet" id="storage">{ text::storage(storage) }</p> }
 }

@@ -1,7 +1,7 @@
 //! The cluster's event timeline, newest first.
 
 use super::super::format::{self, bytes, count, plural, seconds};
-use super::super::model::Model;
+use super::super::model::{Model, ModelProps};
 use super::election::Cause;
 use node::api::{Happening, What};
 use node::state_machine::MemberPolicy;
@@ -11,20 +11,12 @@ use yew::prelude::*;
 /// Lines on show; the rest is behind a button.
 const SHOWN: usize = 12;
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Timeline(props: &Props) -> Html {
+pub fn Timeline(props: &ModelProps) -> Html {
     let all = use_state(|| false);
     let model = &props.model;
-    let shown = if *all { usize::MAX } else { SHOWN };
-    let toggle = {
-        let all = all.clone();
-        Callback::from(move |_: MouseEvent| all.set(!*all))
-    };
+    let (shows_all, toggle) = (*all, move |_: MouseEvent| all.set(!*all));
+    let shown = if shows_all { usize::MAX } else { SHOWN };
     html! {
         <div class="happened">
             <h3>{ "What happened" }</h3>
@@ -40,7 +32,7 @@ pub fn Timeline(props: &Props) -> Html {
                 <p class="quiet">{ "Nothing yet." }</p>
             }
             if model.happenings.len() > SHOWN {
-                <button class="link" onclick={toggle}>{ if *all { "Show fewer" } else { "Show all" } }</button>
+                <button class="link" onclick={toggle}>{ if shows_all { "Show fewer" } else { "Show all" } }</button>
             }
         </div>
     }
@@ -48,7 +40,7 @@ pub fn Timeline(props: &Props) -> Html {
 
 /// Announces leaders, the quorum and finished counts to screen readers, in every view.
 #[component]
-pub fn Announcer(props: &Props) -> Html {
+pub fn Announcer(props: &ModelProps) -> Html {
     let is_news = |line: &Line<'_>| {
         let what = &line.happening.what;
         matches!(

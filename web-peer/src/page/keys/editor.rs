@@ -2,7 +2,7 @@
 //!
 //! Every change is conditional on the version that the user saw, so it never overwrites another client's change unasked.
 
-use super::super::controller::{Controller, describe};
+use super::super::controller::{Controller, describe, use_controller};
 use super::super::copyable::{CopyButton, Copyable};
 use super::super::format::bytes;
 use super::super::place;
@@ -40,7 +40,7 @@ enum Doing {
 
 #[component]
 pub fn Editor(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let read = use_state(|| None::<Result<KeyView, String>>);
     let doing = use_state(|| {
         let before = Draft::of(props.name.as_ref()).and_then(|draft| draft.before);
@@ -59,16 +59,15 @@ pub fn Editor(props: &Props) -> Html {
         move |(key, _)| {
             let Some(key) = key.clone() else { return };
             spawn_local(async move {
-                read.set(
-                    match controller.ask(Request::GetKey { key, consistency: Consistency::Stale }).await {
-                        Some(Ok(Reply::Key(view))) => Some(Ok(*view)),
-                        Some(Err(error)) if error.code == ErrorCode::NotFound => {
-                            Some(Err("This key was deleted, or has expired.".to_owned()))
-                        }
-                        Some(Err(error)) => Some(Err(describe(&error))),
-                        _ => None,
-                    },
-                );
+                let reply = controller.ask(Request::GetKey { key, consistency: Consistency::Stale }).await;
+                read.set(match reply {
+                    Some(Ok(Reply::Key(view))) => Some(Ok(*view)),
+                    Some(Err(error)) if error.code == ErrorCode::NotFound => {
+                        Some(Err("This key was deleted, or has expired.".to_owned()))
+                    }
+                    Some(Err(error)) => Some(Err(describe(&error))),
+                    _ => None,
+                });
             });
         }
     });
@@ -102,15 +101,12 @@ pub fn Editor(props: &Props) -> Html {
                 operation: KeyOperation::Delete,
             };
             let delete = start(Doing::Reading).reform(move |click| {
-                let (controller, change) = (controller.clone(), change.clone());
-                spawn_local(async move {
-                    match apply(&controller, change).await {
-                        Ok(()) => {}
-                        Err(Refusal::Conflict(_)) => controller.report(
-                            "Someone else has changed this key, so you have not deleted it.".to_owned(),
-                        ),
-                        Err(Refusal::Other(reason)) => controller.report(reason),
-                    }
+                let change = change.clone();
+                controller.spawn(async move |controller| match apply(&controller, change).await {
+                    Ok(()) => {}
+                    Err(Refusal::Conflict(_)) => controller
+                        .report("Someone else has changed this key, so you have not deleted it.".to_owned()),
+                    Err(Refusal::Other(reason)) => controller.report(reason),
                 });
                 click
             });

@@ -1,13 +1,13 @@
 //! The form that creates or edits a key.
 
-use super::super::controller::Controller;
+use super::super::controller::use_controller;
+use super::super::markup::{value_in, warning};
 use super::editor::{Refusal, apply, text_of};
 use base::time::Duration;
 use node::api::KeyView;
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation};
 use std::cell::RefCell;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 const EXISTS: &str = "This key exists already. Choose another name, or edit it.";
@@ -62,7 +62,7 @@ pub struct Props {
 
 #[component]
 pub fn Form(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let (name, value, lifetime, problem) =
         (use_node_ref(), use_node_ref(), use_node_ref(), use_state(|| None::<String>));
     // After a conflict: the condition that replaces the other change.
@@ -88,11 +88,8 @@ pub fn Form(props: &Props) -> Html {
     let typed = {
         let (before, area) = (props.before.clone(), value.clone());
         move || {
-            let [name, lifetime] = inputs
-                .each_ref()
-                .map(|input| input.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default());
-            let value = area.cast::<HtmlTextAreaElement>().map(|area| area.value()).unwrap_or_default();
-            Draft { before: before.clone(), name, value, lifetime }
+            let [name, lifetime] = inputs.each_ref().map(value_in);
+            Draft { before: before.clone(), name, value: value_in(&area), lifetime }
         }
     };
     let on_done = props.on_done.reform({
@@ -119,18 +116,15 @@ pub fn Form(props: &Props) -> Html {
             let ttl = lifetime.parse::<f64>().ok().map(|seconds| Duration::from_secs(seconds as u64));
             let change =
                 KeyChange { key: key.clone(), condition, operation: KeyOperation::Put { value, ttl } };
-            let (controller, problem, on_done) = (controller.clone(), problem.clone(), on_done.clone());
-            let overwrite = overwrite.setter();
-            spawn_local(async move {
-                match apply(&controller, change).await {
-                    Ok(()) => on_done.emit(Some(key)),
-                    Err(Refusal::Conflict(_)) if is_new => problem.set(Some(EXISTS.to_owned())),
-                    Err(Refusal::Conflict(current)) => {
-                        overwrite.set(Some(current.map_or(Condition::Absent, Condition::Version)));
-                        problem.set(Some(CHANGED.to_owned()));
-                    }
-                    Err(Refusal::Other(reason)) => problem.set(Some(reason)),
+            let (problem, on_done, overwrite) = (problem.clone(), on_done.clone(), overwrite.setter());
+            controller.spawn(async move |controller| match apply(&controller, change).await {
+                Ok(()) => on_done.emit(Some(key)),
+                Err(Refusal::Conflict(_)) if is_new => problem.set(Some(EXISTS.to_owned())),
+                Err(Refusal::Conflict(current)) => {
+                    overwrite.set(Some(current.map_or(Condition::Absent, Condition::Version)));
+                    problem.set(Some(CHANGED.to_owned()));
                 }
+                Err(Refusal::Other(reason)) => problem.set(Some(reason)),
             });
         }
     };
@@ -151,7 +145,7 @@ pub fn Form(props: &Props) -> Html {
                 }
             </p>
             if let Some(problem) = &*problem {
-                <p class="warning" role="alert">{ problem }</p>
+                { warning(problem) }
             }
         </form>
     }

@@ -5,7 +5,7 @@ mod form;
 mod tree;
 mod watch;
 
-use super::controller::Controller;
+use super::controller::use_controller;
 use super::format::{self, count};
 use super::link;
 use super::top::use_typed;
@@ -34,7 +34,7 @@ pub fn Keys(props: &Props) -> Html {
 
 #[component]
 fn Store(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let ((search, on_search), selected) = (use_typed(), use_state(key_of_address));
     use_effect_with(((*selected).clone(), props.is_open), move |(key, is_open)| {
         if *is_open {

@@ -10,7 +10,6 @@ use node::wire::invitation::Permission;
 use std::rc::Rc;
 use wasm_bindgen::JsCast as _;
 use web_sys::{ClipboardEvent, HtmlInputElement};
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -69,15 +68,12 @@ impl Grid {
         let cell: HtmlInputElement = event.target_dyn_into()?;
         let (row, column) = self.position(&cell)?;
         let fields = TextFields::from([(self.columns[column].clone(), cell.value().trim().to_owned())]);
-        let is_mine = |id: &DocumentId| {
-            self.model
-                .documents
-                .get(id)
-                .is_some_and(|copy| may_change(&self.model, copy, place::permission()))
-        };
-        let copies = self.model.copies_of(&self.rows[row]).into_iter().filter(is_mine);
-        let (controller, texts) = (self.controller.clone(), copies.map(|id| (id, fields.clone())).collect());
-        spawn_local(async move {
+        let (model, permission) = (&self.model, place::permission());
+        let is_mine =
+            |id: &DocumentId| model.documents.get(id).is_some_and(|copy| may_change(model, copy, permission));
+        let copies = model.copies_of(&self.rows[row]).into_iter().filter(is_mine);
+        let texts = copies.map(|id| (id, fields.clone())).collect();
+        self.controller.spawn(async move |controller| {
             if let Err(reason) = controller.describe(texts).await {
                 cell.set_value(&cell.get_attribute("data-saved").unwrap_or_default());
                 controller.report(reason);
@@ -115,8 +111,7 @@ impl Grid {
                     .to_owned(),
             );
         }
-        let controller = self.controller.clone();
-        spawn_local(async move { controller.set_fields(texts).await });
+        self.controller.spawn(async move |controller| controller.set_fields(texts).await);
         Some(())
     }
 }

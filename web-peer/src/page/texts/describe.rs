@@ -1,28 +1,22 @@
 //! The form that sets metadata fields of texts, such as author or year.
 
-use super::super::controller::Controller;
+use super::super::controller::use_controller;
 use super::super::fields::fields_of;
 use super::super::format::plural;
-use super::super::model::Model;
+use super::super::markup::{value_of, warning};
+use super::super::model::ModelProps;
 use super::super::ticks::Ticks;
 use base::ids::DocumentId;
 use node::state_machine::{Document, TextFields};
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use web_sys::HtmlInputElement;
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// Suggested field names.
 const USUAL: [&str; 3] = ["author", "group", "year"];
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Describe(props: &Props) -> Html {
+pub fn Describe(props: &ModelProps) -> Html {
     let was_opened = use_state_eq(|| false);
     let form = was_opened.then(|| html! { <Form model={props.model.clone()} /> });
     html! {
@@ -35,8 +29,8 @@ pub fn Describe(props: &Props) -> Html {
 }
 
 #[component]
-fn Form(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+fn Form(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let (name, value) = (use_state(String::new), use_state(String::new));
     let ticked = use_state(BTreeSet::<DocumentId>::new);
     let outcome = use_state(|| None::<Result<String, String>>);
@@ -63,9 +57,8 @@ fn Form(props: &Props) -> Html {
                 "" => format!("Removed {} from {about}.", name.trim()),
                 value => format!("Set {} to {value} for {about}.", name.trim()),
             };
-            let (controller, ticked, value, outcome) =
-                (controller.clone(), ticked.clone(), value.clone(), outcome.clone());
-            spawn_local(async move {
+            let (ticked, value, outcome) = (ticked.clone(), value.clone(), outcome.clone());
+            controller.spawn(async move |controller| {
                 let done = controller.describe(copies).await;
                 if done.is_ok() {
                     ticked.set(BTreeSet::new());
@@ -77,7 +70,7 @@ fn Form(props: &Props) -> Html {
     };
     let write = |into: &UseStateHandle<String>| {
         let into = into.clone();
-        move |event: InputEvent| into.set(event.target_unchecked_into::<HtmlInputElement>().value())
+        move |event: InputEvent| into.set(value_of(&event))
     };
     html! {
         <form onsubmit={submit}>
@@ -106,7 +99,7 @@ fn Form(props: &Props) -> Html {
             { match &*outcome {
                 None => Html::default(),
                 Some(Ok(saved)) => html! { <p role="status">{ saved.clone() }</p> },
-                Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason.clone() }</p> },
+                Some(Err(reason)) => warning(reason),
             } }
         </form>
     }

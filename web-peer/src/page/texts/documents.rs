@@ -1,10 +1,10 @@
 //! The table of stored texts. Their fields are cells that people type or paste into, as in a spreadsheet.
 
-use super::super::controller::Controller;
+use super::super::controller::use_controller;
 use super::super::deletion::Deleting;
 use super::super::folder::use_folder;
 use super::super::format::{bytes, count, plural};
-use super::super::model::Model;
+use super::super::model::{Model, ModelProps};
 use super::super::rules::use_mode;
 use super::super::top::use_typed;
 use super::super::{place, text};
@@ -25,14 +25,9 @@ const ENDING_CHARS: usize = 9;
 /// The columns of texts that have no fields yet.
 const USUAL: [&str; 2] = ["author", "year"];
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 #[component]
-pub fn Documents(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+pub fn Documents(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let (model, (wanted, on_search)) = (&props.model, use_typed());
     let (folder, is_long, permission) = (use_folder(), model.documents.len() > ROWS_MAX, place::permission());
     let wanted = if is_long { wanted.to_lowercase() } else { String::new() };
@@ -112,7 +107,7 @@ struct RowProps {
 
 #[component]
 fn Row(props: &RowProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let RowProps { document, words, notes, columns, fields, may_change, is_own, copies } = props;
     let copies = copies.clone();
     let (id, mode, folder, is_open) = (document.id, use_mode(), use_folder(), use_state(|| false));
@@ -128,10 +123,7 @@ fn Row(props: &RowProps) -> Html {
             false => html! { <td><bdi>{ value }</bdi></td> },
         }
     };
-    let again = {
-        let controller = controller.clone();
-        move |_: MouseEvent| controller.count_again(id, *mode)
-    };
+    let again = controller.on_click(move |controller| controller.count_again(id, *mode));
     let (open, toggle) = (*is_open, move |_: MouseEvent| is_open.set(!*is_open));
     let span = (columns.len() + 1).to_string();
     html! {

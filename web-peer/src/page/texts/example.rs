@@ -2,7 +2,7 @@
 //! loaded on request.
 
 use super::super::ask::Question;
-use super::super::controller::Controller;
+use super::super::controller::{Controller, use_controller};
 use super::super::place::RoomAddress;
 use super::super::reading::InputFile;
 use super::super::rules::use_mode;
@@ -10,19 +10,18 @@ use crate::example::{ExampleText, parse};
 use node::state_machine::TextFields;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::JsFuture;
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 #[component]
 pub fn Example() -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let (mode, is_opening) = (use_mode(), use_state(|| false));
     let offer = |id: &'static str, title: &'static str, teaser: Html, question: Option<Question>| {
         let (controller, mode, opening) = (controller.clone(), *mode, is_opening.clone());
         let open = move |_: MouseEvent| {
-            let (controller, opening, question) = (controller.clone(), opening.clone(), question.clone());
+            let (opening, question) = (opening.clone(), question.clone());
             opening.set(true);
-            spawn_local(async move {
+            controller.spawn(async move |controller| {
                 match load().await {
                     Ok(example) => controller.open_example(&example, question, mode).await,
                     Err(_) => controller

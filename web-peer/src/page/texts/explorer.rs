@@ -3,13 +3,13 @@
 use super::super::ask::Ask;
 use super::super::delay::Later;
 use super::super::format::plural;
+use super::super::model::ModelProps;
 use super::super::{place, text};
-use super::{Props, documents, intake, names};
-use crate::bridge::Connection;
+use super::{documents, intake, names};
 use yew::prelude::*;
 
 #[component]
-pub fn Explorer(props: &Props) -> Html {
+pub fn Explorer(props: &ModelProps) -> Html {
     let (model, is_listed) = (&props.model, use_state(|| false));
     let listed = use_memo(model.documents.clone(), |_| model.listed().len());
     let texts = plural(*listed as u64, "text", "texts");
@@ -38,7 +38,7 @@ pub fn Explorer(props: &Props) -> Html {
                     <button class="skip" onclick={|_| _ = place::focus("to-texts")}>{ "Skip back to the header" }</button>
                     <names::Suggestion model={model.clone()} />
                 }
-                <Later><Ask model={model.clone()} connected={model.connection == Some(Connection::Connected)} /></Later>
+                <Later><Ask model={model.clone()} /></Later>
             </div>
         </div>
     }

@@ -1,10 +1,11 @@
 //! The controls that add texts, and the progress of uploads.
 
-use super::super::controller::Controller;
-use super::super::dropped::brought;
-use super::super::encoding::EncodingQuestion;
+use super::super::controller::use_controller;
+use super::super::dropped::files_of;
+use super::super::encoding::encoding_question;
 use super::super::format::{bytes, count, percent};
-use super::super::model::{Model, Upload};
+use super::super::markup::{progress_bar, value_in, value_of};
+use super::super::model::{Model, ModelProps, Upload};
 use super::super::reading::InputFile;
 use super::super::rules::use_mode;
 use std::cell::RefCell;
@@ -27,7 +28,7 @@ pub struct Props {
 
 #[component]
 pub fn Intake(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let (mode, pasting, area) =
         (use_mode(), use_state(|| DRAFT.with_borrow(Option::is_some)), use_node_ref());
     use_effect_with((*pasting, area.clone()), |(_, area)| match area.cast::<HtmlTextAreaElement>() {
@@ -41,9 +42,7 @@ pub fn Intake(props: &Props) -> Html {
         let (controller, mode) = (controller.clone(), mode.clone());
         move |event: Event| {
             let input = event.target_unchecked_into::<HtmlInputElement>();
-            let files = input.files();
-            let files = files.iter().flat_map(|files| (0..files.length()).filter_map(|at| files.get(at)));
-            controller.count(files.map(brought).collect(), *mode);
+            controller.count(files_of(input.files()), *mode);
             // The same file can be chosen again.
             input.set_value("");
         }
@@ -52,7 +51,7 @@ pub fn Intake(props: &Props) -> Html {
         let (pasting, area) = (pasting.clone(), area.clone());
         move |event: SubmitEvent| {
             event.prevent_default();
-            let text = area.cast::<HtmlTextAreaElement>().map(|area| area.value()).unwrap_or_default();
+            let text = value_in(&area);
             if !text.trim().is_empty() {
                 DRAFT.set(None);
                 pasting.set(false);
@@ -75,7 +74,7 @@ pub fn Intake(props: &Props) -> Html {
             if is_pasting {
                 <form class="paste" onsubmit={on_paste}>
                     <textarea id="pasted" ref={area} rows="6" required=true autocomplete="off" aria-label="Your text"
-                        oninput={|event: InputEvent| DRAFT.set(Some(event.target_unchecked_into::<HtmlTextAreaElement>().value()))} />
+                        oninput={|event: InputEvent| DRAFT.set(Some(value_of(&event)))} />
                     <button type="submit">{ "Add and count" }</button>
                 </form>
             }
@@ -90,48 +89,31 @@ fn name_of(text: &str) -> String {
     if name.is_empty() { "pasted text".to_owned() } else { name + " …" }
 }
 
-#[derive(PartialEq, Properties)]
-pub struct UploadsProps {
-    pub model: UseReducerHandle<Model>,
-}
-
 /// Floats above the view, so that nothing moves while files arrive.
 #[component]
-pub fn Uploads(props: &UploadsProps) -> Html {
+pub fn Uploads(props: &ModelProps) -> Html {
     let Model { uploads, questions, files_done: done, files_added: all, .. } = &*props.model;
+    let (controller, [done, all]) = (use_controller(), [*done as u64, *all as u64]);
     html! {
         <div class="uploads">
-            if *all > 1 {
-                <div class="progress">
-                    <label for="files-progress">{ format!("Adding file {} of {}", count(*done as u64 + 1), count(*all as u64)) }</label>
-                    <progress id="files-progress" max={all.to_string()} value={done.to_string()} />
-                </div>
+            if all > 1 {
+                { progress_bar("files-progress", format!("Adding file {} of {}", count(done + 1), count(all)).into(), Some([done, all])) }
             }
             { for uploads.iter().take(1).map(upload) }
-            { for questions.iter().map(|question| html! { <EncodingQuestion key={question.key} question={question.clone()} /> }) }
+            { for questions.iter().map(|question| encoding_question(&controller, question)) }
         </div>
     }
 }
 
 fn upload(upload: &Upload) -> Html {
-    let Some(progress) = upload.progress else {
-        return html! {
-            <div class="progress">
-                <label for="upload-progress"><span>{ "Reading " }<bdi>{ &upload.name }</bdi></span></label>
-                <progress id="upload-progress" />
-            </div>
-        };
+    let share = upload.progress.map(|progress| [progress.bytes_stored, progress.bytes]);
+    let label = html! {
+        if let Some([done, all]) = share {
+            <span>{ "Storing " }<bdi>{ &upload.name }</bdi>{ format!(": {} of {}", bytes(done), bytes(all)) }</span>
+            <span>{ percent(done, all) }</span>
+        } else {
+            <span>{ "Reading " }<bdi>{ &upload.name }</bdi></span>
+        }
     };
-    html! {
-        <div class="progress">
-            <label for="upload-progress">
-                <span>
-                    { "Storing " }<bdi>{ &upload.name }</bdi>
-                    { format!(": {} of {}", bytes(progress.bytes_stored), bytes(progress.bytes)) }
-                </span>
-                <span>{ percent(progress.bytes_stored, progress.bytes) }</span>
-            </label>
-            <progress id="upload-progress" max={progress.bytes.max(1).to_string()} value={progress.bytes_stored.to_string()} />
-        </div>
-    }
+    progress_bar("upload-progress", label, share)
 }

@@ -1,11 +1,13 @@
 //! Shows the progress of running jobs and the results of finished ones.
 
-use super::super::controller::Controller;
+use super::super::controller::{Controller, use_controller};
 use super::super::format::{bytes, percent, plural, sentence, time_left};
+use super::super::markup::progress_bar;
 use super::super::model::Model;
 use super::super::{place, text};
 use super::result::ResultView;
 use base::ids::JobId;
+use node::api::Request;
 use node::state_machine::{Job, JobState};
 use node::wire::peer::{JobProgress, WorkerProgress};
 use std::collections::BTreeSet;
@@ -25,7 +27,7 @@ pub struct Props {
 
 #[component]
 pub fn Jobs(props: &Props) -> Html {
-    let model = &props.model;
+    let (model, controller) = (&props.model, use_controller());
     let shown = model.shown_job();
     // A question shows its own job. List it here only while it can be cancelled.
     let is_other = |job: &&Rc<Job>| {
@@ -54,9 +56,7 @@ pub fn Jobs(props: &Props) -> Html {
                 <details id="other-counts">
                     <summary>{ plural(others.len() as u64, "other count", "other counts") }</summary>
                     <ul class="list">
-                        { for others.iter().take(LISTED_MAX).map(|job| html! {
-                            <JobLine key={job.id.to_string()} model={model.clone()} job={job.clone()} />
-                        }) }
+                        { for others.iter().take(LISTED_MAX).map(|job| job_line(&controller, model, job)) }
                     </ul>
                 </details>
             }
@@ -68,16 +68,14 @@ pub fn Jobs(props: &Props) -> Html {
 struct JobProps {
     model: UseReducerHandle<Model>,
     job: Rc<Job>,
-    #[prop_or_default]
     on_word: Callback<String>,
     /// Appears next to the title.
-    #[prop_or_default]
     children: Html,
 }
 
 #[component]
 fn JobCard(props: &JobProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+    let controller = use_controller();
     let JobProps { model, job, on_word, children } = props;
     let progress = model.progress.get(&job.id);
     let id: JobId = job.id;
@@ -106,12 +104,12 @@ fn JobCard(props: &JobProps) -> Html {
                 <h2 id="job-title" class="asked">{ title.clone() }</h2>
                 { children.clone() }
                 if running && !place::only_watches() {
-                    <button class="link" onclick={move |_: MouseEvent| controller.cancel(id)}>{ "Cancel" }</button>
+                    <button class="link" onclick={move |_: MouseEvent| controller.send(Request::CancelJob { job: id })}>{ "Cancel" }</button>
                 }
             </div>
             <p class="quiet" id="job-state">{ sentence(format!("{} · {counted}{}", text::capitalised(&state_text), by.unwrap_or_default())) }</p>
             if let (true, Some(progress)) = (running, progress) {
-                <Progress model={model.clone()} progress={progress.clone()} />
+                { progress_bars(model, progress) }
             }
             if let JobState::Done(result) = &job.state {
                 <ResultView key={id.to_string()} job={job.clone()} result={Rc::new((**result).clone())} texts={model.texts_of(job)} name={title} {on_word} />
@@ -120,19 +118,11 @@ fn JobCard(props: &JobProps) -> Html {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct ProgressProps {
-    model: UseReducerHandle<Model>,
-    progress: Rc<JobProgress>,
-}
-
 /// A bar for the job and a bar for each worker.
-#[component]
-fn Progress(props: &ProgressProps) -> Html {
-    let progress = &props.progress;
+fn progress_bars(model: &Model, progress: &JobProgress) -> Html {
     let tasks = plural(u64::from(progress.tasks), "task", "tasks");
     let share = |worker: &WorkerProgress| {
-        let name = props.model.name_of(worker.node);
+        let name = model.name_of(worker.node);
         let id = format!("worker-{}", worker.node);
         let running = match worker.running {
             0 => "idle".to_owned(),
@@ -154,15 +144,12 @@ fn Progress(props: &ProgressProps) -> Html {
         }
         _ => String::new(),
     };
+    let (done, all) = (progress.bytes_done, progress.bytes);
+    let label = format!("{} of {tasks}, {} of {}", progress.tasks_done, bytes(done), bytes(all));
+    let label = html! { <>{ label }<span>{ format!("{speed}{}", percent(done, all)) }</span></> };
     html! {
         <>
-            <div class="progress">
-                <label for="job-progress">
-                    { format!("{} of {tasks}, {} of {}", progress.tasks_done, bytes(progress.bytes_done), bytes(progress.bytes)) }
-                    <span>{ format!("{speed}{}", percent(progress.bytes_done, progress.bytes)) }</span>
-                </label>
-                <progress id="job-progress" max={progress.bytes.max(1).to_string()} value={progress.bytes_done.to_string()} />
-            </div>
+            { progress_bar("job-progress", label, Some([done, all])) }
             { for progress.workers.iter().map(share) }
             if progress.reassigned > 0 {
                 <p class="quiet">
@@ -173,14 +160,11 @@ fn Progress(props: &ProgressProps) -> Html {
     }
 }
 
-#[component]
-fn JobLine(props: &JobProps) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let JobProps { model, job, .. } = props;
+fn job_line(controller: &Controller, model: &Model, job: &Job) -> Html {
     let id = job.id;
     html! {
-        <li>
-            <button class="link" onclick={move |_: MouseEvent| controller.select(id)}>{ model.title_of(job) }</button>
+        <li key={id.to_string()}>
+            <button class="link" onclick={controller.on_click(move |it| it.select(id))}>{ model.title_of(job) }</button>
             <span class="quiet">{ text::job_state(job, model.progress.get(&id).map(Rc::as_ref)) }</span>
         </li>
     }

@@ -14,17 +14,17 @@ pub use explorer::Explorer;
 pub use job::Jobs;
 
 use super::ask::use_question_in_address;
-use super::controller::Controller;
+use super::controller::{Controller, use_controller};
 use super::delay::{Later, use_lasting};
 use super::dropped::{self, Dropped};
 use super::folder::Folder;
 use super::lazy::{Lazy, Part, use_preload};
-use super::model::Model;
+use super::model::{Model, ModelProps};
 use super::navigation::{View, ViewLink};
 use super::rules::{Rules, use_mode};
 use super::{place, text};
 use web_sys::DragEvent;
-use yew::platform::spawn_local;
+use words::Mode;
 use yew::prelude::*;
 
 /// A room with texts usually loads in less time, and then does not appear empty, unless the shell has shown it so already.
@@ -33,15 +33,10 @@ const LOADING_MS: u32 = 600;
 /// After this time, the page says that the room may not be as empty as it looks.
 const JOINING_MS: u32 = 3000;
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 /// Files can be dropped anywhere in it, even before the tab has joined.
 #[component]
-pub fn Texts(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+pub fn Texts(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
     use_question_in_address(model.asked.clone());
     use_preload(&[Part::Texts], !model.uploads.is_empty());
@@ -50,12 +45,7 @@ pub fn Texts(props: &Props) -> Html {
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
         let (controller, mode) = (controller.clone(), *mode);
-        move |()| {
-            dropped::take_from_shell(move |dropped| {
-                let controller = controller.clone();
-                spawn_local(async move { controller.count(dropped.into_files().await, mode) });
-            });
-        }
+        move |()| dropped::take_from_shell(move |dropped| count(&controller, dropped, mode))
     });
     let hover = |over: bool| {
         let hovered = hovered.clone();
@@ -74,8 +64,7 @@ pub fn Texts(props: &Props) -> Html {
         let leave = hover(false);
         move |event: DragEvent| {
             let Some(dragged) = event.data_transfer().filter(|_| leave(event)) else { return };
-            let (controller, mode, dropped) = (controller.clone(), *mode, Dropped::of(&dragged));
-            spawn_local(async move { controller.count(dropped.into_files().await, mode) });
+            count(&controller, Dropped::of(&dragged), *mode);
         }
     };
     let (over, leave) = (hover(true), hover(false));
@@ -93,6 +82,10 @@ pub fn Texts(props: &Props) -> Html {
             <intake::Uploads model={model.clone()} />
         </div>
     }
+}
+
+fn count(controller: &Controller, dropped: Dropped, mode: Mode) {
+    controller.spawn(async move |controller| controller.count(dropped.into_files().await, mode));
 }
 
 fn welcome(model: &UseReducerHandle<Model>, is_joining: bool) -> Html {

@@ -1,10 +1,9 @@
 //! Suggests fields from the names of files, such as author and year from `Birch 1901.txt`.
 
-use super::super::controller::Controller;
-use super::super::model::Model;
+use super::super::controller::use_controller;
+use super::super::model::ModelProps;
 use node::state_machine::TextFields;
 use std::collections::BTreeSet;
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// What one name says: author, year and group (its folder).
@@ -49,15 +48,10 @@ fn suggest(names: &[&str]) -> Vec<TextFields> {
     parts.iter().map(fields).collect()
 }
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-}
-
 /// Appears while texts without fields have telling names.
 #[component]
-pub fn Suggestion(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
+pub fn Suggestion(props: &ModelProps) -> Html {
+    let controller = use_controller();
     let (model, is_dismissed) = (&props.model, use_state(|| false));
     let is_bare = |id| model.fields.get(id).is_none_or(TextFields::is_empty);
     let bare: Vec<_> = model.documents.values().filter(|text| is_bare(&text.id)).cloned().collect();
@@ -76,11 +70,8 @@ pub fn Suggestion(props: &Props) -> Html {
     let accept = {
         let suggested = suggested.clone();
         move |_: MouseEvent| {
-            let (controller, texts) = (
-                controller.clone(),
-                suggested.iter().map(|(text, fields)| (text.id, fields.clone())).collect(),
-            );
-            spawn_local(async move { controller.set_fields(texts).await });
+            let texts = suggested.iter().map(|(text, fields)| (text.id, fields.clone())).collect();
+            controller.spawn(async move |controller| controller.set_fields(texts).await);
         }
     };
     html! {

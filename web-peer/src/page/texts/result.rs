@@ -1,13 +1,14 @@
 //! The result of a count.
 
-use super::super::chart::{Bar, BarTable, Row, RowsPicture};
+use super::super::chart::{Bar, Row, RowsPicture, bar_table};
 use super::super::cloud::Cloud;
-use super::super::controller::Controller;
+use super::super::controller::use_controller;
 use super::super::delay::Later;
-use super::super::folder::use_folder;
+use super::super::folder::{Folder, use_folder};
 use super::super::format::{bytes, count, percent, plural, seconds};
-use super::super::hiding::{Hidden, Hiding, use_hidden};
-use super::super::top::{SHOWN, Top, WordRequest, use_top, use_typed};
+use super::super::hiding::{Hidden, use_hidden};
+use super::super::markup::{filters, headings, numbers, warning};
+use super::super::top::{SHOWN, Top, use_top, use_typed};
 use super::super::{place, text};
 use crate::files::TextsOfJob;
 use base::ids::JobId;
@@ -35,13 +36,12 @@ pub struct Props {
 
 #[component]
 pub fn ResultView(props: &Props) -> Html {
-    let controller = use_context::<Controller>().expect("the page provides its controller");
-    let summary = &props.result.summary;
+    let controller = use_controller();
+    let (summary, folder) = (&props.result.summary, use_folder());
     let download = |form: Format, id: &'static str, label: &'static str| {
-        let (controller, name, job) = (controller.clone(), props.name.clone(), props.job.clone());
-        let texts = props.texts.clone();
+        let (name, job, texts) = (props.name.clone(), props.job.clone(), props.texts.clone());
         let on_click =
-            move |_: MouseEvent| controller.download(form, name.clone(), job.clone(), texts.clone());
+            controller.on_click(move |it| it.download(form, name.clone(), job.clone(), texts.clone()));
         html! { <button {id} class="link" onclick={on_click}>{ label }</button> }
     };
     let entries = if props.job.kind.sequence().is_some() { "Phrases" } else { "Words" };
@@ -83,17 +83,17 @@ pub fn ResultView(props: &Props) -> Html {
             if !props.result.documents.is_empty() {
                 <details id="per-document">
                     <summary>{ "Totals by text" }</summary>
-                    <Later><Documents {entries} texts={props.texts.clone()} totals={props.result.documents.clone()} /></Later>
+                    <Later>{ by_text(entries, &props.texts, &props.result.documents, &folder) }</Later>
                 </details>
             }
             <details>
                 <summary>{ format!("Counted by {} in {}", plural(props.result.workers.len() as u64, "member", "members"), seconds(props.result.micros)) }</summary>
-                <Later><Workers result={props.result.clone()} /></Later>
+                <Later>{ workers(&props.result) }</Later>
             </details>
             if !is_hidden {
                 <details>
                     <summary>{ "Words by first letter" }</summary>
-                    <Later><BarTable title="Words by first letter" bars={letters} /></Later>
+                    <Later>{ bar_table("Words by first letter", &letters, None) }</Later>
                 </details>
             }
         </div>
@@ -119,11 +119,10 @@ struct TableProps {
 fn MostFrequent(props: &TableProps) -> Html {
     let (hidden, (prefix, on_input), limit) = (use_hidden(), use_typed(), use_state(|| CLOUD));
     let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
-    let top =
-        use_top(props.job, &props.result, WordRequest { prefix: &prefix, hidden: &hidden, limit: *limit });
+    let top = use_top(props.job, &props.result, &prefix, &hidden, *limit);
     let words = match top {
         None => html! { <p class="quiet">{ "Searching …" }</p> },
-        Some(Err(reason)) => html! { <p class="warning" role="alert">{ reason }</p> },
+        Some(Err(reason)) => warning(&reason),
         Some(Ok(Top { bars, .. })) if bars.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
         Some(Ok(Top { bars, has_more })) => {
             let is_short = *limit == CLOUD;
@@ -132,7 +131,7 @@ fn MostFrequent(props: &TableProps) -> Html {
             html! {
                 <div class="charts">
                     <div>
-                        <BarTable title="Most frequent" bars={listed.clone()} on_word={props.on_word.clone()} />
+                        { bar_table("Most frequent", &listed, Some(&props.on_word)) }
                         <p class="saves">
                             if has_more {
                                 <button class="link" onclick={move |_: MouseEvent| limit.set(*limit * 5)}>{ "More words" }</button>
@@ -147,60 +146,40 @@ fn MostFrequent(props: &TableProps) -> Html {
     };
     html! {
         <div id="most-frequent">
-            <div class="filters">
-                <input id="find" type="search" placeholder="Starting with" aria-label="Words starting with" autocomplete="off" spellcheck="false" oninput={on_input} />
-                <Hiding />
-            </div>
+            { filters("find", "Words starting with", on_input) }
             <div class="awaited">{ words }</div>
         </div>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct DocumentsProps {
-    /// "Words" or "Phrases".
-    entries: &'static str,
-    texts: TextsOfJob,
-    totals: Vec<Totals>,
-}
-
-/// Shows each text's totals.
-#[component]
-fn Documents(props: &DocumentsProps) -> Html {
-    let folder = use_folder();
-    let more = props.totals.len().saturating_sub(DOCUMENTS_SHOWN);
-    let TextsOfJob { names, characters, .. } = &props.texts;
+/// Shows each text's totals. `entries` is "Words" or "Phrases".
+fn by_text(entries: &str, texts: &TextsOfJob, totals: &[Totals], folder: &Folder) -> Html {
+    let more = totals.len().saturating_sub(DOCUMENTS_SHOWN);
+    let TextsOfJob { names, characters, .. } = texts;
     let has_characters = characters.iter().any(Option::is_some);
-    let documents = names.iter().zip(&props.totals).zip(characters).take(DOCUMENTS_SHOWN);
+    let documents = names.iter().zip(totals).zip(characters).take(DOCUMENTS_SHOWN);
     html! {
         <>
             <div class="scroll" tabindex="0" role="region" aria-label="Totals by text">
             <table>
                 <thead>
                     <tr>
-                        <th scope="col">{ "Text" }</th>
-                        <th scope="col" class="number">{ props.entries }</th>
-                        <th scope="col" class="number">{ "Different" }</th>
+                        { headings(&["Text"], &[entries, "Different"]) }
                         if has_characters {
-                            <th scope="col" class="number">{ "Characters" }</th>
-                            <th scope="col" class="number">{ "No spaces" }</th>
+                            { headings(&[], &["Characters", "No spaces"]) }
                         }
-                        <th scope="col" class="number">{ "Line breaks" }</th>
-                        <th scope="col" class="number">{ "Size" }</th>
+                        { headings(&[], &["Line breaks", "Size"]) }
                     </tr>
                 </thead>
                 <tbody>
                     { for documents.map(|((name, totals), characters)| html! {
                         <tr>
                             <th scope="row">{ folder.shorten(name) }</th>
-                            <td class="number">{ count(totals.total) }</td>
-                            <td class="number">{ count(totals.unique) }</td>
+                            { numbers(&[count(totals.total), count(totals.unique)]) }
                             if has_characters {
-                                <td class="number">{ characters.map(|of| count(of.with_spaces)).unwrap_or_default() }</td>
-                                <td class="number">{ characters.map(|of| count(of.without_spaces)).unwrap_or_default() }</td>
+                                { numbers(&characters.map(|of| [count(of.with_spaces), count(of.without_spaces)]).unwrap_or_default()) }
                             }
-                            <td class="number">{ count(totals.lines) }</td>
-                            <td class="number">{ bytes(totals.bytes) }</td>
+                            { numbers(&[count(totals.lines), bytes(totals.bytes)]) }
                         </tr>
                     }) }
                 </tbody>
@@ -213,34 +192,18 @@ fn Documents(props: &DocumentsProps) -> Html {
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct WorkersProps {
-    result: Rc<JobResult>,
-}
-
-#[component]
-fn Workers(props: &WorkersProps) -> Html {
-    let workers = &props.result.workers;
+fn workers(JobResult { workers, .. }: &JobResult) -> Html {
     let all = workers.iter().map(|worker| worker.bytes).sum();
     html! {
         <table id="workers">
-            <thead>
-                <tr>
-                    <th scope="col">{ "Member" }</th>
-                    <th scope="col" class="number">{ "Tasks" }</th>
-                    <th scope="col" class="number">{ "Text" }</th>
-                    <th scope="col" class="number">{ "Share" }</th>
-                </tr>
-            </thead>
+            <thead><tr>{ headings(&["Member"], &["Tasks", "Text", "Share"]) }</tr></thead>
             <tbody>
                 { for workers.iter().map(|worker| html! {
                     <tr data-kind={worker.kind.to_string()}>
                         <th scope="row">
                             { worker.name.clone() }<span class="quiet">{ format!(" {}", worker.kind) }</span>
                         </th>
-                        <td class="number">{ worker.tasks }</td>
-                        <td class="number">{ bytes(worker.bytes) }</td>
-                        <td class="number">{ percent(worker.bytes, all) }</td>
+                        { numbers(&[worker.tasks.to_string(), bytes(worker.bytes), percent(worker.bytes, all)]) }
                     </tr>
                 }) }
             </tbody>
