@@ -1,7 +1,7 @@
 //! The first view: the lessons, the rules to break, and a place to open recordings.
 
 use crate::model::{Model, scene_of};
-use crate::{App, Change, Ui};
+use crate::{App, Ui, send};
 use lab::lessons::LESSONS;
 use lab::rules::{RULES, Rule};
 use lab::simulated::Settings;
@@ -73,11 +73,7 @@ fn bug(rule: &Rule, link: &str) -> Html {
 }
 
 async fn open(files: Vec<File>, scope: Scope<App>) {
-    let report = |loading, error| {
-        scope.send_message(
-            Box::new(move |model: &mut Model| (model.loading, model.error) = (loading, error)) as Change
-        )
-    };
+    let report = |loading, error| send(&scope, |model| (model.loading, model.error) = (loading, error));
     let mut loaded = Vec::new();
     for file in files {
         match load(&file, |percent| report(Some(format!("Replaying {}: {percent}%", file.name())), None))
@@ -91,7 +87,7 @@ async fn open(files: Vec<File>, scope: Scope<App>) {
         report(None, Some("These recordings are from different clusters. Open them separately.".to_owned()));
     } else if !loaded.is_empty() {
         let trace = recordings::merge(&loaded);
-        scope.send_message(Box::new(|model: &mut Model| *model = Model::replay(trace)) as Change);
+        send(&scope, |model| *model = Model::replay(trace));
     }
 }
 

@@ -41,6 +41,11 @@ fn main() {
 
 type Change = Box<dyn FnOnce(&mut Model)>;
 
+/// Changes the model from outside an event handler.
+fn send(scope: &Scope<App>, change: impl FnOnce(&mut Model) + 'static) {
+    scope.send_message(Box::new(change) as Change);
+}
+
 struct App {
     model: Model,
     layout: Layout,
@@ -74,8 +79,8 @@ impl Component for App {
 
     fn create(context: &Context<App>) -> App {
         let scope = context.link().clone();
-        let open = || -> Change { Box::new(|model| *model = Model::open(&browser::fragment())) };
-        let on_navigation = Closure::<dyn Fn()>::new(move || scope.send_message(open()));
+        let open = |model: &mut Model| *model = Model::open(&browser::fragment());
+        let on_navigation = Closure::<dyn Fn()>::new(move || send(&scope, open));
         browser::window().set_onhashchange(Some(on_navigation.as_ref().unchecked_ref()));
         let mut model = Model::open(&browser::fragment());
         if let Some(micros) = browser::linked_moment() {
@@ -97,9 +102,8 @@ impl Component for App {
         // Answers from the relay must not postpone the playback.
         if position(&self.model) != before {
             let scope = context.link().clone();
-            let advance: Change = Box::new(Model::advance);
             let delay = self.model.player.as_ref().and_then(player::Player::delay);
-            self.timer = delay.map(|delay| Timeout::new(delay, move || scope.send_message(advance)));
+            self.timer = delay.map(|delay| Timeout::new(delay, move || send(&scope, Model::advance)));
         }
         self.wanted.replace(self.model.wanted());
         // A link with a mistake stays in the address until it is corrected.
@@ -152,7 +156,7 @@ impl Component for App {
         }
         if self.model.is_exporting {
             browser::save_svg("export", "raft.svg");
-            context.link().send_message(Box::new(|model: &mut Model| model.is_exporting = false) as Change);
+            send(context.link(), |model| model.is_exporting = false);
         }
     }
 }

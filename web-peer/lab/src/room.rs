@@ -2,7 +2,7 @@
 
 use crate::model::Model;
 use crate::player::{Branch, Player, Source};
-use crate::{App, Change, Layout, Ui, browser, qr, relay};
+use crate::{App, Layout, Ui, browser, qr, relay, send};
 use base::limits::VOTERS_MAX;
 use gloo_timers::future::TimeoutFuture;
 use std::cell::RefCell;
@@ -38,8 +38,7 @@ pub fn poll(scope: Scope<App>, wanted: Rc<RefCell<Option<String>>>) {
             let query = wanted.borrow().clone();
             if let Some(query) = query {
                 let report = relay::report(&query).await;
-                scope
-                    .send_message(Box::new(move |model: &mut Model| model.receive(&query, report)) as Change);
+                send(&scope, move |model| model.receive(&query, report));
             }
             TimeoutFuture::new(POLL_MILLIS).await;
         }
@@ -94,7 +93,7 @@ fn post(scope: &Scope<App>, path: &'static str, json: String) {
     let scope = scope.clone();
     spawn_local(async move {
         let error = relay::post(path, &json).await.err();
-        scope.send_message(Box::new(|model: &mut Model| model.error = error) as Change);
+        send(&scope, |model| model.error = error);
     });
 }
 

@@ -125,13 +125,8 @@ pub fn panel(ui: &Ui, player: &Player) -> Html {
     let Some(simulated) = player.branch().simulated() else { return Html::default() };
     let settings = ui.model.task.as_ref().map_or(simulated.settings, |task| *task.settings);
     let seed = ui.on(move |model, event: Event| {
-        match event
-            .target_unchecked_into::<HtmlInputElement>()
-            .value()
-            .parse()
-            .ok()
-            .filter(|seed| *seed <= SEED_MAX)
-        {
+        let typed = event.target_unchecked_into::<HtmlInputElement>().value();
+        match typed.parse().ok().filter(|seed| *seed <= SEED_MAX) {
             Some(seed) => model.task = Some(Task::new(Settings { seed: Some(seed), ..settings })),
             None => model.error = Some(format!("A seed is a whole number from 0 to {SEED_MAX}.")),
         }
