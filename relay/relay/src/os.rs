@@ -1,6 +1,7 @@
 //! Portable wrappers around system calls: randomness, time, durable files and socket options.
 
 use base::time::Time;
+use serde::de::DeserializeOwned;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -57,6 +58,14 @@ pub fn replace_file(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<()
         let _is_overwritten_later = fs::remove_file(&temporary);
     })?;
     sync_folder(directory)
+}
+
+/// Parses a JSON file. `None` if it does not exist.
+pub fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
+    match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        bytes => Ok(Some(serde_json::from_slice(&bytes?)?)),
+    }
 }
 
 /// Creates or truncates a file that only its owner can read.

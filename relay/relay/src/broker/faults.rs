@@ -141,24 +141,23 @@ impl Chaos {
         self.faults.lock().rooms.get(room).cloned().unwrap_or_default()
     }
 
-    pub fn fate(&self, room: &RoomName, from: NodeId, to: NodeId) -> Fate {
+    pub fn fate(&self, room: &RoomName, sender: NodeId, receiver: NodeId) -> Fate {
         let Faults { rooms, rng } = &mut *self.faults.lock();
+        let applies = |from: &Option<NodeId>, to: &Option<NodeId>| {
+            from.is_none_or(|from| from == sender) && to.is_none_or(|to| to == receiver)
+        };
         let mut delay = Duration::ZERO;
         for fault in rooms.get(room).into_iter().flatten() {
             match fault {
-                Fault::Partition { groups } if divides(groups, from, to) => return Fate::Lost,
-                Fault::Cut { from: sender, to: receiver } if applies_to(sender, receiver, from, to) => {
-                    return Fate::Lost;
-                }
-                Fault::Lose { percent, from: sender, to: receiver }
-                    if applies_to(sender, receiver, from, to) && rng.below(100) < u64::from(*percent) =>
+                Fault::Partition { groups } if divides(groups, sender, receiver) => return Fate::Lost,
+                Fault::Cut { from, to } if applies(from, to) => return Fate::Lost,
+                Fault::Lose { percent, from, to }
+                    if applies(from, to) && rng.below(100) < u64::from(*percent) =>
                 {
                     return Fate::Lost;
                 }
-                Fault::Slow { millis, from: sender, to: receiver }
-                    if applies_to(sender, receiver, from, to) =>
-                {
-                    delay += Duration::from_millis(u64::from(*millis));
+                Fault::Slow { millis, from, to } if applies(from, to) => {
+                    delay += Duration::from_millis(u64::from(*millis))
                 }
                 _ => {}
             }
@@ -189,10 +188,6 @@ impl Fault {
 fn divides(groups: &[BTreeSet<NodeId>], from: NodeId, to: NodeId) -> bool {
     let group_of = |node: NodeId| groups.iter().position(|group| group.contains(&node));
     matches!((group_of(from), group_of(to)), (Some(one), Some(other)) if one != other)
-}
-
-fn applies_to(sender: &Option<NodeId>, receiver: &Option<NodeId>, from: NodeId, to: NodeId) -> bool {
-    sender.is_none_or(|sender| sender == from) && receiver.is_none_or(|receiver| receiver == to)
 }
 
 #[cfg(test)]

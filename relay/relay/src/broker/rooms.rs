@@ -4,11 +4,11 @@
 //! `relays.json`, which has everything.
 
 use super::{Owner, Records, Stage};
+use crate::os;
 use base::ids::{ClusterId, RoomName};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -94,24 +94,20 @@ impl RoomRecords {
 
 fn replace<T: PartialEq + Serialize>(directory: &Path, name: &str, old: &mut T, new: T) -> io::Result<()> {
     if *old != new {
-        crate::os::replace_file(directory, name, &serde_json::to_vec_pretty(&new)?)?;
+        os::replace_file(directory, name, &serde_json::to_vec_pretty(&new)?)?;
         *old = new;
     }
     Ok(())
 }
 
 fn read<T: DeserializeOwned + Default>(path: PathBuf) -> Result<T, RoomRecordsError> {
-    let records = match fs::read(&path) {
-        Ok(bytes) => serde_json::from_slice(&bytes).map_err(io::Error::from),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
-        Err(error) => Err(error),
-    };
-    records.map_err(|source| RoomRecordsError { path, source })
+    os::read_json(&path).map(Option::unwrap_or_default).map_err(|source| RoomRecordsError { path, source })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     #[test]
     fn a_single_relay_writes_only_the_files_of_earlier_releases() {

@@ -29,7 +29,8 @@ pub fn is_local(ip: IpAddr) -> bool {
 
 /// This machine's addresses without temporary ones: each new certificate has to be accepted in browsers again.
 pub fn stable() -> Vec<IpAddr> {
-    let temporary = temporary();
+    // Only Linux has this file. Other systems do not say which ones are temporary.
+    let temporary = temporary_in(&std::fs::read_to_string("/proc/net/if_inet6").unwrap_or_default());
     // Link-local addresses change as containers start and stop, and are useless without an interface name.
     let is_link_local = |ip: &IpAddr| match ip {
         IpAddr::V4(ip) => ip.is_link_local(),
@@ -44,19 +45,8 @@ pub fn stable() -> Vec<IpAddr> {
 }
 
 /// Privacy addresses (RFC 8981), which change every day.
-#[cfg(target_os = "linux")]
-fn temporary() -> Vec<IpAddr> {
-    temporary_in(&std::fs::read_to_string("/proc/net/if_inet6").unwrap_or_default())
-}
-
-/// Other systems do not say which ones are temporary.
-#[cfg(not(target_os = "linux"))]
-fn temporary() -> Vec<IpAddr> {
-    Vec::new()
-}
-
+///
 /// Each line starts with an address. The fifth column has flags, whose lowest bit means temporary (if_addr.h).
-#[cfg(any(test, target_os = "linux"))]
 fn temporary_in(table: &str) -> Vec<IpAddr> {
     let temporary = |line: &str| {
         let mut columns = line.split_ascii_whitespace();

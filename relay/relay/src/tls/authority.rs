@@ -95,7 +95,7 @@ impl Authority {
         let former = fs::read(&path).ok();
         let kept = former.map_or(Ok(()), |pem| os::replace_file(&self.directory, FORMER_FILE_NAME, &pem));
         let saved = kept.and_then(|()| write(&self.directory, &self.pem));
-        saved.map_err(|error| TlsError::File { path, reason: error.to_string() })
+        saved.map_err(|error| TlsError::file(&path, error))
     }
 
     pub(super) fn pem(&self) -> &str {
@@ -139,7 +139,7 @@ impl Authority {
             return Ok(known);
         }
         let made = self.make(names)?;
-        let unusable = |error: io::Error| TlsError::File { path: path.clone(), reason: error.to_string() };
+        let unusable = |error: io::Error| TlsError::file(&path, error);
         os::replace_file(&self.directory, CERTIFICATE_FILE_NAME, made.as_bytes()).map_err(unusable)?;
         self.read(&path).ok_or_else(|| unusable(io::ErrorKind::InvalidData.into()))
     }

@@ -10,7 +10,6 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 use session::fragment::Fingerprint;
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -62,6 +61,12 @@ pub enum TlsError {
     RevokedSecret,
     #[error("the key that was received does not belong to this relay's authority")]
     OtherKey,
+}
+
+impl TlsError {
+    pub(super) fn file(path: &Path, reason: impl ToString) -> TlsError {
+        TlsError::File { path: path.to_owned(), reason: reason.to_string() }
+    }
 }
 
 pub struct Certificates {
@@ -160,11 +165,7 @@ impl Certificates {
 
 /// Formats a host for a certificate: IPv6 addresses have no brackets.
 fn plain(host: Host<String>) -> String {
-    match host {
-        Host::Domain(name) => name,
-        Host::Ipv4(ip) => ip.to_string(),
-        Host::Ipv6(ip) => ip.to_string(),
-    }
+    authority::address_of(&host).map_or_else(|| host.to_string(), |ip| ip.to_string())
 }
 
 impl Supplier {
@@ -213,17 +214,14 @@ impl Supplier {
             }
             Supplier::Acme(acme) => Ok(acme.saved()),
             Supplier::Files { certificate, key } => {
-                let unusable = |path: &Path, reason: &dyn fmt::Display| TlsError::File {
-                    path: path.to_owned(),
-                    reason: reason.to_string(),
-                };
                 let chain: Vec<CertificateDer<'static>> = CertificateDer::pem_file_iter(certificate)
                     .and_then(Iterator::collect)
-                    .map_err(|error| unusable(certificate, &error))?;
+                    .map_err(|error| TlsError::file(certificate, error))?;
                 if chain.is_empty() {
-                    return Err(unusable(certificate, &"it has no certificate in PEM"));
+                    return Err(TlsError::file(certificate, "it has no certificate in PEM"));
                 }
-                let private = PrivateKeyDer::from_pem_file(key).map_err(|error| unusable(key, &error))?;
+                let private =
+                    PrivateKeyDer::from_pem_file(key).map_err(|error| TlsError::file(key, error))?;
                 let pair = CertifiedKey::from_der(chain, private, &provider()).map_err(|source| {
                     TlsError::Pair { certificate: certificate.clone(), key: key.clone(), source }
                 })?;

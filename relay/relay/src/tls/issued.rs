@@ -4,7 +4,7 @@
 use super::authority::{Authority, fingerprint_of};
 use super::certificates::{Source, TlsError};
 use super::shared_authority::SharedAuthority;
-use super::{addresses, provider, trust};
+use super::{addresses, cause, provider, trust};
 use crate::os;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -109,8 +109,7 @@ impl Issued {
             return Ok(SharedAuthority::with_key(authority, &self.directory));
         }
         let path = self.directory.join(AUTHORITY_FILE_NAME);
-        let certificate = self.authority_certificate();
-        let certificate = certificate.map_err(|error| TlsError::File { path, reason: error.to_string() })?;
+        let certificate = self.authority_certificate().map_err(|error| TlsError::file(&path, error))?;
         Ok(SharedAuthority::without_key(certificate, &self.directory))
     }
 
@@ -134,7 +133,7 @@ impl Issued {
             let chain = vec![CertificateDer::from_pem_slice(&pem)?, self.authority_certificate()?.into()];
             Ok(CertifiedKey::from_der(chain, PrivateKeyDer::from_pem_slice(&pem)?, &provider())?)
         };
-        read().map(Arc::new).map_err(|error| TlsError::File { path: path.clone(), reason: error.to_string() })
+        read().map(Arc::new).map_err(|error| TlsError::file(&path, error))
     }
 
     /// The relay that issued the saved certificate, and the address in it.
@@ -200,8 +199,7 @@ impl Issued {
         if matches!(error.downcast_ref::<TlsError>(), Some(TlsError::RevokedSecret)) {
             return Err(TlsError::RevokedSecret);
         }
-        let cause = std::iter::successors(Some(&*error as &dyn Error), |error| (*error).source()).last();
-        Err(TlsError::NotIssued(cause.map(|cause| format!("{origin}: {cause}")).unwrap_or_default()))
+        Err(TlsError::NotIssued(format!("{origin}: {}", cause(&*error))))
     }
 
     async fn obtain_from(&self, origin: &str) -> Result<(), Box<dyn Error + Send + Sync>> {

@@ -28,6 +28,11 @@ fn provider() -> Arc<CryptoProvider> {
     ring::default_provider().into()
 }
 
+/// The root cause, which is the part that a user can act on.
+fn cause(error: &dyn std::error::Error) -> String {
+    error.source().map_or_else(|| error.to_string(), cause)
+}
+
 /// The ALPN protocol of an ACME challenge (RFC 8737). The authority offers no other with it.
 const ACME_TLS_ALPN: &[u8] = b"acme-tls/1";
 

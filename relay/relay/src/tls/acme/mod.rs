@@ -5,7 +5,7 @@ mod order;
 use super::certificates::TlsError;
 use super::{Resolver, provider};
 use crate::os;
-use order::{AcmeClient, OrderError};
+use order::{Http, OrderError};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -39,9 +39,11 @@ pub struct AcmeOptions {
     pub root: Option<PathBuf>,
 }
 
+/// Keeps the certificate for one name from one authority.
 pub struct Acme {
-    client: AcmeClient,
+    options: AcmeOptions,
     directory: PathBuf,
+    http: Http,
     /// Consecutive failures.
     failures: u32,
 }
@@ -49,8 +51,8 @@ pub struct Acme {
 impl Acme {
     /// The certificate and the ACME account are saved in `directory`.
     pub fn open(options: AcmeOptions, directory: &Path) -> Result<Acme, TlsError> {
-        let client = AcmeClient::new(options, directory)?;
-        Ok(Acme { client, directory: directory.to_owned(), failures: 0 })
+        let http = Http::new(options.root.as_deref())?;
+        Ok(Acme { options, directory: directory.to_owned(), http, failures: 0 })
     }
 
     /// The saved certificate, if it is for this name and from this authority.
@@ -62,7 +64,7 @@ impl Acme {
 
     /// The first line of the file. PEM allows text outside its blocks.
     fn title(&self) -> String {
-        let AcmeOptions { name, directory, .. } = self.client.options();
+        let AcmeOptions { name, directory, .. } = &self.options;
         format!("{name} by {directory}\n")
     }
 
@@ -71,9 +73,13 @@ impl Acme {
         if let Some(left) = time_left(resolver) {
             return left.min(CHECK_INTERVAL);
         }
-        let AcmeOptions { name, directory, .. } = self.client.options();
+        let AcmeOptions { name, directory, .. } = &self.options;
         tracing::info!(target: LOG, name, authority = directory, "asking for a certificate");
         let obtained = self.obtain(resolver).await;
+        // If the authority could not be reached, the next attempt resumes the order, also after a restart.
+        if !matches!(obtained, Err(OrderError::Unreachable(_))) {
+            self.forget_order();
+        }
         resolver.set_challenge(None);
         match obtained {
             Ok(()) => {
@@ -95,16 +101,7 @@ impl Acme {
     }
 
     async fn obtain(&self, resolver: &Resolver) -> Result<(), OrderError> {
-        let obtained = self.order(resolver).await;
-        // If the authority could not be reached, the next attempt resumes the order, also after a restart.
-        if !matches!(obtained, Err(OrderError::Unreachable(_))) {
-            self.client.forget_order();
-        }
-        obtained
-    }
-
-    async fn order(&self, resolver: &Resolver) -> Result<(), OrderError> {
-        let pem = self.client.order(resolver).await?;
+        let pem = self.order(resolver).await?;
         resolver.set_certificate(certified(&pem)?.into());
         self.save(&pem);
         // A new certificate that is already due would cause an endless loop of orders.

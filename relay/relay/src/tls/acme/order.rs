@@ -1,8 +1,8 @@
 //! Orders a certificate by ACME (RFC 8555), with the TLS-ALPN-01 challenge, which needs no second port.
 
 use super::super::certificates::TlsError;
-use super::super::{Resolver, provider};
-use super::AcmeOptions;
+use super::super::{Resolver, cause, provider};
+use super::{Acme, AcmeOptions};
 use crate::os;
 use axum::body::{self, Body};
 use axum::http::{Request, Response};
@@ -16,7 +16,7 @@ use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use rustls::pki_types::{PrivatePkcs8KeyDer, pem};
 use rustls::sign::CertifiedKey;
 use serde::{Deserialize, Serialize};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -69,13 +69,6 @@ impl From<Error> for OrderError {
     }
 }
 
-/// Orders certificates for one name from one authority.
-pub struct AcmeClient {
-    options: AcmeOptions,
-    directory: PathBuf,
-    http: Http,
-}
-
 #[derive(Serialize, Deserialize)]
 struct SavedAccount {
     directory: String,
@@ -93,18 +86,9 @@ struct SavedOrder {
     key: String,
 }
 
-impl AcmeClient {
-    pub fn new(options: AcmeOptions, directory: &Path) -> Result<AcmeClient, TlsError> {
-        let http = Http::new(options.root.as_deref())?;
-        Ok(AcmeClient { options, directory: directory.to_owned(), http })
-    }
-
-    pub fn options(&self) -> &AcmeOptions {
-        &self.options
-    }
-
+impl Acme {
     /// Returns the chain and key in PEM. Meanwhile, `resolver` serves the challenge certificate to the authority.
-    pub async fn order(&self, resolver: &Resolver) -> Result<String, OrderError> {
+    pub(super) async fn order(&self, resolver: &Resolver) -> Result<String, OrderError> {
         let (mut order, key) = self.begin().await?;
         if order.state().status == OrderStatus::Pending {
             self.prove(&mut order, resolver).await?;
@@ -155,8 +139,7 @@ impl AcmeClient {
 
     /// The order that a restart interrupted, if the authority still accepts it.
     async fn resume(&self, account: &Account) -> Result<Option<(Order, KeyPair)>, OrderError> {
-        let saved = fs::read(self.directory.join(ORDER_FILE_NAME)).ok();
-        let saved: Option<SavedOrder> = saved.and_then(|saved| serde_json::from_slice(&saved).ok());
+        let saved: Option<SavedOrder> = os::read_json(&self.directory.join(ORDER_FILE_NAME)).ok().flatten();
         let AcmeOptions { directory, name, .. } = &self.options;
         let Some(saved) = saved.filter(|saved| saved.directory == *directory && saved.name == *name) else {
             return Ok(None);
@@ -173,19 +156,15 @@ impl AcmeClient {
 
     fn save_order(&self, order: Order) -> Result<(Order, KeyPair), OrderError> {
         let key = KeyPair::generate()?;
-        let saved = SavedOrder {
-            directory: self.options.directory.clone(),
-            name: self.options.name.clone(),
-            url: order.url().to_owned(),
-            key: key.serialize_pem(),
-        };
+        let AcmeOptions { directory, name, .. } = self.options.clone();
+        let saved = SavedOrder { directory, name, url: order.url().to_owned(), key: key.serialize_pem() };
         let text = serde_json::to_vec(&saved).map_err(io::Error::from)?;
         os::replace_file(&self.directory, ORDER_FILE_NAME, &text)?;
         Ok((order, key))
     }
 
     /// Called once the certificate is saved, or the order has failed.
-    pub fn forget_order(&self) {
+    pub(super) fn forget_order(&self) {
         let _missing = fs::remove_file(self.directory.join(ORDER_FILE_NAME));
     }
 
@@ -194,8 +173,7 @@ impl AcmeClient {
     }
 
     fn saved_account(&self) -> Option<AccountCredentials> {
-        let saved: SavedAccount =
-            serde_json::from_slice(&fs::read(self.directory.join(ACCOUNT_FILE_NAME)).ok()?).ok()?;
+        let saved: SavedAccount = os::read_json(&self.directory.join(ACCOUNT_FILE_NAME)).ok()??;
         let is_wanted = saved.directory == self.options.directory && saved.email == self.options.email;
         is_wanted.then_some(saved.credentials)
     }
@@ -233,10 +211,8 @@ impl AcmeClient {
         while let Some(Ok(mut authorization)) = authorizations.next().await {
             let state = authorization.refresh().await.ok()?;
             if let Some(problem) = state.challenges.iter().find_map(|challenge| challenge.error.as_ref()) {
-                return Some(OrderError::NotFound {
-                    name: self.options.name.clone(),
-                    reason: reason(problem),
-                });
+                let name = self.options.name.clone();
+                return Some(OrderError::NotFound { name, reason: reason(problem) });
             }
         }
         None
@@ -254,28 +230,22 @@ fn reason(problem: &Problem) -> String {
     problem.detail.clone().unwrap_or_else(|| problem.to_string())
 }
 
-/// The root cause, which is the part that a user can act on.
-fn cause(error: &dyn std::error::Error) -> String {
-    error.source().map_or_else(|| error.to_string(), cause)
-}
-
 /// Adapts reqwest to the ACME library.
 #[derive(Clone)]
-struct Http(reqwest::Client);
+pub(super) struct Http(reqwest::Client);
 
 impl Http {
     /// `root`: certificates to trust instead of the system's.
-    fn new(root: Option<&Path>) -> Result<Http, TlsError> {
+    pub fn new(root: Option<&Path>) -> Result<Http, TlsError> {
         // Fails only if a provider is already installed.
         let _installed = rustls::crypto::ring::default_provider().install_default();
         let mut builder = reqwest::Client::builder().https_only(true).timeout(REQUEST_TIMEOUT);
         if let Some(path) = root {
-            let unusable = |reason: String| TlsError::File { path: path.to_owned(), reason };
-            let pem = fs::read(path).map_err(|error| unusable(error.to_string()))?;
-            let roots =
-                reqwest::Certificate::from_pem_bundle(&pem).map_err(|error| unusable(cause(&error)))?;
+            let pem = fs::read(path).map_err(|error| TlsError::file(path, error))?;
+            let roots = reqwest::Certificate::from_pem_bundle(&pem);
+            let roots = roots.map_err(|error| TlsError::file(path, cause(&error)))?;
             if roots.is_empty() {
-                return Err(unusable("it has no certificate in PEM".to_owned()));
+                return Err(TlsError::file(path, "it has no certificate in PEM"));
             }
             builder = builder.tls_certs_only(roots);
         }
