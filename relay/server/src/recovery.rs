@@ -19,24 +19,12 @@ pub struct Recovery {
     pub survivor: IdleNode,
     /// The other members of its cluster in the folder.
     others: Vec<IdleNode>,
-    relay: Option<RelayData>,
+    /// The relay's records, and the lock on their folder.
+    relay: Option<(RoomRecords, DataDirectory)>,
 }
 
 #[doc(hidden)] // The released name.
 pub type Remains = Recovery;
-
-#[derive(Debug)]
-struct RelayData {
-    records: RoomRecords,
-    _directory: DataDirectory,
-}
-
-impl RelayData {
-    fn open(path: &Path) -> Result<RelayData, RecoveryError> {
-        let directory = DataDirectory::open(path)?;
-        Ok(RelayData { records: RoomRecords::open(path)?, _directory: directory })
-    }
-}
 
 #[derive(Debug, thiserror::Error)]
 pub enum RecoveryError {
@@ -58,8 +46,9 @@ impl Recovery {
     /// Locks and reads the folder without changing it. Its relay or node must be stopped.
     pub fn open(data: &Path) -> Result<Recovery, RecoveryError> {
         let nothing = || IdleError::Nothing { path: data.to_owned() };
-        let relay = Some(data.join("relay")).filter(|relay| relay.is_dir());
-        let relay = relay.map(|relay| RelayData::open(&relay)).transpose()?;
+        let folder = data.join("relay");
+        let directory = folder.is_dir().then(|| DataDirectory::open(&folder)).transpose()?;
+        let relay = directory.is_some().then(|| RoomRecords::open(&folder)).transpose()?.zip(directory);
         if DataDirectory::has_log(data) {
             return Recovery { survivor: IdleNode::open(data)?, others: Vec::new(), relay }
                 .without_majority(data);
@@ -115,7 +104,7 @@ impl Recovery {
         let cluster = ClusterId::from_bytes(random_bytes());
         // The survivor is changed last, so that an interrupted recovery can be repeated.
         others.into_iter().try_for_each(IdleNode::step_back)?;
-        if let Some(RelayData { mut records, _directory }) = relay {
+        if let Some((mut records, _directory)) = relay {
             let all = records.all();
             let mut rooms: Vec<&RoomName> =
                 all.iter().filter(|(_, owner)| *owner == survivor.cluster).map(|(room, _)| room).collect();

@@ -7,7 +7,7 @@
 use super::format::{Manifest, Missing, RECORD_BYTES_MAX, Writer};
 use crate::driver::NodeHandle;
 use crate::long_work;
-use crate::service::ServiceResult;
+use crate::service::{ServiceResult, defect, request_error};
 use base::ids::{ClusterId, Hash};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream};
@@ -55,10 +55,9 @@ pub async fn collect(
     node: NodeHandle,
     allow_incomplete: bool,
 ) -> ServiceResult<Backup<impl Stream<Item = Bytes>>> {
-    let permit = PERMITS.try_acquire().map_err(|_| RequestError {
-        code: ErrorCode::Busy,
-        message: format!("{BACKUPS_MAX} backups are being taken here"),
-        hint: "wait for one of them, or ask another node".to_owned(),
+    let permit = PERMITS.try_acquire().map_err(|_| {
+        let message = format!("{BACKUPS_MAX} backups are being taken here");
+        request_error(ErrorCode::Busy, message, "wait for one of them, or ask another node")
     })?;
     let cluster = node.cluster().await?.cluster;
     let first = Snapshot::take(&node).await?;
@@ -67,10 +66,9 @@ pub async fn collect(
     let (out, mut pieces) = mpsc::channel(1);
     tokio::spawn(long_work::run_async(async move {
         let (writer, header) = Writer::new();
+        let collector = Collector { node, cluster, writer, taken: BTreeSet::new(), allow_incomplete, out };
         // The client may disconnect at any time.
-        let _gone = Collector { node, cluster, writer, taken: BTreeSet::new(), allow_incomplete, out }
-            .run(header, first)
-            .await;
+        let _gone = collector.run(header, first).await;
         drop(permit);
     }));
     Ok(Backup { bytes, pieces: stream::poll_fn(move |context| pieces.poll_recv(context)) })
@@ -108,14 +106,12 @@ impl Collector {
             tokio::time::sleep(RETRY_PAUSE).await;
             snapshot = match Snapshot::take(&self.node).await {
                 Ok(snapshot) => snapshot,
-                Err(error) => return self.end(format!("{error}; {}", error.hint)).await,
+                Err(error) => return self.end(&format!("{error}; {}", error.hint)).await,
             };
         }
-        self.end(
-            "texts were deleted faster than they could be read: try again when the cluster is less busy"
-                .to_owned(),
-        )
-        .await
+        let why =
+            "texts were deleted faster than they could be read: try again when the cluster is less busy";
+        self.end(why).await
     }
 
     /// Writes the state's blocks that are not yet in the backup. Returns those that could not be read.
@@ -154,7 +150,7 @@ impl Collector {
         let record = self.writer.manifest(&Manifest { missing, ..of_state });
         self.send(record).await?;
         let seal = self.writer.seal();
-        send(&self.out, seal).await
+        self.send(seal).await
     }
 
     /// Ends the backup because a block that the state still refers to cannot be read.
@@ -166,37 +162,28 @@ impl Collector {
             ErrorCode::NotFound => "start the members that have it, or delete it",
             _ => error.hint.as_str(),
         };
-        self.end(format!("{what} cannot be read: {error}; {remedy}")).await
+        self.end(&format!("{what} cannot be read: {error}; {remedy}")).await
     }
 
-    async fn end(self, why: String) -> Result<(), Disconnected> {
+    async fn end(mut self, why: &str) -> Result<(), Disconnected> {
         tracing::warn!(target: LOG, why, "backup failed");
-        send(&self.out, self.writer.failure(why)).await
+        let record = self.writer.failure(why.to_owned());
+        self.send(record).await
     }
 
     async fn send(&self, pieces: impl IntoIterator<Item = Bytes>) -> Result<(), Disconnected> {
-        send(&self.out, pieces).await
+        for piece in pieces {
+            self.out.send(piece).await.map_err(|_| Disconnected)?;
+        }
+        Ok(())
     }
-}
-
-async fn send(
-    out: &mpsc::Sender<Bytes>,
-    pieces: impl IntoIterator<Item = Bytes>,
-) -> Result<(), Disconnected> {
-    for piece in pieces {
-        out.send(piece).await.map_err(|_| Disconnected)?;
-    }
-    Ok(())
 }
 
 impl Snapshot {
     async fn take(node: &NodeHandle) -> ServiceResult<Snapshot> {
         let (index, bytes) = node.take_state().await?;
-        let machine = StateMachine::restore(&bytes).map_err(|error| RequestError {
-            code: ErrorCode::Internal,
-            message: format!("the state cannot be read back: {error}"),
-            hint: "this is a bug in wordraft: please report it".to_owned(),
-        })?;
+        let machine = StateMachine::restore(&bytes)
+            .map_err(|error| defect(format!("the state cannot be read back: {error}")))?;
         Ok(Snapshot { index, bytes, machine })
     }
 }

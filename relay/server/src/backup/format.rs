@@ -95,32 +95,22 @@ pub enum ReadError {
     Unfinished(String),
 }
 
-/// A hash chain over the header and the records so far.
-#[derive(Clone, Copy, Debug)]
-struct Chain(Hash);
-
-impl Chain {
-    fn new(header: &[u8]) -> Chain {
-        Chain(Hash::of(header))
-    }
-
-    fn add(&mut self, front: &[u8; RECORD_HEADER_BYTES], content: Hash) {
-        let link = [&self.0.as_bytes()[..], front, content.as_bytes()].concat();
-        self.0 = Hash::of(&link);
-    }
+/// Adds a record to the hash chain, which begins with the hash of the file's header.
+fn extend(chain: &mut Hash, front: &[u8; RECORD_HEADER_BYTES], content: Hash) {
+    *chain = Hash::of(&[&chain.as_bytes()[..], front, content.as_bytes()].concat());
 }
 
 /// Encodes records.
 #[derive(Debug)]
 pub(super) struct Writer {
-    chain: Chain,
+    chain: Hash,
 }
 
 impl Writer {
     /// Also returns the file header.
     pub fn new() -> (Writer, Bytes) {
         let header = [&MAGIC[..], &[VERSION]].concat();
-        (Writer { chain: Chain::new(&header) }, header.into())
+        (Writer { chain: Hash::of(&header) }, header.into())
     }
 
     pub fn block(&mut self, name: Hash, block: Bytes) -> [Bytes; 2] {
@@ -136,12 +126,12 @@ impl Writer {
         self.record(MANIFEST, Hash::of(&text), text)
     }
 
-    pub fn seal(mut self) -> [Bytes; 2] {
-        let seal = Bytes::copy_from_slice(self.chain.0.as_bytes());
+    pub fn seal(&mut self) -> [Bytes; 2] {
+        let seal = Bytes::copy_from_slice(self.chain.as_bytes());
         self.record(SEAL, Hash::of(&seal), seal)
     }
 
-    pub fn failure(mut self, why: String) -> [Bytes; 2] {
+    pub fn failure(&mut self, why: String) -> [Bytes; 2] {
         let why = Bytes::from(why);
         self.record(FAILURE, Hash::of(&why), why)
     }
@@ -149,7 +139,7 @@ impl Writer {
     fn record(&mut self, kind: u8, hash: Hash, content: Bytes) -> [Bytes; 2] {
         let mut front = [kind; RECORD_HEADER_BYTES];
         front[1..].copy_from_slice(&(content.len() as u32).to_le_bytes());
-        self.chain.add(&front, hash);
+        extend(&mut self.chain, &front, hash);
         [Bytes::copy_from_slice(&front), content]
     }
 }
@@ -158,7 +148,7 @@ impl Writer {
 #[derive(Debug, Default)]
 pub struct Reader {
     unread: BytesMut,
-    chain: Option<Chain>,
+    chain: Option<Hash>,
     is_sealed: bool,
 }
 
@@ -185,8 +175,8 @@ impl Reader {
         }
         let content =
             self.unread.split_to(RECORD_HEADER_BYTES + length).freeze().slice(RECORD_HEADER_BYTES..);
-        let (before, hash) = (chain.0, Hash::of(&content));
-        chain.add(&front, hash);
+        let (before, hash) = (*chain, Hash::of(&content));
+        extend(chain, &front, hash);
         match kind {
             BLOCK => Ok(Some(Record::Block(hash, content))),
             STATE => Ok(Some(Record::State(content))),
@@ -212,7 +202,7 @@ impl Reader {
         }
         let header = self.unread.split_to(HEADER_BYTES);
         match header[MAGIC.len()] {
-            VERSION => self.chain = Some(Chain::new(&header)),
+            VERSION => self.chain = Some(Hash::of(&header)),
             theirs => return Err(ReadError::Version { theirs }),
         }
         self.record()

@@ -4,7 +4,7 @@ use super::Counters;
 use super::command::{Command, CommandLine, PREFIX, ParseError, RequestedKey, StoreMode};
 use crate::driver::NodeHandle;
 use crate::memory::Reservation;
-use crate::service::{CacheChange, ServiceResult};
+use crate::service::{CacheChange, ServiceResult, if_found};
 use base::limits;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
@@ -14,9 +14,10 @@ use std::io;
 use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::atomic::Ordering;
-use tokio::io::{
-    AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
-};
+use std::time::Instant;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter};
+use tokio::net::TcpStream;
+use tokio::net::tcp::{ReadHalf, WriteHalf};
 
 /// The longest command line. Reads may be longer: clients request thousands of keys in one line.
 const LINE_BYTES_MAX: usize = 64 << 10;
@@ -43,46 +44,58 @@ enum Then {
     Close,
 }
 
-pub struct Connection<'a, R, W> {
-    pub node: &'a NodeHandle,
-    pub counters: &'a Counters,
-    pub from: IpAddr,
-    pub reader: BufReader<R>,
-    pub writer: W,
+struct Connection<'a> {
+    node: &'a NodeHandle,
+    counters: &'a Counters,
+    /// When the listener started.
+    started: Instant,
+    from: IpAddr,
+    reader: BufReader<ReadHalf<'a>>,
+    writer: BufWriter<WriteHalf<'a>>,
 }
 
-impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W> {
-    /// Answers one command after the other until the client leaves.
-    pub async fn serve(mut self) -> io::Result<()> {
-        let mut line = Vec::new();
-        loop {
-            if line.capacity() > LINE_BYTES_MAX {
-                line = Vec::new();
-            }
-            // The memory stays reserved until the command is answered.
-            let mut reservation = Reservation::new(self.from, READ_BYTES_MAX);
-            if !read_line(&mut self.reader, &mut reservation, &mut line).await? {
-                return Ok(());
-            }
-            let mut answer = Vec::new();
-            let CommandLine { command, noreply } = CommandLine::parse(&line);
-            if command == Command::Quit {
-                return Ok(());
-            }
-            let then = self.execute(command, &mut answer).await?;
-            if !noreply {
-                self.writer.write_all(&answer).await?;
-            }
-            if matches!(then, Then::Close) {
-                return self.writer.flush().await;
-            }
-            // Responses to pipelined commands are flushed together.
-            if self.reader.buffer().is_empty() {
-                self.writer.flush().await?;
-            }
+/// Answers one command after the other until the client leaves.
+pub async fn serve(
+    mut stream: TcpStream,
+    from: IpAddr,
+    node: &NodeHandle,
+    counters: &Counters,
+    started: Instant,
+) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    let (reader, writer) = stream.split();
+    let (reader, writer) = (BufReader::new(reader), BufWriter::new(writer));
+    let mut client = Connection { node, counters, started, from, reader, writer };
+    let mut line = Vec::new();
+    loop {
+        if line.capacity() > LINE_BYTES_MAX {
+            line = Vec::new();
+        }
+        // The memory stays reserved until the command is answered.
+        let mut reservation = Reservation::new(from, READ_BYTES_MAX);
+        if !read_line(&mut client.reader, &mut reservation, &mut line).await? {
+            return Ok(());
+        }
+        let mut answer = Vec::new();
+        let CommandLine { command, noreply } = CommandLine::parse(&line);
+        if command == Command::Quit {
+            return Ok(());
+        }
+        let then = client.execute(command, &mut answer).await?;
+        if !noreply {
+            client.writer.write_all(&answer).await?;
+        }
+        if matches!(then, Then::Close) {
+            return client.writer.flush().await;
+        }
+        // Responses to pipelined commands are flushed together.
+        if client.reader.buffer().is_empty() {
+            client.writer.flush().await?;
         }
     }
+}
 
+impl Connection<'_> {
     async fn execute(&mut self, command: Command, answer: &mut Vec<u8>) -> io::Result<Then> {
         let (response, is_change) = match command {
             Command::Get { keys, with_versions, touch } => {
@@ -99,7 +112,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
                     put_line(answer, "CLIENT_ERROR bad data chunk");
                     return Ok(Then::Continue);
                 };
-                Counters::add(&self.counters.sets, 1);
+                self.counters.sets.fetch_add(1, Ordering::Relaxed);
                 let stored = match bytes <= limits::VALUE_BYTES_MAX {
                     true => self.store(mode, key.clone(), flags, until, value).await,
                     false => Err(too_large()),
@@ -119,7 +132,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
                 (cleared.map(|_| "OK".to_owned()), true)
             }
             Command::Version => (Ok(format!("VERSION {}", env!("CARGO_PKG_VERSION"))), false),
-            Command::Stats => (Ok(self.counters.stats()), false),
+            Command::Stats => (Ok(self.counters.stats(self.started)), false),
             Command::ResetStats => {
                 self.counters.reset();
                 (Ok("RESET".to_owned()), false)
@@ -128,18 +141,15 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
             Command::Invalid(ParseError(response)) => (Ok(response.to_owned()), false),
             Command::Setting | Command::Quit => (Ok("OK".to_owned()), false),
         };
-        Ok(match response {
-            Ok(response) => {
-                put_line(answer, &response);
-                Then::Continue
-            }
+        let (response, then) = match response {
+            Ok(response) => (response, Then::Continue),
             Err(error) => {
-                let (response, then) = failure(&error, is_change);
                 answer.clear();
-                put_line(answer, &response);
-                then
+                failure(&error, is_change)
             }
-        })
+        };
+        put_line(answer, &response);
+        Ok(then)
     }
 
     /// Reads the data block of a storage command. `None` if no line ending follows it.
@@ -177,7 +187,7 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
             if let Some(until) = touch {
                 node.cache(key.clone(), Condition::Any, CacheOperation::Touch { until }).await?;
             }
-            Ok((name, view(node, key).await?))
+            Ok((name, if_found(node.key(key, Consistency::Linearizable).await)?))
         };
         let mut views = pin!(futures_util::stream::iter(keys).map(view).buffered(KEYS_AT_ONCE));
         while let Some(view) = views.next().await {
@@ -186,10 +196,10 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
                 Err(error) => return Ok(Err(error)),
             };
             let Some(KeyView { value: Some(value), flags, version, .. }) = view else {
-                Counters::add(&self.counters.misses, 1);
+                self.counters.misses.fetch_add(1, Ordering::Relaxed);
                 continue;
             };
-            Counters::add(&self.counters.hits, 1);
+            self.counters.hits.fetch_add(1, Ordering::Relaxed);
             answer.extend_from_slice(b"VALUE ");
             answer.extend_from_slice(&name);
             let version = if with_versions { format!(" {version}") } else { String::new() };
@@ -228,13 +238,12 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
         until: Until,
         value: Bytes,
     ) -> ServiceResult<String> {
+        let set = |value| CacheOperation::Set { value, flags, until };
         let (condition, operation) = match mode {
-            StoreMode::Set => (Condition::Any, CacheOperation::Set { value, flags, until }),
-            StoreMode::Add => (Condition::Absent, CacheOperation::Set { value, flags, until }),
-            StoreMode::Replace => (Condition::Present, CacheOperation::Set { value, flags, until }),
-            StoreMode::Cas(version) => {
-                (Condition::Version(Version::new(version)), CacheOperation::Set { value, flags, until })
-            }
+            StoreMode::Set => (Condition::Any, set(value)),
+            StoreMode::Add => (Condition::Absent, set(value)),
+            StoreMode::Replace => (Condition::Present, set(value)),
+            StoreMode::Cas(version) => (Condition::Version(Version::new(version)), set(value)),
             StoreMode::Append => (Condition::Any, CacheOperation::Append(value)),
             StoreMode::Prepend => (Condition::Any, CacheOperation::Prepend(value)),
         };
@@ -247,24 +256,13 @@ impl<R: tokio::io::AsyncRead + Unpin, W: AsyncWrite + Unpin> Connection<'_, R, W
     }
 
     async fn delete(&self, key: Key) -> ServiceResult<String> {
-        match self.node.delete_key(key, Condition::Any).await {
-            Ok(_) => Ok("DELETED".to_owned()),
-            Err(RequestError { code: ErrorCode::NotFound, .. }) => Ok("NOT_FOUND".to_owned()),
-            Err(error) => Err(error),
-        }
+        let deleted = if_found(self.node.delete_key(key, Condition::Any).await)?;
+        Ok(if deleted.is_some() { "DELETED" } else { "NOT_FOUND" }.to_owned())
     }
 
     async fn count(&self, key: Key, operation: CacheOperation) -> ServiceResult<String> {
         let change = self.node.cache(key, Condition::Any, operation).await?;
         Ok(response(&change, "OK", "NOT_FOUND"))
-    }
-}
-
-async fn view(node: &NodeHandle, key: Key) -> ServiceResult<Option<KeyView>> {
-    match node.key(key, Consistency::Linearizable).await {
-        Ok(view) => Ok(Some(view)),
-        Err(RequestError { code: ErrorCode::NotFound, .. }) => Ok(None),
-        Err(error) => Err(error),
     }
 }
 
@@ -281,14 +279,15 @@ fn response(change: &CacheChange, done: &str, not_done: &str) -> String {
 }
 
 fn failure(error: &RequestError, is_change: bool) -> (String, Then) {
-    let is_unknown = matches!(error.code, ErrorCode::UnknownOutcome | ErrorCode::Timeout);
     match error.code {
         ErrorCode::BadRequest => {
             ("CLIENT_ERROR cannot increment or decrement non-numeric value".to_owned(), Then::Continue)
         }
         ErrorCode::TooLarge => (TOO_LARGE.to_owned(), Then::Continue),
         // Retrying `incr` could apply it twice, so the client has to decide.
-        _ if is_change && is_unknown => ("SERVER_ERROR outcome unknown".to_owned(), Then::Close),
+        ErrorCode::UnknownOutcome | ErrorCode::Timeout if is_change => {
+            ("SERVER_ERROR outcome unknown".to_owned(), Then::Close)
+        }
         _ => (format!("SERVER_ERROR {}", error.message.replace(['\r', '\n'], " ")), Then::Continue),
     }
 }
@@ -300,7 +299,7 @@ fn put_line(answer: &mut Vec<u8>, line: &str) {
 
 /// Reads a line, and strips its CRLF or LF. Returns `false` if the client has disconnected.
 async fn read_line(
-    reader: &mut (impl AsyncBufRead + Unpin),
+    reader: &mut BufReader<ReadHalf<'_>>,
     reservation: &mut Reservation,
     line: &mut Vec<u8>,
 ) -> io::Result<bool> {
@@ -320,10 +319,4 @@ async fn read_line(
     }
     line.pop_if(|byte| *byte == b'\r');
     Ok(true)
-}
-
-impl Counters {
-    fn add(counter: &std::sync::atomic::AtomicU64, more: u64) {
-        counter.fetch_add(more, Ordering::Relaxed);
-    }
 }

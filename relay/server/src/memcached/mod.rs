@@ -8,27 +8,24 @@ mod connection;
 
 use crate::driver::NodeHandle;
 use base::limits;
-use connection::Connection;
-use std::net::IpAddr;
+use connection::serve;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
-use tokio::io::{BufReader, BufWriter};
-use tokio::net::{TcpListener, TcpStream};
+use std::time::Instant;
+use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinSet;
 
 const LOG: &str = "relay::memcached";
 
 /// Accepts clients until it is dropped.
 #[derive(Debug)]
 pub struct Listener {
-    task: JoinHandle<()>,
+    _task: JoinSet<()>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Counters {
-    since: Instant,
     connections: AtomicU64,
     total_connections: AtomicU64,
     hits: AtomicU64,
@@ -39,18 +36,12 @@ struct Counters {
 impl Listener {
     /// Distributes the clients over `nodes`, of which there is at least one.
     pub fn start(listener: TcpListener, nodes: Vec<NodeHandle>) -> Listener {
-        Listener { task: tokio::spawn(accept(listener, nodes)) }
-    }
-}
-
-impl Drop for Listener {
-    fn drop(&mut self) {
-        self.task.abort();
+        Listener { _task: JoinSet::from_iter([accept(listener, nodes)]) }
     }
 }
 
 async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
-    let counters = Arc::new(Counters::new());
+    let (counters, started) = (Arc::new(Counters::default()), Instant::now());
     let permits = Arc::new(Semaphore::new(limits::CONNECTIONS_MAX as usize));
     // Dropping the set closes all connections.
     let mut clients = JoinSet::new();
@@ -72,7 +63,7 @@ async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
             let _permit = permit;
             counters.connections.fetch_add(1, Ordering::Relaxed);
             counters.total_connections.fetch_add(1, Ordering::Relaxed);
-            if let Err(error) = serve(stream, from.ip(), &node, &counters).await {
+            if let Err(error) = serve(stream, from.ip(), &node, &counters, started).await {
                 tracing::debug!(target: LOG, %error, "a memcached client disconnected");
             }
             counters.connections.fetch_sub(1, Ordering::Relaxed);
@@ -80,30 +71,7 @@ async fn accept(listener: TcpListener, nodes: Vec<NodeHandle>) {
     }
 }
 
-async fn serve(
-    mut stream: TcpStream,
-    from: IpAddr,
-    node: &NodeHandle,
-    counters: &Counters,
-) -> std::io::Result<()> {
-    stream.set_nodelay(true)?;
-    let (reader, writer) = stream.split();
-    let (reader, writer) = (BufReader::new(reader), BufWriter::new(writer));
-    Connection { node, counters, from, reader, writer }.serve().await
-}
-
 impl Counters {
-    fn new() -> Counters {
-        Counters {
-            since: Instant::now(),
-            connections: AtomicU64::new(0),
-            total_connections: AtomicU64::new(0),
-            hits: AtomicU64::new(0),
-            misses: AtomicU64::new(0),
-            sets: AtomicU64::new(0),
-        }
-    }
-
     fn reset(&self) {
         for counter in [&self.total_connections, &self.hits, &self.misses, &self.sets] {
             counter.store(0, Ordering::Relaxed);
@@ -111,13 +79,13 @@ impl Counters {
     }
 
     /// The response to `stats`, with memcached's names.
-    fn stats(&self) -> String {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_secs());
+    fn stats(&self, started: Instant) -> String {
+        let now = relay::os::now().as_millis() / 1000;
         let of = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let (hits, misses) = (of(&self.hits), of(&self.misses));
         let numbers = [
             ("pid", u64::from(std::process::id())),
-            ("uptime", self.since.elapsed().as_secs()),
+            ("uptime", started.elapsed().as_secs()),
             ("time", now),
             ("curr_connections", of(&self.connections)),
             ("total_connections", of(&self.total_connections)),

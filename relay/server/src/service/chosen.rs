@@ -2,8 +2,7 @@
 
 use super::conditions::{Condition, has_condition};
 use super::names::{Names, some_of, with_copies, without_copies};
-use super::sort_key;
-use super::{ServiceResult, unpack};
+use super::{ServiceResult, request_error, sort_key, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
 use futures_util::future::try_join;
@@ -168,7 +167,7 @@ pub(super) fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {
 
 pub(super) fn refusal(code: ErrorCode, message: String) -> RequestError {
     let hint = "`wordraft documents ls` and GET documents show the name, the id and the fields of each text";
-    RequestError { code, message, hint: hint.to_owned() }
+    request_error(code, message, hint)
 }
 
 #[cfg(test)]

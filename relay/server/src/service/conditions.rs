@@ -18,31 +18,25 @@ pub fn has_condition(which: &str) -> bool {
 }
 
 /// A comparison of a field with a value.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct Condition {
     name: String,
-    wanted: Operator,
+    sign: &'static str,
+    /// Whether the operator holds for a field that compares like this with `value`.
+    accepts: fn(Ordering) -> bool,
     value: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Operator {
-    Equal,
-    Other,
-    Less,
-    AtMost,
-    More,
-    AtLeast,
-}
+type Operator = (&'static str, fn(Ordering) -> bool);
 
 /// Longer operators first.
-const WANTED: [(&str, Operator); 6] = [
-    ("!=", Operator::Other),
-    ("<=", Operator::AtMost),
-    (">=", Operator::AtLeast),
-    ("=", Operator::Equal),
-    ("<", Operator::Less),
-    (">", Operator::More),
+const OPERATORS: [Operator; 6] = [
+    ("!=", Ordering::is_ne),
+    ("<=", Ordering::is_le),
+    (">=", Ordering::is_ge),
+    ("=", Ordering::is_eq),
+    ("<", Ordering::is_lt),
+    (">", Ordering::is_gt),
 ];
 
 impl Condition {
@@ -61,9 +55,9 @@ impl Condition {
 
     fn read(text: &str) -> Option<Condition> {
         let (name, rest) = text.split_at(text.find(SIGNS)?);
-        let (sign, wanted) = WANTED.into_iter().find(|(sign, _)| rest.starts_with(sign))?;
+        let (sign, accepts) = OPERATORS.into_iter().find(|(sign, _)| rest.starts_with(sign))?;
         let (name, value) = (name.trim().to_owned(), neat(&rest[sign.len()..]));
-        (!name.is_empty()).then_some(Condition { name, wanted, value })
+        (!name.is_empty()).then_some(Condition { name, sign, accepts, value })
     }
 
     /// A field that no text has is probably misspelt.
@@ -76,9 +70,9 @@ impl Condition {
 
     /// Ignores case. In a range of numbers, `c. 1790` counts as 1790, and a name is neither above nor below.
     pub fn holds(&self, fields: &TextFields) -> bool {
-        let Some(value) = value_of(fields, &self.name) else { return self.wanted == Operator::Other };
+        let Some(value) = value_of(fields, &self.name) else { return self.sign == "!=" };
         let value = neat(value);
-        let is_range = !matches!(self.wanted, Operator::Equal | Operator::Other);
+        let is_range = self.sign.starts_with(['<', '>']);
         let number = if is_range { number_of(&value) } else { value.parse().ok() };
         let (text, than) = (value.to_lowercase(), self.value.to_lowercase());
         let order = match (number, than.parse::<f64>()) {
@@ -87,14 +81,7 @@ impl Condition {
             _ if is_range => compare_names(&text, &than).then_with(|| text.cmp(&than)),
             _ => text.cmp(&than),
         };
-        match self.wanted {
-            Operator::Equal => order == Ordering::Equal,
-            Operator::Other => order != Ordering::Equal,
-            Operator::Less => order == Ordering::Less,
-            Operator::AtMost => order != Ordering::Greater,
-            Operator::More => order == Ordering::Greater,
-            Operator::AtLeast => order != Ordering::Less,
-        }
+        (self.accepts)(order)
     }
 }
 

@@ -64,8 +64,7 @@ impl From<questions::Error> for CorpusError {
 }
 
 fn aborted(why: impl std::fmt::Display) -> RequestError {
-    let hint = "this is a bug in wordraft: please report it".to_owned();
-    RequestError { code: ErrorCode::Internal, message: format!("the search ended early: {why}"), hint }
+    super::defect(format!("the search ended early: {why}"))
 }
 
 /// Access to a node from a blocking thread.

@@ -1,10 +1,10 @@
 //! Typed wrappers for a node's key-value requests.
 
-use super::{ServiceResult, unexpected_reply, unpack};
+use super::{ServiceResult, if_found, unexpected_reply, unpack};
 use crate::driver::NodeHandle;
 use base::time::Duration;
 use bytes::Bytes;
-use node::api::{Consistency, ErrorCode, KeyQuery, KeyView, Reply, Request, RequestError};
+use node::api::{Consistency, KeyQuery, KeyView, Reply, Request};
 use node::state_machine::{CacheOperation, Condition, Key, KeyChange, KeyEvent, KeyOperation, Version};
 
 /// A page of keys. Watch from `version` to get every later change.
@@ -86,13 +86,12 @@ impl NodeHandle {
         operation: CacheOperation,
     ) -> ServiceResult<CacheChange> {
         let change = KeyChange { key, condition, operation: KeyOperation::Cache(operation) };
-        match self.request(Request::ChangeKey { change }).await {
-            Ok(Reply::KeyPut { .. } | Reply::Done) => Ok(CacheChange::Done),
-            Ok(Reply::KeyCounted { number }) => Ok(CacheChange::Counted(number)),
-            Ok(Reply::KeyConflict { current }) => Ok(CacheChange::Conflict { current }),
-            Err(RequestError { code: ErrorCode::NotFound, .. }) => Ok(CacheChange::Missing),
-            Err(error) => Err(error),
-            Ok(_) => Err(unexpected_reply()),
+        match if_found(self.request(Request::ChangeKey { change }).await)? {
+            Some(Reply::KeyPut { .. } | Reply::Done) => Ok(CacheChange::Done),
+            Some(Reply::KeyCounted { number }) => Ok(CacheChange::Counted(number)),
+            Some(Reply::KeyConflict { current }) => Ok(CacheChange::Conflict { current }),
+            Some(_) => Err(unexpected_reply()),
+            None => Ok(CacheChange::Missing),
         }
     }
 

@@ -36,12 +36,24 @@ use node::api::{ErrorCode, RequestError};
 
 pub type ServiceResult<T> = Result<T, RequestError>;
 
+pub(crate) fn request_error(code: ErrorCode, message: impl Into<String>, hint: &str) -> RequestError {
+    RequestError { code, message: message.into(), hint: hint.to_owned() }
+}
+
+pub(crate) fn defect(message: impl Into<String>) -> RequestError {
+    request_error(ErrorCode::Internal, message, "this is a bug in wordraft: please report it")
+}
+
 /// The node's reply does not match the request.
 fn unexpected_reply() -> RequestError {
-    RequestError {
-        code: ErrorCode::Internal,
-        message: "the node sent an unexpected reply".to_owned(),
-        hint: "this is a bug in wordraft: please report it".to_owned(),
+    defect("the node sent an unexpected reply")
+}
+
+/// Turns `NotFound` into `None`.
+pub(crate) fn if_found<T>(result: ServiceResult<T>) -> ServiceResult<Option<T>> {
+    match result {
+        Err(RequestError { code: ErrorCode::NotFound, .. }) => Ok(None),
+        result => result.map(Some),
     }
 }
 

@@ -1,10 +1,10 @@
 //! Looks up texts by name or path suffix, and detects duplicates.
 
-use super::ServiceResult;
 use super::chosen::AllFields;
+use super::{ServiceResult, request_error};
 use api::copies::{self, are_alike, is_end, last_part};
 use base::ids::DocumentId;
-use node::api::{ErrorCode, RequestError};
+use node::api::ErrorCode;
 use node::state_machine::{BlockRef, Document};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,11 +73,7 @@ fn one_of<'a>(written: &str, found: Vec<&'a Document>) -> ServiceResult<Vec<&'a 
     }
     let names: BTreeSet<&str> = found.iter().map(|text| text.name.as_str()).collect();
     let message = format!("several texts are called \"{written}\": {}", some_of(names.into_iter()));
-    Err(RequestError {
-        code: ErrorCode::BadRequest,
-        message,
-        hint: "write more of the path, or the id".to_owned(),
-    })
+    Err(request_error(ErrorCode::BadRequest, message, "write more of the path, or the id"))
 }
 
 /// The first few, and how many more there are.

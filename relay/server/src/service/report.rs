@@ -1,11 +1,9 @@
 //! Builds the report of a finished job.
 
-use super::ServiceResult;
 use super::table::StoredTable;
+use super::{ServiceResult, if_found};
 use crate::driver::NodeHandle;
-use base::ids::DocumentId;
-use futures_util::future::try_join_all;
-use node::api::{ErrorCode, RequestError};
+use futures_util::future::{FutureExt as _, try_join_all};
 use node::state_machine::{Document, Job, JobResult, WorkerShare};
 use words::{CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
 
@@ -45,17 +43,9 @@ const DOCUMENTS_AT_ONCE: usize = 64;
 async fn documents(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Document>>> {
     let mut documents = Vec::with_capacity(job.documents.len());
     for some in job.documents.chunks(DOCUMENTS_AT_ONCE) {
-        documents.extend(try_join_all(some.iter().map(|id| document(node, *id))).await?);
+        documents.extend(try_join_all(some.iter().map(|id| node.document(*id).map(if_found))).await?);
     }
     Ok(documents)
-}
-
-async fn document(node: &NodeHandle, id: DocumentId) -> ServiceResult<Option<Document>> {
-    match node.document(id).await {
-        Ok(document) => Ok(Some(document)),
-        Err(RequestError { code: ErrorCode::NotFound, .. }) => Ok(None),
-        Err(error) => Err(error),
-    }
 }
 
 fn per_document(job: &Job, documents: &[Option<Document>], result: &JobResult) -> Vec<ReportDocument> {
@@ -81,10 +71,8 @@ async fn top_words(
 }
 
 async fn extreme(table: &StoredTable<'_>, word: &Option<SummaryWord>) -> ServiceResult<Option<ReportWord>> {
-    match word {
-        Some(word) => Ok(Some(ReportWord::from(&table.whole_word(word).await?))),
-        None => Ok(None),
-    }
+    let Some(word) = word else { return Ok(None) };
+    Ok(Some(ReportWord::from(&table.whole_word(word).await?)))
 }
 
 fn worker(share: &WorkerShare) -> ReportWorker {

@@ -1,10 +1,10 @@
 //! Finds or starts the counts that questions need. Concurrent questions about the same texts share one job.
 
-use super::ServiceResult;
 use super::chosen::{AllFields, choose};
 use super::conditions::has_condition;
 use super::names::with_copies;
 use super::table::result_of;
+use super::{ServiceResult, request_error};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::{try_join, try_join3};
@@ -58,7 +58,7 @@ impl NodeHandle {
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
         if a.options.mode != b.options.mode && a.options.mode.current() == b.options.mode.current() {
-            let message = "only one count has the earlier word rules of protocol level 3".to_owned();
+            let message = "only one count has the earlier word rules of protocol level 3";
             return Err(refusal(message, "count the texts of the older one again"));
         }
         Ok([(name_a, a), (name_b, b)])
@@ -108,11 +108,9 @@ impl NodeHandle {
         let id = match newest(|state| *state == JobState::Running) {
             Some(running) => running.id,
             None if !may_count => {
-                return Err(RequestError {
-                    code: ErrorCode::Conflict,
-                    message: "these texts have not been counted together yet".to_owned(),
-                    hint: "this link is view-only: ask a member to count these texts".to_owned(),
-                });
+                let message = "these texts have not been counted together yet";
+                let hint = "this link is view-only: ask a member to count these texts";
+                return Err(request_error(ErrorCode::Conflict, message, hint));
             }
             None => self.submit_common_job(Job::common_id(&set, rules.0, rules.1), documents, rules).await?,
         };
@@ -149,7 +147,7 @@ type Catalogue<'a> = (&'a [Document], &'a AllFields);
 
 fn sides(texts: Catalogue<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Side; 2]> {
     if a.trim().is_empty() {
-        return Err(refusal("there is nothing to compare".to_owned(), "name texts, or a finished count"));
+        return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
     }
     let a = side(texts, jobs, a)?;
     if !b.trim().is_empty() {
@@ -163,7 +161,7 @@ fn sides(texts: Catalogue<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<
     let others = choose(texts.0.to_vec(), texts.1, "")?;
     let others: Vec<&Document> = others.iter().filter(|document| !named.contains(&document.id)).collect();
     let name = match others.as_slice() {
-        [] => return Err(refusal("there are no other texts".to_owned(), "add one to compare with")),
+        [] => return Err(refusal("there are no other texts", "add one to compare with")),
         [one] => one.name.clone(),
         several => format!("{} other texts", several.len()),
     };
@@ -181,7 +179,7 @@ fn side((documents, fields): Catalogue<'_>, jobs: &[Job], named: &str) -> Servic
         return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
     }
     let texts = choose(documents.to_vec(), fields, named)?;
-    let first = texts.first().ok_or_else(|| refusal("there are no texts".to_owned(), "add some"))?;
+    let first = texts.first().ok_or_else(|| refusal("there are no texts", "add some"))?;
     let name =
         if has_condition(named) { named.trim().to_owned() } else { and_more(&first.name, texts.len()) };
     Ok(Side { name, counted: Counted::Texts(texts.iter().map(|text| text.id).collect()) })
@@ -192,6 +190,6 @@ fn and_more(first: &str, count: usize) -> String {
     if count > 1 { format!("{first} and {} more", count - 1) } else { first.to_owned() }
 }
 
-fn refusal(message: String, hint: &str) -> RequestError {
-    RequestError { code: ErrorCode::BadRequest, message, hint: hint.to_owned() }
+fn refusal(message: impl Into<String>, hint: &str) -> RequestError {
+    request_error(ErrorCode::BadRequest, message, hint)
 }

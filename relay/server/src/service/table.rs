@@ -1,6 +1,6 @@
 //! Reads the word list of a finished job from the cluster, a few blocks at a time: it may be larger than memory.
 
-use super::{Blocking, ServiceResult};
+use super::{Blocking, ServiceResult, request_error};
 use crate::driver::{NodeHandle, cores};
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
@@ -100,11 +100,8 @@ impl<'a> StoredTable<'a> {
 
 /// Blocks are verified by their hashes, so this would be a bug in the writer.
 pub fn damaged(error: DecodeError) -> RequestError {
-    RequestError {
-        code: ErrorCode::Internal,
-        message: format!("the table of the result cannot be read: {error}"),
-        hint: "count the documents again".to_owned(),
-    }
+    let message = format!("the table of the result cannot be read: {error}");
+    request_error(ErrorCode::Internal, message, "count the documents again")
 }
 
 pub fn deleted_result(deleted: &DeletedResult) -> RequestError {
@@ -112,8 +109,7 @@ pub fn deleted_result(deleted: &DeletedResult) -> RequestError {
         Deletion::WithText(_) => ("with one of its texts", "add the text again, and count it"),
         Deletion::ForSpace => ("because members needed the space", "count the documents again"),
     };
-    let message = format!("the result was deleted {why}");
-    RequestError { code: ErrorCode::NotFound, message, hint: hint.to_owned() }
+    request_error(ErrorCode::NotFound, format!("the result was deleted {why}"), hint)
 }
 
 /// The result of a job, or why it has none.
@@ -128,7 +124,7 @@ pub fn result_of(job: &Job) -> ServiceResult<&JobResult> {
         }
         JobState::Deleted(deleted) => return Err(deleted_result(deleted)),
     };
-    Err(RequestError { code, message: message.to_owned(), hint: hint.to_owned() })
+    Err(request_error(code, message, hint))
 }
 
 /// Splits the words into one range per core, of about equal size.
@@ -173,12 +169,7 @@ struct StoredWords<'a> {
 }
 
 impl<'a> StoredWords<'a> {
-    fn new(
-        cluster: &'a Blocking,
-        result: &'a JobResult,
-        range: &'a WordRange,
-        side: usize,
-    ) -> StoredWords<'a> {
+    fn new(cluster: &'a Blocking, result: &'a JobResult, range: &'a WordRange, side: usize) -> Self {
         let parts = result.parts_from(&range.from, 0).take_while(|part| !range.is_behind(part.from));
         let blocks = parts.flat_map(|part| {
             part.blocks.iter().enumerate().map(move |(at, block)| ((at == 0).then_some(part), *block))

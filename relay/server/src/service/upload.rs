@@ -1,6 +1,6 @@
 //! Streams a text into the cluster, with a bounded window of chunks in flight.
 
-use super::{ServiceResult, unexpected_reply};
+use super::{ServiceResult, unexpected_reply, unpack};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
@@ -52,9 +52,8 @@ async fn store<E: From<RequestError>>(
     let Reply::UploadOpened { upload } = node.request(open).await? else {
         return Err(unexpected_reply().into());
     };
-    let mut open = OpenUpload { node, upload, finished: false };
     let (window, sent_at) = (FuturesUnordered::new(), Instant::now());
-    let mut flight = InFlight { node, upload, position: 0, window, sent_at };
+    let mut flight = InFlight { node, upload, position: 0, window, sent_at, finished: false };
     let mut chunker = Chunker::new();
     let mut text = pin!(text);
     loop {
@@ -82,14 +81,13 @@ async fn store<E: From<RequestError>>(
     while let Some(chunk) = chunker.finish() {
         flight.send(chunk).await?;
     }
-    flight.drain().await?;
+    while let Some(stored) = flight.window.next().await {
+        stored?;
+    }
     let origin = origin().map(|origin| origin.counted_by(&chunker));
     let finished = node.request(Request::FinishUpload { upload, origin }).await?;
-    open.finished = true;
-    match finished {
-        Reply::Document(document) => Ok(*document),
-        _ => Err(unexpected_reply().into()),
-    }
+    flight.finished = true;
+    Ok(unpack!(finished, Reply::Document(document) => *document)?)
 }
 
 type PendingChunk<'a> = Pin<Box<dyn Future<Output = ServiceResult<Reply>> + Send + 'a>>;
@@ -102,12 +100,13 @@ struct InFlight<'a> {
     window: FuturesUnordered<PendingChunk<'a>>,
     /// When the node last heard of the upload.
     sent_at: Instant,
+    finished: bool,
 }
 
 impl InFlight<'_> {
     async fn send(&mut self, bytes: Bytes) -> ServiceResult<()> {
         while self.window.len() >= limits::UPLOAD_WINDOW_CHUNKS {
-            self.wait_for_one().await?;
+            self.window.next().await.transpose()?;
         }
         let mut turn = pin!(self.node.upload_bytes.acquire_many(bytes.len() as u32));
         let permit = loop {
@@ -137,17 +136,6 @@ impl InFlight<'_> {
         }
         Ok(())
     }
-
-    async fn wait_for_one(&mut self) -> ServiceResult<()> {
-        self.window.next().await.map_or(Ok(()), |stored| stored.map(drop))
-    }
-
-    async fn drain(&mut self) -> ServiceResult<()> {
-        while !self.window.is_empty() {
-            self.wait_for_one().await?;
-        }
-        Ok(())
-    }
 }
 
 /// The node drops an upload that takes too long. A client that has the whole text can retry.
@@ -157,15 +145,10 @@ fn given_up(error: RequestError) -> RequestError {
 }
 
 /// Aborts an unfinished upload on drop, after an error or a client disconnect.
-struct OpenUpload<'a> {
-    node: &'a NodeHandle,
-    upload: UploadId,
-    finished: bool,
-}
-
-impl Drop for OpenUpload<'_> {
+impl Drop for InFlight<'_> {
     fn drop(&mut self) {
         if !self.finished {
+            self.window.clear();
             let (node, upload) = (self.node.clone(), self.upload);
             tokio::spawn(async move {
                 // If this fails, the node drops the upload after its idle timeout.
