@@ -40,32 +40,23 @@ const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 /// A full store accepts an occasional write to test the disk, so it is reported as available only after this long.
 const AVAILABLE_AFTER: Duration = Duration::from_secs(10);
 
-/// Logs the events of a standalone node.
-pub(super) fn start(node: &NodeHandle) {
-    tokio::spawn(EventLog::new(node, &[], false).run());
-}
-
-/// Logs the events of a hosted node. `before`: the nodes that the relay already hosts.
-pub(super) fn start_hosted(node: &NodeHandle, before: &[NodeHandle]) {
-    tokio::spawn(EventLog::new(node, before, true).run());
+/// Starts logging. `before`: the nodes that this process already runs; `hosted`: the process is a relay.
+pub(super) fn start(node: &NodeHandle, before: &[NodeHandle], hosted: bool) {
+    let log = EventLog {
+        node: node.clone(),
+        events: node.events_from_start(),
+        started_at: os::now(),
+        before: before.to_vec(),
+        hosted,
+        full: false,
+        available_at: None,
+        clocks: BTreeSet::new(),
+        is_handing_over: false,
+    };
+    tokio::spawn(log.run());
 }
 
 impl EventLog {
-    fn new(node: &NodeHandle, before: &[NodeHandle], hosted: bool) -> EventLog {
-        let events = node.events_from_start();
-        EventLog {
-            node: node.clone(),
-            started_at: os::now(),
-            events,
-            before: before.to_vec(),
-            hosted,
-            full: false,
-            available_at: None,
-            clocks: BTreeSet::new(),
-            is_handing_over: false,
-        }
-    }
-
     async fn run(mut self) {
         loop {
             let event = tokio::select! {

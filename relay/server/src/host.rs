@@ -10,12 +10,12 @@ use crate::driver::{
 };
 use crate::event_log;
 use crate::http::origin::{Admission, PublicUrl};
-use crate::http::tls_onboarding::{self, UntrustedAuthority};
+use crate::http::tls_onboarding;
 use crate::http::{self, AppState, OpenUploads};
 use crate::listener::{Routes, Server, Tls};
 use crate::memcached;
 use crate::mesh::{self, Mesh, MeshOptions};
-use crate::observer::{ObserverConfig, ObserverNode};
+use crate::observer::OnDemandNode;
 use crate::other_rooms::OtherRooms;
 use crate::secret::Secrets;
 use axum::Router;
@@ -103,7 +103,7 @@ pub struct RunningRelay {
     /// The address for memcached clients.
     pub memcached: Option<SocketAddr>,
     memcached_listener: Option<memcached::Listener>,
-    observer: ObserverNode,
+    observer: OnDemandNode,
     other_rooms: OtherRooms,
     hub: Arc<Hub>,
     room: RoomName,
@@ -161,10 +161,10 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         Some(url) => (Origin::Known(url.as_str().to_owned()), url.as_str().to_owned()),
         None => (Origin::Here { scheme, listen: addr }, origin(scheme, addr)),
     };
-    let folder = data.display().to_string();
     let other_rooms = OtherRooms::new(hub.clone(), directory.path().join("observers"), config.clone());
-    let hosting = Hosting { hub: hub.clone(), room: room.clone(), http, data, domain, config };
-    let (observer, nodes) = start_nodes(hosting, nodes, options.threads).await?;
+    let observer = OnDemandNode::new(hub.clone(), room.clone(), data.join("guest"), config.clone())?;
+    let way = Way::Hosted { hub: hub.clone(), room: room.clone() };
+    let nodes = start_nodes(&nodes, way, http, domain, options.threads, config).await?;
 
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
@@ -173,7 +173,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let lab_link = chaos.as_ref().map(|_| crate::http::lab::teachers_link(&link, token.as_ref()));
     let state = AppState {
         nodes: nodes.clone(),
-        observer: Some(observer.on_demand.clone()),
+        observer: Some(observer.clone()),
         room: room.clone(),
         other_rooms: Some(other_rooms.clone()),
         token,
@@ -187,7 +187,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let (memcached, memcached_listener) = for_memcached
         .map(|(listener, bound)| (bound, memcached::Listener::start(listener, nodes.clone())))
         .unzip();
-    let version = env!("CARGO_PKG_VERSION");
+    let (version, folder) = (env!("CARGO_PKG_VERSION"), data.display().to_string());
     tracing::info!(target: LOG, %addr, nodes = nodes.len(), %room, version, folder, "the relay is up");
     memcached.inspect(|memcached| tracing::info!(target: LOG, %memcached, "serving memcached clients"));
     Ok(RunningRelay {
@@ -285,11 +285,10 @@ impl RunningRelay {
 }
 
 async fn bind(address: SocketAddr, option: &'static str) -> Result<(TcpListener, SocketAddr), HostError> {
-    let refused = |source: io::Error| match source.kind() {
+    listen(address).await.map_err(|source| match source.kind() {
         io::ErrorKind::AddrInUse => HostError::AddressInUse { address, option },
         _ => HostError::Listen { address, source },
-    };
-    listen(address).await.map_err(refused)
+    })
 }
 
 pub(crate) async fn listen(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
@@ -304,29 +303,15 @@ pub(crate) async fn listen(address: SocketAddr) -> io::Result<(TcpListener, Sock
     Ok((listener, addr))
 }
 
-/// What the hosted nodes have in common.
-struct Hosting {
-    hub: Arc<Hub>,
-    room: RoomName,
-    /// The relay's URL, which every hosted node advertises.
-    http: String,
-    data: PathBuf,
-    domain: u64,
-    config: NodeConfig,
-}
-
+/// `http`: the relay's URL, which every hosted node advertises.
 async fn start_nodes(
-    hosting: Hosting,
-    folders: Vec<PathBuf>,
+    folders: &[PathBuf],
+    way: Way,
+    http: String,
+    domain: u64,
     threads: Option<usize>,
-) -> Result<(ObserverNode, Vec<NodeHandle>), HostError> {
-    let Hosting { hub, room, http, data, domain, config } = hosting;
-    let observer = ObserverNode::start_on_demand(ObserverConfig {
-        hub: hub.clone(),
-        room: room.clone(),
-        data: data.join("guest"),
-        config: config.clone(),
-    })?;
+    config: NodeConfig,
+) -> Result<Vec<NodeHandle>, HostError> {
     let count = folders.len();
     let threads = if count == 0 { 0 } else { threads.unwrap_or_else(driver::cores).max(1) };
     let pool = Arc::new(ComputePool::new(threads).map_err(StartError::from)?);
@@ -334,7 +319,7 @@ async fn start_nodes(
     for (number, folder) in folders.iter().enumerate() {
         let launch = Launch {
             directory: DataDirectory::open(folder)?,
-            way: Way::Hosted { hub: hub.clone(), room: room.clone() },
+            way: way.clone(),
             name: None,
             http: Some(http.clone()),
             domain: Some(domain),
@@ -346,14 +331,14 @@ async fn start_nodes(
             observer: false,
         };
         let node = driver::launch(launch).await?;
-        event_log::start_hosted(&node, &nodes);
+        event_log::start(&node, &nodes, true);
         // Nodes connect in turn, so that one with data claims the room before an empty one founds a new cluster.
         let mut connection = node.connection();
         let _stopped =
             connection.wait_for(|now| *now != Connection::Connecting { trouble: None }).await.is_err();
         nodes.push(node);
     }
-    Ok((observer, nodes))
+    Ok(nodes)
 }
 
 /// Divides `threads` evenly among `count` nodes, with at least one for each.
@@ -365,10 +350,7 @@ fn share(threads: usize, count: usize, number: usize) -> usize {
 fn with_tls(certificates: &Certificates, name: String, routes: Router) -> Tls {
     let acceptor = certificates.server_config().into();
     let plain = match certificates.authority() {
-        Some(authority) => {
-            let (certificate, fingerprint) = (authority.certificate(), authority.fingerprint());
-            tls_onboarding::router(routes, UntrustedAuthority { certificate, fingerprint, name })
-        }
+        Some(authority) => tls_onboarding::router(routes, &authority, &name),
         None => tls_onboarding::to_tls(routes),
     };
     Tls { acceptor, plain }

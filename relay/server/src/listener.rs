@@ -11,7 +11,7 @@ use axum::extract::{ConnectInfo, Request};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use axum::serve::{Listener, ListenerExt as _};
+use axum::serve::Listener;
 use base::limits;
 use futures_util::StreamExt as _;
 use hyper::body::Incoming;
@@ -98,9 +98,6 @@ impl Server {
 
     fn start_within(bounds: Bounds, listener: TcpListener, routes: Routes) -> Server {
         let (stop, mut stopped) = watch::channel(false);
-        let listener = listener.tap_io(|stream| {
-            set_low_latency(stream);
-        });
         let task = tokio::spawn(async move {
             let permits = Arc::new(Semaphore::new(bounds.connections_max as usize));
             tokio::select! {
@@ -129,18 +126,18 @@ impl Server {
 }
 
 /// A WebSocket releases its permit after the upgrade; from then on, the limits on handshakes and rooms apply.
-async fn accept<L>(
+async fn accept(
     bounds: Bounds,
-    mut listener: L,
+    mut listener: TcpListener,
     routes: Routes,
     permits: &Arc<Semaphore>,
     stopped: watch::Receiver<bool>,
-) where
-    L: Listener<Io = TcpStream, Addr = SocketAddr>,
-{
+) {
     let idle = Arc::new(Idle::default());
     loop {
-        let (stream, from) = listener.accept().await;
+        // axum retries after errors.
+        let (stream, from) = Listener::accept(&mut listener).await;
+        set_low_latency(&stream);
         let permit = admit(permits, &idle).await;
         let Routes { admission, router, tls } = routes.clone();
         let connection = Connection { bounds, admission, idle: idle.clone(), from, stopped: stopped.clone() };

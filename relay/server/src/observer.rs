@@ -9,11 +9,12 @@ use node::NodeConfig;
 use node::api::TroubleCode;
 use node::wire::session::Refusal;
 use relay::broker::hub::Hub;
+use std::error::Error;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
-use tokio::task::JoinHandle;
+use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
 const LOG: &str = "relay::server::observer";
@@ -24,48 +25,64 @@ const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// After this time, the observer answers even if it could not join: its answers then say why.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Starts with the first request, and then runs until it is shut down.
-#[derive(Debug)]
-pub(super) struct ObserverNode {
-    pub on_demand: OnDemandNode,
-    task: JoinHandle<()>,
+/// How long a request waits for the node to start.
+const START_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The observer of a room. It starts with the first request, and then runs until it is shut down. Clones share it.
+#[derive(Clone, Debug)]
+pub struct OnDemandNode {
+    hub: Arc<Hub>,
+    room: RoomName,
+    /// Notified by each request that needs the node.
+    wanted: Arc<Notify>,
+    /// `None` while it does not run.
+    node: watch::Receiver<Option<NodeHandle>>,
+    task: AbortHandle,
 }
 
-pub(super) struct ObserverConfig {
-    pub hub: Arc<Hub>,
-    pub room: RoomName,
-    pub data: PathBuf,
-    pub config: NodeConfig,
+struct ObserverConfig {
+    hub: Arc<Hub>,
+    room: RoomName,
+    data: PathBuf,
+    config: NodeConfig,
 }
 
-#[derive(Debug, thiserror::Error)]
-enum Failed {
-    #[error(transparent)]
-    Start(#[from] StartError),
-    #[error("{0}")]
-    End(NodeEnd),
-}
-
-impl ObserverNode {
+impl OnDemandNode {
     /// Creates the node's directory at once, since the disk may be full when the first request arrives.
-    pub fn start_on_demand(config: ObserverConfig) -> Result<ObserverNode, DataError> {
-        drop(DataDirectory::open(&config.data)?);
-        let (sender, node) = watch::channel(None);
-        let (hub, room, wanted) = (config.hub.clone(), config.room.clone(), Arc::new(Notify::new()));
-        let on_demand = OnDemandNode { hub, room, wanted: wanted.clone(), node };
+    pub(crate) fn new(
+        hub: Arc<Hub>,
+        room: RoomName,
+        data: PathBuf,
+        config: NodeConfig,
+    ) -> Result<OnDemandNode, DataError> {
+        drop(DataDirectory::open(&data)?);
+        let config = ObserverConfig { hub: hub.clone(), room: room.clone(), data, config };
+        let ((sender, node), wanted) = (watch::channel(None), Arc::new(Notify::new()));
+        let first_request = wanted.clone();
         let task = tokio::spawn(async move {
-            wanted.notified().await;
+            first_request.notified().await;
             while let Err(error) = config.run(&sender).await {
                 tracing::error!(target: LOG, %error, "the node that answers requests here has stopped; it starts again in 10 seconds");
                 tokio::time::sleep(RETRY_DELAY).await;
             }
         });
-        Ok(ObserverNode { on_demand, task })
+        Ok(OnDemandNode { hub, room, wanted, node, task: task.abort_handle() })
     }
 
-    pub async fn shutdown(self) {
+    /// Starts the node if necessary. `None` if the room has no cluster yet, or the node does not start in time.
+    pub async fn node(&self) -> Option<NodeHandle> {
+        if !self.hub.is_founded(&self.room) {
+            return None;
+        }
+        self.wanted.notify_one();
+        let mut node = self.node.clone();
+        let started = timeout(START_TIMEOUT, node.wait_for(Option::is_some)).await.ok()?.ok()?;
+        started.clone()
+    }
+
+    pub(crate) async fn shutdown(self) {
         self.task.abort();
-        let node = self.on_demand.node.borrow().clone();
+        let node = self.node.borrow().clone();
         if let Some(node) = node {
             node.shutdown().await;
         }
@@ -74,20 +91,12 @@ impl ObserverNode {
 
 /// Waits until the node has joined and caught up, or until it can say why not.
 async fn wait_until_joined(node: &NodeHandle) {
+    use TroubleCode::{CatchingUp, Installing, NotConnected, NotLetIn};
+    let is_joining = |code| matches!(code, NotConnected | NotLetIn | CatchingUp | Installing);
     let known = async {
         let mut connection = node.connection();
         let _gone = connection.wait_for(|now| *now == Connection::Connected).await.is_err();
-        while node.cluster().await.is_ok_and(|view| {
-            matches!(
-                view.trouble_code,
-                Some(
-                    TroubleCode::NotConnected
-                        | TroubleCode::NotLetIn
-                        | TroubleCode::CatchingUp
-                        | TroubleCode::Installing
-                )
-            )
-        }) {
+        while node.cluster().await.is_ok_and(|view| view.trouble_code.is_some_and(is_joining)) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
@@ -106,7 +115,10 @@ async fn until_cut_off(node: &NodeHandle) {
 
 impl ObserverConfig {
     /// Starts a new node whenever the room gets another cluster.
-    async fn run(&self, running: &watch::Sender<Option<NodeHandle>>) -> Result<(), Failed> {
+    async fn run(
+        &self,
+        running: &watch::Sender<Option<NodeHandle>>,
+    ) -> Result<(), Box<dyn Error + Send + Sync>> {
         loop {
             self.hub.until_founded(&self.room).await;
             let node = self.launch().await?;
@@ -121,15 +133,12 @@ impl ObserverConfig {
                 () = until_cut_off(&node) => None,
             };
             running.send_replace(None);
-            let Some(end) = end else {
-                node.shutdown().await;
-                continue;
-            };
             match end {
+                None => drop(node.shutdown().await),
                 // The next one joins the room's cluster.
-                NodeEnd::Refused(Refusal::OtherCluster { .. }) => {}
-                NodeEnd::ShutDown => return Ok(()),
-                end => return Err(Failed::End(end)),
+                Some(NodeEnd::Refused(Refusal::OtherCluster { .. })) => {}
+                Some(NodeEnd::ShutDown) => return Ok(()),
+                Some(end) => return Err(end.into()),
             }
         }
     }
@@ -150,32 +159,5 @@ impl ObserverConfig {
             observer: true,
         })
         .await
-    }
-}
-
-/// How long a request waits for the node to start.
-const START_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A handle with which a request starts the observer.
-#[derive(Clone, Debug)]
-pub struct OnDemandNode {
-    pub hub: Arc<Hub>,
-    pub room: RoomName,
-    /// Notified by each request that needs the node.
-    pub wanted: Arc<Notify>,
-    /// `None` while it does not run.
-    pub node: watch::Receiver<Option<NodeHandle>>,
-}
-
-impl OnDemandNode {
-    /// Starts the node if necessary. `None` if the room has no cluster yet, or the node does not start in time.
-    pub async fn node(&self) -> Option<NodeHandle> {
-        if !self.hub.is_founded(&self.room) {
-            return None;
-        }
-        self.wanted.notify_one();
-        let mut node = self.node.clone();
-        let started = timeout(START_TIMEOUT, node.wait_for(Option::is_some)).await.ok()?.ok()?;
-        started.clone()
     }
 }

@@ -4,7 +4,7 @@
 //! the room has been empty for a while, so the relay keeps nothing of an unused room.
 
 use crate::driver::DataError;
-use crate::observer::{ObserverConfig, ObserverNode, OnDemandNode};
+use crate::observer::OnDemandNode;
 use base::ids::RoomName;
 use base::limits;
 use node::NodeConfig;
@@ -28,7 +28,7 @@ pub struct OtherRooms {
     folder: PathBuf,
     config: NodeConfig,
     check_interval: Duration,
-    observers: Arc<Mutex<HashMap<RoomName, ObserverNode>>>,
+    observers: Arc<Mutex<HashMap<RoomName, OnDemandNode>>>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -57,7 +57,7 @@ impl OtherRooms {
     pub(crate) async fn observer(&self, room: &RoomName) -> Result<OnDemandNode, Unserved> {
         let mut observers = self.observers.lock().await;
         if let Some(observer) = observers.get(room) {
-            return Ok(observer.on_demand.clone());
+            return Ok(observer.clone());
         }
         if !self.hub.has_members(room) {
             return Err(Unserved::Empty);
@@ -68,16 +68,11 @@ impl OtherRooms {
         if observers.len() >= limits::OBSERVED_ROOMS_MAX {
             return Err(Unserved::TooMany);
         }
-        let observer = ObserverNode::start_on_demand(ObserverConfig {
-            hub: self.hub.clone(),
-            room: room.clone(),
-            data: self.folder.join(room.as_str()),
-            config: self.config.clone(),
-        })?;
-        let on_demand = observer.on_demand.clone();
-        observers.insert(room.clone(), observer);
+        let data = self.folder.join(room.as_str());
+        let observer = OnDemandNode::new(self.hub.clone(), room.clone(), data, self.config.clone())?;
+        observers.insert(room.clone(), observer.clone());
         tokio::spawn(self.clone().stop_when_empty(room.clone()));
-        Ok(on_demand)
+        Ok(observer)
     }
 
     async fn stop_when_empty(self, room: RoomName) {
@@ -99,7 +94,7 @@ impl OtherRooms {
         }
     }
 
-    async fn stop(&self, room: &RoomName, observer: ObserverNode) {
+    async fn stop(&self, room: &RoomName, observer: OnDemandNode) {
         observer.shutdown().await;
         let folder = self.folder.join(room.as_str());
         _ = tokio::task::spawn_blocking(move || delete(&folder)).await;

@@ -70,17 +70,11 @@ enum End {
 /// The routes of the socket, to be merged into the relay's.
 pub fn router(hub: Arc<Hub>) -> Router {
     let handshakes = Arc::new(FairShare::new(limits::HANDSHAKES_MAX));
-    Router::new().route("/ws/{room}", any(upgrade)).with_state(Sockets { hub, handshakes })
-}
-
-#[derive(Clone)]
-struct Sockets {
-    hub: Arc<Hub>,
-    handshakes: Arc<FairShare>,
+    Router::new().route("/ws/{room}", any(upgrade)).with_state((hub, handshakes))
 }
 
 async fn upgrade(
-    State(Sockets { hub, handshakes }): State<Sockets>,
+    State((hub, handshakes)): State<(Arc<Hub>, Arc<FairShare>)>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     room: Result<Path<String>, PathRejection>,
     offer: Result<Query<Offer>, QueryRejection>,
@@ -135,22 +129,20 @@ async fn serve(
 ) {
     let (socket, mut stream) = socket.split();
     let mut sink = Sink { socket, version, is_server: false };
-    let outcome =
-        timeout(limits::HANDSHAKE_TIME_MAX, handshake(&hub, &room, from, has_disk, &mut sink, &mut stream));
-    let outcome = tokio::select! {
-        outcome = outcome => outcome,
-        () = share.evicted() => Ok(Err(End::Disconnected)),
+    let handshake = handshake(&hub, &room, from, has_disk, &mut sink, &mut stream);
+    let admitted = tokio::select! {
+        admitted = timeout(limits::HANDSHAKE_TIME_MAX, handshake) => {
+            admitted.unwrap_or_else(|_| Err(End::Refused(protocol("no Hello in time"))))
+        }
+        () = share.evicted() => Err(End::Disconnected),
     };
     drop(share);
-    let outcome = match outcome {
-        Ok(Ok(admitted)) => Ok(hub.attach_once(&room, admitted).await.map_err(End::Refused)),
-        Ok(Err(end)) => Ok(Err(end)),
-        Err(late) => Err(late),
-    };
-    let end = match outcome {
-        Ok(Ok(attachment)) => carry(&attachment, &mut sink, &mut stream).await,
-        Ok(Err(end)) => end,
-        Err(_) => End::Refused(protocol("no Hello in time")),
+    let end = match admitted {
+        Ok(admitted) => match hub.attach_once(&room, admitted).await {
+            Ok(attachment) => carry(&attachment, &mut sink, &mut stream).await,
+            Err(refusal) => End::Refused(refusal),
+        },
+        Err(end) => end,
     };
     // A stalled reader never receives the last frames.
     let _ = timeout(limits::CLOSE_TIME_MAX, close(&room, from, &mut sink, end)).await;
@@ -172,9 +164,7 @@ async fn close(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: End) -> 
         _ => tracing::info!(target: LOG, %room, %from, %reason, "connection refused"),
     }
     let mut text = reason.to_string();
-    while text.len() > CLOSE_REASON_BYTES_MAX {
-        text.pop();
-    }
+    text.truncate(text.floor_char_boundary(CLOSE_REASON_BYTES_MAX));
     sink.send(&RelayFrame::Refused(sink.understood(reason))).await?;
     let close = CloseFrame { code: CLOSE_REFUSED, reason: text.into() };
     sink.socket.send(Message::Close(Some(close))).await.map_err(|_| End::Disconnected)
@@ -191,9 +181,8 @@ async fn handshake(
     let salt = relay::os::random_bytes();
     sink.send(&RelayFrame::Challenge { nonce: Evidence::challenge(hub.gate().relay, &salt) }).await?;
     let hello = loop {
-        match next(stream).await? {
-            Incoming::Frame(bytes) => break bytes,
-            Incoming::KeepAlive => {}
+        if let Some(bytes) = next(stream).await? {
+            break bytes;
         }
     };
     let mut admitted = hub.gate().check(room, &salt, &hello).map_err(End::Refused)?;
@@ -231,23 +220,15 @@ async fn read(attachment: &Attachment, stream: &mut Stream) -> End {
                 attachment.frozen(true);
             }
             Ok(Err(end)) => return end,
-            Ok(Ok(Incoming::KeepAlive)) => {
+            Ok(Ok(message)) => {
                 heard = Instant::now();
                 attachment.heard();
-            }
-            Ok(Ok(Incoming::Frame(bytes))) => {
-                heard = Instant::now();
+                let Some(message) = message else { continue };
                 spoke = heard;
-                attachment.heard();
                 if std::mem::take(&mut frozen) {
                     attachment.frozen(false);
                 }
-                let handled = match arrived(&mut joiner, bytes) {
-                    Ok(Some(frame)) => attachment.handle(frame),
-                    Ok(None) => Ok(()),
-                    Err(refusal) => Err(refusal),
-                };
-                if let Err(refusal) = handled {
+                if let Err(refusal) = handle(attachment, &mut joiner, message) {
                     return End::Refused(refusal);
                 }
             }
@@ -255,13 +236,12 @@ async fn read(attachment: &Attachment, stream: &mut Stream) -> End {
     }
 }
 
-/// Reassembles frames from messages. `None` until a frame is complete.
-fn arrived(joiner: &mut Joiner, message: Bytes) -> Result<Option<ClientFrame>, Refusal> {
-    let arrived = joiner.take(message).map_err(|error| protocol(&error.to_string()))?;
-    match arrived {
-        Arrived::Nothing => Ok(None),
-        Arrived::Whole(frame) => decode(&frame).map(Some),
-        Arrived::Joined(joined) => checked(ClientFrame::join(joined)).map(Some),
+/// Reassembles frames from messages, and passes on the complete ones.
+fn handle(attachment: &Attachment, joiner: &mut Joiner, message: Bytes) -> Result<(), Refusal> {
+    match joiner.take(message).map_err(|error| protocol(&error.to_string()))? {
+        Arrived::Nothing => Ok(()),
+        Arrived::Whole(frame) => attachment.handle(decode(&frame)?),
+        Arrived::Joined(joined) => attachment.handle(checked(ClientFrame::join(joined))?),
     }
 }
 
@@ -285,15 +265,11 @@ async fn write(attachment: &Attachment, sink: &mut Sink) -> End {
     }
 }
 
-enum Incoming {
-    Frame(Bytes),
-    KeepAlive,
-}
-
-async fn next(stream: &mut Stream) -> Result<Incoming, End> {
+/// The next message. `None` for a keep-alive.
+async fn next(stream: &mut Stream) -> Result<Option<Bytes>, End> {
     match stream.next().await {
-        Some(Ok(Message::Binary(bytes))) => Ok(Incoming::Frame(bytes)),
-        Some(Ok(Message::Ping(_) | Message::Pong(_))) => Ok(Incoming::KeepAlive),
+        Some(Ok(Message::Binary(bytes))) => Ok(Some(bytes)),
+        Some(Ok(Message::Ping(_) | Message::Pong(_))) => Ok(None),
         Some(Ok(Message::Text(_))) => Err(End::Refused(protocol("a text message: this protocol is binary"))),
         Some(Ok(Message::Close(_))) => Err(End::Closed),
         None => Err(End::Disconnected),
@@ -304,15 +280,11 @@ async fn next(stream: &mut Stream) -> Result<Incoming, End> {
 /// Distinguishes an oversized message from a broken connection.
 fn refusal_of(error: &axum::Error) -> End {
     use tokio_tungstenite::tungstenite::Error as SocketError;
-    let mut source: Option<&(dyn std::error::Error + 'static)> = Some(error);
-    while let Some(error) = source {
-        match error.downcast_ref::<SocketError>() {
-            Some(SocketError::Capacity(_)) => return End::Refused(protocol("a message over the size limit")),
-            Some(_) => return End::Disconnected,
-            None => source = error.source(),
-        }
+    let mut causes = std::iter::successors(Some(error as &dyn std::error::Error), |error| (*error).source());
+    match causes.find_map(|error| error.downcast_ref()) {
+        Some(SocketError::Capacity(_)) => End::Refused(protocol("a message over the size limit")),
+        _ => End::Disconnected,
     }
-    End::Disconnected
 }
 
 impl Sink {

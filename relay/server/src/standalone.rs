@@ -79,7 +79,7 @@ async fn start_with_http(
         |node, http, server| StandaloneNode { node, http, memcached: None, memcached_listener: None, server };
     let Some(address) = listen else {
         let node = driver::start_node(options).await?;
-        event_log::start(&node);
+        event_log::start(&node, &[], false);
         return Ok(of(node, None, None));
     };
     let room = options.relay.room.clone();
@@ -102,7 +102,7 @@ async fn start_with_http(
     let place = Origin::Known(options.relay.origin.clone());
     let entrance = Entrance { place, room: room.clone(), authority: options.relay.authority };
     let node = driver::start_node(options).await?;
-    event_log::start(&node);
+    event_log::start(&node, &[], false);
     let nodes = vec![node.clone()];
     let admission = Arc::new(Admission { has_secret: token.is_some(), public_url, hub: None });
     let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());

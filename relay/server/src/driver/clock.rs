@@ -2,7 +2,8 @@
 
 use base::limits;
 use base::time::{Duration, Time};
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use relay::os;
+use std::time::Instant;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Clock {
@@ -22,8 +23,7 @@ struct Reading {
 impl Clock {
     pub fn start() -> Clock {
         let reading = Reading::now();
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Clock { started_at: Time::ZERO + since_epoch, started: reading.monotonic, last_reading: reading }
+        Clock { started_at: os::now(), started: reading.monotonic, last_reading: reading }
     }
 
     pub fn now(&self) -> Time {
@@ -69,7 +69,7 @@ fn time_with_sleep() -> Duration {
 /// Falls back to the wall clock, so setting that forward looks like a suspension.
 #[cfg(not(target_os = "linux"))]
 fn time_with_sleep() -> Duration {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+    os::now().since(Time::ZERO)
 }
 
 #[cfg(test)]

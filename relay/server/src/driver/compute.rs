@@ -2,7 +2,7 @@
 
 use super::clock::Clock;
 use super::runner::Completion;
-use super::storage::BlockAccess;
+use super::storage::{BlockAccess, Storage};
 use base::time::Time;
 use bytes::Bytes;
 use node::compute::{self, Blocks, Function, TaskOutput};
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Receiver, SendError, Sender, channel};
 use std::sync::{Arc, Weak};
 use std::thread;
 use tokio::sync::mpsc::UnboundedSender;
@@ -33,7 +33,6 @@ pub type RunTask =
 #[derive(Debug)]
 pub struct ComputePool {
     tasks: Sender<Job>,
-    threads: usize,
 }
 
 /// A blocking semaphore that limits how many tasks compute at once.
@@ -105,26 +104,15 @@ impl ComputePool {
             let thread = thread::Builder::new().name(format!("count {number}"));
             thread.spawn(move || work(&queue, &permits, run_task))?;
         }
-        Ok(ComputePool { tasks, threads })
+        Ok(ComputePool { tasks })
     }
 
-    pub fn threads(&self) -> usize {
-        self.threads
-    }
-
-    pub(super) fn submit(
-        &self,
-        task: ComputeTask,
-        blocks: BlockAccess,
-        completions: UnboundedSender<Completion>,
-        active: ActiveFlag,
-    ) {
-        let job = Job { task, blocks, completions, active };
-        if let Err(unsent) = self.tasks.send(job) {
-            let Job { task, completions, .. } = unsent.0;
-            let failure = ComputeError::Unable("the counting threads have stopped".to_owned());
-            let _ = completions
-                .send(Completion::Input(Input::Computed { ticket: task.ticket, result: Err(failure) }));
+    pub(super) fn submit(&self, task: ComputeTask, storage: &Storage, active: ActiveFlag) {
+        let job =
+            Job { task, blocks: storage.blocks.clone(), completions: storage.completions.clone(), active };
+        if let Err(SendError(Job { task, completions, .. })) = self.tasks.send(job) {
+            let result = Err(ComputeError::Unable("the counting threads have stopped".to_owned()));
+            let _ = completions.send(Completion::Input(Input::Computed { ticket: task.ticket, result }));
         }
     }
 }
@@ -164,78 +152,57 @@ struct CancellableBlocks<'a> {
 }
 
 impl CancellableBlocks<'_> {
-    fn blocks(&mut self) -> Result<&mut BlockAccess, ComputeError> {
+    fn blocks(&self) -> Result<&BlockAccess, ComputeError> {
         match self.active.load(Ordering::Relaxed) {
-            true => Ok(&mut self.blocks),
+            true => Ok(&self.blocks),
             false => Err(ComputeError::Unable("the task was called off".to_owned())),
         }
     }
-}
-
-impl Blocks for CancellableBlocks<'_> {
-    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
-        self.blocks()?.read(name)
-    }
-
-    fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
-        self.blocks()?.stream(name, take)
-    }
-
-    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
-        self.blocks()?.read_part(name, offset, bytes_max)
-    }
-
-    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
-        self.blocks()?.write(name, bytes)
-    }
-
-    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
-        self.permit = None;
-        self.blocks()?.write_last(blocks)
-    }
-}
-
-impl Blocks for BlockAccess {
-    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
-        self.get(name, 0, u32::MAX).map(|(bytes, _)| bytes).map_err(|error| unread(name, &error))
-    }
-
-    fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
-        BlockAccess::stream(self, name, take).map_err(|error| unread(name, &error))
-    }
-
-    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
-        self.get_part(name, offset, bytes_max).map_err(|error| unread(name, &error))
-    }
-
-    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
-        self.write_last(vec![(name, bytes)])
-    }
 
     /// Queues all writes before waiting, so that they can share one sync.
-    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
-        let mut answers = Vec::with_capacity(blocks.len());
+    fn write_all(&self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
+        let (store, mut answers) = (self.blocks()?, Vec::with_capacity(blocks.len()));
         for (name, bytes) in blocks {
             let (answer, stored) = channel();
-            self.put(name, bytes, move |result| {
-                let _ = answer.send(result);
-            });
+            store.put(name, bytes, move |result| drop(answer.send(result)));
             answers.push(stored);
         }
         for stored in answers {
-            match stored.recv() {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => return Err(error.into()),
-                Err(_) => return Err(ComputeError::Unable("the node is stopping".to_owned())),
-            }
+            stored.recv().map_err(|_| ComputeError::Unable("the node is stopping".to_owned()))??;
         }
         Ok(())
     }
 }
 
-fn unread(name: BlockName, error: &BlockError) -> ComputeError {
+impl Blocks for CancellableBlocks<'_> {
+    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
+        let read = self.blocks()?.file.with(|store| store.get(name, 0, u32::MAX));
+        read.map(|(bytes, _)| bytes).map_err(|error| unread(name, error))
+    }
+
+    fn stream(&mut self, name: BlockName, take: &mut dyn FnMut(&[u8])) -> Result<(), ComputeError> {
+        let read = self.blocks()?.file.with(|store| store.stream(name, |piece, _| take(piece)));
+        read.map_err(|error| unread(name, error))
+    }
+
+    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
+        let read = self.blocks()?.file.with(|store| store.get_part(name, offset, bytes_max));
+        read.map_err(|error| unread(name, error))
+    }
+
+    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
+        self.write_all(vec![(name, bytes)])
+    }
+
+    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
+        self.permit = None;
+        self.write_all(blocks)
+    }
+}
+
+fn unread(name: BlockName, error: BlockError) -> ComputeError {
     match error {
         BlockError::Missing | BlockError::Damaged => ComputeError::InputMissing(name),
-        error => error.clone().into(),
+        error => error.into(),
     }
 }

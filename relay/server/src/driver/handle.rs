@@ -3,6 +3,7 @@
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
 use super::runner::Command;
+use crate::service::request_error;
 use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
@@ -13,7 +14,7 @@ use node::storage::StorageError;
 #[cfg(test)]
 use node::wire::session::Kind;
 use node::wire::session::{Profile, Refusal};
-use node::{Measures, RequestId};
+use node::{Measures, Node, RequestId};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -106,9 +107,9 @@ impl NodeHandle {
         self.profile.borrow().clone()
     }
 
-    /// A handle whose changes are attributed to `client`.
-    pub fn for_client(self, client: Author) -> NodeHandle {
-        NodeHandle { client: Some(client), ..self }
+    /// A handle whose changes are attributed to `client`, or else to the node itself.
+    pub fn for_client(self, client: Option<Author>) -> NodeHandle {
+        NodeHandle { client, ..self }
     }
 
     /// Sends a request and waits for the reply. Dropping the future abandons the request.
@@ -145,9 +146,7 @@ impl NodeHandle {
 
     /// `None` if the node has stopped. Exempt from the request limit, so an overloaded node still reports metrics.
     pub async fn measures(&self) -> Option<Measures> {
-        let (answer, answered) = oneshot::channel();
-        self.commands.send(Command::Measure(answer)).ok()?;
-        answered.await.ok()
+        self.inspect(Node::measures).await
     }
 
     /// The same with those of the disk.
@@ -161,15 +160,19 @@ impl NodeHandle {
 
     /// Since when the node has seen each other member connected. Empty if it has stopped.
     pub async fn connected_since(&self) -> BTreeMap<NodeId, Time> {
+        self.inspect(|node| node.connected_since().collect()).await.unwrap_or_default()
+    }
+
+    /// Reads from the node between two inputs. `None` if it has stopped.
+    async fn inspect<T: Send + 'static>(&self, read: fn(&Node) -> T) -> Option<T> {
         let (answer, answered) = oneshot::channel();
-        let _ = self.commands.send(Command::ConnectedSince(answer));
-        answered.await.unwrap_or_default()
+        self.commands.send(Command::Inspect(Box::new(move |node| drop(answer.send(read(node)))))).ok()?;
+        answered.await.ok()
     }
 
     /// Like [`NodeHandle::events`], but the first caller also gets the events since the node started.
     pub fn events_from_start(&self) -> broadcast::Receiver<Event> {
-        let mut first = self.first_events.lock();
-        first.take().unwrap_or_else(|| self.events())
+        self.first_events.lock().take().unwrap_or_else(|| self.events())
     }
 
     pub fn set_profile(&self, profile: Profile) {
@@ -206,11 +209,8 @@ impl NodeHandle {
                 else => std::future::pending().await,
             }
         }
-        RequestError {
-            code: ErrorCode::NoQuorum,
-            message: "this node has no leader, so it may miss changes".to_owned(),
-            hint: "ask another relay, or try again; `wordraft status` shows the reason".to_owned(),
-        }
+        let hint = "ask another relay, or try again; `wordraft status` shows the reason";
+        request_error(ErrorCode::NoQuorum, "this node has no leader, so it may miss changes", hint)
     }
 
     pub fn has_ended(&self) -> bool {
@@ -250,10 +250,7 @@ impl NodeHandle {
                     // The request may have been abandoned.
                     Command::Request { request, answer: reply, .. } => drop(reply.send(answer(request))),
                     Command::ShutDown => break,
-                    Command::Abandon(_)
-                    | Command::Profile(_)
-                    | Command::Measure(_)
-                    | Command::ConnectedSince(_) => {}
+                    Command::Abandon(_) | Command::Profile(_) | Command::Inspect(_) => {}
                 }
             }
             end_sender.send_replace(Some(NodeEnd::ShutDown));
@@ -279,11 +276,7 @@ impl NodeHandle {
 }
 
 fn busy(message: String) -> RequestError {
-    RequestError {
-        code: ErrorCode::Busy,
-        message,
-        hint: "try again in a moment, or ask another node".to_owned(),
-    }
+    request_error(ErrorCode::Busy, message, "try again in a moment, or ask another node")
 }
 
 /// Abandons a request if its future is dropped before the reply arrives.

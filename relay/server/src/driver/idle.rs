@@ -8,7 +8,7 @@ use node::founding::{RecoveredState, UnknownState, founder};
 use node::state_machine::StateMachine;
 use node::storage::{BlockStore, LogStore};
 use raft::Position;
-use relay::os::{inherit_owner, random_bytes, replace_file, sync_folder};
+use relay::os::{inherit_owner, random_bytes, read_json, replace_file, sync_folder};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, OpenOptions};
@@ -135,12 +135,7 @@ pub fn found<E: From<DataError>>(
 /// Reads the record that [`IdleNode::succeed`] wrote.
 pub(super) fn succession(directory: &DataDirectory) -> Result<Option<Succession>, DataError> {
     let path = directory.path().join(SUCCESSION_FILE);
-    let read = match fs::read(&path) {
-        Ok(text) => serde_json::from_slice(&text).map(Some).map_err(io::Error::from),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error),
-    };
-    read.map_err(|source| DataError::Unwritable { path, source })
+    read_json(&path).map_err(|source| DataError::Unwritable { path, source })
 }
 
 /// Withdraws that record, so that the node does not take the room later, at a moment when the former cluster's voters are offline.

@@ -101,21 +101,9 @@ pub async fn start_node(options: NodeOptions) -> Result<NodeHandle, StartError> 
     };
     let threads = threads.unwrap_or_else(cores).max(1);
     let pool = Arc::new(ComputePool::new(threads)?);
-    let way = Way::Remote(relay);
-    launch(Launch {
-        directory,
-        way,
-        name,
-        http,
-        domain,
-        threads,
-        pool,
-        record,
-        voter,
-        config,
-        observer: false,
-    })
-    .await
+    let (way, observer) = (Way::Remote(relay), false);
+    launch(Launch { directory, way, name, http, domain, threads, pool, record, voter, config, observer })
+        .await
 }
 
 /// Opens a node's stores and starts it.
@@ -135,7 +123,7 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
         launch;
     let (completions, completed) = tokio::sync::mpsc::unbounded_channel();
     let (succession, folder) = (idle::succession(&directory)?, directory.path().to_owned());
-    let (identity, stored, storage) = storage::open(directory, observer, completions.clone())?;
+    let (identity, stored, storage) = storage::open(directory, observer, completions)?;
     let me = identity.id();
     let profile = Profile {
         http,
@@ -155,21 +143,9 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     let start = Start { me, profile, config, stored, seed, at };
     let recording = record.map(|options| Recording::begin(options, &start)).transpose()?;
     let node = start.node()?;
-    tokio::spawn(disk::report_free_space(storage.meter().clone(), completions.clone()));
-    let profile = node.introduction().clone();
-    let transport = transport::start(way, identity, folder, profile.clone(), claim);
-    Ok(Runner::start(runner::Parts {
-        me,
-        profile,
-        node,
-        recording,
-        clock,
-        storage,
-        transport,
-        pool,
-        completions,
-        completed,
-    }))
+    tokio::spawn(disk::report_free_space(storage.meter.clone(), storage.completions.clone()));
+    let transport = transport::start(way, identity, folder, node.introduction().clone(), claim);
+    Ok(Runner::start(node, recording, clock, storage, transport, pool, completed))
 }
 
 /// A failure domain that no other node shares.

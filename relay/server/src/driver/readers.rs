@@ -3,7 +3,6 @@
 
 use parking_lot::Mutex;
 use std::collections::VecDeque;
-use std::fmt;
 use std::sync::Arc;
 
 /// Concurrent block reads for one node, limited to bound memory.
@@ -16,12 +15,6 @@ pub struct Readers(Arc<Mutex<Queue>>);
 struct Queue {
     waiting: VecDeque<Box<dyn FnOnce() + Send>>,
     threads: usize,
-}
-
-impl fmt::Debug for Readers {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Readers").finish_non_exhaustive()
-    }
 }
 
 impl Readers {

@@ -6,7 +6,7 @@ use node::recording::{self, End, Recorder, Start, broken_off};
 use node::{Input, Ready};
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -53,15 +53,10 @@ impl Recording {
         file.write_all(&beginning).map_err(unwritable)?;
         let (queue, records) = channel();
         let waiting_bytes = Arc::new(AtomicUsize::new(0));
-        let mut writer = Writer {
-            path: path.clone(),
-            file,
-            whole_bytes: beginning.len() as u64,
-            waiting_bytes: waiting_bytes.clone(),
-        };
+        let (name, written, waiting) = (path.clone(), beginning.len() as u64, waiting_bytes.clone());
+        let write = move || write_records(&name, file, written, &records, &waiting);
         let writer =
-            thread::Builder::new().name("recording".to_owned()).spawn(move || writer.write(&records));
-        let writer = Some(writer.map_err(unwritable)?);
+            Some(thread::Builder::new().name("recording".to_owned()).spawn(write).map_err(unwritable)?);
         Ok(Recording { path, recorder, queue: Some(queue), waiting_bytes, writer })
     }
 
@@ -118,7 +113,7 @@ impl Drop for Recording {
 }
 
 /// Only the owner may read a recording, because it contains texts.
-fn create(path: &std::path::Path) -> io::Result<File> {
+fn create(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.create_new(true).append(true);
     #[cfg(unix)]
@@ -126,27 +121,22 @@ fn create(path: &std::path::Path) -> io::Result<File> {
     options.open(path)
 }
 
-struct Writer {
-    path: PathBuf,
-    file: File,
-    /// Where the last whole record ends.
-    whole_bytes: u64,
-    waiting_bytes: Arc<AtomicUsize>,
-}
-
-impl Writer {
-    fn write(&mut self, records: &Receiver<Vec<u8>>) {
-        for record in records {
-            if let Err(error) = self.file.write_all(&record) {
-                let path = self.path.display();
-                tracing::warn!(target: LOG, %path, "the recording has ended, but the node keeps running: the file cannot be written: {error}");
-                // Truncating the partial record frees enough space for the end marker, unless the disk has failed.
-                let marked = self.file.set_len(self.whole_bytes);
-                let _ = marked.and_then(|()| self.file.write_all(&broken_off(End::DiskFailed)));
-                return;
-            }
-            self.whole_bytes += record.len() as u64;
-            self.waiting_bytes.fetch_sub(record.len(), Ordering::Relaxed);
+/// `whole_bytes`: where the last whole record ends.
+fn write_records(
+    path: &Path,
+    mut file: File,
+    mut whole_bytes: u64,
+    records: &Receiver<Vec<u8>>,
+    waiting_bytes: &AtomicUsize,
+) {
+    for record in records {
+        if let Err(error) = file.write_all(&record) {
+            tracing::warn!(target: LOG, path = %path.display(), "the recording has ended, but the node keeps running: the file cannot be written: {error}");
+            // Truncating the partial record frees enough space for the end marker, unless the disk has failed.
+            let _ = file.set_len(whole_bytes).and_then(|()| file.write_all(&broken_off(End::DiskFailed)));
+            return;
         }
+        whole_bytes += record.len() as u64;
+        waiting_bytes.fetch_sub(record.len(), Ordering::Relaxed);
     }
 }

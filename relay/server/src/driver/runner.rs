@@ -12,13 +12,12 @@ use base::limits;
 use base::time::{Duration, Time};
 use node::api::{Event, Reply, Request, RequestError};
 use node::storage::StorageError;
-use node::wire::session::{ClientFrame, Frame, Profile, RelayFrame};
-use node::{
-    Deadline, Input, Measures, Node, Outgoing, PersistOp, PersistSequence, Ready, RelayNotice, RequestId,
-};
+use node::wire::session::{Frame, Profile, RelayFrame};
+use node::{Deadline, Input, Node, Outgoing, PersistOp, PersistSequence, Ready, RelayNotice, RequestId};
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
@@ -32,13 +31,11 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 type Answer = oneshot::Sender<Result<Reply, RequestError>>;
 
 /// A message from a [`NodeHandle`].
-#[derive(Debug)]
 pub(super) enum Command {
     Request { id: RequestId, request: Request, answer: Answer },
     Abandon(RequestId),
     Profile(Profile),
-    Measure(oneshot::Sender<Measures>),
-    ConnectedSince(oneshot::Sender<BTreeMap<NodeId, Time>>),
+    Inspect(Box<dyn FnOnce(&Node) + Send>),
     ShutDown,
 }
 
@@ -50,19 +47,6 @@ pub(super) enum Completion {
     Input(Input),
 }
 
-pub(super) struct Parts {
-    pub me: NodeId,
-    pub profile: Profile,
-    pub node: Node,
-    pub recording: Option<Recording>,
-    pub clock: Clock,
-    pub storage: Storage,
-    pub transport: Transport,
-    pub pool: Arc<ComputePool>,
-    pub completions: mpsc::UnboundedSender<Completion>,
-    pub completed: mpsc::UnboundedReceiver<Completion>,
-}
-
 pub(super) struct Runner {
     node: Node,
     recording: Option<Recording>,
@@ -71,7 +55,6 @@ pub(super) struct Runner {
     transport: Transport,
     pool: Arc<ComputePool>,
     tasks: ActiveTasks,
-    completions: mpsc::UnboundedSender<Completion>,
     completed: mpsc::UnboundedReceiver<Completion>,
     commands: mpsc::UnboundedReceiver<Command>,
     /// Received while batching, but not part of the batch. Handled next, like `event`.
@@ -121,17 +104,23 @@ impl<T: Serialize> Batch<T> {
 }
 
 impl Runner {
-    pub fn start(parts: Parts) -> NodeHandle {
-        let Parts { me, profile, node, recording, clock, storage, transport, pool, completions, completed } =
-            parts;
+    pub fn start(
+        node: Node,
+        recording: Option<Recording>,
+        clock: Clock,
+        storage: Storage,
+        transport: Transport,
+        pool: Arc<ComputePool>,
+        completed: mpsc::UnboundedReceiver<Completion>,
+    ) -> NodeHandle {
         let (command_sender, commands) = mpsc::unbounded_channel();
         let (events, first_events) = broadcast::channel(limits::EVENTS_WAITING_MAX);
-        let (profile, shown_profile) = watch::channel(profile);
+        let (profile, shown_profile) = watch::channel(node.introduction().clone());
         let (end_sender, end) = watch::channel(None);
         let leaderless_since = watch::Sender::new(None);
         let handle = NodeHandle {
-            me,
-            room: transport.room().clone(),
+            me: node.id(),
+            room: transport.room.clone(),
             commands: command_sender,
             requests: Arc::new(AtomicU64::new(1)),
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
@@ -141,8 +130,8 @@ impl Runner {
             first_events: Arc::new(Mutex::new(Some(first_events))),
             leaderless_since: leaderless_since.subscribe(),
             profile: shown_profile,
-            connection: transport.connection(),
-            disk: storage.meter().clone(),
+            connection: transport.connection.clone(),
+            disk: storage.meter.clone(),
             end,
             client: None,
         };
@@ -154,7 +143,6 @@ impl Runner {
             transport,
             pool,
             tasks: ActiveTasks::default(),
-            completions,
             completed,
             commands,
             command: None,
@@ -166,43 +154,13 @@ impl Runner {
             pending_writes: VecDeque::new(),
             deadline: None,
         };
-        tokio::spawn(async move {
-            let end = runner.run(me).await;
-            let _ = end_sender.send(Some(end));
-        });
+        tokio::spawn(async move { end_sender.send(Some(runner.run().await)) });
         handle
     }
 
-    async fn run(mut self, me: NodeId) -> NodeEnd {
-        let mut ready = Ready::default();
-        // Lets the node set its first timer, even if no message ever arrives.
-        let mut input = Some(Input::Deadline);
-        // The first step loads the state, which can take as long as a pause.
-        let mut is_loading = true;
-        let end = loop {
-            if let Some(input) = input.take() {
-                self.step(input, &mut ready);
-                if let Err(end) = self.carry_out(&mut ready) {
-                    break end;
-                }
-            }
-            let now = self.clock.now();
-            let latest = now + CHECK_INTERVAL;
-            // A deadline in the past is due now.
-            let due = self.deadline.map_or(latest, |deadline| deadline.at.clamp(now, latest));
-            match self.next_input(due).await {
-                Ok(next) => input = next,
-                Err(end) => break end,
-            }
-            let was_suspended = self.clock.was_suspended(due.since(now));
-            if !std::mem::take(&mut is_loading) && was_suspended {
-                tracing::info!(target: LOG, node = %me, "this machine or process was paused for a while");
-                self.step(Input::Woke, &mut ready);
-                if let Err(end) = self.carry_out(&mut ready) {
-                    break end;
-                }
-            }
-        };
+    async fn run(mut self) -> NodeEnd {
+        let Err(end) = self.handle_inputs().await;
+        let me = self.node.id();
         match &end {
             NodeEnd::ShutDown => tracing::info!(target: LOG, node = %me, "stopped"),
             // Not an error: the relay starts another observer when it needs one.
@@ -215,7 +173,30 @@ impl Runner {
         end
     }
 
-    fn step(&mut self, input: Input, ready: &mut Ready) {
+    async fn handle_inputs(&mut self) -> Result<Infallible, NodeEnd> {
+        let mut ready = Ready::default();
+        // Lets the node set its first timer, even if no message ever arrives.
+        let mut input = Some(Input::Deadline);
+        // The first step loads the state, which can take as long as a pause.
+        let mut is_loading = true;
+        loop {
+            if let Some(input) = input {
+                self.step(input, &mut ready)?;
+            }
+            let now = self.clock.now();
+            let latest = now + CHECK_INTERVAL;
+            // A deadline in the past is due now.
+            let due = self.deadline.map_or(latest, |deadline| deadline.at.clamp(now, latest));
+            input = self.next_input(due).await?;
+            let was_suspended = self.clock.was_suspended(due.since(now));
+            if !std::mem::take(&mut is_loading) && was_suspended {
+                tracing::info!(target: LOG, node = %self.node.id(), "this machine or process was paused for a while");
+                self.step(Input::Woke, &mut ready)?;
+            }
+        }
+    }
+
+    fn step(&mut self, input: Input, ready: &mut Ready) -> Result<(), NodeEnd> {
         let now = self.clock.now();
         if let Some(recording) = &mut self.recording {
             recording.input(now, &input);
@@ -224,6 +205,7 @@ impl Runner {
         if let Some(recording) = &mut self.recording {
             recording.output(ready);
         }
+        self.carry_out(ready)
     }
 
     /// Waits for the next event. `None` if it concerns only the driver.
@@ -256,14 +238,12 @@ impl Runner {
             Completion::Input(input) => Ok(Some(input)),
             Completion::StorageFailed(error) => Err(NodeEnd::Storage(error)),
             Completion::Persisted(sequence) => {
-                while self.pending_writes.front().is_some_and(|write| write.sequence <= sequence) {
-                    let Some(PendingWrite { cluster, messages, .. }) = self.pending_writes.pop_front() else {
-                        break;
-                    };
+                let durable = self.pending_writes.partition_point(|write| write.sequence <= sequence);
+                for PendingWrite { cluster, messages, .. } in self.pending_writes.drain(..durable) {
                     if let Some(cluster) = cluster {
                         self.transport.belongs_to(cluster);
                     }
-                    messages.into_iter().for_each(|message| self.send(message));
+                    messages.into_iter().for_each(|message| self.transport.send_to_member(message));
                 }
                 Ok(Some(Input::Persisted(sequence)))
             }
@@ -290,12 +270,8 @@ impl Runner {
             }
             Some(Command::Abandon(id)) => Ok(self.answers.remove(&id).map(|_| Input::Abandoned { id })),
             Some(Command::Profile(profile)) => Ok(Some(Input::Profile(profile))),
-            Some(Command::Measure(answer)) => {
-                let _nobody_waits = answer.send(self.node.measures());
-                Ok(None)
-            }
-            Some(Command::ConnectedSince(answer)) => {
-                let _nobody_waits = answer.send(self.node.connected_since().collect());
+            Some(Command::Inspect(read)) => {
+                read(&self.node);
                 Ok(None)
             }
             Some(Command::ShutDown) | None => Err(NodeEnd::ShutDown),
@@ -354,10 +330,10 @@ impl Runner {
             events,
             deadline,
         } = ready;
-        send_now.drain(..).for_each(|message| self.send(message));
+        send_now.drain(..).for_each(|message| self.transport.send_to_member(message));
         let messages = std::mem::take(send_after_persist);
         match persist.take() {
-            None => messages.into_iter().for_each(|message| self.send(message)),
+            None => messages.into_iter().for_each(|message| self.transport.send_to_member(message)),
             Some(persist) => {
                 let cluster = persist.operations.iter().rev().find_map(|operation| match operation {
                     PersistOp::Cluster(cluster) => Some(*cluster),
@@ -370,10 +346,8 @@ impl Runner {
         to_relay.drain(..).for_each(|notice| self.notify_relay(notice));
         blocks.drain(..).for_each(|operation| self.storage.block(operation));
         for task in compute.drain(..) {
-            if let Some(blocks) = self.storage.blocks() {
-                let active = self.tasks.add(task.ticket);
-                self.pool.submit(task, blocks.clone(), self.completions.clone(), active);
-            }
+            let active = self.tasks.add(task.ticket);
+            self.pool.submit(task, &self.storage, active);
         }
         call_off.drain(..).for_each(|task| self.tasks.cancel(task));
         for (id, result) in replies.drain(..) {
@@ -394,10 +368,6 @@ impl Runner {
         }
         self.deadline = deadline.take();
         fatal.map_or(Ok(()), Err)
-    }
-
-    fn send(&self, Outgoing { to, class, frame }: Outgoing) {
-        self.transport.send(ClientFrame::Send { to, class, frame });
     }
 
     fn notify_relay(&self, notice: RelayNotice) {

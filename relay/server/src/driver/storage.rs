@@ -31,27 +31,30 @@ const LOG_GROUP_MAX: usize = 256;
 /// Bytes of blocks that share one sync.
 const BLOCK_GROUP_BYTES_MAX: usize = 8 << 20;
 
-/// A node's stores. Dropping it finishes the pending writes, and then unlocks the directory.
-#[derive(Debug)]
+/// A node's stores. Dropping it finishes the pending writes, and then unlocks the directory: the order of the fields ensures that.
 pub(super) struct Storage {
-    log: Option<Sender<Persist>>,
-    blocks: Option<BlockAccess>,
+    log: Sender<Persist>,
+    pub blocks: BlockAccess,
+    /// A queued read that the runtime never starts keeps the block writer's channel open, until this is dropped.
     readers: Readers,
-    meter: Arc<DiskMeter>,
-    completions: UnboundedSender<Completion>,
-    threads: Vec<JoinHandle<()>>,
+    pub meter: Arc<DiskMeter>,
+    pub completions: UnboundedSender<Completion>,
+    _writers: Writers,
     _directory: DataDirectory,
 }
+
+/// The threads end when their channels close. Dropping this waits for them.
+struct Writers(Vec<JoinHandle<()>>);
 
 /// Blocking access to a node's block store.
 #[derive(Clone, Debug)]
 pub(super) struct BlockAccess {
-    file: Arc<BlockFile>,
+    pub file: Arc<BlockFile>,
     writes: Sender<BlockWrite>,
 }
 
 #[derive(Debug)]
-struct BlockFile {
+pub(super) struct BlockFile {
     path: PathBuf,
     store: BlockStore,
 }
@@ -99,39 +102,26 @@ pub(super) fn open(
     } else {
         open_blocks(&path)?
     };
-    let file = BlockFile { path, store };
+    let meter = Arc::new(DiskMeter::new(path.clone()));
+    let file = Arc::new(BlockFile { path, store });
 
-    let meter = Arc::new(DiskMeter::new(directory.blocks_path()));
-    let log_meter = meter.clone();
     let (log_sender, log_queue) = channel();
-    let (block_sender, block_queue) = channel();
-    let file = Arc::new(file);
-    let writer = file.clone();
-    let log_completions = completions.clone();
-    let unstarted = |source| DataError::Unwritable { path: directory.path().to_owned(), source };
-    let threads = vec![
-        thread::Builder::new()
-            .name("log".to_owned())
-            .spawn(move || {
-                if let Err(error) = write_log(&mut log, &log_queue, &log_meter, &log_completions) {
-                    let _ = log_completions.send(Completion::StorageFailed(error));
-                }
-            })
-            .map_err(unstarted)?,
-        thread::Builder::new()
-            .name("blocks".to_owned())
-            .spawn(move || write_blocks(&writer, &block_queue))
-            .map_err(unstarted)?,
-    ];
-    let storage = Storage {
-        log: Some(log_sender),
-        blocks: Some(BlockAccess { file, writes: block_sender }),
-        readers: Readers::default(),
-        meter,
-        completions,
-        threads,
-        _directory: directory,
+    let (log_meter, log_completions) = (meter.clone(), completions.clone());
+    let log_writer = move || {
+        if let Err(error) = write_log(&mut log, &log_queue, &log_meter, &log_completions) {
+            let _ = log_completions.send(Completion::StorageFailed(error));
+        }
     };
+    let (writes, block_queue) = channel();
+    let blocks = BlockAccess { file: file.clone(), writes };
+    let named = |name: &str| thread::Builder::new().name(name.to_owned());
+    let unstarted = |source| DataError::Unwritable { path: directory.path().to_owned(), source };
+    let _writers = Writers(vec![
+        named("log").spawn(log_writer).map_err(unstarted)?,
+        named("blocks").spawn(move || write_blocks(&file, &block_queue)).map_err(unstarted)?,
+    ]);
+    let (readers, _directory) = (Readers::default(), directory);
+    let storage = Storage { log: log_sender, blocks, readers, meter, completions, _writers, _directory };
     Ok((identity, Stored { cluster, raft, blocks: inventory }, storage))
 }
 
@@ -176,51 +166,39 @@ impl Storage {
     /// Answered with [`Completion::Persisted`] or [`Completion::StorageFailed`].
     pub fn persist(&self, persist: Persist) {
         // The thread exits only after reporting a failure.
-        let _ = self.log.as_ref().map(|log| log.send(persist));
-    }
-
-    pub fn blocks(&self) -> Option<&BlockAccess> {
-        self.blocks.as_ref()
-    }
-
-    pub fn meter(&self) -> &Arc<DiskMeter> {
-        &self.meter
+        let _ = self.log.send(persist);
     }
 
     /// Answered with [`Input::Block`], except for deletions.
     pub fn block(&self, operation: BlockOp) {
-        let Some(blocks) = &self.blocks else { return };
+        let reporter = |ticket| {
+            let completions = self.completions.clone();
+            move |result| drop(completions.send(Completion::Input(Input::Block { ticket, result })))
+        };
         match operation {
             BlockOp::Put { ticket, name, bytes } => {
-                let completions = self.completions.clone();
-                blocks.put(name, bytes, move |result| {
-                    let result = result.map(|()| BlockOutcome::Stored);
-                    let _ = completions.send(Completion::Input(Input::Block { ticket, result }));
-                });
+                let report = reporter(ticket);
+                self.blocks.put(name, bytes, move |result| report(result.map(|()| BlockOutcome::Stored)));
             }
             BlockOp::Get { ticket, name, offset, bytes_max } => {
-                let (blocks, completions) = (blocks.clone(), self.completions.clone());
+                let (blocks, report) = (self.blocks.clone(), reporter(ticket));
                 self.readers.run(move || {
-                    let result = catch_unwind(AssertUnwindSafe(|| blocks.get(name, offset, bytes_max)))
-                        .unwrap_or_else(|_| Err(BlockError::Failed("the read panicked".to_owned())))
-                        .map(|(bytes, total)| BlockOutcome::Data { bytes, total });
-                    let _ = completions.send(Completion::Input(Input::Block { ticket, result }));
+                    let get = || blocks.file.with(|store| store.get(name, offset, bytes_max));
+                    let result = catch_unwind(AssertUnwindSafe(get))
+                        .unwrap_or_else(|_| Err(BlockError::Failed("the read panicked".to_owned())));
+                    report(result.map(|(bytes, total)| BlockOutcome::Data { bytes, total }));
                 });
             }
             BlockOp::Delete { names } => {
-                let _ = blocks.writes.send(BlockWrite::Delete { names });
+                let _ = self.blocks.writes.send(BlockWrite::Delete { names });
             }
         }
     }
 }
 
-impl Drop for Storage {
+impl Drop for Writers {
     fn drop(&mut self) {
-        self.log = None;
-        self.blocks = None;
-        // A queued read that the runtime never starts would keep the block writer's channel open.
-        self.readers = Readers::default();
-        for thread in self.threads.drain(..) {
+        for thread in self.0.drain(..) {
             if thread.join().is_err() {
                 tracing::error!(target: LOG, "a storage thread panicked");
             }
@@ -229,21 +207,6 @@ impl Drop for Storage {
 }
 
 impl BlockAccess {
-    /// Blocks the calling thread.
-    pub fn get(&self, name: BlockName, offset: u64, bytes_max: u32) -> Result<(Bytes, u64), BlockError> {
-        self.file.with(|store| store.get(name, offset, bytes_max))
-    }
-
-    /// Reads a block in pieces: see [`BlockStore::stream`].
-    pub fn stream(&self, name: BlockName, mut take: impl FnMut(&[u8])) -> Result<(), BlockError> {
-        self.file.with(|store| store.stream(name, |piece, _| take(piece)))
-    }
-
-    /// Reads part of a block without verifying it: see [`BlockStore::get_part`].
-    pub fn get_part(&self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, BlockError> {
-        self.file.with(|store| store.get_part(name, offset, bytes_max))
-    }
-
     /// `answer` is called when the block is durable, on the thread that wrote it.
     pub fn put(
         &self,
@@ -261,7 +224,8 @@ impl BlockAccess {
 }
 
 impl BlockFile {
-    fn with<T>(&self, work: impl FnOnce(&BlockStore) -> Result<T, BlockError>) -> Result<T, BlockError> {
+    /// Blocks the calling thread.
+    pub fn with<T>(&self, work: impl FnOnce(&BlockStore) -> Result<T, BlockError>) -> Result<T, BlockError> {
         work(&self.store).inspect_err(|error| {
             if let BlockError::Full | BlockError::Failed(_) = error {
                 tracing::warn!(target: LOG, path = %self.path.display(), %error, "the disk refuses to read or write blocks");
@@ -295,52 +259,41 @@ fn write_log(
 }
 
 fn write_blocks(file: &BlockFile, queue: &Receiver<BlockWrite>) {
-    let mut group: Vec<(BlockName, Bytes, Answer)> = Vec::new();
-    let mut group_bytes = 0;
-    loop {
-        // Flushes the group before blocking on the queue.
-        let next = match queue.try_recv() {
-            Ok(next) => Some(next),
-            Err(_) => {
-                put_group(file, &mut group);
-                group_bytes = 0;
-                queue.recv().ok()
-            }
-        };
-        match next {
-            Some(BlockWrite::Put { name, bytes, answer }) => {
-                group_bytes += bytes.len();
-                group.push((name, bytes, answer));
-            }
-            Some(BlockWrite::Delete { names }) => {
-                put_group(file, &mut group);
-                group_bytes = 0;
-                if let Err(error) = file.with(|store| store.delete(names)) {
-                    tracing::warn!(target: LOG, %error, "blocks could not be removed");
+    // A group is what has been queued meanwhile. It ends early at a deletion, or at its size limit.
+    while let Ok(first) = queue.recv() {
+        let (mut group, mut group_bytes, mut deleted) = (Vec::new(), 0, None);
+        for write in std::iter::once(first).chain(queue.try_iter()) {
+            match write {
+                BlockWrite::Put { name, bytes, answer } => {
+                    group_bytes += bytes.len();
+                    group.push((name, bytes, answer));
                 }
+                BlockWrite::Delete { names } => deleted = Some(names),
             }
-            None => return,
+            if deleted.is_some() || group_bytes >= BLOCK_GROUP_BYTES_MAX {
+                break;
+            }
         }
-        if group_bytes >= BLOCK_GROUP_BYTES_MAX {
-            put_group(file, &mut group);
-            group_bytes = 0;
+        put_group(file, group);
+        if let Some(Err(error)) = deleted.map(|names| file.with(|store| store.delete(names))) {
+            tracing::warn!(target: LOG, %error, "blocks could not be removed");
         }
     }
 }
 
-fn put_group(file: &BlockFile, group: &mut Vec<(BlockName, Bytes, Answer)>) {
+fn put_group(file: &BlockFile, group: Vec<(BlockName, Bytes, Answer)>) {
     if group.is_empty() {
         return;
     }
     let bytes: u64 = group.iter().map(|(_, bytes, _)| bytes.len() as u64).sum();
     let together = match free_bytes(&file.path) {
         Some(free) if free < bytes.saturating_add(limits::DISK_SPARE_BYTES) => {
-            return group.drain(..).for_each(|(_, _, answer)| answer(Err(BlockError::Full)));
+            return group.into_iter().for_each(|(_, _, answer)| answer(Err(BlockError::Full)));
         }
         _ => file.with(|store| store.put_all(group.iter().map(|(name, bytes, _)| (*name, bytes.as_ref())))),
     };
     let alone = group.len() == 1;
-    for (name, bytes, answer) in group.drain(..) {
+    for (name, bytes, answer) in group {
         match &together {
             // Retries one by one, so that a bad block does not fail the others.
             Err(_) if !alone => answer(file.with(|store| store.put(name, &bytes))),

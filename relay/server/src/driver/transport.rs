@@ -6,6 +6,7 @@ mod known;
 
 use base::ids::{ClusterId, RoomName};
 use connector::Connector;
+use node::Outgoing;
 use node::wire::fragment::Fingerprint;
 use node::wire::identity::Identity;
 use node::wire::invitation::{Credential, Permission};
@@ -57,10 +58,10 @@ pub enum Way {
 /// The runner's side of the connection. The other side is the [`Connector`] task.
 #[derive(Debug)]
 pub(super) struct Transport {
-    room: RoomName,
+    pub room: RoomName,
     events: mpsc::Receiver<TransportEvent>,
     link: Arc<Uplink>,
-    connection: watch::Receiver<Connection>,
+    pub connection: watch::Receiver<Connection>,
     connected: bool,
     task: JoinHandle<()>,
 }
@@ -183,14 +184,6 @@ pub(super) fn start(
 }
 
 impl Transport {
-    pub fn room(&self) -> &RoomName {
-        &self.room
-    }
-
-    pub fn connection(&self) -> watch::Receiver<Connection> {
-        self.connection.clone()
-    }
-
     pub async fn next(&mut self) -> TransportEvent {
         let Some(event) = self.events.recv().await else {
             // The task has already reported why it ended, or the process is exiting.
@@ -225,6 +218,10 @@ impl Transport {
         if self.link.outbox.put(class, bytes, frame) == Offered::TooSlow {
             self.link.reset.notify_one();
         }
+    }
+
+    pub fn send_to_member(&self, Outgoing { to, class, frame }: Outgoing) {
+        self.send(ClientFrame::Send { to, class, frame });
     }
 
     /// Sets the cluster for future handshakes, once its id is durable.

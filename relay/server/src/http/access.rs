@@ -18,6 +18,7 @@ use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::minute::Minute;
 use relay::os;
 use std::collections::HashMap;
+use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Deref;
 use std::str::FromStr;
@@ -64,19 +65,15 @@ impl FromRequestParts<Shared> for Access {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Access> {
-        let room: RoomName = path_parameter(parts, state, "room").await?;
+        let room: RoomName = path_parameter(parts, 0).await?;
         let (node, permission) = admit(state, &room, &parts.headers).await?;
         // Clients drop their token when redirected to another address, so the leader would refuse them.
         if state.token.is_none() {
             redirect::to_leader(&node, parts).await?;
         }
         let client = Client::read(&parts.headers, node.id())?;
-        let node = match &client {
-            Some(client) => node.for_client(client.author.clone()),
-            None => node,
-        };
         Ok(Access {
-            node,
+            node: node.for_client(client.as_ref().map(|client| client.author.clone())),
             base: format!("/api/v1/rooms/{room}"),
             room,
             permission,
@@ -122,13 +119,8 @@ impl Access {
 
     /// Refuses n-grams and sentence-long tokens to view-only clients, who could reconstruct a text from them.
     pub fn check_passages(&self, are_shown: bool) -> ApiResult<()> {
-        if !are_shown || self.may_count() {
-            Ok(())
-        } else {
-            Err(view_only(
-                "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words",
-            ))
-        }
+        let message = "this view-only link shows single words, in the modes words and unicode without options, and windows of 1,000 words";
+        if are_shown && !self.may_count() { Err(view_only(message)) } else { Ok(()) }
     }
 
     pub fn check_table(&self, job: &Job) -> ApiResult<()> {
@@ -162,7 +154,7 @@ impl FromRequestParts<Shared> for Permit {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Permit> {
-        let room: RoomName = path_parameter(parts, state, "room").await?;
+        let room: RoomName = path_parameter(parts, 0).await?;
         check(state, &room, &parts.headers).map(|_| Permit(room))
     }
 }
@@ -176,13 +168,11 @@ impl FromRequestParts<Shared> for MetricsReader {
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<MetricsReader> {
         let Some(token) = &state.token else { return Ok(MetricsReader) };
         let hint = "send the token for metrics that is made from the room's secret";
-        let shown = shown(&parts.headers).map_err(|error| error.hint(hint))?;
-        match &shown {
-            Credential::Member(given) if token.metrics().admits(given) => Ok(MetricsReader),
-            _ => check_permission(token, &shown, &state.room, state)
-                .map(|_| MetricsReader)
-                .map_err(|error| error.hint(hint)),
-        }
+        let checked = shown(&parts.headers).and_then(|shown| match &shown {
+            Credential::Member(given) if token.metrics().admits(given) => Ok(()),
+            _ => check_permission(token, &shown, &state.room, state).map(drop),
+        });
+        checked.map(|()| MetricsReader).map_err(|error| error.hint(hint))
     }
 }
 
@@ -322,55 +312,21 @@ fn wrong_secret() -> ApiError {
     ApiError::new(StatusCode::FORBIDDEN, code::WRONG_SECRET, "the secret is wrong").hint(WHOLE_LINK)
 }
 
-/// The path parameter `name`.
-pub async fn path_text(parts: &mut Parts, state: &Shared, name: &str) -> ApiResult<String> {
-    let parameters = RawPathParams::from_request_parts(parts, state)
-        .await
-        .map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
-    let text = parameters.iter().find(|(key, _)| *key == name).map(|(_, text)| text);
-    Ok(text.unwrap_or_default().to_owned())
+/// Parses a path parameter by its position: 0 is the room. A malformed one results in 404.
+pub async fn path_parameter<T: FromStr<Err: Display>>(parts: &mut Parts, position: usize) -> ApiResult<T> {
+    let parameters = RawPathParams::from_request_parts(parts, &()).await;
+    let parameters = parameters.map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
+    let (_, text) = parameters.iter().nth(position).unwrap_or_default();
+    text.parse().map_err(|error: T::Err| ApiError::not_found(error.to_string()))
 }
 
-async fn path_parameter<T>(parts: &mut Parts, state: &Shared, name: &str) -> ApiResult<T>
-where
-    T: FromStr,
-    T::Err: std::fmt::Display,
-{
-    let text = path_text(parts, state, name).await?;
-    text.parse().map_err(|error| ApiError::not_found(format!("{error}")))
-}
-
-/// Names the path parameter that an identifier is read from.
-pub trait InPath: FromStr {
-    const PARAMETER: &'static str;
-}
-
-impl InPath for base::ids::DocumentId {
-    const PARAMETER: &'static str = "document";
-}
-
-impl InPath for base::ids::JobId {
-    const PARAMETER: &'static str = "job";
-}
-
-impl InPath for base::ids::NodeId {
-    const PARAMETER: &'static str = "node";
-}
-
-impl InPath for base::ids::RelayId {
-    const PARAMETER: &'static str = "relay";
-}
-
-/// An identifier in the path. A malformed one results in 404.
+/// The identifier that follows the room in the path.
 pub struct Id<T>(pub T);
 
-impl<T: InPath> FromRequestParts<Shared> for Id<T>
-where
-    T::Err: std::fmt::Display,
-{
+impl<T: FromStr<Err: Display>> FromRequestParts<Shared> for Id<T> {
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Id<T>> {
-        path_parameter(parts, state, T::PARAMETER).await.map(Id)
+    async fn from_request_parts(parts: &mut Parts, _: &Shared) -> ApiResult<Id<T>> {
+        path_parameter(parts, 1).await.map(Id)
     }
 }

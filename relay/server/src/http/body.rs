@@ -5,7 +5,6 @@ use super::keep_alive::Reading;
 use crate::memory::Reservation;
 use api::code;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
-use axum::extract::rejection::BytesRejection;
 use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, StatusCode, header};
 use base::limits;
@@ -22,44 +21,42 @@ const BYTES_MAX: usize = 2 << 20;
 /// Twice the longest text, since a file may have markup or two bytes for each letter.
 pub const FILE_BYTES_MAX: u64 = 32 << 30;
 
-/// Buffers the body within the memory budget, and then runs the extractor `T`.
-pub struct Buffered<T, R>(pub Result<T, R>);
+/// Buffers the body within the memory budget, and then runs the extractor `T`. The handler adds a hint to its rejection.
+pub struct Buffered<T>(pub ApiResult<T>);
 
-impl<S: Send + Sync, T: FromRequest<S>> FromRequest<S> for Buffered<T, T::Rejection> {
+impl<S: Send + Sync, T: FromRequest<S, Rejection: Into<ApiError>>> FromRequest<S> for Buffered<T> {
     type Rejection = ApiError;
 
-    async fn from_request(request: Request, state: &S) -> ApiResult<Buffered<T, T::Rejection>> {
+    async fn from_request(request: Request, state: &S) -> ApiResult<Buffered<T>> {
+        let extract = |request| async { Buffered(T::from_request(request, state).await.map_err(Into::into)) };
         let from = super::access::source(request.extensions());
         let length = announced_length(request.headers()).and_then(|length| usize::try_from(length).ok());
         let announced = length.unwrap_or(BYTES_MAX);
         let mut reservation = Reservation::new(from, announced);
         // Most bodies are small, and need no copy.
         if announced <= limits::UNFINISHED_BYTES_FREE {
-            let extracted = reservation.next(0, T::from_request(request, state)).await;
-            return extracted.map(Buffered).map_err(|error| broken_off(&error));
+            return reservation.next(0, extract(request)).await.map_err(broken_off);
         }
         let (parts, body) = request.into_parts();
         if announced > BYTES_MAX {
             // Lets the extractor produce its usual rejection.
-            let request = Request::from_parts(parts, too_long());
-            return Ok(Buffered(T::from_request(request, state).await));
+            return Ok(extract(Request::from_parts(parts, too_long())).await);
         }
         let (mut body, mut bytes) = (body.into_data_stream(), Vec::new());
         while bytes.len() <= BYTES_MAX {
-            match reservation.next(bytes.len(), body.next()).await.map_err(|error| broken_off(&error))? {
+            match reservation.next(bytes.len(), body.next()).await.map_err(broken_off)? {
                 Some(Ok(piece)) => bytes.extend_from_slice(&piece),
                 Some(Err(error)) => return Err(ApiError::bad_request(error.to_string())),
                 None => break,
             }
         }
-        Ok(Buffered(T::from_request(Request::from_parts(parts, Body::from(bytes)), state).await))
+        Ok(extract(Request::from_parts(parts, Body::from(bytes))).await)
     }
 }
 
 /// Parses a buffered body. `hint` shows a valid one.
-pub fn json<T: DeserializeOwned>(body: Result<Bytes, BytesRejection>, hint: &str) -> ApiResult<T> {
-    let body =
-        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
+pub fn json<T: DeserializeOwned>(body: ApiResult<Bytes>, hint: &str) -> ApiResult<T> {
+    let body = body.map_err(|error| error.hint(hint))?;
     serde_json::from_slice(&body).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))
 }
 
@@ -71,11 +68,9 @@ fn too_long() -> Body {
     Body::from_stream(futures_util::stream::iter(pieces))
 }
 
-fn broken_off(error: &io::Error) -> ApiError {
+fn broken_off(error: io::Error) -> ApiError {
     match error.kind() {
-        io::ErrorKind::TimedOut => {
-            ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, error.to_string()).hint("send it again")
-        }
+        io::ErrorKind::TimedOut => ApiError::stalled(error.to_string()).hint("send it again"),
         _ => ApiError::busy(error.to_string()).hint("try again in a moment"),
     }
 }
@@ -113,8 +108,7 @@ async fn next_piece(pieces: &mut BodyDataStream) -> Option<ApiResult<Bytes>> {
         })),
         Err(_elapsed) => {
             let message = format!("no data arrived for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
-            let error = ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, message);
-            Some(Err(error.hint("send it again, and without long pauses")))
+            Some(Err(ApiError::stalled(message).hint("send it again, and without long pauses")))
         }
     }
 }

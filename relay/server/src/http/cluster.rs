@@ -1,7 +1,7 @@
 //! Routes for the cluster as a whole: status, members, leadership, links and backups.
 
 use super::access::{Access, Id, Permit};
-use super::body::Buffered;
+use super::body::{Buffered, json};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
@@ -14,8 +14,7 @@ use crate::driver::{NodeEnd, NodeHandle};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
-use axum::extract::rejection::{BytesRejection, JsonRejection};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
 use futures_util::StreamExt as _;
@@ -111,15 +110,11 @@ pub async fn transfer(
     _: NoParameters,
     sender: Sender,
     key: IdempotencyKey,
-    Buffered(body): Buffered<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Json<ClusterView>> {
-    let hint = r#"send {"to":"NODE"}, or nothing"#;
-    let body =
-        body.map_err(|rejection| ApiError::body(rejection.status(), rejection.body_text()).hint(hint))?;
-    let wanted: Option<Transfer> = match body.is_empty() {
-        true => None,
-        false => serde_json::from_slice(&body)
-            .map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?,
+    let wanted: Option<Transfer> = match body {
+        Ok(body) if body.is_empty() => None,
+        body => json(body, r#"send {"to":"NODE"}, or nothing"#)?,
     };
     let Transfer { to } = wanted.unwrap_or_default();
     if key.is_given() && to.is_none() {
@@ -165,12 +160,10 @@ pub async fn set_policy(
     access: Access,
     Id(node): Id<NodeId>,
     _: NoParameters,
-    Buffered(body): Buffered<Json<PolicyChange>, JsonRejection>,
+    Buffered(body): Buffered<Json<PolicyChange>>,
 ) -> ApiResult<StatusCode> {
-    let Json(PolicyChange { policy }) = body.map_err(|rejection| {
-        ApiError::body(rejection.status(), rejection.body_text())
-            .hint(r#"send {"policy":"blocked"} with Content-Type: application/json; others are "voter", "non_voter" and null"#)
-    })?;
+    let hint = r#"send {"policy":"blocked"} with Content-Type: application/json; others are "voter", "non_voter" and null"#;
+    let Json(PolicyChange { policy }) = body.map_err(|error| error.hint(hint))?;
     access.node.set_policy(node, policy).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -229,12 +222,9 @@ pub struct BackupParameters {
 )]
 pub async fn backup(access: Access, Query(parameters): Query<BackupParameters>) -> ApiResult<Response> {
     let Backup { bytes, pieces } = collect(access.node, parameters.incomplete).await?;
-    let mut headers = HeaderMap::new();
-    headers.insert(BYTES_HEADER, HeaderValue::from(bytes));
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
-    headers.insert(
-        header::CONTENT_DISPOSITION,
-        HeaderValue::from_static("attachment; filename=\"wordraft.backup\""),
-    );
-    Ok((headers, Body::from_stream(pieces.map(Ok::<_, Infallible>))).into_response())
+    let file = [
+        (header::CONTENT_TYPE, "application/octet-stream"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"wordraft.backup\""),
+    ];
+    Ok(([(BYTES_HEADER, bytes)], file, Body::from_stream(pieces.map(Ok::<_, Infallible>))).into_response())
 }

@@ -91,9 +91,7 @@ pub async fn count(
     let count = |reading| async move {
         check_announced(&headers, Some(&parameters.name))?;
         let _permit = access.admit_upload()?;
-        counted(&access.node, parameters, key, text(body, reading))
-            .await
-            .map(|counted| Json(counted).into_response())
+        Ok(Json(counted(&access.node, parameters, key, text(body, reading)).await?).into_response())
     };
     keep_alive::answer_change(is_proxied, count).await
 }

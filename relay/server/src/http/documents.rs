@@ -19,13 +19,12 @@ use crate::service::Stored;
 use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
-use axum::extract::rejection::JsonRejection;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::DocumentId;
 use base::limits;
-use futures_util::Stream;
-use node::api::{ClusterView, RequestError};
+use futures_util::{Stream, StreamExt as _, stream};
+use node::api::ClusterView;
 use node::state_machine::{Document, Retention};
 use node::wire::invitation::Permission;
 use serde::{Deserialize, Serialize};
@@ -107,13 +106,10 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
 pub async fn describe(
     access: Access,
     _: NoParameters,
-    Buffered(body): Buffered<Json<Description>, JsonRejection>,
+    Buffered(body): Buffered<Json<Description>>,
 ) -> ApiResult<Json<Described>> {
-    let Json(description) = body.map_err(|rejection| {
-        ApiError::body(rejection.status(), rejection.body_text()).hint(
-            r#"send {"texts":[{"text":"emma.txt","fields":{"author":"Jane Austen"}}]} with Content-Type: application/json"#,
-        )
-    })?;
+    let hint = r#"send {"texts":[{"text":"emma.txt","fields":{"author":"Jane Austen"}}]} with Content-Type: application/json"#;
+    let Json(description) = body.map_err(|error| error.hint(hint))?;
     let texts = description.texts.into_iter().map(|DescribedText { text, fields }| (text, fields));
     let may_describe = |text: &Document| access.check_own(text.by.as_ref());
     Ok(Json(Described { described: access.node.describe_texts(texts.collect(), may_describe).await? }))
@@ -209,14 +205,11 @@ pub fn named(name: String) -> ApiResult<String> {
     if name.trim().is_empty() {
         return Ok(unnamed());
     }
-    let max = limits::DOCUMENT_NAME_BYTES_MAX;
-    match name.len() <= max {
-        true => Ok(name),
-        false => {
-            Err(ApiError::bad_request(format!("a document's name has at most {max} bytes"))
-                .hint("shorten it"))
-        }
+    if name.len() > limits::DOCUMENT_NAME_BYTES_MAX {
+        let message = format!("a document's name has at most {} bytes", limits::DOCUMENT_NAME_BYTES_MAX);
+        return Err(ApiError::bad_request(message).hint("shorten it"));
     }
+    Ok(name)
 }
 
 /// `route` is the namespace of the idempotency key.
@@ -310,18 +303,14 @@ pub async fn remove(
 )]
 pub async fn content(access: Access, Id(document): Id<DocumentId>, _: NoParameters) -> ApiResult<Response> {
     let document = access.node.document(document).await?;
-    let mut blocks = document.blocks.clone().into_iter();
-    // Reads the first block up front, so that an unreadable document gets an error status, not a broken stream.
-    let first = match blocks.next() {
-        Some(block) => Some(access.node.read_block(block).await?),
-        None => None,
+    let read = move |block| {
+        let node = access.node.clone();
+        async move { node.read_block(block).await }
     };
-    let rest = futures_util::stream::unfold((access.node, blocks), |(node, mut blocks)| async move {
-        let block = blocks.next()?;
-        let bytes = node.read_block(block).await.map_err(std::io::Error::other::<RequestError>);
-        Some((bytes, (node, blocks)))
-    });
-    let stream = futures_util::StreamExt::chain(futures_util::stream::iter(first.map(Ok)), rest);
+    let mut blocks = Box::pin(stream::iter(document.blocks).then(read));
+    // Reads the first block up front, so that an unreadable document gets an error status, not a broken stream.
+    let first = blocks.next().await.transpose()?;
+    let stream = stream::iter(first.map(Ok)).chain(blocks);
     let mut headers = HeaderMap::new();
     headers.insert(header::CONTENT_LENGTH, HeaderValue::from(document.bytes));
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));

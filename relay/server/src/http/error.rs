@@ -2,6 +2,7 @@
 
 use api::{Error, ErrorResponse, code};
 use axum::Json;
+use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use node::api::{ErrorCode, RequestError};
@@ -44,6 +45,15 @@ impl ApiError {
         ApiError::new(StatusCode::NOT_FOUND, code::NOT_FOUND, message)
     }
 
+    pub fn conflict(message: impl Into<String>) -> ApiError {
+        ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
+    }
+
+    /// The request has stopped arriving.
+    pub fn stalled(message: impl Into<String>) -> ApiError {
+        ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, message)
+    }
+
     /// A limit is reached, and nothing has changed.
     pub fn busy(message: impl Into<String>) -> ApiError {
         ApiError::new(StatusCode::TOO_MANY_REQUESTS, code::BUSY, message)
@@ -51,7 +61,7 @@ impl ApiError {
     }
 
     /// The error for a request body that an extractor rejected.
-    pub fn body(status: StatusCode, message: String) -> ApiError {
+    fn body(status: StatusCode, message: String) -> ApiError {
         match status {
             StatusCode::PAYLOAD_TOO_LARGE => ApiError::new(status, code::TOO_LARGE, message),
             _ => ApiError::bad_request(message),
@@ -80,6 +90,18 @@ impl ApiError {
 
     pub fn code(&self) -> &'static str {
         self.code
+    }
+}
+
+impl From<BytesRejection> for ApiError {
+    fn from(rejection: BytesRejection) -> ApiError {
+        ApiError::body(rejection.status(), rejection.body_text())
+    }
+}
+
+impl From<JsonRejection> for ApiError {
+    fn from(rejection: JsonRejection) -> ApiError {
+        ApiError::body(rejection.status(), rejection.body_text())
     }
 }
 

@@ -7,7 +7,6 @@ use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::first_release::Sender;
 use super::query::NoParameters;
 use super::{Shared, cluster};
-use crate::api::StateView;
 use crate::api::view;
 use crate::driver::NodeHandle;
 use axum::body::{Body, Bytes};
@@ -18,7 +17,7 @@ use axum::response::{IntoResponse as _, Response};
 use base::ids::{JobId, RelayId};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{Event, stream as frames};
-use node::state_machine::{Document, Job};
+use node::state_machine::{Document, Job, JobState};
 use node::wire::host::RELAYS_HEADER;
 use relay::broker::RelayState;
 use serde::Serialize;
@@ -52,9 +51,9 @@ pub async fn of_job(
     let events = access.node.events();
     let found = access.node.job(job).await?;
     let waiting_for = access.node.cluster().await?.waiting_for(&found);
-    let watch =
-        JobWatch { node: access.node, sender, events, job: found, waiting_for, is_sent: false, ended: false };
-    Ok(Sse::new(futures_util::stream::unfold(watch, JobWatch::next)).keep_alive(KeepAlive::default()))
+    let watch = JobWatch { node: access.node, sender, events, job: found, waiting_for };
+    let first = stream::iter([watch.job_event()]);
+    Ok(Sse::new(first.chain(stream::unfold(watch, JobWatch::next))).keep_alive(KeepAlive::default()))
 }
 
 struct JobWatch {
@@ -63,17 +62,12 @@ struct JobWatch {
     events: Receiver<Event>,
     job: Job,
     waiting_for: Vec<String>,
-    is_sent: bool,
-    ended: bool,
 }
 
 impl JobWatch {
     async fn next(mut self) -> Option<(SseItem, JobWatch)> {
-        if self.ended {
+        if self.job.state != JobState::Running {
             return None;
-        }
-        if !self.is_sent {
-            return Some(self.job_event());
         }
         loop {
             let next = tokio::select! {
@@ -85,13 +79,13 @@ impl JobWatch {
             match next {
                 Ok(Event::Job(job)) if job.id == self.job.id => {
                     self.job = *job;
-                    return Some(self.job_event());
+                    return Some((self.job_event(), self));
                 }
                 Ok(Event::Cluster(view)) => {
                     let waiting_for = view.waiting_for(&self.job);
                     if waiting_for != self.waiting_for {
                         self.waiting_for = waiting_for;
-                        return Some(self.job_event());
+                        return Some((self.job_event(), self));
                     }
                 }
                 Ok(Event::Progress(all)) => {
@@ -103,20 +97,19 @@ impl JobWatch {
                 // The job may have ended in one of the missed events.
                 Err(RecvError::Lagged(_)) => {
                     self.job = self.node.job(self.job.id).await.ok()?;
-                    return Some(self.job_event());
+                    return Some((self.job_event(), self));
                 }
                 Err(RecvError::Closed) => return None,
             }
         }
     }
 
-    fn job_event(mut self) -> (SseItem, JobWatch) {
+    fn job_event(&self) -> SseItem {
         let mut view = self.sender.view(&self.job);
-        (self.is_sent, self.ended) = (true, view.state != StateView::Running);
-        if !self.ended {
+        if self.job.state == JobState::Running {
             view.waiting_for.clone_from(&self.waiting_for);
         }
-        (Ok(event("job", &view)), self)
+        Ok(event("job", &view))
     }
 }
 

@@ -10,7 +10,6 @@ use crate::driver::NodeHandle;
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
-use axum::extract::rejection::BytesRejection;
 use axum::http::{HeaderMap, StatusCode};
 use base::ids::NodeId;
 use node::state_machine::{Action, Author};
@@ -68,7 +67,7 @@ pub async fn set(
     _: NoParameters,
     State(state): State<Shared>,
     headers: HeaderMap,
-    Buffered(body): Buffered<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Json<FaultList>> {
     let hint = r#"send {"faults":[{"fault":"cut","from":"NODE","to":"NODE"}]}, or an empty list to heal"#;
     let chaos = chaos(&state)?;
@@ -98,11 +97,7 @@ pub async fn set(
 /// Records in the cluster's log who set the faults.
 async fn report(node: Option<NodeHandle>, author: Option<Author>, faults: u32) {
     let Some(node) = node else { return };
-    let node = match author {
-        Some(author) => node.for_client(author),
-        None => node,
-    };
-    if let Err(error) = node.report(Action::SetFaults { faults }).await {
+    if let Err(error) = node.for_client(author).report(Action::SetFaults { faults }).await {
         tracing::debug!(target: LOG, %error, "the cluster's log does not say who set the faults");
     }
 }

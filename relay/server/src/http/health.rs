@@ -5,7 +5,7 @@ use crate::driver::NodeHandle;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use node::api::{ClusterView, TroubleCode};
+use node::api::TroubleCode;
 use serde::Serialize;
 use std::time::Duration;
 use utoipa::ToSchema;
@@ -57,39 +57,25 @@ pub struct NotReady {
 )]
 pub async fn ready(State(state): State<Shared>) -> Result<Json<Ready>, (StatusCode, Json<NotReady>)> {
     for node in &state.nodes {
-        match tokio::time::timeout(ANSWER_TIMEOUT, node.cluster()).await {
-            Ok(Ok(mut view)) => {
-                state.hub.iter().for_each(|hub| relays::explain(&mut view, hub, &state.room));
-                check(view)?;
-                check_joined(node).await?;
-            }
-            // The message says why the node has stopped, and what to do.
-            Ok(Err(error)) if node.has_ended() => return Err(not_ready(error.message, None, None)),
-            _ => return Err(not_ready("a node of this process does not answer".to_owned(), None, None)),
-        }
+        check(node, &state).await.map_err(|why| (StatusCode::SERVICE_UNAVAILABLE, Json(why)))?;
     }
     Ok(Json(Ready { ready: true, nodes: state.nodes.len() }))
 }
 
-fn check(view: ClusterView) -> Result<(), (StatusCode, Json<NotReady>)> {
-    let ClusterView { quorum, trouble, remedy, trouble_code: code, .. } = view;
-    if quorum.healthy && !code.is_some_and(TroubleCode::is_unready) {
-        return Ok(());
+async fn check(node: &NodeHandle, state: &Shared) -> Result<(), NotReady> {
+    let not_ready = |reason, remedy, code| Err(NotReady { ready: false, reason, remedy, code });
+    let mut view = match tokio::time::timeout(ANSWER_TIMEOUT, node.cluster()).await {
+        Ok(Ok(view)) => view,
+        // The message says why the node has stopped, and what to do.
+        Ok(Err(error)) if node.has_ended() => return not_ready(error.message, None, None),
+        _ => return not_ready("a node of this process does not answer".to_owned(), None, None),
+    };
+    state.hub.iter().for_each(|hub| relays::explain(&mut view, hub, &state.room));
+    if !view.quorum.healthy || view.trouble_code.is_some_and(TroubleCode::is_unready) {
+        let reason = view.trouble.unwrap_or_else(|| "there is no leader, or no majority".to_owned());
+        return not_ready(reason, view.remedy, view.trouble_code);
     }
-    let reason = trouble.unwrap_or_else(|| "there is no leader, or no majority".to_owned());
-    Err(not_ready(reason, remedy, code))
-}
-
-async fn check_joined(node: &NodeHandle) -> Result<(), (StatusCode, Json<NotReady>)> {
     let Some(joining) = node.measures().await.and_then(|measures| measures.joining) else { return Ok(()) };
     let remedy = "It serves requests meanwhile. Wait before you stop another machine.".to_owned();
-    Err(not_ready(joining.to_string(), Some(remedy), Some(TroubleCode::CatchingUp)))
-}
-
-fn not_ready(
-    reason: String,
-    remedy: Option<String>,
-    code: Option<TroubleCode>,
-) -> (StatusCode, Json<NotReady>) {
-    (StatusCode::SERVICE_UNAVAILABLE, Json(NotReady { ready: false, reason, remedy, code }))
+    not_ready(joining.to_string(), Some(remedy), Some(TroubleCode::CatchingUp))
 }

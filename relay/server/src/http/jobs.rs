@@ -10,7 +10,6 @@ use crate::api::view;
 use crate::api::{JobList, JobView, Options, Submission, Submitted};
 use crate::service::report;
 use axum::Json;
-use axum::extract::rejection::JsonRejection;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
@@ -81,12 +80,10 @@ pub async fn submit(
     access: Access,
     _: NoParameters,
     key: IdempotencyKey,
-    Buffered(body): Buffered<Json<Submission>, JsonRejection>,
+    Buffered(body): Buffered<Json<Submission>>,
 ) -> ApiResult<Response> {
-    let Json(submission) = body.map_err(|rejection| {
-        ApiError::body(rejection.status(), rejection.body_text())
-            .hint(r#"send {"documents":["ID"],"mode":"words","top":10} with Content-Type: application/json"#)
-    })?;
+    let hint = r#"send {"documents":["ID"],"mode":"words","top":10} with Content-Type: application/json"#;
+    let Json(submission) = body.map_err(|error| error.hint(hint))?;
     let (options, kind) = check_options(submission.options)?;
     let job = access.node.submit_job(key.job("jobs"), submission.documents, options, kind).await?;
     let location = format!("{}/jobs/{}", access.base, job.id);

@@ -31,34 +31,30 @@ const FLUSH_TIME: Duration = Duration::from_millis(200);
 /// Dropped when the request has been read to its end: from then on, its client waits.
 pub type Reading = oneshot::Sender<()>;
 
+/// The work that leads to an answer.
+pub trait Work: Future<Output = ApiResult<Response>> + Send + 'static {}
+
+impl<F: Future<Output = ApiResult<Response>> + Send + 'static> Work for F {}
+
 /// Returns the response of `work` if it finishes in time. Otherwise starts a response with `status` and white space. If
 /// `work` then fails, the error is sent and the response aborted, so that no client mistakes it for a result.
-pub async fn answer<F>(status: StatusCode, work: impl FnOnce(Reading) -> F) -> Response
-where
-    F: Future<Output = ApiResult<Response>> + Send + 'static,
-{
+pub async fn answer<F: Work>(status: StatusCode, work: impl FnOnce(Reading) -> F) -> Response {
     answer_within(SILENCE_MAX, status, work).await
 }
 
 /// Like [`answer`], for a write. If the outcome takes too long, the status is 202 Accepted, which promises nothing.
-pub async fn answer_change<F>(is_proxied: bool, work: impl FnOnce(Reading) -> F) -> Response
-where
-    F: Future<Output = ApiResult<Response>> + Send + 'static,
-{
+pub async fn answer_change<F: Work>(is_proxied: bool, work: impl FnOnce(Reading) -> F) -> Response {
     let silence_max = if is_proxied { SILENCE_MAX } else { SILENCE_MAX_DIRECT };
     answer_within(silence_max, StatusCode::ACCEPTED, work).await
 }
 
-async fn answer_within<F>(
+async fn answer_within<F: Work>(
     silence_max: Duration,
     status: StatusCode,
     work: impl FnOnce(Reading) -> F,
-) -> Response
-where
-    F: Future<Output = ApiResult<Response>> + Send + 'static,
-{
+) -> Response {
     let (reading, is_read) = oneshot::channel();
-    let mut work: Work = Box::pin(work(reading));
+    let mut work = Box::pin(work(reading));
     let silence = async {
         let _dropped = is_read.await;
         sleep(silence_max).await;
@@ -72,15 +68,13 @@ where
     (status, [kind, UNBUFFERED], Body::from_stream(keep_alive(silence_max, work))).into_response()
 }
 
-type Work = Pin<Box<dyn Future<Output = ApiResult<Response>> + Send>>;
-
 enum Stage {
-    Working(Work),
+    Working(Pin<Box<dyn Work>>),
     Failed,
     Done,
 }
 
-fn keep_alive(interval: Duration, work: Work) -> impl Stream<Item = Result<Bytes, io::Error>> {
+fn keep_alive(interval: Duration, work: Pin<Box<dyn Work>>) -> impl Stream<Item = Result<Bytes, io::Error>> {
     // The first keep-alive is sent immediately.
     futures_util::stream::unfold((Duration::ZERO, Stage::Working(work)), move |(wait, stage)| async move {
         match stage {
@@ -95,10 +89,8 @@ fn keep_alive(interval: Duration, work: Work) -> impl Stream<Item = Result<Bytes
             },
             Stage::Failed => {
                 sleep(FLUSH_TIME).await;
-                Some((
-                    Err(io::Error::other("the work failed after its answer had begun")),
-                    (interval, Stage::Done),
-                ))
+                let error = io::Error::other("the work failed after its answer had begun");
+                Some((Err(error), (interval, Stage::Done)))
             }
             Stage::Done => None,
         }

@@ -10,9 +10,7 @@ use super::error::{ApiError, ApiResult};
 use super::faults::chaos;
 use super::query::{NoParameters, Query};
 use crate::driver::NodeHandle;
-use api::code;
 use axum::body::Bytes;
-use axum::extract::rejection::BytesRejection;
 use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
@@ -72,7 +70,7 @@ impl FromRequestParts<Shared> for LabToken {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<LabToken> {
-        if access::path_text(parts, state, "room").await? != state.room.as_str() {
+        if access::path_parameter::<String>(parts, 0).await? != state.room.as_str() {
             return Err(ApiError::not_found(format!("the lab shows only the room \"{}\"", state.room)));
         }
         if let (Some(token), Ok(Credential::Member(shown))) = (&state.token, access::shown(&parts.headers))
@@ -213,7 +211,7 @@ pub async fn add_fault(
     token: LabToken,
     _: NoParameters,
     State(state): State<Shared>,
-    Buffered(body): Buffered<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<StatusCode> {
     let chaos = chaos(&state)?;
     token.check_teacher()?;
@@ -260,22 +258,19 @@ pub async fn add_prediction(
     _: LabToken,
     _: NoParameters,
     State(state): State<Shared>,
-    Buffered(body): Buffered<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<StatusCode> {
     chaos(&state)?;
     let Prediction { lesson, student, answer } =
         json(body, r#"send {"lesson":1,"student":4711,"answer":2}"#)?;
     if ![lesson, answer].iter().all(|number| (1..=ANSWERS_MAX).contains(number)) {
-        return Err(ApiError::bad_request(format!(
-            "lessons and answers have numbers from 1 to {ANSWERS_MAX}"
-        )));
+        let message = format!("lessons and answers have numbers from 1 to {ANSWERS_MAX}");
+        return Err(ApiError::bad_request(message));
     }
     let node = access::node(&state).await.ok_or_else(|| access::no_member(&state.room))?;
     if predictions(&node, lesson).await?.len() == limits::KEYS_PAGE_MAX {
         let message = format!("a lesson takes at most {} predictions", limits::KEYS_PAGE_MAX);
-        return Err(
-            ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message).hint("they expire after four hours")
-        );
+        return Err(ApiError::conflict(message).hint("they expire after four hours"));
     }
     let key = format!("{}{student}", prefix(lesson)).parse().expect("it is short, and not empty");
     let _first_counts =

@@ -14,7 +14,6 @@ use base::histogram::Histogram;
 use futures_util::future::join_all;
 use relay::broker::{MeshStatus, RelayState, Traffic};
 use serde_json::json;
-use std::fmt::Write as _;
 use tokio::time::timeout;
 
 const OF_THE_PROGRAM: [Metric<()>; 1] =
@@ -81,10 +80,10 @@ const OF_A_NODE: [Metric<Measured>; 26] = [
     ),
     gauge("raft_proposals_pending", "Proposals that are not yet committed.", |of| of.node.pending.into()),
     histogram("disk_sync_duration_seconds", "How long writes to the log take, with their sync.", |of| {
-        (&of.syncs).into()
+        Value::Times(&of.syncs)
     }),
     histogram("peer_round_trip_seconds", "How long voters take to answer this node while it leads.", |of| {
-        (&of.node.round_trips).into()
+        Value::Times(&of.node.round_trips)
     }),
     gauge("voters", "Members that vote.", |of| of.node.quorum.voters.into()),
     gauge("voters_online", "Voters that are connected.", |of| of.node.quorum.online.into()),
@@ -187,27 +186,9 @@ enum Value<'a> {
     Times(&'a Histogram),
 }
 
-impl From<u64> for Value<'_> {
-    fn from(number: u64) -> Self {
-        Value::Number(number)
-    }
-}
-
-impl From<u32> for Value<'_> {
-    fn from(number: u32) -> Self {
+impl<N: Into<u64>> From<N> for Value<'_> {
+    fn from(number: N) -> Self {
         Value::Number(number.into())
-    }
-}
-
-impl From<bool> for Value<'_> {
-    fn from(is_so: bool) -> Self {
-        Value::Number(is_so.into())
-    }
-}
-
-impl<'a> From<&'a Histogram> for Value<'a> {
-    fn from(times: &'a Histogram) -> Self {
-        Value::Times(times)
     }
 }
 
@@ -227,8 +208,8 @@ const fn histogram<T>(name: &'static str, help: &'static str, value: fn(&T) -> V
 /// Writes each metric with one sample for each item of `all`. An item's label is empty or `name="value"`.
 fn write<T>(text: &mut String, metrics: &[Metric<T>], all: &[(String, T)]) {
     for Metric { name, kind, help, value } in metrics.iter().filter(|_| !all.is_empty()) {
-        line(text, format_args!("# HELP {PREFIX}_{name} {help}"));
-        line(text, format_args!("# TYPE {PREFIX}_{name} {kind}"));
+        *text += &format!("# HELP {PREFIX}_{name} {help}\n");
+        *text += &format!("# TYPE {PREFIX}_{name} {kind}\n");
         for (labels, of) in all {
             sample(text, name, labels, value(of));
         }
@@ -242,7 +223,7 @@ fn sample(text: &mut String, name: &str, labels: &str, value: Value<'_>) {
             ("", one) | (one, "") => format!("{{{one}}}"),
             (one, other) => format!("{{{one},{other}}}"),
         };
-        line(text, format_args!("{PREFIX}_{name}{suffix}{labels} {value}"));
+        *text += &format!("{PREFIX}_{name}{suffix}{labels} {value}\n");
     };
     match value {
         Value::Number(value) => number("", "", &value),
@@ -257,9 +238,4 @@ fn sample(text: &mut String, name: &str, labels: &str, value: Value<'_>) {
             number("_count", "", &times.count());
         }
     }
-}
-
-fn line(text: &mut String, line: std::fmt::Arguments<'_>) {
-    // Writing to a string cannot fail.
-    let _ = writeln!(text, "{line}");
 }

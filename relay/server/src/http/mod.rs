@@ -45,6 +45,7 @@ mod words;
 use crate::driver::NodeHandle;
 use crate::mesh::Mesh;
 use axum::Router;
+use axum::http::{Method, StatusCode};
 use base::ids::RoomName;
 use description::Described;
 use node::wire::identity::RoomToken;
@@ -148,11 +149,8 @@ fn described(state: &AppState) -> Described {
         .of_room(Manage, routes!(relays::remove))
 }
 
-async fn wrong_method(method: axum::http::Method) -> ApiError {
-    ApiError::new(
-        axum::http::StatusCode::METHOD_NOT_ALLOWED,
-        "method_not_allowed",
-        format!("{method} is not allowed here"),
-    )
-    .hint("see the Allow header for the supported methods")
+async fn wrong_method(method: Method) -> ApiError {
+    let message = format!("{method} is not allowed here");
+    ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", message)
+        .hint("see the Allow header for the supported methods")
 }

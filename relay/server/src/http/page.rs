@@ -28,7 +28,11 @@ This address is not a room. Check the link that you were given.
 The name of a room has only lower-case letters, digits and hyphens, as in /r/class-7b.
 ";
 
-const NOT_BUILT_REFRESH_SECONDS: HeaderValue = HeaderValue::from_static("5");
+/// In seconds.
+const NOT_BUILT_REFRESH: [(HeaderName, &str); 1] = [(header::REFRESH, "5")];
+
+const IMMUTABLE: &str = "public, max-age=31536000, immutable";
+const NO_CACHE: &str = "no-cache";
 
 /// The fallback route: serves static files, and the page itself for links to rooms.
 pub async fn serve(request: Request) -> Response {
@@ -60,7 +64,7 @@ pub async fn serve(request: Request) -> Response {
     }
     match found {
         Some(file) => file_response(name, file, request.headers(), path.starts_with("r/")).await,
-        None => (no_cache(), [(header::REFRESH, NOT_BUILT_REFRESH_SECONDS)], NOT_BUILT).into_response(),
+        None => (cache_control(NO_CACHE), NOT_BUILT_REFRESH, NOT_BUILT).into_response(),
     }
 }
 
@@ -77,11 +81,9 @@ async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: 
         None => "",
     };
     let tag = format!("\"{}{form}\"", HEXLOWER.encode(&file.hash[..16]));
-    let mut headers = if is_hashed(name) { immutable() } else { no_cache() };
+    let mut headers = cache_control(if is_hashed(name) { IMMUTABLE } else { NO_CACHE });
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-    if let Ok(tag) = HeaderValue::try_from(&tag) {
-        headers.insert(header::ETAG, tag);
-    }
+    headers.extend(HeaderValue::try_from(&tag).map(|tag| (header::ETAG, tag)));
     // A 304 needs the policy too, because its headers replace the cached ones.
     match name {
         LAB if !is_of_room => headers.extend(header_of(lab_policy(&inline_scripts(&file.data)))),
@@ -127,14 +129,6 @@ fn is_hashed(name: &str) -> bool {
         .any(|part| (12..=16).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
-fn immutable() -> HeaderMap {
-    cache_control("public, max-age=31536000, immutable")
-}
-
-fn no_cache() -> HeaderMap {
-    cache_control("no-cache")
-}
-
 fn cache_control(value: &'static str) -> HeaderMap {
     HeaderMap::from_iter([(header::CACHE_CONTROL, HeaderValue::from_static(value))])
 }
@@ -159,10 +153,9 @@ pub fn policy_of(html: &[u8]) -> HeaderMap {
 }
 
 fn header_of(policy: String) -> HeaderMap {
-    HeaderValue::try_from(policy)
-        .into_iter()
-        .map(|policy| (header::CONTENT_SECURITY_POLICY, policy))
-        .collect()
+    HeaderMap::from_iter(
+        HeaderValue::try_from(policy).map(|policy| (header::CONTENT_SECURITY_POLICY, policy)),
+    )
 }
 
 /// Any page may show `/lab` in a frame, since it has no access to a room and connects to no other host.

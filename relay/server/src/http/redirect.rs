@@ -13,7 +13,8 @@ pub const PARAMETER: &str = "redirect";
 /// Fails with a redirect if the client asked for one, and the leader is another node that serves HTTP.
 pub async fn to_leader(node: &NodeHandle, request: &Parts) -> ApiResult<()> {
     if is_wanted(&request.uri)
-        && let Some(address) = leader_address(node).await
+        && let Ok(view) = node.cluster().await
+        && let Some(address) = other_leader(&view)
         && is_reachable(&address, &request.headers)
         && let Ok(location) = HeaderValue::try_from(format!("{address}{}", without_redirect(&request.uri)))
     {
@@ -45,10 +46,6 @@ fn is_wanted(uri: &Uri) -> bool {
 fn without_redirect(uri: &Uri) -> String {
     let kept: Vec<&str> = parameters(uri).filter(|parameter| !parameter.starts_with("redirect=")).collect();
     if kept.is_empty() { uri.path().to_owned() } else { format!("{}?{}", uri.path(), kept.join("&")) }
-}
-
-async fn leader_address(node: &NodeHandle) -> Option<String> {
-    other_leader(&node.cluster().await.ok()?)
 }
 
 fn other_leader(view: &ClusterView) -> Option<String> {

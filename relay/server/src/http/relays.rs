@@ -4,7 +4,7 @@ use super::Shared;
 use super::access::{Id, Permit};
 use super::error::{ApiError, ApiResult};
 use super::query::Query;
-use api::code;
+use crate::mesh::problem;
 use axum::extract::State;
 use axum::http::StatusCode;
 use base::ids::{RelayId, RoomName};
@@ -50,13 +50,13 @@ pub async fn remove(
     let hub = hub.ok_or_else(|| ApiError::not_found(format!("this server knows no relay {relay}")))?;
     if !force && !hub.mesh_status(&room).may_remove() {
         let message = "half of the relays or more are away, and may be working without this one";
-        return Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
+        return Err(ApiError::conflict(message)
             .hint("ask another relay. If you know that they are lost for good, add --force (force=true)"));
     }
     if hub.remove_relay(relay) {
         return Ok(StatusCode::NO_CONTENT);
     }
-    Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "that relay is running").hint("stop it first"))
+    Err(ApiError::conflict("that relay is running").hint("stop it first"))
 }
 
 fn is_away(relay: &&RelayStatus) -> bool {
@@ -65,10 +65,6 @@ fn is_away(relay: &&RelayStatus) -> bool {
 
 fn name(relay: &RelayStatus) -> String {
     relay.address.clone().unwrap_or_else(|| relay.relay.to_string())
-}
-
-fn problem(code: ProblemCode, message: String, remedy: &str) -> Problem {
-    Problem { code, member: None, message, remedy: Some(remedy.to_owned()) }
 }
 
 /// `is_founded`: the room has a cluster.
@@ -148,12 +144,12 @@ fn not_admitted(status: &MeshStatus, hub: &Hub, room: &RoomName) -> Problem {
         ),
         _ if !status.can_decide => problem(
             ProblemCode::NotConnected,
-            "This relay's node cannot join before the relay is linked to the others.".to_owned(),
+            "This relay's node cannot join before the relay is linked to the others.",
             "Start all relays in --join at the same time, without waiting for one to be ready.",
         ),
         _ => problem(
             ProblemCode::NotConnected,
-            "This relay's node is joining the room.".to_owned(),
+            "This relay's node is joining the room.",
             "This takes a few seconds.",
         ),
     }

@@ -8,31 +8,20 @@ use axum::http::uri::PathAndQuery;
 use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
-use bytes::Bytes;
 use data_encoding::BASE64;
-use node::wire::fragment::Fingerprint;
+use relay::tls::SharedAuthority;
 use std::sync::Arc;
 
 const PAGE: &str = include_str!("tls_onboarding.html");
 
-/// The relay's own certificate authority, which no browser trusts yet.
-#[derive(Clone, Debug)]
-pub struct UntrustedAuthority {
-    /// In DER.
-    pub certificate: Bytes,
-    pub fingerprint: Fingerprint,
-    /// This machine's name in the local network.
-    pub name: String,
-}
-
 /// `routes`, with a page in front of wordraft's own that offers the certificate: without TLS, a browser cannot store texts on disk.
-pub fn router(routes: Router, authority: UntrustedAuthority) -> Router {
-    let page =
-        PAGE.replace("{fingerprint}", &authority.fingerprint.to_string()).replace("{name}", &authority.name);
+/// `name`: this machine's name in the local network.
+pub fn router(routes: Router, authority: &SharedAuthority, name: &str) -> Router {
+    let page = PAGE.replace("{fingerprint}", &authority.fingerprint().to_string()).replace("{name}", name);
     // Node reads only this form.
-    let lines: Vec<String> = authority.certificate.chunks(48).map(|line| BASE64.encode(line)).collect();
+    let lines: Vec<String> = authority.certificate().chunks(48).map(|line| BASE64.encode(line)).collect();
     let pem = format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"));
-    let certificate = ([(header::CONTENT_TYPE, "application/x-x509-ca-cert")], authority.certificate);
+    let certificate = ([(header::CONTENT_TYPE, "application/x-x509-ca-cert")], authority.certificate());
     let choice = get(choose).with_state(page.into());
     routes
         .route("/", choice.clone())

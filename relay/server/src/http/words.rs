@@ -87,28 +87,19 @@ pub async fn words(
     let selection = Selection { prefix, min, order, after, only: None, hidden };
     result_of(&job)?;
     let is_for_people = !raw && !sender.is_command;
-    match format {
-        Format::Json => page(&access.node, &job, &selection, limit).await.map(IntoResponse::into_response),
-        Format::Csv => Ok(csv(access.node, job, selection, limit.unwrap_or(u64::MAX), is_for_people)),
+    if format == Format::Csv {
+        return Ok(csv(access.node, job, selection, limit.unwrap_or(u64::MAX), is_for_people));
     }
-}
-
-async fn page(
-    node: &NodeHandle,
-    job: &Arc<Job>,
-    selection: &Selection,
-    limit: Option<u64>,
-) -> ApiResult<Json<WordList>> {
     let limit = limit.unwrap_or(limits::WORDS_PAGE_DEFAULT);
     if !(1..=limits::WORDS_PAGE_MAX).contains(&limit) {
         let max = limits::WORDS_PAGE_MAX;
         return Err(ApiError::bad_request(format!("limit={limit} is not within 1 to {max}"))
             .hint("follow the cursor from page to page, or use format=csv"));
     }
-    let (found, last) = select(node, job, selection, limit).await?;
+    let (found, last) = select(&access.node, &job, &selection, limit).await?;
     let cursor = last.map(|last| last.to_string());
     let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
-    Ok(Json(WordList { words, cursor }))
+    Ok(Json(WordList { words, cursor }).into_response())
 }
 
 /// Words of equal frequency stay in byte order, as in the job's stored summary.
@@ -129,7 +120,7 @@ const PIECES_WAITING: usize = 4;
 const PIECE_BYTES: usize = 64 << 10;
 
 fn csv(node: NodeHandle, job: Arc<Job>, selection: Selection, limit: u64, is_for_people: bool) -> Response {
-    let (pieces, waiting) = mpsc::channel(PIECES_WAITING);
+    let (pieces, mut waiting) = mpsc::channel(PIECES_WAITING);
     let name = attachment(&format!("words-{}.csv", job.id));
     tokio::spawn(async move {
         let written = write_csv(&node, &job, selection, limit, is_for_people, &pieces).await;
@@ -138,12 +129,9 @@ fn csv(node: NodeHandle, job: Arc<Job>, selection: Selection, limit: u64, is_for
             let _reader_is_there = pieces.send(Err(io::Error::other(error.code()))).await;
         }
     });
-    let stream = futures_util::stream::unfold(waiting, |mut waiting| async move {
-        waiting.recv().await.map(|piece: io::Result<Bytes>| (piece, waiting))
-    });
+    let body = Body::from_stream(futures_util::stream::poll_fn(move |context| waiting.poll_recv(context)));
     let kind = HeaderValue::from_static("text/csv; charset=utf-8; header=present");
-    ([(header::CONTENT_TYPE, kind), (header::CONTENT_DISPOSITION, name)], Body::from_stream(stream))
-        .into_response()
+    ([(header::CONTENT_TYPE, kind), (header::CONTENT_DISPOSITION, name)], body).into_response()
 }
 
 /// Whether a word is a signed number, such as `-5` or `+1,000.5`. A spreadsheet runs nothing for it.
@@ -171,11 +159,8 @@ async fn write_csv(
         let batch = left.min(BATCH_WORDS);
         let (found, last) = select(node, job, &selection, batch).await?;
         for (word, rank) in &found {
-            let word = if is_for_people && !is_number(word) {
-                tables::escape_formulas(word.into())
-            } else {
-                word.into()
-            };
+            let is_escaped = is_for_people && !is_number(word);
+            let word = if is_escaped { tables::escape_formulas(word.into()) } else { word.into() };
             put_csv_line(&mut piece, &word, rank.count);
             if piece.len() >= PIECE_BYTES && pieces.send(Ok(std::mem::take(&mut piece).into())).await.is_err()
             {

@@ -55,11 +55,7 @@ impl Peer {
     }
 
     pub fn problems(&self) -> Vec<Problem> {
-        self.details().unwrap_or_default().problems
-    }
-
-    fn details(&self) -> Option<Details> {
-        self.details.lock().clone()
+        self.details.lock().clone().unwrap_or_default().problems
     }
 }
 
@@ -67,7 +63,7 @@ impl Mesh {
     /// Of this relay or a linked one. `None` if that has not sent them: its program may be older.
     pub fn details(&self, relay: RelayId) -> Option<RelayDetails> {
         let details = match self.linked_peers().get(&relay) {
-            Some(peer) => peer.details()?,
+            Some(peer) => peer.details.lock().clone()?,
             None if relay == self.me() => Details::of(&self.options),
             None => return None,
         };

@@ -13,7 +13,7 @@ mod problems;
 mod rejection;
 mod socket;
 
-pub(crate) use problems::unsafe_setting;
+pub(crate) use problems::{problem, unsafe_setting};
 
 use crate::driver::NodeHandle;
 use crate::fair_share::FairShare;

@@ -13,7 +13,7 @@ pub(crate) fn unsafe_setting(message: impl Into<String>, remedy: &str) -> Proble
     problem(ProblemCode::UnsafeSetting, message, remedy)
 }
 
-fn problem(code: ProblemCode, message: impl Into<String>, remedy: &str) -> Problem {
+pub(crate) fn problem(code: ProblemCode, message: impl Into<String>, remedy: &str) -> Problem {
     Problem { code, member: None, message: message.into(), remedy: Some(remedy.to_owned()) }
 }
 

@@ -14,7 +14,7 @@ pub(super) enum MeshError {
     #[error("{0}")]
     Malformed(String),
     #[error("{0}. {remedy}", remedy = .0.remedy())]
-    Rejected(Rejection),
+    Rejected(#[from] Rejection),
 }
 
 /// A failure that lasts until an operator acts.
@@ -43,12 +43,6 @@ pub(super) enum Rejection {
     SharedAddress,
     #[error("{0}")]
     Other(String),
-}
-
-impl From<Rejection> for MeshError {
-    fn from(rejection: Rejection) -> MeshError {
-        MeshError::Rejected(rejection)
-    }
 }
 
 impl MeshError {

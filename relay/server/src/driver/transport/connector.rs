@@ -1,6 +1,6 @@
 //! The task that keeps a node connected: it reconnects, to another relay if there is one.
 
-use super::dial::{self, Socket};
+use super::dial;
 use super::{Introduction, LOG, LinkError, RelayAddress, TransportEvent, Uplink, Way, known};
 use crate::driver::handle::Connection;
 use crate::driver::idle;
@@ -154,7 +154,8 @@ impl Connector {
     /// Runs one WebSocket connection. `Ok` if the runner has stopped.
     async fn run_remote(&mut self, address: &RelayAddress, relays: &mut RelayList) -> Result<(), LinkError> {
         let introduction = self.link.next_introduction();
-        let (mut socket, welcome) = Socket::connect(address, relays, &self.identity, introduction).await?;
+        let (mut sink, mut stream, welcome) =
+            dial::connect(address, relays, &self.identity, introduction).await?;
         self.link.outbox.clear();
         relays.connected();
         let (node, cluster, relay) = (self.identity.id(), welcome.cluster, relays.current());
@@ -167,13 +168,12 @@ impl Connector {
             known::write(&self.folder, &addresses);
             relays.learn(addresses);
         };
-        let (sink, stream) = socket.halves();
         let trouble = tokio::select! {
-            ended = dial::read(stream, &self.events, learn) => match ended {
+            ended = dial::read(&mut stream, &self.events, learn) => match ended {
                 Ok(()) => return Ok(()),
                 Err(trouble) => trouble,
             },
-            trouble = dial::write(sink, &self.link) => trouble,
+            trouble = dial::write(&mut sink, &self.link) => trouble,
             () = self.link.reset.notified() => LinkError::Broken,
         };
         let trouble = sink.leave(trouble).await;

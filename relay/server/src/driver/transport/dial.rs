@@ -39,67 +39,47 @@ pub(super) struct Sink {
     version: u8,
 }
 
-pub(super) struct Socket {
-    sink: Sink,
-    stream: Stream,
+/// Connects to the current one of `relays`, and authenticates.
+pub(super) async fn connect(
+    address: &RelayAddress,
+    relays: &RelayList,
+    identity: &Identity,
+    introduction: Introduction,
+) -> Result<(Sink, Stream, Welcome), LinkError> {
+    let late = |_| LinkError::Unreachable("it does not answer in time".to_owned());
+    let path = format!("/ws/{}?session={SESSION_VERSION}", address.room);
+    let attempt = async {
+        let dialled = timeout(relays.timeout(), dial(relays.current(), &path, address.authority));
+        let (socket, stream) = dialled.await.map_err(late)??.split();
+        let mut sink = Sink { socket, version: SESSION_VERSION };
+        let mut stream = Stream { socket: stream, joiner: Joiner::default() };
+        match handshake(&mut sink, &mut stream, address, identity, introduction).await {
+            Ok(welcome) => Ok((sink, stream, welcome)),
+            Err(trouble) => Err(sink.leave(trouble).await),
+        }
+    };
+    timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.map_err(late)?
 }
 
-impl Socket {
-    /// Connects to the current one of `relays`, and authenticates.
-    pub async fn connect(
-        address: &RelayAddress,
-        relays: &RelayList,
-        identity: &Identity,
-        introduction: Introduction,
-    ) -> Result<(Socket, Welcome), LinkError> {
-        let late = |_| LinkError::Unreachable("it does not answer in time".to_owned());
-        let path = format!("/ws/{}?session={SESSION_VERSION}", address.room);
-        let attempt = async {
-            let dialled = timeout(relays.timeout(), dial(relays.current(), &path, address.authority));
-            let (socket, stream) = dialled.await.map_err(late)??.split();
-            let sink = Sink { socket, version: SESSION_VERSION };
-            let stream = Stream { socket: stream, joiner: Joiner::default() };
-            let mut socket = Socket { sink, stream };
-            match socket.handshake(address, identity, introduction).await {
-                Ok(welcome) => Ok((socket, welcome)),
-                Err(trouble) => Err(socket.sink.leave(trouble).await),
-            }
-        };
-        timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.map_err(late)?
-    }
-
-    pub fn halves(&mut self) -> (&mut Sink, &mut Stream) {
-        (&mut self.sink, &mut self.stream)
-    }
-
-    async fn handshake(
-        &mut self,
-        address: &RelayAddress,
-        identity: &Identity,
-        introduction: Introduction,
-    ) -> Result<Welcome, LinkError> {
-        let first = next_message(&mut self.stream).await?;
-        self.sink.version = first.first().copied().unwrap_or(SESSION_VERSION);
-        let nonce = match decode(&first)? {
-            RelayFrame::Challenge { nonce } => nonce,
-            RelayFrame::Refused(refusal) => return Err(LinkError::Refused(refusal)),
-            _ => return Err(LinkError::NoRelay("it does not begin with a challenge".to_owned())),
-        };
-        let Introduction { claim, profile, attempt } = introduction;
-        let hello = Hello {
-            public_key: identity.public_key(),
-            proof: identity.prove(&address.room, &nonce),
-            token: address.token.clone(),
-            claim,
-            profile,
-            attempt,
-        };
-        self.sink.send(&ClientFrame::Hello(hello)).await?;
-        match next(&mut self.stream).await? {
-            RelayFrame::Welcome(welcome) => Ok(welcome),
-            RelayFrame::Refused(refusal) => Err(LinkError::Refused(refusal)),
-            _ => Err(LinkError::NoRelay("it sent an unexpected reply to Hello".to_owned())),
-        }
+async fn handshake(
+    sink: &mut Sink,
+    stream: &mut Stream,
+    address: &RelayAddress,
+    identity: &Identity,
+    Introduction { claim, profile, attempt }: Introduction,
+) -> Result<Welcome, LinkError> {
+    let first = next_message(stream).await?;
+    sink.version = first.first().copied().unwrap_or(SESSION_VERSION);
+    let RelayFrame::Challenge { nonce } = checked(RelayFrame::decode(&first))? else {
+        return Err(LinkError::NoRelay("it does not begin with a challenge".to_owned()));
+    };
+    let (public_key, proof) = (identity.public_key(), identity.prove(&address.room, &nonce));
+    let hello = Hello { public_key, proof, token: address.token.clone(), claim, profile, attempt };
+    let hello = Message::Binary(ClientFrame::Hello(hello).encode_as(sink.version).into());
+    sink.socket.send(hello).await.map_err(|_| LinkError::Broken)?;
+    match next(stream).await? {
+        RelayFrame::Welcome(welcome) => Ok(welcome),
+        _ => Err(LinkError::NoRelay("it sent an unexpected reply to Hello".to_owned())),
     }
 }
 
@@ -140,16 +120,13 @@ pub(super) async fn read(
     mut learn: impl FnMut(Vec<String>),
 ) -> Result<(), LinkError> {
     loop {
-        let received = match next(stream).await? {
-            RelayFrame::Refused(refusal) => return Err(LinkError::Refused(refusal)),
-            RelayFrame::Relays(addresses) => {
-                learn(addresses);
-                continue;
+        match next(stream).await? {
+            RelayFrame::Relays(addresses) => learn(addresses),
+            frame => {
+                if events.send(TransportEvent::Received(frame)).await.is_err() {
+                    return Ok(());
+                }
             }
-            frame => TransportEvent::Received(frame),
-        };
-        if events.send(received).await.is_err() {
-            return Ok(());
         }
     }
 }
@@ -176,7 +153,7 @@ async fn next(stream: &mut Stream) -> Result<RelayFrame, LinkError> {
         let message = next_message(stream).await?;
         match stream.joiner.take(message).map_err(|error| LinkError::NoRelay(error.to_string()))? {
             Arrived::Nothing => {}
-            Arrived::Whole(frame) => return decode(&frame),
+            Arrived::Whole(frame) => return checked(RelayFrame::decode(&frame)),
             Arrived::Joined(joined) => return checked(RelayFrame::join(joined)),
         }
     }
@@ -190,10 +167,8 @@ async fn next_message(stream: &mut Stream) -> Result<Bytes, LinkError> {
             Ok(None | Some(Err(_))) => return Err(LinkError::Broken),
             Ok(Some(Ok(Message::Binary(bytes)))) => return Ok(bytes),
             Ok(Some(Ok(Message::Close(close)))) => {
-                return Err(match close {
-                    Some(close) if !close.reason.is_empty() => LinkError::Closed(close.reason.to_string()),
-                    _ => LinkError::Closed("it does not say why".to_owned()),
-                });
+                let reason = close.map(|close| close.reason.to_string()).filter(|reason| !reason.is_empty());
+                return Err(LinkError::Closed(reason.unwrap_or_else(|| "it does not say why".to_owned())));
             }
             Ok(Some(Ok(Message::Text(_)))) => return Err(LinkError::NoRelay("it sends text".to_owned())),
             Ok(Some(Ok(_))) => {}
@@ -201,17 +176,16 @@ async fn next_message(stream: &mut Stream) -> Result<Bytes, LinkError> {
     }
 }
 
-fn decode(bytes: &Bytes) -> Result<RelayFrame, LinkError> {
-    checked(RelayFrame::decode(bytes))
-}
-
+/// Turns the relay's refusal into an error, too.
 fn checked(decoded: Result<RelayFrame, DecodeError>) -> Result<RelayFrame, LinkError> {
-    decoded.map_err(|error| match error {
-        DecodeError::Version { ours, theirs } => {
-            LinkError::Refused(Refusal::Version { relay: theirs, node: ours })
+    match decoded {
+        Ok(RelayFrame::Refused(refusal)) => Err(LinkError::Refused(refusal)),
+        Ok(frame) => Ok(frame),
+        Err(DecodeError::Version { ours, theirs }) => {
+            Err(LinkError::Refused(Refusal::Version { relay: theirs, node: ours }))
         }
-        other => LinkError::NoRelay(other.to_string()),
-    })
+        Err(other) => Err(LinkError::NoRelay(other.to_string())),
+    }
 }
 
 impl Sink {
@@ -221,10 +195,5 @@ impl Sink {
             let _lost = timeout(limits::CLOSE_TIME_MAX, self.socket.flush()).await;
         }
         trouble
-    }
-
-    async fn send(&mut self, frame: &ClientFrame) -> Result<(), LinkError> {
-        let message = Message::Binary(frame.encode_as(self.version).into());
-        self.socket.send(message).await.map_err(|_| LinkError::Broken)
     }
 }

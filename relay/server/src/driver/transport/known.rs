@@ -6,7 +6,7 @@ const FILE_NAME: &str = "relay-addresses.json";
 
 /// A missing or damaged file is ignored: the node learns the addresses again when it connects.
 pub(super) fn read(folder: &Path) -> Option<Vec<String>> {
-    serde_json::from_slice(&std::fs::read(folder.join(FILE_NAME)).ok()?).ok()
+    relay::os::read_json(&folder.join(FILE_NAME)).ok()?
 }
 
 pub(super) fn write(folder: &Path, addresses: &[String]) {

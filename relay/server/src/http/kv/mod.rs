@@ -5,7 +5,7 @@ mod frames;
 pub mod watch;
 
 use super::Shared;
-use super::access::{Access, path_text};
+use super::access::{Access, Id};
 use super::body::Buffered;
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
@@ -18,7 +18,6 @@ use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::FromRequestParts;
-use axum::extract::rejection::BytesRejection;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -48,7 +47,7 @@ impl FromRequestParts<Shared> for KeyInPath {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<KeyInPath> {
-        let text = path_text(parts, state, "key").await?;
+        let Id(text) = Id::<String>::from_request_parts(parts, state).await?;
         text.parse().map(KeyInPath).map_err(|error| {
             ApiError::bad_request(format!("{error}")).hint("choose a key of 1 to 512 bytes of UTF-8")
         })
@@ -164,13 +163,11 @@ pub async fn put(
     KeyInPath(key): KeyInPath,
     Query(PutParameters { ttl }): Query<PutParameters>,
     headers: HeaderMap,
-    Buffered(body): Buffered<Bytes, BytesRejection>,
+    Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Response> {
     let condition = conditions::of_change(&headers)?;
-    let value = body.map_err(|rejection| {
-        let hint = format!("a value has at most {} bytes", limits::VALUE_BYTES_MAX);
-        ApiError::body(rejection.status(), rejection.body_text()).hint(hint)
-    })?;
+    let hint = || format!("a value has at most {} bytes", limits::VALUE_BYTES_MAX);
+    let value = body.map_err(|error| error.hint(hint()))?;
     let put = access.node.put_key(key.clone(), condition, value, ttl.map(|Ttl(ttl)| ttl)).await?;
     let KeyPut { version, created } = put.map_err(precondition_failed)?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };

@@ -12,10 +12,9 @@ use crate::http::event_schemas::KeyEvent;
 use crate::http::query::Query;
 use crate::quotas;
 use crate::service::KeyChanges;
-use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use base::limits;
 use base::time::Duration;
@@ -154,13 +153,11 @@ async fn next_changes(
 
 /// The version after which a watch reports changes.
 async fn start(node: &NodeHandle, consistency: Consistency, after: Option<Version>) -> ApiResult<Version> {
-    match after {
-        Some(after) => tokio::select! {
-            biased;
-            error = node.cut_off(), if consistency == Consistency::Linearizable => Err(error.into()),
-            known = known(node, after) => known,
-        },
-        None => version_now(node, consistency).await,
+    let Some(after) = after else { return version_now(node, consistency).await };
+    tokio::select! {
+        biased;
+        error = node.cut_off(), if consistency == Consistency::Linearizable => Err(error.into()),
+        known = known(node, after) => known,
     }
 }
 
@@ -199,8 +196,7 @@ async fn known(node: &NodeHandle, after: Version) -> ApiResult<Version> {
         return Ok(after);
     }
     let message = format!("there is no change {after} of keys here: the latest is {latest}");
-    Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
-        .hint("list the keys, and watch from the version of the list"))
+    Err(ApiError::conflict(message).hint("list the keys, and watch from the version of the list"))
 }
 
 /// The current version. If the read is linearizable, a watch sees every write acknowledged after it began.

@@ -8,19 +8,18 @@ mod upload;
 pub use super::body::FILE_BYTES_MAX as BYTES_MAX;
 pub use open::OpenUploads;
 
-use super::access::{Access, path_text};
+use super::access::{Access, Id};
 use super::body::{check_announced, text};
 use super::description::Binary;
 use super::documents::{self, AddParameters};
-use super::error::{ApiError, ApiResult};
+use super::error::ApiResult;
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use super::{Shared, keep_alive};
 use crate::api::{AddedFile, Received};
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{FromRequestParts, State};
-use axum::http::request::Parts;
+use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use tokio::sync::oneshot;
@@ -61,7 +60,7 @@ const NAME: &str = "A name that the client chooses for the upload, ideally a ran
 pub async fn put(
     access: Access,
     State(state): State<Shared>,
-    Name(name): Name,
+    Id(name): Id<String>,
     Query(parameters): Query<AddParameters>,
     part: Part,
     headers: HeaderMap,
@@ -102,19 +101,8 @@ pub async fn put(
 pub async fn show(
     access: Access,
     State(state): State<Shared>,
-    Name(name): Name,
+    Id(name): Id<String>,
     _: NoParameters,
 ) -> ApiResult<Json<Received>> {
     Ok(Json(Received { received: state.uploads.of(access.room).received(&name).await? }))
-}
-
-/// The name that a client chose for its upload.
-pub struct Name(String);
-
-impl FromRequestParts<Shared> for Name {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Name> {
-        path_text(parts, state, "upload").await.map(Name)
-    }
 }

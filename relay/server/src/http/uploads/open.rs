@@ -25,6 +25,11 @@ pub struct OpenUploads {
     all: Arc<Mutex<HashMap<PathBuf, Arc<Upload>>>>,
 }
 
+/// The work of storing an uploaded file in the cluster.
+pub trait Storing: Future<Output = ApiResult<AddedFile>> + Send + 'static {}
+
+impl<F: Future<Output = ApiResult<AddedFile>> + Send + 'static> Storing for F {}
+
 impl OpenUploads {
     /// Uploads left by an earlier process are deleted after a while, unless they are resumed.
     pub fn open(folder: PathBuf, room: RoomName) -> OpenUploads {
@@ -65,22 +70,19 @@ impl OpenUploads {
     }
 
     /// Starts an upload, replacing any with the same name. `store` consumes the file as it arrives.
-    pub fn begin<F>(
+    pub fn begin<F: Storing>(
         &self,
         name: &str,
         parameters: AddParameters,
         store: impl FnOnce(AddParameters, File) -> F,
-    ) -> ApiResult<Arc<Upload>>
-    where
-        F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
-    {
+    ) -> ApiResult<Arc<Upload>> {
         let (path, mut all) = (self.path(name), self.all.lock());
         check_number(&all, &path)?;
         if let Some(before) = all.get(&path) {
             before.preempt();
         }
         remove(&mut all, &path);
-        let spool = Spool::begin(&path, &parameters).map_err(|error| spool_error(&error))?;
+        let spool = Spool::begin(&path, &parameters).map_err(spool_error)?;
         let upload = Upload::new(spool, parameters, None);
         self.store(&path, &upload, store)?;
         all.insert(path, upload.clone());
@@ -88,14 +90,11 @@ impl OpenUploads {
     }
 
     /// Continues an upload. If a restart or a transient error interrupted it, `store` gets the file from the start.
-    pub async fn resume<F>(
+    pub async fn resume<F: Storing>(
         &self,
         name: &str,
         store: impl FnOnce(AddParameters, File) -> F,
-    ) -> ApiResult<Arc<Upload>>
-    where
-        F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
-    {
+    ) -> ApiResult<Arc<Upload>> {
         let path = self.path(name);
         let is_known = self.all.lock().contains_key(&path);
         let found = if is_known { None } else { find(path.clone()).await };
@@ -116,17 +115,14 @@ impl OpenUploads {
         Ok(upload)
     }
 
-    fn store<F>(
+    fn store<F: Storing>(
         &self,
         path: &Path,
         upload: &Arc<Upload>,
         store: impl FnOnce(AddParameters, File) -> F,
-    ) -> ApiResult<()>
-    where
-        F: Future<Output = ApiResult<AddedFile>> + Send + 'static,
-    {
+    ) -> ApiResult<()> {
         let (file, result) = upload.start_reading(path)?;
-        let stored = store(upload.parameters(), file);
+        let stored = store(upload.parameters.clone(), file);
         let (uploads, path, upload) = (self.clone(), path.to_owned(), Arc::downgrade(upload));
         tokio::spawn(async move {
             let stored = stored.await;

@@ -6,7 +6,7 @@
 use crate::api::AddedFile;
 use crate::http::documents::AddParameters;
 use base::limits;
-use relay::os;
+use relay::os::{self, folder_of};
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek as _, SeekFrom, Write as _};
@@ -209,10 +209,6 @@ pub fn remove(path: &Path) -> Option<File> {
 pub fn all(folder: &Path) -> Vec<PathBuf> {
     let files = fs::read_dir(folder).into_iter().flatten().flatten();
     files.map(|file| file.path().with_extension("")).collect()
-}
-
-fn folder_of(path: &Path) -> &Path {
-    path.parent().unwrap_or(path)
 }
 
 /// Creates a folder that only its owner can enter.

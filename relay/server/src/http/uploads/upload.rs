@@ -5,13 +5,12 @@ use crate::api::{AddedFile, GAP_HINT};
 use crate::http::body::check_file_length;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
-use api::code;
 use axum::body::Bytes;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use base::limits;
-use futures_util::{Stream, StreamExt as _};
+use futures_util::{Stream, StreamExt as _, stream};
 use parking_lot::Mutex;
 use std::io;
 use std::path::Path;
@@ -29,7 +28,7 @@ const READ_BYTES: usize = 256 << 10;
 
 #[derive(Debug)]
 pub struct Upload {
-    parameters: AddParameters,
+    pub parameters: AddParameters,
     spool: Mutex<Spool>,
     arrived: watch::Sender<Arrived>,
     /// Held by the request that is appending.
@@ -53,15 +52,14 @@ pub fn is_retryable(outcome: &ApiResult<AddedFile>) -> bool {
     outcome.as_ref().is_err_and(ApiError::is_retryable)
 }
 
-pub fn spool_error(error: &io::Error) -> ApiError {
+pub fn spool_error(error: io::Error) -> ApiError {
     let message = format!("this server cannot write the upload to its disk: {error}");
     ApiError::new(StatusCode::INSUFFICIENT_STORAGE, "storage_full", message)
         .hint("free some disk space and send this part again: the earlier parts are kept for a while")
 }
 
 fn had_its_last_part() -> ApiError {
-    ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "this upload is already complete")
-        .hint("use a new upload name for each file")
+    ApiError::conflict("this upload is already complete").hint("use a new upload name for each file")
 }
 
 impl Upload {
@@ -78,13 +76,9 @@ impl Upload {
         })
     }
 
-    pub fn parameters(&self) -> AddParameters {
-        self.parameters.clone()
-    }
-
     /// Sets up a new storing task: returns a reader for the spool at `path`, and a sender for the outcome.
     pub fn start_reading(&self, path: &Path) -> ApiResult<(File, watch::Sender<Outcome>)> {
-        let bytes = spool::reader(path).map_err(|error| spool_error(&error))?;
+        let bytes = spool::reader(path).map_err(spool_error)?;
         let (result, outcome) = watch::channel(None);
         *self.outcome.lock() = outcome;
         Ok((File { bytes: bytes.into(), at: 0, arrived: self.arrived.subscribe() }, result))
@@ -132,10 +126,7 @@ impl Upload {
             });
             done
         });
-        match done.await {
-            Ok(done) => done.map_err(|error| spool_error(&error)),
-            Err(_) => Err(ApiError::defect("an upload could not be written")),
-        }
+        done.await.map_err(|_| ApiError::defect("an upload could not be written"))?.map_err(spool_error)
     }
 
     pub async fn received(self: &Arc<Upload>) -> ApiResult<u64> {
@@ -154,29 +145,24 @@ impl Upload {
             *requests += 1;
             this = *requests;
         });
+        let in_turn = async {
+            let _turn = self.turn.lock().await;
+            let added = self.add(part, text).await;
+            // Commits the received bytes even if the part was interrupted.
+            let received = self.received().await;
+            added?;
+            if received.is_ok() && part.is_last() {
+                self.arrived.send_modify(|arrived| arrived.is_complete = true);
+            }
+            received
+        };
         tokio::select! {
             biased;
             () = async { drop(requests.wait_for(|newest| *newest != this).await) } => {
-                Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "this part is being sent again"))
+                Err(ApiError::conflict("this part is being sent again"))
             }
-            taken = self.take_in_turn(part, text) => taken,
+            taken = in_turn => taken,
         }
-    }
-
-    async fn take_in_turn(
-        self: &Arc<Upload>,
-        part: &Part,
-        text: impl Stream<Item = ApiResult<Bytes>>,
-    ) -> ApiResult<u64> {
-        let _turn = self.turn.lock().await;
-        let added = self.add(part, text).await;
-        // Commits the received bytes even if the part was interrupted.
-        let received = self.received().await;
-        added?;
-        if received.is_ok() && part.is_last() {
-            self.arrived.send_modify(|arrived| arrived.is_complete = true);
-        }
-        received
     }
 
     async fn add(
@@ -188,13 +174,11 @@ impl Upload {
         if part.first > here {
             let message =
                 format!("this part begins with byte {}, and only {here} bytes are here", part.first);
-            return Err(ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
-                .hint(format!("{GAP_HINT} {here}")));
+            return Err(ApiError::conflict(message).hint(format!("{GAP_HINT} {here}")));
         }
         if part.total.is_some_and(|total| total < here) {
-            return Err(ApiError::bad_request(format!(
-                "the total length is less than the {here} bytes already received"
-            )));
+            let message = format!("the total length is less than the {here} bytes already received");
+            return Err(ApiError::bad_request(message));
         }
         check_file_length(part.total.or(part.end).unwrap_or(0))?;
         let mut at = part.first;
@@ -256,29 +240,24 @@ pub struct File {
 impl File {
     /// Ends with an error if the next part does not arrive in time.
     pub fn into_stream(self) -> impl Stream<Item = ApiResult<Bytes>> {
-        futures_util::stream::unfold(
-            self,
-            |mut file| async move { Some((file.next().await.transpose()?, file)) },
-        )
+        stream::unfold(self, |mut file| async move { Some((file.next().await.transpose()?, file)) })
     }
 
     async fn next(&mut self) -> ApiResult<Option<Bytes>> {
         loop {
             let Arrived { bytes, is_complete } = *self.arrived.borrow_and_update();
             if self.at < bytes {
-                return self.read(bytes - self.at).await.map(Some).map_err(|error| spool_error(&error));
+                return self.read(bytes - self.at).await.map(Some).map_err(spool_error);
             }
             if is_complete {
                 return Ok(None);
             }
             let error = match timeout(limits::UPLOAD_IDLE_MAX, self.arrived.changed()).await {
                 Ok(Ok(())) => continue,
-                Ok(Err(_gone)) => {
-                    ApiError::new(StatusCode::CONFLICT, code::CONFLICT, "the upload was restarted")
-                }
+                Ok(Err(_gone)) => ApiError::conflict("the upload was restarted"),
                 Err(_elapsed) => {
                     let message = format!("no further part came for {} s", limits::UPLOAD_IDLE_MAX.as_secs());
-                    ApiError::new(StatusCode::REQUEST_TIMEOUT, code::TIMEOUT, message)
+                    ApiError::stalled(message)
                 }
             };
             return Err(error.hint("resume at the first missing byte"));
@@ -321,11 +300,8 @@ impl Part {
         let (first, last) = positions.split_once('-')?;
         let (first, end) = (first.parse().ok()?, last.parse::<u64>().ok()?.checked_add(1)?);
         let total = if total == "*" { None } else { Some(total.parse().ok()?) };
-        (first < end && total.is_none_or(|total| end <= total)).then_some(Part {
-            first,
-            end: Some(end),
-            total,
-        })
+        let is_valid = first < end && total.is_none_or(|total| end <= total);
+        is_valid.then_some(Part { first, end: Some(end), total })
     }
 
     pub fn is_last(&self) -> bool {
