@@ -183,6 +183,8 @@ impl Storage {
             BlockOp::Get { ticket, name, offset, bytes_max } => {
                 let (blocks, report) = (self.blocks.clone(), reporter(ticket));
                 self.readers.run(move || {
+                    // Captures the writer's channel too, so that the directory stays locked until this read has ended.
+                    let blocks = &blocks;
                     let get = || blocks.file.with(|store| store.get(name, offset, bytes_max));
                     let result = catch_unwind(AssertUnwindSafe(get))
                         .unwrap_or_else(|_| Err(BlockError::Failed("the read panicked".to_owned())));
