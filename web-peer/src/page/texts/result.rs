@@ -47,9 +47,18 @@ pub fn ResultView(props: &Props) -> Html {
     let entries = if props.job.kind.sequence().is_some() { "Phrases" } else { "Words" };
     let characters: Option<words::CharacterCounts> = props.texts.characters.iter().copied().sum();
     let is_hidden = props.job.shows_passages() && place::only_watches();
-    let letters: Vec<Bar> = (summary.letters.iter())
-        .map(|(letter, total)| Bar { label: letter.to_string(), value: total.total })
-        .collect();
+    // This view is rendered at every change of the model.
+    let details = use_memo((props.result.clone(), props.texts.clone(), folder), |(result, texts, folder)| {
+        let letters: Vec<Bar> = (result.summary.letters.iter())
+            .map(|(letter, total)| Bar { label: letter.to_string(), value: total.total })
+            .collect();
+        [
+            by_text(entries, texts, &result.documents, folder),
+            workers(result),
+            bar_table("Words by first letter", &letters, None),
+        ]
+    });
+    let [by_text, workers, letters] = (*details).clone();
     html! {
         <div id="result">
             <dl class="totals">
@@ -83,17 +92,17 @@ pub fn ResultView(props: &Props) -> Html {
             if !props.result.documents.is_empty() {
                 <details id="per-document">
                     <summary>{ "Totals by text" }</summary>
-                    <Later>{ by_text(entries, &props.texts, &props.result.documents, &folder) }</Later>
+                    <Later>{ by_text }</Later>
                 </details>
             }
             <details>
                 <summary>{ format!("Counted by {} in {}", plural(props.result.workers.len() as u64, "member", "members"), seconds(props.result.micros)) }</summary>
-                <Later>{ workers(&props.result) }</Later>
+                <Later>{ workers }</Later>
             </details>
             if !is_hidden {
                 <details>
                     <summary>{ "Words by first letter" }</summary>
-                    <Later>{ bar_table("Words by first letter", &letters, None) }</Later>
+                    <Later>{ letters }</Later>
                 </details>
             }
         </div>
