@@ -24,6 +24,9 @@ pub const DIGESTS: [(u64, [&str; 2]); 2] = [
     ),
 ];
 
+/// The same for the option `social`, with 100 texts.
+const SOCIAL_DIGEST: &str = "d648deb48d31aaddb5923c752410bb8515a875ae9a5a5b2093425e3c8b16dd2b";
+
 /// Counts random texts in every mode, and compares each table with the reference and their hash with [`DIGESTS`].
 pub fn check_digest(texts: u64) {
     load_dictionaries();
@@ -31,11 +34,18 @@ pub fn check_digest(texts: u64) {
     println!("{texts} texts: {digests:?}");
     let pinned = DIGESTS.into_iter().find(|(count, _)| *count == texts);
     assert!(pinned.is_none_or(|(_, pinned)| digests == pinned), "{texts} texts give {digests:?}");
+    let social = (0..100).flat_map(|seed| {
+        let mut rng = Rng::from_u64(seed);
+        let text = [&texts::text(&mut rng), " #Ferry @mira https://a.org/B 👍🏽".as_bytes()].concat();
+        *Hash::of(check(Mode::WordsWith(WordOptions::SOCIAL), &text, &mut rng).as_bytes()).as_bytes()
+    });
+    assert_eq!(Hash::of(&social.collect::<Vec<u8>>()).to_string(), SOCIAL_DIGEST);
 }
 
 /// The hashes of all tables with the legacy rules, and of those with the current rules. Each text also takes one option in turn.
 fn digests(texts: u64) -> [Hash; 2] {
-    let options: Vec<WordOptions> = WordOptions::each().chain([WordOptions::ALL]).collect();
+    let released = WordOptions::each().filter(|option| *option != WordOptions::SOCIAL);
+    let options: Vec<WordOptions> = released.chain([WordOptions::ALL]).collect();
     let (mut legacy, mut current) = (Vec::new(), Vec::new());
     for (seed, option) in (0..texts).zip(options.into_iter().cycle()) {
         let mut rng = Rng::from_u64(seed);

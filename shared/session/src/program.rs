@@ -23,7 +23,7 @@ impl Level {
     /// Adds deletion of results, authors, character counts, more detailed member status, packs of small texts, higher limits,
     /// and the current rules of the mode `words`.
     pub const RETENTION: Level = Level(4);
-    /// A text can be deleted without the results that were counted from it.
+    /// A text can be deleted without the results that were counted from it. The mode `words` has the option `social`.
     pub const KEPT_RESULTS: Level = Level(5);
     /// The leader reports which logs and copies are complete.
     pub const REDUNDANCY: Level = Level::KEPT_RESULTS;

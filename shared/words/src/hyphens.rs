@@ -13,6 +13,7 @@ use super::normalise::for_each_normalised;
 use super::offsets::for_each_token;
 use super::options::WordOptions;
 use super::segment::segments;
+use super::social::has_unit;
 use super::table::{Table, TableWriter};
 use super::unicode::is_lowercase;
 use std::borrow::Cow;
@@ -60,7 +61,7 @@ fn part_before(mode: Mode, text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>
         None if near.len() < PART_BYTES_MAX => 0,
         None => return None,
     };
-    let near = std::str::from_utf8(&near[start..]).ok()?;
+    let near = std::str::from_utf8(&near[start..]).ok().filter(|near| !has_unit(mode, near.as_bytes()))?;
     let (mut last, mut is_word) = ("", false);
     segments(near, |segment, has_letter| (last, is_word) = (segment, has_letter));
     // Skip trailing combining marks.
@@ -84,7 +85,9 @@ fn part_after(mode: Mode, text: &[u8], line: usize) -> Option<Vec<u8>> {
         None if near.len() < PART_BYTES_MAX => near.len(),
         None => return None,
     };
-    let near = std::str::from_utf8(&near[..end]).ok().filter(|near| near.starts_with(is_lowercase))?;
+    let near = std::str::from_utf8(&near[..end])
+        .ok()
+        .filter(|near| near.starts_with(is_lowercase) && !has_unit(mode, near.as_bytes()))?;
     let mut first = None;
     segments(near, |segment, _| {
         first.get_or_insert(segment);

@@ -82,6 +82,7 @@ pub mod reference;
 mod report;
 pub mod sample;
 mod segment;
+mod social;
 mod summary;
 mod table;
 mod tokens;

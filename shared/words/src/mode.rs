@@ -126,9 +126,12 @@ impl Mode {
         Mode::words_with(self.current().bits() ^ option.bits())
     }
 
-    /// Whether its words may differ from the lower-cased text: by Turkish casing, removed accents or kept capitals.
+    /// Whether its words may differ from the lower-cased text: by Turkish casing, removed accents, or capitals that are kept, as in links.
     pub fn changes_letters(self) -> bool {
-        self.has(WordOptions::TURKISH) || self.has(WordOptions::NO_ACCENTS) || self.has(WordOptions::CASE)
+        self.has(WordOptions::TURKISH)
+            || self.has(WordOptions::NO_ACCENTS)
+            || self.has(WordOptions::CASE)
+            || self.has(WordOptions::SOCIAL)
     }
 
     /// Returns this mode as wordraft 0.2.0 (603609b) defines it, or `None` if that release lacks one of its options.
@@ -158,7 +161,7 @@ impl Mode {
 
     /// Whether only the scalar tokenizer can find its words. The SIMD engine lower-cases, and splits at hyphens.
     pub(super) fn is_scalar(self) -> bool {
-        self.has(WordOptions::HYPHENS) || self.has(WordOptions::CASE)
+        self.has(WordOptions::HYPHENS) || self.has(WordOptions::CASE) || self.has(WordOptions::SOCIAL)
     }
 
     pub(super) fn without_options(self) -> Mode {
@@ -187,6 +190,8 @@ impl Mode {
             Mode::Unicode => 0,
             Mode::Whitespace => 1,
             Mode::Ascii => 2,
+            // Its own bit takes the place of the mark.
+            _ if self.bits() & WordOptions::SOCIAL.bits() != 0 => self.bits(),
             _ if self.is_current_words() => WORDS_BYTE | self.bits(),
             Mode::WordsWith(WordOptions::LEGACY) => 3,
             _ => LEGACY_BYTE | self.bits() & WordOptions::ALL.bits(),
@@ -209,7 +214,7 @@ impl fmt::Display for Mode {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "\"{text}\" is not a mode: expected words, unicode, whitespace or ascii. Options follow words, as in \"words,no-numbers\": \
-     elision, turkish, no-accents, no-numbers, hyphens, case"
+     elision, turkish, no-accents, no-numbers, hyphens, case, social"
 )]
 pub struct ParseModeError {
     /// The first 40 characters of the input.
@@ -252,8 +257,7 @@ impl<'de> Deserialize<'de> for Mode {
 impl utoipa::PartialSchema for Mode {
     fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
         use utoipa::openapi::schema::{ObjectBuilder, Type};
-        const PATTERN: &str =
-            "^(unicode|whitespace|ascii|words(,(elision|turkish|no-accents|no-numbers|hyphens|case)){0,6})$";
+        const PATTERN: &str = "^(unicode|whitespace|ascii|words(,(elision|turkish|no-accents|no-numbers|hyphens|case|social)){0,7})$";
         ObjectBuilder::new()
             .schema_type(Type::String)
             .description(Some("The rules for splitting a text into words. `words` may have options."))

@@ -7,6 +7,7 @@ use super::mode::Mode;
 use super::normalise::{for_each_normalised, for_each_normalised_at, trimmed};
 use super::options::WordOptions;
 use super::segment::unicode_words;
+use super::social;
 use super::tokens::{ascii_lowercase, lowercase, split_at_ascii_space, unicode_words_of_ascii};
 use super::unicode::split_at_white_space;
 use std::borrow::Cow;
@@ -20,6 +21,23 @@ pub fn for_each_token(mode: Mode, text: &[u8], mut each: impl FnMut(&[u8], Range
 
 /// Not generic, because a copy of the tokenizer for each caller would add to the page's download.
 fn tokenize(mode: Mode, text: &[u8], each: Visitor<'_>) {
+    if !mode.has(WordOptions::SOCIAL) {
+        return for_each_with_options(mode, text, each);
+    }
+    let between = |gap: Range<usize>, each: Visitor<'_>| {
+        for_each_with_options(mode, &text[gap.clone()], &mut |word, at| {
+            each(word, gap.start + at.start..gap.start + at.end)
+        });
+    };
+    let mut done = 0;
+    social::for_each_unit(mode, text, &mut |at, unit| {
+        between(std::mem::replace(&mut done, at.end)..at.start, each);
+        each(&social::normalised(mode, unit), at);
+    });
+    between(done..text.len(), each);
+}
+
+fn for_each_with_options(mode: Mode, text: &[u8], each: Visitor<'_>) {
     let Some(options) = mode.options() else { return for_each_plain(mode, text, each) };
     let mut each = |word: &[u8], at| {
         if let Some(word) = options.word(word) {

@@ -1,5 +1,5 @@
-//! Optional rules of the mode `words`. Most run last, once per distinct word. Turkish casing runs on the text first, and `hyphens` and
-//! `case` change the tokenizer.
+//! Optional rules of the mode `words`. Most run last, once per distinct word. Turkish casing runs on the text first, and `hyphens`,
+//! `case` and `social` change the tokenizer.
 
 use super::letters::first_base;
 use super::offsets::PLACEHOLDERS;
@@ -18,7 +18,7 @@ struct Choice {
     recipe: &'static str,
 }
 
-const CHOICES: [Choice; 6] = [
+const CHOICES: [Choice; 7] = [
     Choice {
         option: WordOptions::ELISION,
         name: "elision",
@@ -37,6 +37,11 @@ const CHOICES: [Choice; 6] = [
         recipe: "hyphenated compounds are one word (mother-in-law)",
     },
     Choice { option: WordOptions::CASE, name: "case", recipe: "capitals are kept (Bill is not bill)" },
+    Choice {
+        option: WordOptions::SOCIAL,
+        name: "social",
+        recipe: "emoji, #hashtags, @mentions and links are words",
+    },
 ];
 
 /// Elided forms that are dropped before an apostrophe: French, then Italian and Catalan.
@@ -59,14 +64,20 @@ impl WordOptions {
     pub const HYPHENS: WordOptions = WordOptions(16);
     /// Keeps capitals: `Bill` and `bill` are different words.
     pub const CASE: WordOptions = WordOptions(32);
-    /// The options that simplify or drop words: all but [`Self::HYPHENS`] and [`Self::CASE`].
+    /// Counts each emoji, hashtag, mention and link as one word.
+    pub const SOCIAL: WordOptions = WordOptions(128);
+    /// The options that simplify or drop words: all but [`Self::HYPHENS`], [`Self::CASE`] and [`Self::SOCIAL`].
     pub const ALL: WordOptions = WordOptions(15);
     /// Marks the [legacy rules](super::Mode::legacy). It has no name, and combines only with [`Self::ALL`].
     pub(super) const LEGACY: WordOptions = WordOptions(64);
-    pub(super) const BITS_MAX: u8 = WordOptions::LEGACY.0 | WordOptions::ALL.0;
+    /// The named options of the low bits.
+    pub(super) const LOW: u8 = WordOptions::LEGACY.0 - 1;
+    pub(super) const BITS_MAX: u8 = WordOptions::SOCIAL.0 | WordOptions::LOW;
 
     pub(super) fn from_bits(bits: u8) -> Option<WordOptions> {
-        (1..=WordOptions::BITS_MAX).contains(&bits).then_some(WordOptions(bits))
+        let is_legacy = bits & WordOptions::LEGACY.0 != 0;
+        (bits > 0 && (!is_legacy || bits <= WordOptions::LEGACY.0 | WordOptions::ALL.0))
+            .then_some(WordOptions(bits))
     }
 
     pub(super) const fn bits(self) -> u8 {

@@ -8,6 +8,7 @@ use super::mode::Mode;
 use super::normalise::for_each_normalised_at;
 use super::options::WordOptions;
 use super::segment::{CLASSES, PICTOGRAPHS};
+use super::social;
 use super::table::{Table, TableWriter};
 use super::unicode::{is_alphanumeric, is_lowercase, split_at_white_space};
 use super::unspaced::is_unspaced;
@@ -102,7 +103,10 @@ pub fn table(mode: Mode, text: &[u8]) -> Table {
 fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
     let text = &*mode.options().map_or(text.into(), |options| options.text(text));
     let segments_of = |part: Option<&[u8]>| -> Option<Vec<String>> {
-        let part = std::str::from_utf8(part.filter(|part| part.len() < PART_BYTES_MAX)?).ok()?;
+        let part = std::str::from_utf8(
+            part.filter(|part| part.len() < PART_BYTES_MAX && !social::has_unit(mode, part))?,
+        )
+        .ok()?;
         Some(segments(part).into_iter().map(str::to_owned).collect())
     };
     let seen = |segment: &str| {
@@ -168,8 +172,16 @@ pub fn words(mode: Mode, text: &[u8]) -> Vec<Vec<u8>> {
         Mode::Unicode => lossy.unicode_words().map(lower).collect(),
         Mode::Words | Mode::WordsWith(_) => {
             let Some(options) = mode.options() else { return compounds(mode, &lossy) };
-            let all = compounds(mode, &String::from_utf8_lossy(&options.text(text)));
-            all.iter().filter_map(|word| Some(options.word(word)?.into_owned())).collect()
+            let between = |gap: &[u8]| -> Vec<Vec<u8>> {
+                let all = compounds(mode, &String::from_utf8_lossy(&options.text(gap)));
+                all.iter().filter_map(|word| Some(options.word(word)?.into_owned())).collect()
+            };
+            let (mut words, mut done) = (Vec::new(), 0);
+            social::for_each_unit(mode, text, &mut |at, unit| {
+                words.extend(between(&text[std::mem::replace(&mut done, at.end)..at.start]));
+                words.push(social::normalised(mode, unit));
+            });
+            [words, between(&text[done..])].concat()
         }
         Mode::Whitespace => split_at_white_space(&lossy).map(lower).collect(),
         Mode::Ascii => python_words(text),

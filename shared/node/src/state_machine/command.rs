@@ -256,6 +256,7 @@ impl Command {
 fn level_of(mode: Mode) -> Level {
     match mode.current() {
         Mode::Unicode | Mode::Whitespace | Mode::Ascii => Level::FIRST,
+        current if current.has(words::WordOptions::SOCIAL) => Level::KEPT_RESULTS,
         current if current == mode => Level::RETENTION,
         Mode::Words => Level::PROGRAMS,
         Mode::WordsWith(_) => Level::SEQUENCES,

@@ -152,6 +152,19 @@ fn a_deletion_that_is_to_keep_results_keeps_them_or_is_refused() {
 }
 
 #[test]
+fn emoji_are_counted_only_if_all_members_can() {
+    for level in [Level::SEQUENCES, Level::RETENTION, Level::KEPT_RESULTS] {
+        let (mut cluster, nodes) = cluster_up_to(level, 407);
+        check_all_at(&mut cluster, level);
+        let documents = vec![upload(&mut cluster, nodes[0], "🙂\n".as_bytes()).id];
+        let options = JobOptions { mode: Mode::WordsWith(WordOptions::SOCIAL), top: 9, verify: 1 };
+        let answer =
+            cluster.ask(nodes[0], Request::SubmitJob { job: None, documents, options, kind: JobKind::Words });
+        assert_eq!(answer.is_ok(), level == Level::KEPT_RESULTS, "level {level}: {answer:?}");
+    }
+}
+
+#[test]
 fn the_legacy_word_rules_apply_until_all_members_have_the_current_ones() {
     let (mut cluster, nodes) = cluster_up_to(Level::SEQUENCES, 405);
     cluster.install(nodes[0], Program::this());

@@ -75,7 +75,8 @@ fn the_legacy_rules_keep_their_words_name_and_encoding() {
     check(legacy, "_very_ H₂O claim¹", "_very_ h ₂ o claim ¹");
     assert_eq!((legacy.as_str(), legacy.to_byte(), legacy.current()), ("words", 3, Mode::Words));
     assert_eq!(mode("words,no-numbers").legacy().map(Mode::to_byte), Some(0x18));
-    assert_eq!(mode("words,case").legacy(), None);
+    assert_eq!([mode("words,case").legacy(), mode("words,social").legacy()], [None; 2]);
+    assert_eq!([mode("words,case").to_byte(), mode("words,case,social").to_byte()], [0x60, 0xA0]);
 }
 
 proptest! {
@@ -83,7 +84,7 @@ proptest! {
 
     #[test]
     fn dense_mixtures_count_as_the_reference_says(
-        text in "([abIİ1²₂_.' 字\u{ad}\u{301}-]|-\n|ab){0,24}",
+        text in "([abIİ1²₂_.'#@🙂 字\u{ad}\u{301}-]|-\n|ab|www.){0,24}",
         bits in prop_oneof![Just(0), Just(WordOptions::HYPHENS.bits()), 1..=WordOptions::BITS_MAX],
     ) {
         let mode = WordOptions::from_bits(bits).map_or(Mode::Words, Mode::WordsWith);

@@ -123,7 +123,7 @@ pub fn text(pieces: usize) -> impl Strategy<Value = Vec<u8>> {
 pub fn mode() -> impl Strategy<Value = Mode> {
     prop_oneof![
         4 => prop::sample::select(Mode::ALL.to_vec()),
-        2 => (1..=WordOptions::BITS_MAX).prop_map(|bits| Mode::WordsWith(WordOptions::from_bits(bits).unwrap())),
+        2 => (1..=WordOptions::BITS_MAX).prop_map(|bits| WordOptions::from_bits(bits).map_or(Mode::Words, Mode::WordsWith)),
     ]
 }
 
