@@ -6,7 +6,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 pub const MANIFEST: &str = "proofs/fuzz/Cargo.toml";
-const TARGETS: [&str; 16] = [
+const TARGETS: [&str; 19] = [
     "frames",
     "commands",
     "partials",
@@ -23,6 +23,9 @@ const TARGETS: [&str; 16] = [
     "xml",
     "latex",
     "records",
+    "delimited",
+    "json",
+    "spoken",
 ];
 /// Longer inputs are slower, and find no more bugs.
 const INPUT_BYTES_MAX: u32 = 4096;

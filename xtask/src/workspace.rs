@@ -7,7 +7,10 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// Selects all native packages. Commands share this selection, because another would change features and rebuild dependencies.
-const NATIVE: [&str; 4] = ["--locked", "--workspace", "--exclude", "web-*"];
+///
+/// It leaves out Parquet and Arrow, whose crates would add minutes to a first build. The suite `columnar` tests them.
+const NATIVE: [&str; 6] =
+    ["--locked", "--workspace", "--exclude", "web-*", "--no-default-features", "--features=wordraft/page"];
 
 /// Incremental caches make a first build a fifth slower, and take gigabytes. Only our own crates have them.
 pub const NOT_INCREMENTAL: [(&str, &str); 1] = [("CARGO_INCREMENTAL", "0")];

@@ -2,7 +2,7 @@
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
-use texts::{Kind, Metadata, Options, Refusal, TextColumn, TextSink};
+use texts::{Extraction, Kind, Metadata, Options, Refusal, TextColumn, TextSink};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -42,10 +42,12 @@ fn read(name: &str, file: &[u8]) {
     read_with(name, file, Options::default());
 }
 
-/// Reads a file whole, by column and by row.
+/// Reads a file whole, as a preview, by column and by row.
 fn read_table(name: &str, file: &[u8]) {
     read(name, file);
-    for (column, by_row) in [("2", false), ("speech", true)] {
+    let previewed = Extraction::default().preview(name, file, 2);
+    assert!(!previewed.is_err_and(|why| why.to_string().contains("cannot be parsed")), "a panic");
+    for (column, by_row) in [("2", false), ("speech", true), ("message", true)] {
         read_with(
             name,
             file,
@@ -88,6 +90,20 @@ pub fn latex(bytes: &[u8]) {
 pub fn records(bytes: &[u8]) {
     let Some((kind, text)) = bytes.split_first() else { return };
     read_table(["a.json", "a.ipynb", "a.conllu", "a.vert", "a.csv", "a.xls"][usize::from(kind % 6)], text);
+}
+
+pub fn delimited(bytes: &[u8]) {
+    read_table("a.csv", bytes);
+}
+
+pub fn json(bytes: &[u8]) {
+    read_table("a.json", bytes);
+}
+
+/// The first byte selects WhatsApp or a transcript, captions, a manuscript or translations.
+pub fn spoken(bytes: &[u8]) {
+    let Some((kind, text)) = bytes.split_first() else { return };
+    read_table(["a.txt", "a.srt", "a.qmd", "a.po"][usize::from(kind % 4)], text);
 }
 
 pub fn rich_text(bytes: &[u8]) {
@@ -210,6 +226,10 @@ pub fn mail_seeds() -> Vec<Vec<u8>> {
 
 pub fn xml_seeds() -> Vec<Vec<u8>> {
     some(&[
+        b"<all><a id='1'><speech>b <i>c</i></speech><d/></a><a speech='e'>f</a></all>",
+        b"<PcGts><TextRegion><TextLine><Word><Unicode>a</Unicode></Word></TextLine><Unicode>b</Unicode></TextRegion></PcGts>",
+        b"<tmx><header srclang='a'/><tu><tuv lang='b'><seg>c<ph/></seg></tuv><source/><target>d</target></tu></tmx>",
+        b"<ANNOTATION_DOCUMENT><TIER TIER_ID='speech' PARENT_REF='a'><ANNOTATION_VALUE>b</ANNOTATION_VALUE></TIER></ANNOTATION_DOCUMENT>",
         b"<TEI><text><div type='act'><sp who='#a'><speaker>A</speaker><l>b-<lb/>c</l></sp></div></text></TEI>",
         b"<!DOCTYPE a [<!ENTITY e '&#233;'>]><TEI><text><choice><sic>a</sic><corr>&e;</corr></choice></text></TEI>",
         b"<Workbook><Row><Cell Index='2' MergeAcross='1'><Data>speech</Data></Cell></Row></Workbook>",
@@ -233,6 +253,36 @@ pub fn record_seeds() -> Vec<Vec<u8>> {
         b"\x03<doc>\n<s>\na\tb\n<g/>\n&amp;\tc\n</s>\n",
         b"\x04sep=;\nid;speech\n1;\"a\"\"b\"\n",
         b"\x05<table><tr><td colspan=2>a<td>speech<tr><td>b<td>c<td>d</table>",
+    ])
+}
+
+pub fn delimited_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        b"Title\n\nid,speech,\r\n1,\"a \"\"b\"\"\nc\",\n2,\"stray\n3,x<br>&amp;,y,z",
+        b"\"speech\"\t\"b\"\n\"1\"\t\"a\\\"\"\t'c'\n",
+        b"StartDate;EndDate;speech\nStart;End;Why?\n{ImportId;;\n1;2;3",
+        b"Respondent ID|speech|\n|Open-Ended Response|Other\n1|a|b",
+    ])
+}
+
+pub fn json_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        br#"{"messages": [{"type": "message", "date": "1", "from": "A", "text": ["a", {"text": "b"}]}, {"type": "message", "ts": "1", "text": "<@U|a> <b|c>"}]}"#,
+        br#"[{"sender_name": "\u00c3\u00a9", "timestamp_ms": 1000, "content": "a"}, {"author": {"isBot": false}, "timestamp": "1", "content": "<:a:1>"}]"#,
+        br#"{"id": {"0": NaN, "1": 2}, "speech": {"0": "a", "1": null}}"#,
+        br#"{"columns": ["id", "speech"], "data": [[1, "a"]]}"#,
+        br#"{"speech": "a b", "parts": [{"speech": "a"}], "1": {"a": {"speech": [{"type": "text"}]}}} [["speech"], [1]]"#,
+    ])
+}
+
+pub fn spoken_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        "\x0013/04/2026, 09:12 - A: a\nb <c d>\n\u{200e}[9:12, ٣/4/26] B: \u{200e}x.jpg (y)\n".as_bytes(),
+        b"\0[00:00.000 --> 00:02.300] [SPEAKER_00]: a\n[00:01.0][00:02.0]b\n",
+        b"\0Title\nA B   0:03\na\n[C] 00:00:09\nb\n0:12\nc\n",
+        b"\x010:0:1,0 --> 0:0:2,0\nA: <u>a</u> b\n\n2\n0:2 --> 0:3\n<v B>a <u>b</u>\nc<1><c>d\n",
+        b"\x02---\na: b\n---\n[@a; b] `r c` {{< d >}} @e-f $g$ {.h}\n```{r}\n```\n::: i\n|speech|\n|-|\n|j|",
+        b"\x03msgctxt \"a\"\nmsgid \"b\\n\"\n\"c\"\nmsgstr[0] \"d\"\n",
     ])
 }
 

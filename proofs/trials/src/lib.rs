@@ -21,7 +21,7 @@ pub struct Trial {
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-pub const TRIALS: [Trial; 16] = [
+pub const TRIALS: [Trial; 19] = [
     Trial { name: "frames", run: frames::run, seeds: frames::seeds },
     Trial { name: "commands", run: commands::run, seeds: commands::seeds },
     Trial { name: "partials", run: partials::run, seeds: partials::seeds },
@@ -38,6 +38,9 @@ pub const TRIALS: [Trial; 16] = [
     Trial { name: "xml", run: files::xml, seeds: files::xml_seeds },
     Trial { name: "latex", run: files::latex, seeds: files::latex_seeds },
     Trial { name: "records", run: files::records, seeds: files::record_seeds },
+    Trial { name: "delimited", run: files::delimited, seeds: files::delimited_seeds },
+    Trial { name: "json", run: files::json, seeds: files::json_seeds },
+    Trial { name: "spoken", run: files::spoken, seeds: files::spoken_seeds },
 ];
 
 fn mode_of(byte: u8) -> Mode {

@@ -4,15 +4,19 @@
 mod tests;
 mod unsupported;
 
+use crate::TextSink as _;
+use crate::chats::{slack, whatsapp};
 use crate::clutter::{SavedPages, is_system_file};
 use crate::formats::FileTexts;
 use crate::late_notes::LateNotes;
 use crate::package::Package;
 use crate::package::names::NameDecoder;
-use crate::sheets::{Output, Table, biff, ods, ooxml};
+use crate::records::Records;
+use crate::sheets::{self, Table, biff, ods, ooxml};
+use crate::turns::Turns;
 use crate::unpack::ExactLength;
-use crate::writer::TextWriter;
-use crate::{Kind, Note, Reader, Refusal, doc, epub, load, office};
+use crate::writer::{self, TextWriter};
+use crate::{Kind, Note, Reader, Refusal, doc, epub, kind, load, office, subtitles};
 use base::limits;
 use std::cell::Cell;
 use std::io::{Cursor, ErrorKind, Read};
@@ -28,18 +32,24 @@ impl Reader<'_> {
             drop(file);
             return self.sheets(name, |table| biff::read(&stream, table));
         }
-        let output = FileTexts { name, kind: Kind::OldWord, encoding: &Cell::new(None), texts: self.texts };
-        output.whole(|out| doc::read(file, &self.budget, out).map(|()| Vec::new()))
+        let budget = self.budget.clone();
+        FileTexts::new(self, name, Kind::OldWord, &Cell::new(None))
+            .whole(|out| doc::read(file, &budget, out).map(|()| Vec::new()))
     }
 
     /// Reads a zip file as a document if it has the parts of a known format, and otherwise as an archive.
     pub(crate) fn zip(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
         let mut package = Package::open_all(load(file, &mut self.permit)?, self.budget.clone())?;
+        let encoding = &Cell::new(None);
         type Parts = fn(&mut Package, &mut TextWriter<'_>) -> Result<(), Refusal>;
         let (kind, parts): (Kind, Parts) = if package.has("word/document.xml") {
-            (Kind::Word, office::word)
+            return word(FileTexts::new(self, name, Kind::Word, encoding), package);
         } else if package.has("ppt/presentation.xml") {
-            (Kind::Slides, office::slides)
+            let (output, mut copy) = (FileTexts::new(self, name, Kind::Slides, encoding), package.clone());
+            return output.either(
+                |records| office::slide_records(&mut copy, records),
+                |out| office::slides(&mut package, out),
+            );
         } else if package.has("xl/workbook.xml") {
             return self.sheets(name, |table| ooxml::read(&mut package, table));
         } else if package.has("META-INF/container.xml") && !package.has(unsupported::HWPX_INDEX)
@@ -59,90 +69,109 @@ impl Reader<'_> {
             unsupported::check_zip(name, &package)?;
             return self.nested(|reader| reader.archive(name, package));
         };
-        let output = FileTexts { name, kind, encoding: &Cell::new(None), texts: self.texts };
-        output.whole(|out| parts(&mut package, out).map(|()| Vec::new()))
+        FileTexts::new(self, name, kind, encoding)
+            .document(|out| parts(&mut package, out).map(|()| Vec::new()))
     }
 
-    /// Makes one text of the cells that `read` yields, or one of each row.
     pub(crate) fn sheets(
         &mut self,
         name: &str,
         read: impl FnOnce(&mut Table<'_, '_>) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
-        let output =
-            FileTexts { name, kind: Kind::Spreadsheet, encoding: &Cell::new(None), texts: self.texts };
-        let budget = self.budget.clone();
-        match &self.options.column {
-            Some(column) => {
-                output.column(column, |cells| Table::fill(Output::Column(&column.name, cells), budget, read))
-            }
-            None => output
-                .whole(|out| Table::fill(Output::AllCells(out), budget, read).map(|()| vec![Note::Table])),
-        }
+        sheets::read(FileTexts::new(self, name, Kind::Spreadsheet, &Cell::new(None)), read)
     }
 
     fn archive(&mut self, name: &str, mut package: Package) -> Result<(), Refusal> {
         let names: Vec<String> = package.names().map(str::to_owned).collect();
         let mut pages = SavedPages::default();
         names.iter().for_each(|name| pages.add(name));
-        for (at, inner) in
-            names.iter().enumerate().filter(|(_, inner)| is_user_file(inner) && !pages.is_part(inner))
-        {
-            let full = format!("{name}/{inner}");
-            let read = package.open_at(at).and_then(|mut file| {
-                self.read(&full, &mut file)?;
-                // The checksum is verified at the end, and some readers stop before it.
-                Ok(std::io::copy(&mut file, &mut std::io::sink()).map(drop)?)
-            });
-            // Zip entries are compressed independently, so a corrupt one does not affect the rest.
-            let read = read.map_err(|refusal| match refusal {
-                Refusal::Io(error) if error.kind() == ErrorKind::InvalidData => {
-                    Refusal::damaged("file in an archive", error)
+        let is_chat = names.iter().any(|name| whatsapp::is_chat_file(name));
+        let is_slack =
+            self.request.column.is_some() && package.has("channels.json") && package.has("users.json");
+        let is_wanted = |inner: &str| {
+            is_user_file(inner) && !pages.is_part(inner) && !(is_slack && slack::is_index(inner))
+        };
+        self.with_late_note(name, |reader| {
+            let mut attachments = 0;
+            for (at, inner) in names.iter().enumerate().filter(|(_, inner)| is_wanted(inner)) {
+                let full = format!("{name}/{inner}");
+                let read = package.open_at(at).and_then(|mut file| {
+                    reader.read(&full, &mut file)?;
+                    // The checksum is verified at the end, and some readers stop before it.
+                    Ok(std::io::copy(&mut file, &mut std::io::sink()).map(drop)?)
+                });
+                match read {
+                    Err(Refusal::NoText { .. }) if is_chat && !kind::has_extension(inner, "pdf") => {
+                        attachments += 1
+                    }
+                    // Zip entries are compressed independently, so a corrupt one does not affect the rest.
+                    Err(Refusal::Io(error)) if error.kind() == ErrorKind::InvalidData => {
+                        reader.texts.refused(&full, Refusal::damaged("file in an archive", error))?
+                    }
+                    read => reader.finish_entry(&full, read)?,
                 }
-                refusal => refusal,
-            });
-            self.finish_entry(&full, read)?;
-        }
-        Ok(())
+            }
+            Ok((attachments > 0).then_some(Note::Media { count: attachments }))
+        })
     }
 
     pub(crate) fn tar(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
-        let mut texts = LateNotes::new(self.texts);
-        let mut hard_links = 0;
-        let (options, budget) = (self.options.clone(), self.budget.clone());
-        let mut reader =
-            Reader { options, texts: &mut texts, budget, depth: self.depth, permit: self.permit.take() };
-        let read = reader.nested(|reader| {
-            let (mut archive, mut names) = (tar::Archive::new(file), NameDecoder::new());
-            // A stream shows only the pages so far.
-            let mut pages = SavedPages::default();
-            for (number, entry) in archive.entries()?.enumerate() {
-                if number >= limits::ARCHIVE_ENTRIES_MAX {
-                    let max = format!("{} files", limits::ARCHIVE_ENTRIES_MAX);
-                    return Err(Refusal::TooLarge { what: "tar archive", max });
-                }
-                let entry = entry.map_err(|error| Refusal::damaged("tar archive", error))?;
-                names.observe(&entry.path_bytes());
-                let path = names.decode(&entry.path_bytes());
-                let inner = path.trim_start_matches("./");
-                if !is_user_file(inner) || pages.is_part(inner) {
-                    continue;
-                }
-                let (full, kind) = (format!("{name}/{inner}"), entry.header().entry_type());
-                if kind.is_hard_link() {
-                    // Its text has passed already, and a stream cannot go back.
-                    hard_links += 1;
-                } else if kind.is_file() {
-                    pages.add(inner);
-                    let read = reader.read(&full, &mut ExactLength { missing: entry.size(), source: entry });
-                    reader.finish_entry(&full, read)?;
-                }
+        self.nested(|reader| reader.with_late_note(name, |reader| reader.tar_entries(name, file)))
+    }
+
+    fn tar_entries(&mut self, name: &str, file: &mut dyn Read) -> Result<Option<Note>, Refusal> {
+        let (mut archive, mut names, mut hard_links) = (tar::Archive::new(file), NameDecoder::new(), 0);
+        // A stream shows only the pages so far.
+        let mut pages = SavedPages::default();
+        for (number, entry) in archive.entries()?.enumerate() {
+            if number >= limits::ARCHIVE_ENTRIES_MAX {
+                let max = format!("{} files", limits::ARCHIVE_ENTRIES_MAX);
+                return Err(Refusal::TooLarge { what: "tar archive", max });
             }
-            Ok(())
-        });
-        self.permit = reader.permit;
-        texts.finish((hard_links > 0).then_some(Note::HardLinks { count: hard_links }))?;
-        read
+            let entry = entry.map_err(|error| Refusal::damaged("tar archive", error))?;
+            names.observe(&entry.path_bytes());
+            let path = names.decode(&entry.path_bytes());
+            let inner = path.trim_start_matches("./");
+            if !is_user_file(inner) || pages.is_part(inner) {
+                continue;
+            }
+            let (full, kind) = (format!("{name}/{inner}"), entry.header().entry_type());
+            if kind.is_hard_link() {
+                // Its text has passed already, and a stream cannot go back.
+                hard_links += 1;
+            } else if kind.is_file() {
+                pages.add(inner);
+                let read = self.read(&full, &mut ExactLength { missing: entry.size(), source: entry });
+                self.finish_entry(&full, read)?;
+            }
+        }
+        Ok((hard_links > 0).then_some(Note::HardLinks { count: hard_links }))
+    }
+
+    /// Gives the warning that `read` returns to the last of its texts.
+    fn with_late_note(
+        &mut self,
+        name: &str,
+        read: impl FnOnce(&mut Reader<'_>) -> Result<Option<Note>, Refusal>,
+    ) -> Result<(), Refusal> {
+        let Reader { request, budget, depth, permit, texts } = self;
+        let mut texts = LateNotes::new(*texts);
+        let mut reader = Reader {
+            request,
+            texts: &mut texts,
+            budget: budget.clone(),
+            depth: *depth,
+            permit: permit.take(),
+        };
+        let read = read(&mut reader);
+        *permit = reader.permit;
+        // The last file was refused, so no text can carry the warning.
+        if matches!(read, Ok(Some(Note::HardLinks { .. }))) && !texts.holds_text() {
+            let hint = "add the unpacked folder, or pack it with tar --hard-dereference";
+            texts.refused(name, Refusal::Unread { what: "an archive with hard links", hint })?;
+        }
+        texts.finish(read.as_ref().ok().cloned().flatten())?;
+        read.map(drop)
     }
 
     /// Reports an unreadable archive entry and continues. Only I/O errors abort the archive.
@@ -153,6 +182,21 @@ impl Reader<'_> {
             Ok(()) => Ok(()),
         }
     }
+}
+
+/// A Word document can have tables, or be a transcript.
+fn word(output: FileTexts<'_, '_>, mut package: Package) -> Result<(), Refusal> {
+    let mut copy = package.clone();
+    let records = |records: &mut Records<'_>| match writer::collect(|out| office::word(&mut copy, out)) {
+        Ok(text) if kind::is_word_transcript(&text) => {
+            subtitles::read(&text, Turns::as_records(records)).map(drop)
+        }
+        _ => writer::tables(records, |out| office::word(&mut copy, out)),
+    };
+    output.either(records, |out| match out.except_transcript(|out| office::word(&mut package, out))? {
+        Some(text) => subtitles::read(&text, Turns::as_text(out)).map(|_| vec![Note::Transcript]),
+        None => Ok(Vec::new()),
+    })
 }
 
 /// Whether an archive entry is a user's file, rather than a folder, a hidden file or a system file.

@@ -1,16 +1,22 @@
-//! Passes a file that is not a container to the reader for its format, as a whole or by column.
+//! Passes a file that is not a container to the reader for its format, as a whole or as records.
 
+mod file_texts;
 #[cfg(test)]
 mod tests;
 
-use crate::columns::{self, CellSeparator, CellSink, Grid, Rows};
+pub use file_texts::{Destination, FileTexts};
+
+use crate::chats::whatsapp;
 use crate::decode::Decoded;
+use crate::delimited::{self, CellSeparator};
 use crate::gutenberg::WithoutLicence;
-use crate::markup::Document;
-use crate::writer::TextWriter;
-use crate::{DetectedEncoding, Encoding, Kind, Metadata, Note, Reader, Refusal, TextColumn, TextSink};
-use crate::{html, json, kind, latex, load, mail, markdown, normalize_newlines, notebook, office, rtf};
-use crate::{subtitles, tokens};
+use crate::records::{self, Records};
+use crate::turns::Turns;
+use crate::{Encoding, Kind, Metadata, Note, Reader, Refusal, TextSink};
+use crate::{
+    html, json, kind, latex, mail, manuscript, markdown, markup, normalize_newlines, notebook, office, rtf,
+};
+use crate::{subtitles, tokens, translations};
 use std::cell::Cell;
 use std::io::Read;
 
@@ -22,78 +28,125 @@ impl Reader<'_> {
         head: &[u8],
         file: &mut dyn Read,
     ) -> Result<(), Refusal> {
-        let Reader { options, texts, permit, budget, .. } = self;
-        let encoding = Cell::new(None);
-        let output = FileTexts { name, kind, encoding: &encoding, texts: *texts };
+        let (encoding, budget, request) = (&Cell::new(None), self.budget.clone(), self.request);
+        let mut output = FileTexts::new(self, name, kind, encoding);
         let may_declare = matches!(kind, Kind::WebPage | Kind::WebTable | Kind::Xml);
         let declared = if may_declare { html::declared_encoding(head) } else { None };
-        let mut text = Decoded::new(file, options.encoding, declared);
-        match (kind, options.column.as_ref()) {
-            (Kind::Plain | Kind::Json, Some(column))
-                if columns::is_table(name) || columns::has_column(head, &column.name) =>
-            {
-                output.column(column, |cells| {
-                    columns::read(text.reporting_to(&encoding), &column.name, cells, permit)
-                })
+        let mut text = Decoded::new(file, request.encoding, declared).reporting_to(encoding);
+        match kind {
+            Kind::Plain => plain(output, head, text.keeping_utf_8()),
+            Kind::Json => json(output, text),
+            Kind::Xml => markup::read(output, text),
+            Kind::WebPage | Kind::WebTable => web_page(output, text),
+            Kind::Conllu | Kind::Vertical => {
+                let column = output.use_column();
+                output.whole(|out| tokens::read(kind, &mut text, column, out))
             }
-            (Kind::Plain, _) => output.plain(head, text.keeping_utf_8()),
-            (Kind::WebTable, Some(column)) => output.column(column, |cells| {
-                let mut grid = Grid::new(&column.name, cells);
-                html::lay_out(&mut text, &mut grid)?;
-                encoding.set(text.found());
-                grid.finish()
+            Kind::Subtitles => with_lines(output, text, |output, text| {
+                output.either(
+                    |records| subtitles::read(text, Turns::as_records(records)).map(drop),
+                    |out| subtitles::read(text, Turns::as_text(out)),
+                )
             }),
-            (Kind::Xml, column) => {
-                let document = Document::open(text.reporting_to(&encoding), budget.clone())?;
-                match column.filter(|column| document.has_column(&column.name)) {
-                    Some(column) => output.column(column, |cells| document.read_column(&column.name, cells)),
-                    None => output.whole(|out| document.read(out)),
-                }
+            Kind::Markdown if kind::has_extension(name, "qmd rmd rmarkdown") => {
+                with_lines(output, text, |output, text| output.document(|out| manuscript::read(text, out)))
             }
-            (_, column) => output.whole(|out| {
-                let mut notes =
-                    Vec::from_iter(matches!(kind, Kind::WebTable | Kind::Json).then_some(Note::Table));
-                match kind {
-                    Kind::WebPage | Kind::WebTable => html::read(&mut text, out)?,
-                    Kind::Json => json::read(&mut text, columns::is_table(name), out)?,
-                    Kind::Conllu | Kind::Vertical => notes = tokens::read(kind, &mut text, column, out)?,
-                    Kind::Subtitles => {
-                        notes = subtitles::read(&normalize_newlines(&load(&mut text, permit)?), out)?
-                    }
-                    Kind::Markdown => markdown::read(&normalize_newlines(&load(&mut text, permit)?), out)?,
-                    Kind::Latex => {
-                        notes = latex::read(&normalize_newlines(&load(&mut text, permit)?), budget, out)?
-                    }
-                    Kind::Notebook => notes = notebook::read(&load(&mut text, permit)?, out)?,
-                    Kind::RichText => rtf::read(&without_bom(load(text.source(), permit)?), out)?,
-                    Kind::WebArchive => mail::web_archive(&load(text.source(), permit)?, out)?,
-                    Kind::OpenDocument => office::flat_document(text.source(), out)?,
-                    #[cfg(feature = "pdf")]
-                    Kind::Pdf => notes = crate::pdf::read(load(text.source(), permit)?, budget, out)?,
-                    #[cfg(not(feature = "pdf"))]
-                    Kind::Pdf => {
-                        let hint = "build wordraft-texts with the feature pdf";
-                        return Err(Refusal::Unread { what: "a PDF document", hint });
-                    }
-                    // The arms above, `mail`, `sheets` and the readers of containers take these.
-                    Kind::Plain
-                    | Kind::Xml
-                    | Kind::Mail
-                    | Kind::Spreadsheet
-                    | Kind::Word
-                    | Kind::OldWord
-                    | Kind::Slides
-                    | Kind::Book => {
-                        return Err(Refusal::damaged(kind.as_str(), "its content has another format"));
-                    }
-                }
-                if !matches!(kind, Kind::RichText | Kind::WebArchive | Kind::OpenDocument | Kind::Pdf) {
-                    encoding.set(text.found());
-                }
-                Ok(notes)
+            Kind::Markdown => with_lines(output, text, |output, text| {
+                output.document(|out| markdown::read(text, out).map(|()| Vec::new()))
             }),
+            Kind::Latex => {
+                with_lines(output, text, |output, text| output.whole(|out| latex::read(text, &budget, out)))
+            }
+            Kind::Translations => with_lines(output, text, |output, text| {
+                output.one_column(translations::SOURCE, |records| translations::gettext(text, records))
+            }),
+            Kind::Notebook => {
+                let text = output.load(&mut text)?;
+                output.whole(|out| notebook::read(&text, out))
+            }
+            Kind::RichText => {
+                let file = without_bom(output.load(text.source())?);
+                output.document(|out| rtf::read(&file, out).map(|()| Vec::new()))
+            }
+            Kind::WebArchive => {
+                let file = output.load(text.source())?;
+                output.document(|out| mail::web_archive(&file, out).map(|()| Vec::new()))
+            }
+            Kind::OpenDocument if output.wants_records() => {
+                let file = output.load(text.source())?;
+                output.document(|out| office::flat_document(&file[..], out).map(|()| Vec::new()))
+            }
+            Kind::OpenDocument => {
+                output.whole(|out| office::flat_document(text.source(), out).map(|()| Vec::new()))
+            }
+            Kind::Pdf => pdf(output, text.source()),
+            Kind::Parquet | Kind::Arrow => columnar(output, text.source()),
+            // `mail`, `sheets` and the readers of containers take these, and a chat is detected as plain text.
+            Kind::Mail
+            | Kind::Spreadsheet
+            | Kind::Word
+            | Kind::OldWord
+            | Kind::Slides
+            | Kind::Book
+            | Kind::Chat => Err(Refusal::damaged(kind.as_str(), "its content has another format")),
         }
     }
+}
+
+/// Loads a text whose lines all end with LF.
+fn with_lines<'a, 'b>(
+    mut output: FileTexts<'a, 'b>,
+    mut text: impl Read,
+    read: impl FnOnce(FileTexts<'a, 'b>, &str) -> Result<(), Refusal>,
+) -> Result<(), Refusal> {
+    let text = output.load(&mut text)?;
+    read(output, &normalize_newlines(&text))
+}
+
+fn web_page(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
+    match (output.kind == Kind::WebTable, output.wants_records()) {
+        (false, false) => output.whole(|out| html::read(&mut text, out).map(|()| Vec::new())),
+        (false, true) => {
+            let page = output.load(&mut text)?;
+            output.document(|out| html::read(&mut Decoded::of_text(&page), out).map(|()| Vec::new()))
+        }
+        (true, true) => {
+            output.records(|records| crate::writer::tables(records, |out| html::read(&mut text, out)))
+        }
+        (true, false) => {
+            let sample = text.peek(delimited::SAMPLE_BYTES)?;
+            let tables = |records: &mut Records<'_>| {
+                crate::writer::tables(records, |out| html::read(&mut Decoded::of_text(&sample.text), out))
+            };
+            let note = output.probe(tables).table_note();
+            output.whole(|out| html::read(&mut text, out).map(|()| vec![note]))
+        }
+    }
+}
+
+#[cfg(feature = "pdf")]
+fn pdf(mut output: FileTexts<'_, '_>, file: &mut dyn Read) -> Result<(), Refusal> {
+    let (file, budget) = (output.load(file)?, output.budget());
+    output.whole(|out| crate::pdf::read(file, &budget, out))
+}
+
+#[cfg(not(feature = "pdf"))]
+fn pdf(_: FileTexts<'_, '_>, _: &mut dyn Read) -> Result<(), Refusal> {
+    Err(Refusal::Unread { what: "a PDF document", hint: "build wordraft-texts with the feature pdf" })
+}
+
+#[cfg(feature = "columnar")]
+fn columnar(mut output: FileTexts<'_, '_>, file: &mut dyn Read) -> Result<(), Refusal> {
+    let (file, budget) = (output.load(file)?, output.budget());
+    crate::columnar::read(output, file, &budget)
+}
+
+#[cfg(not(feature = "columnar"))]
+fn columnar(output: FileTexts<'_, '_>, _: &mut dyn Read) -> Result<(), Refusal> {
+    Err(Refusal::Unread {
+        what: if output.kind == Kind::Parquet { "a Parquet file" } else { "an Arrow file" },
+        hint: "the installed command line and the Python package read it. Or save it as CSV or JSON Lines",
+    })
 }
 
 /// A byte order mark means that a text editor re-encoded the file.
@@ -101,51 +154,76 @@ fn without_bom(file: Vec<u8>) -> Vec<u8> {
     Encoding::for_bom(&file).map(|(encoding, _)| encoding.decode(&file).0.into_owned().into()).unwrap_or(file)
 }
 
-/// Begins and ends the texts of one file.
-pub struct FileTexts<'a> {
-    pub name: &'a str,
-    pub kind: Kind,
-    pub encoding: &'a Cell<Option<DetectedEncoding>>,
-    pub texts: &'a mut dyn TextSink,
+fn json(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
+    let (sample, is_named) = (text.peek(delimited::SAMPLE_BYTES)?, records::is_table(output.name));
+    let in_sample = |records: &mut Records<'_>| json::read_records(&sample.text[..], true, records);
+    if output.wants_records() && (is_named || output.finds(in_sample)) {
+        return output.records(|records| json::read_records(text, false, records));
+    }
+    let note = output.probe(in_sample).table_note();
+    output.whole(|out| Ok(json::read(&mut text, is_named, out)?.into_iter().chain([note]).collect()))
 }
 
-impl FileTexts<'_> {
-    pub fn whole(
-        self,
-        read: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
-    ) -> Result<(), Refusal> {
-        self.texts.begin(self.name, self.kind)?;
-        let mut out = TextWriter::new(self.texts);
-        let notes = read(&mut out)?;
-        out.flush()?;
-        Ok(self.texts.end(Metadata { encoding: self.encoding.get(), notes, fields: Vec::new() })?)
+/// Whatever its name, a text file is a table if it has the wanted column.
+fn plain(
+    mut output: FileTexts<'_, '_>,
+    head: &[u8],
+    mut text: Decoded<'_, impl Read>,
+) -> Result<(), Refusal> {
+    let is_delimited = records::is_delimited(output.name);
+    if !output.wants_records() && !is_delimited {
+        let note = crate::plain_note(output.name, head);
+        return unchanged(output, head, text, None, note);
     }
-
-    pub fn column(
-        self,
-        column: &TextColumn,
-        read: impl FnOnce(&mut dyn CellSink) -> Result<(), Refusal>,
-    ) -> Result<(), Refusal> {
-        if !column.by_row {
-            return self.whole(|out| read(out).map(|()| Vec::new()));
+    let sample = text.peek(delimited::SAMPLE_BYTES)?;
+    let as_table = |records: &mut Records<'_>| delimited::read(&sample.text[..], records);
+    if !output.wants_records() {
+        let (separator, note) =
+            (CellSeparator::of(&sample.text, sample.is_whole), output.probe(as_table).table_note());
+        return unchanged(output, head, text, Some(separator), Some(note));
+    }
+    let (start, lines) = (json::assignment_bytes(&sample.text), normalize_newlines(&sample.text));
+    let may_be_json = start > 0
+        || lines.trim_start().starts_with(['{', '['])
+            && (!is_delimited || kind::is_json(lines.trim_start().as_bytes()));
+    if !is_delimited && whatsapp::is_chat(&lines) {
+        if output.finds(|records| whatsapp::read(&lines, records)) {
+            let chat = output.load(&mut text)?;
+            output.kind = Kind::Chat;
+            return output.records(|records| whatsapp::read(&normalize_newlines(&chat), records));
         }
-        let mut rows = Rows::new(self.name, self.kind, self.encoding, self.texts);
-        let read = read(&mut rows);
-        rows.finish(read)
+    } else if may_be_json && output.finds(|records| json::read_records(&sample.text[start..], true, records))
+    {
+        text.read_exact(&mut vec![0; start])?;
+        output.kind = Kind::Json;
+        return output.records(|records| json::read_records(text, false, records));
+    } else if is_delimited || delimited::is_table(&sample.text, sample.is_whole, output.column()) {
+        return output.records(|records| delimited::read(text, records));
+    } else if delimited::is_table(&sample.text, sample.is_whole, None) {
+        // For the warning, which lists the columns.
+        output.finds(as_table);
     }
+    let note = crate::plain_note(output.name, head);
+    unchanged(output, head, text, None, note)
+}
 
-    fn plain(self, head: &[u8], mut text: Decoded<impl Read>) -> Result<(), Refusal> {
-        let mut separator = CellSeparator::of(self.name, head);
-        let is_book = separator.is_none() && kind::mentions_gutenberg(head);
-        let mut texts = WithoutLicence::new(self.texts, if is_book { &[Kind::Plain] } else { &[] });
-        texts.begin(self.name, self.kind)?;
-        while let Some(piece) = text.next()? {
-            match &mut separator {
-                Some(separator) => texts.text(&separator.convert(piece))?,
-                None => texts.text(piece)?,
-            }
+fn unchanged(
+    output: FileTexts<'_, '_>,
+    head: &[u8],
+    mut text: Decoded<'_, impl Read>,
+    mut separator: Option<CellSeparator>,
+    note: Option<Note>,
+) -> Result<(), Refusal> {
+    let is_book = separator.is_none() && kind::mentions_gutenberg(head);
+    let (to, unused) = output.into_destination();
+    let mut texts = WithoutLicence::new(to.texts, if is_book { &[Kind::Plain] } else { &[] });
+    texts.begin(to.name, to.kind)?;
+    while let Some(piece) = text.next()? {
+        match &mut separator {
+            Some(separator) => texts.text(&separator.convert(piece))?,
+            None => texts.text(piece)?,
         }
-        let notes = Vec::from_iter(crate::plain_note(self.name, head));
-        Ok(texts.end(Metadata { encoding: text.found(), notes, fields: Vec::new() })?)
     }
+    let notes = note.into_iter().chain(unused).collect();
+    Ok(texts.end(Metadata { encoding: text.found(), notes, fields: Vec::new() })?)
 }

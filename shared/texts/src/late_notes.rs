@@ -13,6 +13,11 @@ impl<'a> LateNotes<'a> {
         LateNotes { texts, ended: None }
     }
 
+    /// Whether the latest text can still get notes.
+    pub fn holds_text(&self) -> bool {
+        self.ended.is_some()
+    }
+
     /// Ends the latest text, if it is complete, with these notes.
     pub fn finish(&mut self, notes: impl IntoIterator<Item = Note>) -> io::Result<()> {
         let Some(mut metadata) = self.ended.take() else { return Ok(()) };

@@ -56,11 +56,16 @@ impl Reader<'_> {
         let content = Content::of(message)?;
         self.texts.begin(name, Kind::Mail)?;
         let mut out = TextWriter::new(self.texts);
-        let encoding = content.write(self.options.encoding, &mut out)?;
+        let encoding = content.write(self.request.encoding, &mut out)?;
         out.flush()?;
         *attachments += content.attachments;
         let note = (is_last && *attachments > 0).then_some(Note::Attachments { count: *attachments });
-        Ok(self.texts.end(Metadata { encoding, notes: Vec::from_iter(note), fields: content.fields })?)
+        let unused = if is_last { self.request.unused(false, String::new(), false) } else { Vec::new() };
+        Ok(self.texts.end(Metadata {
+            encoding,
+            notes: note.into_iter().chain(unused).collect(),
+            fields: content.fields,
+        })?)
     }
 }
 

@@ -1,72 +1,137 @@
-//! Reader for XML files. The root element selects the rules; an unknown vocabulary is read by its character data.
+//! Reader for XML files. The root element selects the rules; an unknown vocabulary is read by its character data, or as records.
 
 mod dialect;
+mod elan;
+mod page;
 mod parser;
 mod play;
 mod prose;
+mod records;
 mod spacing;
 mod svg;
+mod translations;
 mod ttml;
 mod workbook;
 
-use crate::columns::{CellSink, Grid};
+use crate::decode::Decoded;
+use crate::formats::FileTexts;
+use crate::preview::Tables;
+use crate::records::{Name, Records};
+use crate::turns::Turns;
 use crate::unpack::Budget;
 use crate::writer::TextWriter;
-use crate::{Note, Refusal};
+use crate::{Note, Refusal, sheets};
 use dialect::Dialect;
 use parser::{Element, Node, Parser};
 use play::Speeches;
 use std::io::Read;
 
-pub struct Document<'a> {
+/// Columns and the spelling of compounds are looked for in this much of a file, which is more than most novels have.
+const SAMPLE_BYTES: usize = 4 << 20;
+/// Enough to tell records from prose.
+const SHORT_SAMPLE_BYTES: usize = 32 << 10;
+
+struct Document<'a> {
     parser: Parser<'a>,
     root: Element,
+    dialect: Dialect,
+    /// Its beginning, as markup.
+    sample: &'a [u8],
+    is_sample: bool,
+}
+
+pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
+    let (sample, budget) = (text.peek(SAMPLE_BYTES)?.text, output.budget());
+    let mut document = Document::open(text, &sample, false, budget.clone())?;
+    let start =
+        |bytes: usize| Document::open(&sample[..bytes.min(sample.len())], &sample, true, budget.clone());
+    let in_sample = |records: &mut Records<'_>| start(SAMPLE_BYTES)?.records(records);
+    let mut note = None;
+    match document.dialect {
+        Dialect::Workbook => {
+            return sheets::read(output, |table| workbook::read(&mut document.parser, table));
+        }
+        Dialect::Translations => {
+            return output.one_column(crate::translations::SOURCE, |records| document.records(records));
+        }
+        Dialect::Elan => return output.one_column(elan::TEXT, |records| document.records(records)),
+        Dialect::Other if output.column().is_none() => {
+            let mut tables = Tables::new(0);
+            output.probe_into(None, &mut tables, |records| start(SHORT_SAMPLE_BYTES)?.records(records));
+            note = tables.finish(&[]).first().and_then(records::table_note);
+            if note.is_some() && output.is_preview() {
+                return output.records(|records| document.records(records));
+            }
+        }
+        Dialect::Tei
+            if output
+                .column()
+                .is_some_and(|column| start(SAMPLE_BYTES).is_ok_and(|it| it.annotates_words(column))) =>
+        {
+            let attribute = output.use_column();
+            return output.whole(|out| prose::read(document, attribute, out).map(|_| Vec::new()));
+        }
+        _ if output.column().is_some() && output.finds(in_sample) => {
+            return output.records(|records| document.records(records));
+        }
+        Dialect::Tei | Dialect::Ttml | Dialect::Feed if output.is_preview() && output.column().is_none() => {
+            let tables = |records: &mut Records<'_>| {
+                let _may_be_cut_off = in_sample(records);
+                Ok(())
+            };
+            return output.either(tables, |out| document.text(out));
+        }
+        _ => {}
+    }
+    output.whole(|out| Ok(document.text(out)?.into_iter().chain(note).collect()))
 }
 
 impl<'a> Document<'a> {
     /// Reads up to the root element. `text` is UTF-8.
-    pub fn open(text: impl Read + 'a, budget: Budget) -> Result<Document<'a>, Refusal> {
+    fn open(
+        text: impl Read + 'a,
+        sample: &'a [u8],
+        is_sample: bool,
+        budget: Budget,
+    ) -> Result<Document<'a>, Refusal> {
         let mut parser = Parser::new(Box::new(text), budget);
         while let Some(node) = parser.next()? {
             if let Node::Start(root) = node {
-                return Ok(Document { parser, root });
+                return Ok(Document { parser, dialect: Dialect::of(&root.name), root, sample, is_sample });
             }
         }
         Err(parser::damaged("it has no elements"))
     }
 
-    /// Whether the document acts as a table when this column is selected.
-    pub fn has_column(&self, name: &str) -> bool {
-        match Dialect::of(&self.root.name) {
-            Dialect::Workbook => true,
-            Dialect::Tei => play::has_column(name),
-            _ => false,
-        }
+    /// Whether its words have this attribute, such as `lemma`.
+    fn annotates_words(mut self, attribute: &Name) -> bool {
+        std::iter::from_fn(|| self.parser.next().ok().flatten())
+            .any(|node| matches!(node, Node::Start(word) if prose::annotation(&word, attribute).is_some()))
     }
 
-    pub fn read(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
-        let note = match Dialect::of(&self.root.name) {
-            Dialect::Workbook => workbook::read(&mut self.parser, out).map(|()| Some(Note::Table))?,
+    fn text(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+        let note = match self.dialect {
             Dialect::Svg => svg::read(&self.root, &mut self.parser, out).map(|()| None)?,
-            Dialect::Ttml => ttml::read(&mut self.parser, out).map(|()| None)?,
-            _ => prose::read(self, out)?,
+            Dialect::Ttml => ttml::read(&mut self.parser, Turns::as_text(out)).map(|()| None)?,
+            Dialect::Page => page::read(&mut self.parser, out).map(|()| None)?,
+            _ => prose::read(self, None, out)?,
         };
         out.end_line()?;
         Ok(Vec::from_iter(note))
     }
 
-    pub fn read_column(mut self, name: &str, cells: &mut dyn CellSink) -> Result<(), Refusal> {
-        if Dialect::of(&self.root.name) == Dialect::Workbook {
-            let mut grid = Grid::new(name, cells);
-            workbook::read(&mut self.parser, &mut grid)?;
-            return grid.finish();
-        }
-        match prose::read(self, &mut Speeches::new(name, cells)?)? {
-            Some(_) => Ok(()),
-            None => Err(Refusal::NoColumn {
-                name: name.to_owned(),
-                others: "none, as it is not a play".to_owned(),
-            }),
+    fn records(mut self, records: &mut Records<'_>) -> Result<(), Refusal> {
+        match self.dialect {
+            Dialect::Tei => prose::read(self, None, &mut Speeches::new(records)).map(drop),
+            Dialect::Ttml => ttml::read(&mut self.parser, Turns::as_records(records)),
+            Dialect::Translations => translations::read(&mut self.parser, records),
+            Dialect::Elan => elan::read(&mut self.parser, records),
+            Dialect::Feed | Dialect::Wiki | Dialect::Other => {
+                records::read(&self.root, &mut self.parser, self.is_sample, records)
+            }
+            Dialect::FictionBook | Dialect::Svg | Dialect::Page | Dialect::Evernote | Dialect::Workbook => {
+                Ok(())
+            }
         }
     }
 }

@@ -6,6 +6,8 @@ use std::io;
 pub struct WordCheck<'a> {
     pub texts: &'a mut dyn TextSink,
     pub has_words: bool,
+    /// A message may well be an emoji, and a warning for each would bury the others.
+    pub are_rows: bool,
 }
 
 impl TextSink for WordCheck<'_> {
@@ -21,7 +23,7 @@ impl TextSink for WordCheck<'_> {
     }
 
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
-        metadata.notes.extend((!self.has_words).then_some(Note::NoWords));
+        metadata.notes.extend((!self.has_words && !self.are_rows).then_some(Note::NoWords));
         self.texts.end(metadata)
     }
 

@@ -10,5 +10,5 @@ mod tests;
 mod word;
 
 pub use open_document::{flat_document, is_spreadsheet, open_document};
-pub use slides::slides;
+pub use slides::{slide_records, slides};
 pub use word::word;

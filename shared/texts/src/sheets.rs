@@ -26,10 +26,13 @@ pub mod ooxml;
 #[cfg(test)]
 mod tests;
 
-use crate::columns::{CellSink, Column};
-use crate::refusal::Refusal;
+pub use numbers::unix_day;
+
+use crate::formats::FileTexts;
+use crate::records::{Grid, Records};
 use crate::unpack::{Budget, check_size};
 use crate::writer::TextWriter;
+use crate::{Note, Refusal};
 use base::limits;
 
 const WHAT: &str = "spreadsheet";
@@ -37,47 +40,81 @@ const WHAT: &str = "spreadsheet";
 /// What a row or cell costs in the decompression budget in addition to its text.
 const OVERHEAD_BYTES: usize = 4;
 
-/// Where the rows go.
-pub enum Output<'a, 'b> {
-    AllCells(&'a mut TextWriter<'b>),
-    /// The column with this name, from every worksheet that has it.
-    Column(&'a str, &'a mut dyn CellSink),
+/// Runs a format's reader, for all cells or for records.
+pub fn read(
+    output: FileTexts<'_, '_>,
+    read: impl FnOnce(&mut Table<'_, '_>) -> Result<(), Refusal>,
+) -> Result<(), Refusal> {
+    let (budget, sheet) = (output.budget(), output.sheet());
+    if output.wants_records() {
+        return output.records(|records| Table::fill(None, records, budget, read));
+    }
+    output.whole_with(true, |out, permit| {
+        let mut nowhere = ();
+        let mut records = Records::new(None, sheet, &mut nowhere, permit);
+        Table::fill(Some(out), &mut records, budget, read)?;
+        let findings = records.into_findings();
+        findings.check(None, sheet)?;
+        let sheets = (sheet.is_none() && findings.sheets_with_rows > 1)
+            .then(|| Note::SeveralSheets { names: findings.sheet_names() });
+        Ok([findings.table_note()].into_iter().chain(sheets).collect())
+    })
 }
 
 /// Assembles cells into rows. Only the current row is held in memory.
 ///
 /// Shared strings, repeat counts and omitted cells are all forms of compression, so rows count against the budget.
 pub struct Table<'a, 'b> {
-    output: Output<'a, 'b>,
+    /// Receives all cells. The grid then only finds the header.
+    whole: Option<&'a mut dyn Whole>,
+    grid: Grid<'a, 'b>,
     budget: Budget,
     row: Vec<String>,
     row_bytes: usize,
-    /// The number of rows of this worksheet that have been written.
-    rows: usize,
-    column: Option<Column<'a>>,
-    /// Whether this worksheet has turned out to lack the column.
+    pub is_row_hidden: bool,
     is_skipping: bool,
-    is_found: bool,
-    /// The error of the first worksheet that lacks the column.
-    missing: Option<Refusal>,
+}
+
+trait Whole {
+    fn row(&mut self, cells: &[String]) -> std::io::Result<()>;
+}
+
+impl Whole for TextWriter<'_> {
+    fn row(&mut self, cells: &[String]) -> std::io::Result<()> {
+        for cell in cells {
+            if !cell.is_empty() {
+                self.push(cell)?;
+                self.end_record();
+            }
+            self.push("\t")?;
+        }
+        self.end_line()
+    }
 }
 
 impl<'a, 'b> Table<'a, 'b> {
-    /// Runs a format's reader. Fails if a column is requested and no worksheet has it.
-    pub fn fill(
-        output: Output<'a, 'b>,
+    fn fill(
+        whole: Option<&'a mut dyn Whole>,
+        records: &'a mut Records<'b>,
         budget: Budget,
         read: impl FnOnce(&mut Self) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
-        let (row, row_bytes, rows, column, is_skipping, is_found, missing) = Default::default();
+        let (row, row_bytes, is_row_hidden, is_skipping) = Default::default();
         let mut table =
-            Table { output, budget, row, row_bytes, rows, column, is_skipping, is_found, missing };
+            Table { whole, grid: Grid::new(records), budget, row, row_bytes, is_row_hidden, is_skipping };
         read(&mut table)?;
-        table.missing.filter(|_| !table.is_found).map_or(Ok(()), Err)
+        table.grid.end_table()
+    }
+
+    /// Returns whether its cells are needed.
+    pub fn begin_sheet(&mut self, name: &str, is_hidden: bool) -> Result<bool, Refusal> {
+        self.grid.end_table()?;
+        self.is_skipping = !self.grid.records.begin_sheet(name, is_hidden);
+        Ok(!self.is_skipping)
     }
 
     /// Sets a cell of the current row. `column` counts from 0.
-    fn set(&mut self, column: usize, text: &str) -> Result<(), Refusal> {
+    pub fn set(&mut self, column: usize, text: &str) -> Result<(), Refusal> {
         if text.is_empty() {
             return Ok(());
         }
@@ -95,50 +132,22 @@ impl<'a, 'b> Table<'a, 'b> {
     }
 
     /// Writes the current row `count` times, starting at row `number`, which counts from 0.
-    fn end_row(&mut self, number: usize, count: usize) -> Result<(), Refusal> {
+    pub fn end_row(&mut self, number: usize, count: usize) -> Result<(), Refusal> {
         let (row, bytes) = (std::mem::take(&mut self.row), std::mem::take(&mut self.row_bytes));
         if row.is_empty() {
             return Ok(());
         }
-        // Empty rows matter only for the row numbers in the names of texts.
-        if matches!(self.output, Output::Column(..)) {
-            (self.rows..number).try_for_each(|_| self.write(&[], 0))?;
-        }
-        (0..count).try_for_each(|_| self.write(&row, bytes))
-    }
-
-    fn write(&mut self, row: &[String], bytes: usize) -> Result<(), Refusal> {
-        self.budget.charge(bytes + (row.len() + 1) * OVERHEAD_BYTES)?;
-        self.rows = self.rows.saturating_add(1);
-        match &mut self.output {
-            Output::AllCells(out) => {
-                for cell in row {
-                    if !cell.is_empty() {
-                        out.push(cell)?;
-                        out.end_record();
-                    }
-                    out.push("\t")?;
-                }
-                out.end_line()?;
+        for at in 0..count {
+            self.budget.charge(bytes + (row.len() + 1) * OVERHEAD_BYTES)?;
+            if self.is_skipping {
+                break;
             }
-            Output::Column(..) if self.is_skipping => {}
-            Output::Column(name, cells) => {
-                match self.column.get_or_insert_with(|| Column::new(name)).take(row, *cells) {
-                    Err(Refusal::NoColumn { .. }) => self.is_skipping = true,
-                    taken => taken?,
-                }
+            if self.whole.is_none() || !self.grid.has_header() {
+                self.grid.row(number.saturating_add(at).saturating_add(1), &row, self.is_row_hidden)?;
             }
+            self.whole.iter_mut().try_for_each(|whole| whole.row(&row))?;
         }
         Ok(())
-    }
-
-    fn end_sheet(&mut self) {
-        (self.rows, self.is_skipping) = (0, false);
-        let Output::Column(name, _) = self.output else { return };
-        match self.column.take().unwrap_or_else(|| Column::new(name)).end() {
-            Ok(()) => self.is_found = true,
-            Err(refusal) => self.missing = self.missing.take().or(Some(refusal)),
-        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Ways to read a file without implementing [`TextSink`]. They also turn a parser's panic into a refusal of that file.
 
-use crate::{Kind, Metadata, Options, Refusal, TextSink};
+use crate::{Extraction, Kind, Metadata, Options, Refusal, TextSink};
 use bytes::Bytes;
 use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
@@ -80,13 +80,23 @@ pub fn read_events(
     options: Options,
     receive: &mut dyn FnMut(ReadEvent) -> bool,
 ) {
+    Extraction::new(options, None).read_events(name, file, receive);
+}
+
+pub(crate) fn send_events(
+    receive: &mut dyn FnMut(ReadEvent) -> bool,
+    read: impl FnOnce(&mut dyn TextSink) -> Result<(), Refusal>,
+) {
     let mut events = Events { receive, is_wanted: true };
-    let read = std::panic::catch_unwind(AssertUnwindSafe(|| crate::read(name, file, options, &mut events)));
-    if let Err(why) = read.unwrap_or_else(|_| Err(Refusal::damaged("file", "its contents cannot be parsed")))
-    {
+    if let Err(why) = contain_panic(|| read(&mut events)) {
         // The receiver may have stopped.
         let _ = events.send(ReadEvent::Failed(why));
     }
+}
+
+pub(crate) fn contain_panic(read: impl FnOnce() -> Result<(), Refusal>) -> Result<(), Refusal> {
+    let read = std::panic::catch_unwind(AssertUnwindSafe(read));
+    read.unwrap_or_else(|_| Err(Refusal::damaged("file", "its contents cannot be parsed")))
 }
 
 struct Events<'a> {

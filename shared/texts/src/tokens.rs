@@ -2,9 +2,9 @@
 //!
 //! By default it restores the running text. A selected column yields its values, separated by spaces.
 
-use crate::columns::{number_of, unwrapped};
+use crate::records::Name;
 use crate::writer::TextWriter;
-use crate::{Kind, Note, Refusal, TextColumn};
+use crate::{Kind, Note, Refusal, unwrapped};
 use base::limits;
 use quick_xml::escape::unescape;
 use std::io::{self, BufRead as _, BufReader, Read};
@@ -22,7 +22,7 @@ struct Corpus<'a, 'b> {
 pub fn read(
     kind: Kind,
     text: impl Read,
-    wanted: Option<&TextColumn>,
+    wanted: Option<&Name>,
     out: &mut TextWriter<'_>,
 ) -> Result<Vec<Note>, Refusal> {
     let is_conllu = kind == Kind::Conllu;
@@ -53,7 +53,7 @@ pub fn read(
             }
             let cells: Vec<&str> = line.split(if line.contains('\t') { '\t' } else { ' ' }).collect();
             if let Some(wanted) = wanted.filter(|_| corpus.column.is_none()) {
-                corpus.column = Some(corpus.find(wanted.name.trim(), cells.len())?);
+                corpus.column = Some(corpus.find(wanted, cells.len())?);
             }
             if is_conllu {
                 corpus.conllu(&cells)?;
@@ -68,11 +68,11 @@ pub fn read(
 }
 
 impl Corpus<'_, '_> {
-    fn find(&self, wanted: &str, columns: usize) -> Result<usize, Refusal> {
+    fn find(&self, wanted: &Name, columns: usize) -> Result<usize, Refusal> {
         let names: Vec<&str> = self.names.split_whitespace().take(columns).collect();
-        let at = names.iter().position(|name| name.eq_ignore_ascii_case(wanted));
-        at.or(number_of(wanted).filter(|at| *at < columns)).ok_or_else(|| Refusal::NoColumn {
-            name: wanted.to_owned(),
+        let at = names.iter().position(|name| wanted.is(name));
+        at.or(wanted.index().filter(|at| *at < columns)).ok_or_else(|| Refusal::NoColumn {
+            name: wanted.to_string(),
             others: format!("{}, or by number 1 to {columns}", names.join(", ")),
         })
     }

@@ -3,16 +3,29 @@
 //! Markup can split a word into several runs and nest many blocks around one paragraph. The writer joins the runs and
 //! collapses consecutive paragraph breaks, so that the readers need not track either.
 
-use crate::TextSink;
+use crate::records::{Break, Cells, Layout, Records};
+use crate::{Refusal, TextSink, kind};
+use base::limits;
 use std::io;
 
 /// The buffer is flushed when it reaches this size.
 const PIECE_BYTES: usize = 64 << 10;
+/// A transcript of a whole day is shorter.
+const HELD_BYTES_MAX: usize = 2 << 20;
 /// A longer line of collapsed text ends at its next space.
 const LINE_BYTES: usize = 16 << 10;
 
+enum Target<'a> {
+    Texts(&'a mut dyn TextSink),
+    /// Only the cells of tables are wanted.
+    Tables(&'a mut dyn Layout),
+    Memory,
+}
+
 pub struct TextWriter<'a> {
-    texts: &'a mut dyn TextSink,
+    target: Target<'a>,
+    /// Whether the text is held back in case it is a transcript.
+    is_holding: bool,
     piece: String,
     /// The text since the last call to `end_line`.
     line_bytes: usize,
@@ -20,9 +33,43 @@ pub struct TextWriter<'a> {
     has_record: bool,
 }
 
+/// Passes on the tables of the document that `read` writes.
+pub fn tables(
+    records: &mut Records<'_>,
+    read: impl FnOnce(&mut TextWriter<'_>) -> Result<(), Refusal>,
+) -> Result<(), Refusal> {
+    let mut cells = Cells::new(records);
+    read(&mut TextWriter::to(Target::Tables(&mut cells)))?;
+    cells.end(Break::Table)
+}
+
+/// Returns what `read` writes, up to the size of a record.
+pub fn collect(read: impl FnOnce(&mut TextWriter<'_>) -> Result<(), Refusal>) -> Result<String, Refusal> {
+    let mut out = TextWriter::to(Target::Memory);
+    read(&mut out).map(|()| out.piece)
+}
+
 impl<'a> TextWriter<'a> {
     pub fn new(texts: &'a mut dyn TextSink) -> TextWriter<'a> {
-        TextWriter { texts, piece: String::new(), line_bytes: 0, has_record: false }
+        TextWriter::to(Target::Texts(texts))
+    }
+
+    fn to(target: Target<'a>) -> TextWriter<'a> {
+        TextWriter { target, is_holding: false, piece: String::new(), line_bytes: 0, has_record: false }
+    }
+
+    /// Passes on what `read` writes, but returns a transcript instead, which still has its names and times.
+    pub fn except_transcript(
+        &mut self,
+        read: impl FnOnce(&mut Self) -> Result<(), Refusal>,
+    ) -> Result<Option<String>, Refusal> {
+        self.is_holding = true;
+        read(self)?;
+        if !std::mem::take(&mut self.is_holding) || !kind::is_word_transcript(&self.piece) {
+            return Ok(None);
+        }
+        (self.line_bytes, self.has_record) = (0, false);
+        Ok(Some(std::mem::take(&mut self.piece)))
     }
 
     /// Appends text without a separator, so it may continue the previous word.
@@ -37,9 +84,10 @@ impl<'a> TextWriter<'a> {
         } else {
             self.piece.push_str(text);
         }
-        if self.piece.len() < PIECE_BYTES {
+        if self.piece.len() < if self.is_holding { HELD_BYTES_MAX } else { PIECE_BYTES } {
             return Ok(());
         }
+        self.is_holding = false;
         self.flush()
     }
 
@@ -66,16 +114,55 @@ impl<'a> TextWriter<'a> {
 
     /// Ends a cell, a message or a speaker's turn, unless it is empty. No phrase continues into the next one.
     pub fn end_record(&mut self) {
-        if std::mem::take(&mut self.has_record) {
+        if std::mem::take(&mut self.has_record) && !matches!(self.target, Target::Tables(_)) {
             self.piece.push(char::from(base::RECORD_BOUNDARY));
         }
     }
 
+    pub fn end_cell(&mut self) -> Result<(), Refusal> {
+        self.end_record();
+        self.table_break(Break::Cell)
+    }
+
+    /// Ends a part of a table. In running text, that is a line break or a cell's record boundary, which the reader writes itself.
+    pub fn table_break(&mut self, what: Break) -> Result<(), Refusal> {
+        let Target::Tables(cells) = &mut self.target else {
+            return if what == Break::Table { Ok(self.end_line()?) } else { Ok(()) };
+        };
+        cells.text(&self.piece)?;
+        self.piece.clear();
+        cells.end(what)
+    }
+
     pub fn flush(&mut self) -> io::Result<()> {
-        if !self.piece.is_empty() {
-            self.texts.text(self.piece.as_bytes())?;
-            self.piece.clear();
+        match &mut self.target {
+            _ if self.piece.is_empty() => {}
+            Target::Texts(texts) => texts.text(self.piece.as_bytes())?,
+            Target::Tables(cells) => cells.text(&self.piece).map_err(io::Error::other)?,
+            Target::Memory if self.piece.len() <= limits::TEXT_RECORD_BYTES_MAX => return Ok(()),
+            Target::Memory => return Err(io::Error::other(crate::record_too_large("record"))),
         }
+        self.piece.clear();
         Ok(())
+    }
+}
+
+impl Layout for TextWriter<'_> {
+    fn text(&mut self, text: &str) -> Result<(), Refusal> {
+        Ok(self.push_collapsed(text)?)
+    }
+
+    fn end(&mut self, what: Break) -> Result<(), Refusal> {
+        if what != Break::Line {
+            self.end_record();
+            self.table_break(what)?;
+        }
+        Ok(self.end_line()?)
+    }
+
+    fn skip(&mut self, count: usize) {
+        if let Target::Tables(cells) = &mut self.target {
+            cells.skip(count);
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Run, first_tier, lints, packages};
 use crate::test_tools as install;
-use crate::workspace::{Workspace, output_of};
+use crate::workspace::{Workspace, check, output_of};
 use crate::{api_clients, bench, compatibility, page, tools, trunk};
 use anyhow::ensure;
 use std::cmp::Reverse;
@@ -46,7 +46,7 @@ enum Steps {
     Other(fn(&mut Run) -> anyhow::Result<()>),
 }
 
-pub static SUITES: [Suite; 15] = [
+pub static SUITES: [Suite; 16] = [
     Suite {
         name: "lint",
         inputs: &["benches", "bindings", "ruff.toml", "xtask/compatibility"],
@@ -96,6 +96,13 @@ pub static SUITES: [Suite; 15] = [
         minutes: 4,
         install: &[],
         steps: Steps::Other(model),
+    },
+    Suite {
+        name: "columnar",
+        inputs: &["shared/texts/src/columnar", "shared/texts/src/columnar.rs", "shared/texts/src/records"],
+        minutes: 5,
+        install: &[],
+        steps: Steps::Other(columnar),
     },
     Suite {
         name: "rounds",
@@ -317,6 +324,25 @@ fn simulator(run: &mut Run) -> anyhow::Result<()> {
 fn model(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     let tests = workspace.native(&["test", "--test", "consensus", "--test", "relays"]);
     tally.tests("Model checker", "every order of events of small clusters and three relays", [tests]);
+    Ok(())
+}
+
+fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+    let cargo = |verb| {
+        workspace.cargo(&[
+            verb,
+            "--locked",
+            "--package",
+            "wordraft-texts",
+            "--features",
+            "columnar",
+            "--tests",
+        ])
+    };
+    let mut tests = cargo("test");
+    tests.arg("columnar");
+    tally.tests("Parquet and Arrow", "their readers, which the first tier leaves out", [tests]);
+    tally.check("Clippy", "on those readers", || check(cargo("clippy").args(["--", "--deny", "warnings"])));
     Ok(())
 }
 

@@ -61,7 +61,7 @@ fn a_play_is_a_text_and_a_table() {
     let rows = extract("a.xml", play.as_bytes(), Some("speech"), true).unwrap();
     let fields: Vec<_> = rows.fields[0].iter().map(|(name, value)| format!("{name}={value}")).collect();
     assert_eq!(fields, ["speaker=ANN", "stage=waves", "who=ann", "act=II", "scene=1"]);
-    assert!(column("a.xml", &tei("<p>prose</p>"), "speech").contains("not a play"));
+    assert!(column("a.xml", &tei("<p>prose</p>"), "speech") == "prose");
 }
 
 #[test]
@@ -101,7 +101,9 @@ fn every_table_has_columns_by_name_and_number() {
         ("a.xls", workbook, "id|text|a b"),
         ("a.json", r#"[{"year": 1, "text": "a\nb"}]"#, "1|a b"),
     ] {
-        assert_eq!(check(name, file, whole), [Note::Table]);
+        assert!(
+            matches!(&check(name, file, whole)[..], [Note::Columns { names }] if names.ends_with(", text"))
+        );
         assert_eq!([column(name, file, "text"), column(name, file, "2")], ["a b"; 2], "{file}");
         assert!(column(name, file, "3").contains("no column"), "{file}");
     }
@@ -224,7 +226,7 @@ fn only_files_without_markup_are_plain() {
 
 #[test]
 fn refusals_name_their_cause() {
-    let record = format!("{{\"a\":[{}1]}}", "{},".repeat(400_000));
+    let record = format!("{{\"a\":[{}1]}}", "{},".repeat(4_200_000));
     assert!(column("a.json", &record, "a").contains("256 MB of memory"));
     let over = |limit: usize| "x".repeat(limit + 1);
     for (name, file, cause) in [

@@ -2,8 +2,8 @@
 
 use super::long_tag::LongTag;
 use super::{Page, attribute, elements};
-use crate::columns::Layout;
 use crate::decode::Decoded;
+use crate::records::Layout;
 use crate::refusal::Refusal;
 use crate::unpack::check_size;
 use base::limits;
@@ -17,7 +17,7 @@ use std::io::Read;
 /// The limits are checked after each slice of this size.
 const SLICE_BYTES: usize = 8 << 10;
 
-pub fn lay_out(text: &mut Decoded<impl Read>, out: &mut dyn Layout) -> Result<(), Refusal> {
+pub fn lay_out(text: &mut Decoded<'_, impl Read>, out: &mut dyn Layout) -> Result<(), Refusal> {
     let tokenizer = Tokenizer::new(Sink::default(), TokenizerOpts::default());
     let (queue, mut page, mut long_tag) = (BufferQueue::default(), Page::default(), LongTag::default());
     let mut bytes = 0usize;

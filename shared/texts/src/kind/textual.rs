@@ -1,19 +1,21 @@
 //! Distinguishes the text-based formats by their extension and first lines.
 //!
-//! The page runs this before it loads any reader, so it compares bytes and calls no parser.
+//! The page runs this without loading the readers, so it calls no parser.
 
+use super::transcripts::is_transcript;
 use super::{Kind, has, has_extension, strip_bom};
 
 /// Formats whose extension is enough.
-const EXTENSIONS: [(&str, Kind); 8] = [
+const EXTENSIONS: [(&str, Kind); 9] = [
     ("html htm xhtml xht shtml", Kind::WebPage),
-    ("md markdown mdown mkd rmd qmd", Kind::Markdown),
-    ("srt vtt sbv ass ssa", Kind::Subtitles),
+    ("md markdown mdown mkd rmd qmd rmarkdown", Kind::Markdown),
+    ("srt vtt sbv ass ssa lrc", Kind::Subtitles),
     ("eml emlx mbox", Kind::Mail),
     ("ipynb", Kind::Notebook),
     ("tex ltx latex", Kind::Latex),
     ("conllu", Kind::Conllu),
     ("vrt", Kind::Vertical),
+    ("po", Kind::Translations),
 ];
 
 /// Markup that is counted as it is: its name, its extensions, and the starts of lines that reveal it.
@@ -68,9 +70,9 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
     } else if is("vert conll") || is_vertical(text) {
         Kind::Vertical
     } else if begins(text, "<?xml") && matches!(root, [] | [b'<', ..])
-        || opens(root, "tei tei.2 teicorpus teicorpus.2 fictionbook svg")
+        || opens(root, "tei tei.2 teicorpus teicorpus.2 fictionbook svg pcgts xliff tmx")
         || begins(root, "<tt xmlns")
-        || text.starts_with(b"<") && is("xml tei fb2 svg ttml dfxp rss atom xls")
+        || text.starts_with(b"<") && is("xml tei fb2 svg ttml dfxp rss atom xls xlf xliff tmx eaf enex")
     {
         Kind::Xml
     } else if opens(root, "head body meta table") {
@@ -81,6 +83,10 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
         Kind::Json
     } else if begins(text, "\\|%") && has_line("\\documentclass|\\begin{document}") {
         Kind::Latex
+    } else if is("pot") && has_line("msgid ") {
+        Kind::Translations
+    } else if is_transcript(&String::from_utf8_lossy(text)) {
+        Kind::Subtitles
     } else {
         Kind::Plain
     }
@@ -95,7 +101,34 @@ pub fn other_markup(name: &str, head: &[u8]) -> Option<&'static str> {
             .filter(|line| !matches!(line, [_, b'a'..=b'z', ..] if line[0].is_ascii_alphabetic()));
         marked.find_map(|line| OTHER_MARKUP.iter().find(|(.., starts)| begins(line, starts)))
     };
-    by_name.or_else(by_content).map(|(markup, ..)| *markup)
+    // `［＃`, in UTF-8 and in Shift JIS.
+    let is_aozora = has(head, "［＃".as_bytes()) || has(head, b"\x81\x6D\x81\x94");
+    let by_words = || {
+        is_aozora
+            .then_some("Aozora Bunko's notation")
+            .or(is_tagged(&text).then_some("words with tags, such as ferry_NN"))
+    };
+    by_name.or_else(by_content).map(|(markup, ..)| *markup).or_else(by_words)
+}
+
+/// Whether nearly every word is followed by its part of speech.
+fn is_tagged(text: &[u8]) -> bool {
+    let words = || text.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
+    let has_tag = |word: &&[u8]| {
+        let at = word.iter().rposition(|byte| b"_/".contains(byte)).filter(|at| *at > 0 && word[0] != b'/');
+        at.is_some_and(|at| {
+            (2..=8).contains(&(word.len() - at))
+                && !word[at + 1].is_ascii_digit()
+                && !word[at + 2..].contains(&b'.')
+        })
+    };
+    text.contains(&b' ') && words().count() > 5 && words().filter(has_tag).count() * 10 > words().count() * 9
+}
+
+/// Whether the text of a Word document is a transcript, as Teams and Otter write them.
+pub fn is_word_transcript(text: &str) -> bool {
+    let head = text[..text.floor_char_boundary(super::HEAD_BYTES)].trim_start();
+    head.starts_with("WEBVTT") || head.starts_with("0:0") && head.contains(" --> ") || is_transcript(head)
 }
 
 /// Whether a plain text may have Project Gutenberg's header and licence.
@@ -199,7 +232,7 @@ fn is_subrip(text: &[u8]) -> bool {
     lines.next() == Some(b"1") && lines.next().is_some_and(|line| begins(line, "00:") && has(line, b"-->"))
 }
 
-fn is_json(text: &[u8]) -> bool {
+pub fn is_json(text: &[u8]) -> bool {
     let object = text.strip_prefix(b"[").unwrap_or(text).trim_ascii_start().strip_prefix(b"{");
     object.is_some_and(|object| object.trim_ascii_start().starts_with(b"\"") && has(object, b"\":"))
         && !has_bare_words(text)

@@ -9,6 +9,10 @@ pub enum Dialect {
     Workbook,
     Feed,
     Wiki,
+    Page,
+    Translations,
+    Elan,
+    Evernote,
     Other,
 }
 
@@ -33,6 +37,10 @@ impl Dialect {
             "workbook" => Dialect::Workbook,
             "rss" | "feed" => Dialect::Feed,
             "mediawiki" => Dialect::Wiki,
+            "pcgts" => Dialect::Page,
+            "xliff" | "tmx" | "ts" => Dialect::Translations,
+            "annotation_document" => Dialect::Elan,
+            "en-export" => Dialect::Evernote,
             _ => Dialect::Other,
         }
     }
@@ -50,6 +58,8 @@ impl Dialect {
             )
             | (Dialect::FictionBook, "description" | "binary" | "stylesheet")
             | (_, "teiheader") => Role::Hidden,
+            (Dialect::Evernote, "note" | "title" | "content") => Role::Record,
+            (Dialect::Evernote, _) => Role::Hidden,
             (Dialect::FictionBook, "a") | (Dialect::Other, "a" | "seg" | "m" | "app") => Role::Word,
             (
                 Dialect::Feed,

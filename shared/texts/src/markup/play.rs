@@ -2,7 +2,7 @@
 
 use super::parser::Element;
 use super::prose::Outline;
-use crate::columns::{Break, CellSink, Column, Layout, number_of};
+use crate::records::{Break, Layout, Records};
 use crate::{NAME_BYTES_MAX, Refusal};
 use base::limits;
 
@@ -15,26 +15,17 @@ const WHO: usize = 3;
 const ACT: usize = 4;
 const SCENE: usize = 5;
 
-pub fn has_column(name: &str) -> bool {
-    number_of(name).is_some() || COLUMNS.iter().any(|column| column.eq_ignore_ascii_case(name.trim()))
-}
-
-pub struct Speeches<'a> {
-    column: Column<'a>,
-    cells: &'a mut dyn CellSink,
+pub struct Speeches<'a, 'b> {
+    records: &'a mut Records<'b>,
+    count: usize,
     row: [String; 6],
     /// For each open element, the column that its text goes to, and whether it is a speech.
     open: Vec<(Option<usize>, bool)>,
 }
 
-impl<'a> Speeches<'a> {
-    pub fn new(name: &'a str, cells: &'a mut dyn CellSink) -> Result<Speeches<'a>, Refusal> {
-        Ok(Speeches {
-            column: Column::with_header(name, &COLUMNS, cells)?,
-            cells,
-            row: Default::default(),
-            open: Vec::new(),
-        })
+impl<'a, 'b> Speeches<'a, 'b> {
+    pub fn new(records: &'a mut Records<'b>) -> Self {
+        Speeches { records, count: 0, row: Default::default(), open: Vec::new() }
     }
 
     fn target(&self) -> Option<usize> {
@@ -50,7 +41,7 @@ impl<'a> Speeches<'a> {
     }
 }
 
-impl Layout for Speeches<'_> {
+impl Layout for Speeches<'_, '_> {
     fn text(&mut self, text: &str) -> Result<(), Refusal> {
         let Some(cell) = self.target().map(|at| &mut self.row[at]) else { return Ok(()) };
         for letter in text.chars() {
@@ -72,7 +63,7 @@ impl Layout for Speeches<'_> {
     }
 }
 
-impl Outline for Speeches<'_> {
+impl Outline for Speeches<'_, '_> {
     fn enter(&mut self, element: &Element) {
         let division = element.attribute("type").filter(|_| element.name.starts_with("div"));
         match &*division.as_ref().unwrap_or(&element.name).to_ascii_lowercase() {
@@ -102,7 +93,12 @@ impl Outline for Speeches<'_> {
             } else {
                 row[SPEAKER].trim_end_matches(['.', ':', ',', ' '])
             };
-            self.column.take(&row, self.cells)?;
+            // Only now is it known to be a play.
+            if self.count == 0 {
+                self.records.columns(&COLUMNS, &[]);
+            }
+            self.count += 1;
+            self.records.record(self.count, &row)?;
             self.row[..ACT].iter_mut().for_each(String::clear);
         }
         Ok(())

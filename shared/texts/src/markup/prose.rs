@@ -1,17 +1,19 @@
 //! Turns XML elements into running text.
 //!
 //! Of a TEI `choice` it reads the editor's version, and of an `app` the first reading. It rejoins the words that the
-//! printed source split at a line end.
+//! printed source split at a line end, unless they have a hyphen elsewhere too.
 
 use super::Document;
 use super::dialect::{Dialect, Role};
 use super::parser::{Element, Node, Parser};
-use crate::columns::{Break, Layout};
 use crate::decode::Decoded;
 use crate::html;
+use crate::records::{Break, Layout, Name};
 use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal};
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
 
 /// Receives the text, and the elements that break its lines.
 pub trait Outline: Layout {
@@ -65,16 +67,45 @@ struct Prose<'a> {
     last: String,
     gap: Gap,
     note: Option<Note>,
+    /// The annotation that takes the place of each word.
+    attribute: Option<&'a Name>,
+    sample: &'a [u8],
+    /// The hyphenated words of the sample, in lower case.
+    compounds: OnceCell<BTreeSet<String>>,
+}
+
+/// The value of a word's attribute.
+pub fn annotation(element: &Element, attribute: &Name) -> Option<String> {
+    let attributes = if element.name == "w" { element.attributes() } else { Vec::new() };
+    element.attribute(attributes.into_iter().find(|(name, _)| attribute.is(name))?.0)
+}
+
+fn compounds(sample: &[u8]) -> BTreeSet<String> {
+    let text = String::from_utf8_lossy(sample);
+    let words =
+        text.split(|letter: char| !letter.is_alphabetic() && letter != '-').filter(|word| word.contains('-'));
+    let pairs = words.flat_map(|word| word.split('-').zip(word.split('-').skip(1)));
+    pairs.map(|(first, second)| format!("{first}-{second}").to_lowercase()).collect()
 }
 
 pub fn read(
-    Document { mut parser, root }: Document<'_>,
+    Document { mut parser, root, dialect, sample, .. }: Document<'_>,
+    attribute: Option<&Name>,
     out: &mut dyn Outline,
 ) -> Result<Option<Note>, Refusal> {
-    let dialect = Dialect::of(&root.name);
     let note = (dialect == Dialect::Wiki).then_some(Note::Markup { name: "wiki markup" });
     let open = vec![OpenElement::new(root.name, Role::Record, None)];
-    let mut prose = Prose { dialect, out, open, last: String::new(), gap: Gap::None, note };
+    let mut prose = Prose {
+        dialect,
+        out,
+        open,
+        last: String::new(),
+        gap: Gap::None,
+        note,
+        attribute,
+        sample,
+        compounds: OnceCell::new(),
+    };
     while let Some(node) = parser.next()? {
         match node {
             Node::Start(element) => prose.start(element, &mut parser)?,
@@ -112,6 +143,12 @@ impl Prose<'_> {
             }
         }
         self.separate(role)?;
+        if let Some(value) = self.attribute.and_then(|attribute| annotation(&element, attribute)) {
+            self.gap = Gap::Space;
+            self.text(&value)?;
+            self.gap = Gap::Word;
+            return parser.skip();
+        }
         match name {
             "lb" | "pb" | "cb" if element.attribute("break").as_deref() == Some("no") => {
                 self.gap = Gap::Joined
@@ -125,12 +162,11 @@ impl Prose<'_> {
                     &element.attribute("SUBS_CONTENT").or(element.attribute("CONTENT")).unwrap_or_default(),
                 )?;
             }
-            "description" | "summary" | "content" | "encoded" if self.dialect == Dialect::Feed => {
+            "description" | "summary" | "content" | "encoded"
+                if matches!(self.dialect, Dialect::Feed | Dialect::Evernote) =>
+            {
                 let page = parser.content()?;
-                return html::lay_out(
-                    &mut Decoded::new(page.as_bytes(), Some(encoding_rs::UTF_8), None),
-                    self.out,
-                );
+                return html::lay_out(&mut Decoded::of_text(page.as_bytes()), self.out);
             }
             _ => {}
         }
@@ -181,7 +217,18 @@ impl Prose<'_> {
         }
         let stem =
             self.last.strip_suffix(['-', '¬', '\u{AD}', '⸗']).filter(|stem| !stem.ends_with([' ', '-']));
+        let is_compound = |stem: &str| {
+            let is_end = |letter: char| !letter.is_alphabetic();
+            let parts =
+                [stem.rsplit(is_end).next(), words.split(is_end).next()].map(Option::unwrap_or_default);
+            self.last.ends_with('-')
+                && self
+                    .compounds
+                    .get_or_init(|| compounds(self.sample))
+                    .contains(&parts.join("-").to_lowercase())
+        };
         let (last, has_space) = match (self.gap, stem) {
+            (Gap::Joined | Gap::LineEnd, Some(stem)) if is_compound(stem) => (&*self.last, false),
             (Gap::Joined, Some(stem)) => (stem, false),
             (Gap::LineEnd, Some(stem)) if words.starts_with(char::is_lowercase) => (stem, false),
             (Gap::None | Gap::Joined, _) => (&*self.last, false),

@@ -3,11 +3,10 @@
 use super::parser::{Node, Parser};
 use crate::Refusal;
 use crate::turns::Turns;
-use crate::writer::TextWriter;
 use base::limits;
 
-pub fn read(parser: &mut Parser<'_>, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
-    let (mut turns, mut line, mut speaker, mut caption_depth) = (Turns::new(out), String::new(), None, None);
+pub fn read(parser: &mut Parser<'_>, mut turns: Turns<'_, '_>) -> Result<(), Refusal> {
+    let (mut line, mut speaker, mut caption_depth) = (String::new(), None, None);
     while let Some(node) = parser.next()? {
         match node {
             Node::Start(element) => match &*element.name {
@@ -17,7 +16,7 @@ pub fn read(parser: &mut Parser<'_>, out: &mut TextWriter<'_>) -> Result<(), Ref
                 }
                 "p" => {
                     (speaker, caption_depth) = (element.attribute("agent"), Some(parser.depth));
-                    turns.begin_caption();
+                    turns.begin_caption(&element.attribute("begin").unwrap_or_default());
                 }
                 "br" => turns.line(&std::mem::take(&mut line), speaker.as_deref())?,
                 _ => {}
@@ -32,5 +31,5 @@ pub fn read(parser: &mut Parser<'_>, out: &mut TextWriter<'_>) -> Result<(), Ref
             _ => {}
         }
     }
-    Ok(())
+    turns.finish()
 }

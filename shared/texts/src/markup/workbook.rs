@@ -2,37 +2,46 @@
 
 use super::parser::{Node, Parser};
 use crate::Refusal;
-use crate::columns::{Break, Layout};
+use crate::sheets::Table;
 
-pub fn read(parser: &mut Parser<'_>, out: &mut dyn Layout) -> Result<(), Refusal> {
-    // For each open element, what it ends and how many cells are merged into it.
-    let (mut open, mut column) = (Vec::new(), 0);
+pub fn read(parser: &mut Parser<'_>, table: &mut Table<'_, '_>) -> Result<(), Refusal> {
+    // Both count from 1. `next` is the column of a cell that states none.
+    let (mut row, mut column, mut next) = (0usize, 0usize, 1usize);
+    let mut open = Vec::new();
     while let Some(node) = parser.next()? {
         match node {
-            Node::Start(element) => match &*element.name {
-                "worksheet" | "table" => open.push((Break::Table, 0)),
-                "row" => {
-                    open.push((Break::Row, 0));
-                    column = 0;
+            Node::Start(element) => {
+                let number = |name| element.attribute(name).and_then(|number| number.parse::<usize>().ok());
+                match &*element.name {
+                    "worksheet" => {
+                        table.begin_sheet(&element.attribute("Name").unwrap_or_default(), false)?;
+                        row = 0;
+                    }
+                    "row" => {
+                        (row, next) = (number("Index").unwrap_or(row.saturating_add(1)), 1);
+                        table.is_row_hidden = number("Hidden") == Some(1);
+                    }
+                    "cell" => {
+                        column = number("Index").unwrap_or(next);
+                        next = column.saturating_add(number("MergeAcross").unwrap_or(0)).saturating_add(1);
+                    }
+                    "table" => {}
+                    "data" => {
+                        table.set(
+                            column.saturating_sub(1),
+                            parser.content()?.trim_end_matches("T00:00:00.000"),
+                        )?;
+                        continue;
+                    }
+                    _ => {
+                        parser.skip()?;
+                        continue;
+                    }
                 }
-                "cell" => {
-                    let [index, merged] = ["Index", "MergeAcross"].map(|name| {
-                        element.attribute(name).and_then(|number| number.parse::<u16>().ok()).unwrap_or(0)
-                    });
-                    let empty = index.saturating_sub(1).saturating_sub(column);
-                    out.skip(empty.into());
-                    column = (column + empty).saturating_add(merged).saturating_add(1);
-                    open.push((Break::Cell, merged));
-                }
-                "data" => out.text(parser.content()?.trim_end_matches("T00:00:00.000"))?,
-                _ => parser.skip()?,
-            },
-            Node::End => {
-                let (what, merged) = open.pop().unwrap_or((Break::Table, 0));
-                out.end(what)?;
-                out.skip(merged.into());
+                open.push(element.name == "row");
             }
-            Node::Text(_) => {}
+            Node::End if open.pop() == Some(true) => table.end_row(row.saturating_sub(1), 1)?,
+            Node::End | Node::Text(_) => {}
         }
     }
     Ok(())

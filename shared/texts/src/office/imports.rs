@@ -64,7 +64,7 @@ impl Imports {
     pub fn diagram(&mut self, id: &str, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
         let Some(name) = self.resolve(id)? else { return Ok(()) };
         let Some(source) = self.package.open(&name)? else { return Ok(()) };
-        slides::drawing("SmartArt diagram", source, out, |_| {})
+        slides::drawing("SmartArt diagram", source, out, |_| {}).map(drop)
     }
 
     /// Reads an embedded file. `depth` is the number of documents that enclose it.

@@ -3,6 +3,7 @@
 
 use super::styles::{Formatting, Styles};
 use crate::package::Package;
+use crate::records::Break;
 use crate::refusal::Refusal;
 use crate::script::Script;
 use crate::writer::TextWriter;
@@ -70,7 +71,9 @@ fn role(element: &Element<'_>, styles: &mut Styles) -> Role {
             formatting if name == "span" => formatting.script.map_or(Role::Inline, Role::Text),
             _ => Role::Paragraph,
         },
-        "table-cell" => Role::Cell,
+        "table-cell" | "covered-table-cell" => Role::Cell,
+        "table-row" => Role::Part(Break::Row),
+        "table" => Role::Part(Break::Table),
         "section" if own("display") == "none" => Role::Hidden,
         // Placeholders that repeat on every slide.
         "frame" if matches!(&*own("class"), "date-time" | "footer" | "header" | "page-number") => {

@@ -158,7 +158,7 @@ fn smart_art_is_read_and_slide_footers_are_not() {
         ("word/document.xml", "<p><t>a</t><relIds dm='a'/><t>b</t></p>"),
         ("word/_rels/document.xml.rels", links),
     ];
-    assert_eq!(read(&parts, slides).unwrap(), "title\nkm²\n");
+    assert_eq!(read(&parts, |package, out| slides(package, out).map(drop)).unwrap(), "title\nkm²\n");
     assert_eq!(read(&parts, word).unwrap(), "a\nkm²\nb\n");
 }
 

@@ -4,6 +4,7 @@ use super::fields::Instructions;
 use super::imports::Imports;
 use super::styles::{Formatting, Styles};
 use crate::package::Package;
+use crate::records::{Break, Layout as _};
 use crate::refusal::Refusal;
 use crate::script::Script;
 use crate::writer::TextWriter;
@@ -24,8 +25,8 @@ pub fn read(package: &mut Package, depth: usize, out: &mut TextWriter<'_>) -> Re
     for name in ["word/document.xml", "word/footnotes.xml", "word/endnotes.xml"] {
         let imports = Imports::of(package, name)?;
         let Some(source) = package.open(name)? else { continue };
-        let (open, paragraph, field, is_joining) = Default::default();
-        let mut part = Part { out, styles, imports, depth, open, paragraph, field, is_joining };
+        let (open, paragraph, field, is_joining, merged) = Default::default();
+        let mut part = Part { out, styles, imports, depth, open, paragraph, field, is_joining, merged };
         xml::for_each(WHAT, source, |event| match event {
             XmlEvent::Begin(element) => Ok(part.begin(element)?.map(|open| part.open.push(open)).is_some()),
             XmlEvent::Text(text) => part.text(text).map(|()| true),
@@ -91,6 +92,7 @@ enum OpenElement {
     Instructions,
     /// Its text is on a separate line.
     Block,
+    Table,
     Cell,
     Other,
 }
@@ -105,6 +107,8 @@ struct Part<'a, 'b> {
     field: Instructions,
     /// Whether the paragraph that just ended continues in the next one.
     is_joining: bool,
+    /// The number of further columns that the current cell spans.
+    merged: usize,
 }
 
 impl Part<'_, '_> {
@@ -125,6 +129,7 @@ impl Part<'_, '_> {
             (_, "vanish" | "vertAlign" | "position") => {
                 paragraph.run = formatting(element).over(paragraph.run)
             }
+            (_, "gridSpan") => self.merged = own("val").parse().unwrap_or(1usize).saturating_sub(1),
             (_, "tab" | "ptab") => self.out.push("\t")?,
             (_, "br" | "cr") => self.out.push("\n")?,
             (_, "noBreakHyphen") => self.out.push("\u{2011}")?,
@@ -162,9 +167,17 @@ impl Part<'_, '_> {
                 OpenElement::Run
             }
             // In equations, numerators, denominators and limits are separate words.
-            "num" | "den" | "lim" | "tbl" | "txbxContent" | "txBody" | "footnote" | "endnote" => {
+            "num" | "den" | "lim" | "txbxContent" | "txBody" | "footnote" | "endnote" => {
                 self.out.end_line()?;
                 OpenElement::Block
+            }
+            "tbl" => {
+                self.out.end_line()?;
+                OpenElement::Table
+            }
+            "tr" => {
+                self.out.table_break(Break::Row)?;
+                OpenElement::Other
             }
             "pPr" => OpenElement::Properties,
             "t" => OpenElement::Text,
@@ -190,9 +203,11 @@ impl Part<'_, '_> {
             }
             Some(OpenElement::Block) => self.out.end_line()?,
             Some(OpenElement::Cell) => {
-                self.out.end_record();
+                self.out.end_cell()?;
+                self.out.skip(std::mem::take(&mut self.merged));
                 self.out.end_line()?;
             }
+            Some(OpenElement::Table) => self.out.table_break(Break::Table)?,
             _ => {}
         }
         Ok(())

@@ -7,8 +7,9 @@ use super::{SharedStrings, Table, WHAT};
 use crate::doc::{u16_at, u32_at};
 use crate::refusal::Refusal;
 use crate::rtf::code_page;
-use encoding_rs::{Encoding, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_16LE, WINDOWS_1252};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 const FORMULA: u16 = 0x0006;
 const EOF: u16 = 0x000A;
@@ -26,6 +27,7 @@ const NUMBER: u16 = 0x0203;
 const LABEL: u16 = 0x0204;
 const BOOL_ERR: u16 = 0x0205;
 const STRING: u16 = 0x0207;
+const ROW: u16 = 0x0208;
 const RK: u16 = 0x027E;
 const FORMAT: u16 = 0x041E;
 const BOF: u16 = 0x0809;
@@ -40,17 +42,23 @@ pub fn read(stream: &[u8], table: &mut Table<'_, '_>) -> Result<(), Refusal> {
         });
     }
     // A sheet ends before the next one starts, so no record is read twice.
-    book.sheets.push(stream.len());
+    book.sheets.push((stream.len(), String::new(), false));
     book.sheets.sort_unstable();
-    for bounds in book.sheets.windows(2) {
-        let sheet = stream.get(bounds[0]..bounds[1]).ok_or_else(truncated)?;
-        for row in cells(sheet).ok_or_else(truncated)?.chunk_by(|one, other| one.0 == other.0) {
+    for ((start, name, is_hidden), (end, ..)) in book.sheets.iter().zip(&book.sheets[1..]) {
+        let sheet = stream.get(*start..*end).ok_or_else(truncated)?;
+        if !table.begin_sheet(name, *is_hidden)? {
+            continue;
+        }
+        let mut hidden_rows = BTreeSet::new();
+        for row in
+            cells(sheet, &mut hidden_rows).ok_or_else(truncated)?.chunk_by(|one, other| one.0 == other.0)
+        {
+            table.is_row_hidden = hidden_rows.contains(&row[0].0);
             for record in row.iter().filter_map(|(_, offset)| Record::first(&sheet[*offset as usize..])) {
                 book.set_cells(record, table)?;
             }
             table.end_row(row[0].0.into(), 1)?;
         }
-        table.end_sheet();
     }
     Ok(())
 }
@@ -60,7 +68,7 @@ fn truncated() -> Refusal {
 }
 
 /// Returns the row and the offset of each cell record, sorted, since some programs write column by column.
-fn cells(sheet: &[u8]) -> Option<Vec<(u16, u32)>> {
+fn cells(sheet: &[u8], hidden_rows: &mut BTreeSet<u16>) -> Option<Vec<(u16, u32)>> {
     // Embedded charts have their own `BOF` and `EOF`, with copies of their data between them.
     let (mut cells, mut charts) = (Vec::new(), 0);
     let mut rest = Record::first(sheet).filter(|record| record.kind == BOF)?.rest;
@@ -70,6 +78,9 @@ fn cells(sheet: &[u8]) -> Option<Vec<(u16, u32)>> {
             BOF => charts += 1,
             EOF if charts == 0 => break,
             EOF => charts -= 1,
+            ROW if record.data.get(12).is_some_and(|flags| flags & 0x20 != 0) => {
+                _ = hidden_rows.insert(u16_at(record.data, 0)?)
+            }
             FORMULA | MUL_RK | RICH_LABEL | LABEL_SST | NUMBER | LABEL | BOOL_ERR | RK if charts == 0 => {
                 cells.push((u16_at(record.data, 0)?, (sheet.len() - rest.len()) as u32));
             }
@@ -87,8 +98,8 @@ struct Workbook {
     encoding: Option<&'static Encoding>,
     shared: SharedStrings,
     formats: Formats,
-    /// The offsets of the worksheets.
-    sheets: Vec<usize>,
+    /// The offset and the name of each worksheet, and whether it is hidden.
+    sheets: Vec<(usize, String, bool)>,
 }
 
 impl Workbook {
@@ -126,7 +137,14 @@ impl Workbook {
             }
             DATE_1904 if u16_at(record.data, 0)? == 1 => self.formats.use_1904_dates(),
             // The other types of sheet hold charts and macros.
-            BOUND_SHEET if *record.data.get(5)? == 0 => self.sheets.push(u32_at(record.data, 0)? as usize),
+            BOUND_SHEET if *record.data.get(5)? == 0 => {
+                let name = match (self.encoding, record.data.get(7..).unwrap_or_default()) {
+                    (Some(encoding), name) => encoding.decode_without_bom_handling(name).0.into_owned(),
+                    (None, [1, name @ ..]) => UTF_16LE.decode_without_bom_handling(name).0.into_owned(),
+                    (None, name) => name.iter().skip(1).map(|byte| char::from(*byte)).collect(),
+                };
+                self.sheets.push((u32_at(record.data, 0)? as usize, name, record.data[4] & 3 != 0));
+            }
             XF => self.formats.add_style(u16_at(record.data, 2)?.into()),
             FORMAT => {
                 let id = record.u16()?;

@@ -130,6 +130,11 @@ fn date_time(days: f64, epoch_offset: f64, format: Format) -> String {
     if has_date { format!("{} {time}", date(day)) } else { time }
 }
 
+/// The day in UTC, from seconds since 1970.
+pub fn unix_day(seconds: f64) -> String {
+    date(((seconds / 86_400.0).floor() + 25_569.0).clamp(1.0, 2_958_465.0) as u64)
+}
+
 /// Formats a serial date. Day 1 is 1900-01-01, and 1900 is a leap year: Excel keeps that bug from Lotus 1-2-3.
 fn date(day: u64) -> String {
     let start = |year: u64| {

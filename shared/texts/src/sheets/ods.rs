@@ -5,7 +5,10 @@
 use super::{Table, WHAT, append, numbers};
 use crate::refusal::Refusal;
 use crate::xml::{self, Element, XmlEvent};
+use std::collections::BTreeSet;
 use std::io::Read;
+
+const STYLES_MAX: usize = 10_000;
 
 #[derive(Clone, Copy)]
 enum Tag {
@@ -19,10 +22,31 @@ enum Tag {
 /// Reads a package's `content.xml`, or a flat file.
 pub fn read(source: impl Read, table: &mut Table<'_, '_>) -> Result<(), Refusal> {
     let (mut open, mut cell, mut row, mut column) = (Vec::new(), String::new(), 0usize, 0usize);
+    // A sheet is hidden by its style.
+    let (mut style, mut hidden_styles) = (String::new(), BTreeSet::new());
     xml::for_each(WHAT, source, |event| {
         match event {
             XmlEvent::Begin(element) => {
                 let Some(tag) = begin(element, open.last().copied(), &mut cell)? else { return Ok(false) };
+                let own = |name| element.attribute(name).unwrap_or_default();
+                match (tag, element.name()) {
+                    (Tag::Sheet, _) => {
+                        row = 0;
+                        if !table.begin_sheet(&own("name"), hidden_styles.contains(&*own("style-name")))? {
+                            return Ok(false);
+                        }
+                    }
+                    (Tag::Row { .. }, _) => {
+                        table.is_row_hidden = matches!(&*own("visibility"), "collapse" | "filter")
+                    }
+                    (_, "style") => style = crate::preview::excerpt(&own("name"), 50),
+                    (_, "table-properties")
+                        if own("display") == "false" && hidden_styles.len() < STYLES_MAX =>
+                    {
+                        hidden_styles.insert(style.clone());
+                    }
+                    _ => {}
+                }
                 open.push(tag);
             }
             XmlEvent::Text(text) if matches!(open.last(), Some(Tag::Text)) => append(&mut cell, text)?,
@@ -37,10 +61,6 @@ pub fn read(source: impl Read, table: &mut Table<'_, '_>) -> Result<(), Refusal>
                 Some(Tag::Row { count }) => {
                     table.end_row(row, count)?;
                     (row, column) = (row.saturating_add(count), 0);
-                }
-                Some(Tag::Sheet) => {
-                    table.end_sheet();
-                    row = 0;
                 }
                 _ => {}
             },

@@ -2,20 +2,47 @@
 
 use super::numbers::{self, Formats};
 use super::{SharedStrings, Table, WHAT, append};
-use crate::package::Package;
+use crate::package::{Package, path};
 use crate::refusal::Refusal;
 use crate::xml::{self, XmlEvent};
 use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 
 pub fn read(package: &mut Package, table: &mut Table<'_, '_>) -> Result<(), Refusal> {
     let book = Workbook { formats: formats(package)?, shared: shared_strings(package)? };
-    for sheet in sheets(package) {
-        let Some(source) = package.open(&sheet)? else { continue };
-        book.read(source, table)?;
-        table.end_sheet();
+    let mut parts: BTreeSet<String> = sheets(package).iter().map(|part| part.to_ascii_lowercase()).collect();
+    let unlisted =
+        sheets(package).into_iter().zip(1..).map(|(part, number)| (part, format!("Sheet{number}"), false));
+    for (part, name, is_hidden) in listed(package)?.into_iter().chain(unlisted) {
+        if parts.remove(&part.to_ascii_lowercase())
+            && table.begin_sheet(&name, is_hidden)?
+            && let Some(source) = package.open(&part)?
+        {
+            book.read(source, table)?;
+        }
     }
     Ok(())
+}
+
+/// The part and the name of each sheet in the workbook's order, and whether it is hidden.
+fn listed(package: &mut Package) -> Result<Vec<(String, String, bool)>, Refusal> {
+    let (mut targets, mut sheets) = (BTreeMap::new(), Vec::new());
+    package.for_each_element(WHAT, "xl/_rels/workbook.xml.rels", |element| {
+        let own = |name| element.attribute(name).unwrap_or_default();
+        targets.insert(own("Id").into_owned(), path("xl", &own("Target")));
+        true
+    })?;
+    package.for_each_element(WHAT, "xl/workbook.xml", |element| {
+        let own = |name| element.attribute(name).unwrap_or_default();
+        if let Some(part) =
+            Some(element).filter(|it| it.name() == "sheet").and_then(|_| targets.remove(&*own("id")))
+        {
+            sheets.push((part, own("name").into_owned(), own("state").ends_with("idden")));
+        }
+        true
+    })?;
+    Ok(sheets)
 }
 
 /// Lists the worksheet parts in numerical order. Some programs write a single `sheet.xml`, or capitalise the name.
@@ -78,6 +105,7 @@ impl Workbook {
                     let own = |name| element.attribute(name).unwrap_or_default();
                     if tag == Tag::Row {
                         (row, column) = (own("r").parse().unwrap_or(row.saturating_add(1)), 0);
+                        table.is_row_hidden = matches!(&*own("hidden"), "1" | "true");
                     } else if tag == Tag::Item {
                         column = column_number(&own("r")).unwrap_or(column.saturating_add(1));
                         let format = own("s").parse().unwrap_or_default();

@@ -1,0 +1,206 @@
+//! Warnings for users. They follow the name of a file.
+
+/// A warning that the extracted text may be incomplete, or not what the user wanted.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Note {
+    /// Some pages of a PDF contain no text.
+    #[error("{empty} of {pages} pages have no text: they may be scans")]
+    PagesWithoutText {
+        /// The number of pages without text.
+        empty: usize,
+        /// The total number of pages.
+        pages: usize,
+    },
+    /// More than 2% of a PDF's characters are unknown or garbled, or they break more than 0.5% of its words.
+    #[error("{percent} % of the letters are unknown: the document does not say which they are")]
+    UnknownLetters {
+        /// Their share of all glyphs.
+        percent: usize,
+    },
+    /// Some rows were skipped because their cell in the text column is empty.
+    #[error("{empty} of the rows {} no text in this column, and {} left out", if *empty == 1 { "has" } else { "have" }, if *empty == 1 { "is" } else { "are" })]
+    RowsWithoutText {
+        /// The number of rows skipped.
+        empty: usize,
+    },
+    /// The file is a table, and all its columns were read because none was selected.
+    #[error("it is a table, so all its columns are counted; name a column to count only that one")]
+    Table,
+    /// An e-mail or a mailbox has attachments other than pictures, sound and video.
+    #[error("{count} {} left out; save attachments as files to count them", if *count == 1 { "attachment is" } else { "attachments are" })]
+    Attachments {
+        /// The number of attachments in the file.
+        count: usize,
+    },
+    /// The text has no letter or digit.
+    #[error("no words were found in it")]
+    NoWords,
+    /// The file has markup for which there is no reader.
+    #[error("it is written in {name}, so its markup is counted too; convert it to plain text to avoid that")]
+    Markup {
+        /// The markup language, such as "reStructuredText".
+        name: &'static str,
+    },
+    /// The text before and after a Project Gutenberg book was skipped.
+    #[error("Project Gutenberg's header and licence are left out")]
+    GutenbergLicence,
+    /// A play was read as a whole.
+    #[error(
+        "speakers' names and stage directions are counted too; on the command line, --column speech leaves them out"
+    )]
+    Play,
+    /// Only the words of a CoNLL-U or vertical file were read.
+    #[error("only its words are counted; select another column by name or number to count lemmas or tags")]
+    Annotations,
+    /// A notebook has cells other than Markdown.
+    #[error("the notebook's code and output are left out")]
+    NotebookCode,
+    /// LaTeX was read without running it.
+    #[error("LaTeX commands, formulas, citations and included files are left out")]
+    Latex,
+    /// A subtitle file was read line by line.
+    #[error("no subtitle times were recognised, so all its lines are counted")]
+    NoTimings,
+    /// A tar archive has hard links to files that came earlier.
+    #[error(
+        "the archive's hard links ({count}) are left out; to count them, pack it with tar --hard-dereference"
+    )]
+    HardLinks {
+        /// The number of links.
+        count: usize,
+    },
+    /// Like [`Note::Table`], for a table with a header.
+    #[error("it is a table, so all its columns are counted ({names}); name a column to count only that one")]
+    Columns {
+        /// The first columns, separated by commas.
+        names: String,
+    },
+    /// A chat was read as a whole.
+    #[error(
+        "it is a chat, so its dates and names are counted too; the column \"message\" has only what was written"
+    )]
+    Chat,
+    /// Messages of a chat were skipped because nobody wrote them.
+    #[error("{} left out: attachments, calls and notices", counted(*count, "message is", "messages are"))]
+    ChatNotices {
+        /// Their number.
+        count: usize,
+    },
+    /// The archive of a chat has pictures, films or recordings.
+    #[error("{} left out", counted(*count, "picture, film or recording is", "pictures, films and recordings are"))]
+    Media {
+        /// Their number.
+        count: usize,
+    },
+    /// A document lacks the requested column, and was read as a whole.
+    #[error("it has no column \"{name}\", so all its text is counted{}{others}", if others.is_empty() { "" } else { "; its columns are " })]
+    ColumnNotUsed {
+        /// The requested name.
+        name: String,
+        /// Its first columns, if it has any.
+        others: String,
+    },
+    /// The column annotates words, so it was read as one text.
+    #[error("it has no rows, so it is one text")]
+    RowsNotUsed,
+    /// A sheet was requested of a file that is not a workbook.
+    #[error("it has no sheets, so the choice of a sheet does not apply")]
+    SheetNotUsed,
+    /// An encoding was specified for a format that defines its own.
+    #[error("its format has its own encoding, so the one that was named does not apply")]
+    EncodingNotUsed,
+    /// The file has the same text in several languages or on several tiers, and one was read.
+    #[error(
+        "only its column \"{name}\" is counted; to count a translation or another tier, name its column: {others}"
+    )]
+    OneColumn {
+        /// The column that was read.
+        name: String,
+        /// The other columns.
+        others: String,
+    },
+    /// The requested name fits several columns or paths, and all were read.
+    #[error(
+        "several columns have this name, and all are counted: {names}. To count one, give its path or number"
+    )]
+    SeveralColumns {
+        /// The first of them.
+        names: String,
+    },
+    /// Several sheets were read.
+    #[error("several sheets are counted together: {names}. Name a sheet to count only that one")]
+    SeveralSheets {
+        /// The first of them.
+        names: String,
+    },
+    /// Hidden sheets were skipped.
+    #[error("hidden sheets are left out: {names}. Name one to count it")]
+    HiddenSheets {
+        /// The first of them.
+        names: String,
+    },
+    /// Rows were read that the sheet hides or filters out.
+    #[error("{} counted too", counted(*count, "hidden row is", "hidden rows are"))]
+    HiddenRows {
+        /// Their number.
+        count: usize,
+    },
+    /// Titles above the header, or a survey's further header rows, were skipped.
+    #[error("{} left out, besides the header", counted(*count, "row of titles or questions is", "rows of titles or questions are"))]
+    HeaderRows {
+        /// Their number.
+        count: usize,
+    },
+    /// Every row has one more cell than the header, as R writes tables.
+    #[error("its header is one cell short, so the first column is taken for the names of the rows")]
+    RowNames,
+    /// Rows have more or fewer cells than the header, so their text may be in another column.
+    #[error("{} not have the {columns} cells of the header, the first being row {first}; check its delimiters and quotes", counted(*count, "row does", "rows do"))]
+    RaggedRows {
+        /// Their number.
+        count: usize,
+        /// The first of them, counted from 1 without blank lines.
+        first: usize,
+        /// The number of cells in the header.
+        columns: usize,
+    },
+    /// Cells begin with a quote that is not closed at their end.
+    #[error("{} a quote that is not closed, the first being row {first}; it is read as text", counted(*count, "row has", "rows have"))]
+    StrayQuotes {
+        /// The number of rows.
+        count: usize,
+        /// The first of them, counted from 1 without blank lines.
+        first: usize,
+    },
+    /// HTML tags and character references were removed from cells.
+    #[error("HTML was converted to text in {}", counted(*count, "cell", "cells"))]
+    HtmlInCells {
+        /// The number of cells.
+        count: usize,
+    },
+    /// JSON had each byte of UTF-8 as a character, as Facebook writes it.
+    #[error("its accents and emoji were encoded twice, and have been repaired")]
+    Repaired,
+    /// A text file or a Word document was recognised as a transcript.
+    #[error("it is a transcript, so its title, times and speakers' names are left out")]
+    Transcript,
+    /// Quarto or R Markdown was read without running it.
+    #[error("code, formulas and citations are left out")]
+    Manuscript,
+    /// A presentation has speaker notes.
+    #[error("the speaker notes of {} are left out; the column \"notes\" has them", counted(*count, "slide", "slides"))]
+    SpeakerNotes {
+        /// The number of slides with notes.
+        count: usize,
+    },
+    /// Slides were read that the presentation hides.
+    #[error("{} counted too", counted(*count, "hidden slide is", "hidden slides are"))]
+    HiddenSlides {
+        /// Their number.
+        count: usize,
+    },
+}
+
+fn counted(count: usize, one: &str, several: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { several })
+}
