@@ -22,8 +22,16 @@ mod tests {
         let lists: Vec<_> = stop_lists().collect();
         assert!(lists.is_sorted() && lists.iter().all(|(_, words)| *words > 30), "{lists:?}");
         assert_eq!(stop_list("klingon"), None);
-        for (language, word) in [(" German", "und"), ("french", "qu"), ("polish", "że"), ("japanese", "です")]
-        {
+        for (language, word) in [
+            (" German", "und"),
+            ("french", "qu"),
+            ("polish", "że"),
+            ("japanese", "です"),
+            ("chinese", "的"),
+            ("korean", "그리고"),
+            ("arabic", "في"),
+            ("greek", "είναι"),
+        ] {
             let mut hidden = questions::Hidden::default();
             hidden.add(words::Mode::Words, stop_list(language).unwrap().as_bytes());
             assert!(hidden.hides(word.as_bytes()), "{language}");

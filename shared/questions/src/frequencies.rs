@@ -4,13 +4,13 @@
 
 use crate::corpus::{check_field, search};
 use crate::fields::group;
+use crate::list;
 use crate::report::{Block, row};
 use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, is_phrase, is_revealing};
 use base::limits;
 use measures::per_million;
 use search::{Query, Segment, Span, for_each_hit};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use tables::{Cell, Sheet};
@@ -50,12 +50,8 @@ fn single<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::
     Ok(vec![String::deserialize(deserializer)?])
 }
 
-/// Splits lists as people type them and spreadsheets save them, and drops repeated entries.
 fn split(lists: &[String]) -> Vec<&str> {
-    let mut seen = BTreeSet::new();
-    let words = lists.iter().flat_map(|list| list.split([',', ';', '\t', '\n', '\r', '，', '、', '،']));
-    let words = words.map(|word| word.trim_matches(|it: char| it.is_whitespace() || it == '"'));
-    words.filter(|word| !word.is_empty() && seen.insert(*word)).collect()
+    list::entries(lists.iter().map(String::as_str))
 }
 
 /// A table with a row for each word, and a column for each text or group.
@@ -106,10 +102,7 @@ impl Question for Frequencies {
 
     fn read_files<E>(&mut self, read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
         let list = self.list.take().as_deref().map(read).transpose()?.unwrap_or_default();
-        // Exports can begin with comments, or with Excel's declaration of the separator.
-        let lines =
-            list.split(['\r', '\n']).filter(|line| !line.starts_with("# ") && !line.starts_with("sep="));
-        self.words.extend(lines.map(String::from));
+        self.words.extend(list::lines(&list).map(String::from));
         Ok(())
     }
 

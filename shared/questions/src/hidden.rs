@@ -1,39 +1,96 @@
 //! Words that a table leaves out, such as stop words. They are hidden only from display: totals and measures include them.
 
+use crate::list;
+use search::Query;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use words::{Mode, WordOptions, for_each_token};
+use words::{Mode, NgramLength, WordOptions, as_counted, for_each_token};
+
+/// The stop words that reverse a statement, in the languages that have a list. English ones with `n't` are recognised by that.
+const NEGATIONS: &str = "no not nor never nothing none cannot nicht nichts kein keine keinen keinem keiner keines nie ne pas jamais rien \
+    aucun nada nunca ni non niente mai não nem niet geen niets nooit ikke ikkje ingen inte ej aldrig ei nem sem değil yok не нет ни ничего \
+    никогда ні nie nē níl nije nikad нема δεν μη μην όχι لا لم لن ليس नहीं ない なく ず 不 没 没有 안 못";
 
 /// A set of words to leave out of tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Hidden(BTreeSet<Vec<u8>>);
+pub struct Hidden {
+    /// Words, and phrases with single spaces.
+    entries: BTreeSet<Vec<u8>>,
+    /// The phrases as they were written.
+    phrases: Vec<String>,
+    patterns: Vec<Query>,
+}
 
 impl Hidden {
     /// Adds all words of a text, normalised by the mode. If that keeps capitals, `the` also hides `The` and `THE`.
     pub fn add(&mut self, mode: Mode, text: &[u8]) {
-        for_each_token(mode, text, |word, _| {
-            self.0.insert(with_one_apostrophe(word).into_owned());
-            if mode.has(WordOptions::CASE) {
-                let word = String::from_utf8_lossy(word);
-                let (first, rest) = word.split_at(word.ceil_char_boundary(1));
-                self.0.extend([first.to_uppercase() + rest, word.to_uppercase()].map(String::into_bytes));
+        for_each_token(mode, text, |word, _| self.insert(mode, word));
+    }
+
+    fn insert(&mut self, mode: Mode, entry: &[u8]) {
+        self.entries.insert(with_one_apostrophe(entry).into_owned());
+        if mode.has(WordOptions::CASE) {
+            let entry = String::from_utf8_lossy(entry);
+            let (first, rest) = entry.split_at(entry.ceil_char_boundary(1));
+            self.entries.extend([first.to_uppercase() + rest, entry.to_uppercase()].map(String::into_bytes));
+        }
+    }
+
+    /// Adds a user's list, which can have comments, phrases and wildcards. `New York` hides neither of its words.
+    pub fn add_list(&mut self, mode: Mode, text: &str) {
+        let words = |entry: &str| as_counted(mode, entry).split(|byte| *byte == b' ').count();
+        for line in list::lines(text) {
+            // In a list of lines, a comma can be part of a word: `1,000`.
+            let is_one = text.contains('\n') && words(line) == 1 && !line.contains(['*', '?']);
+            for entry in if is_one { vec![line] } else { list::entries(std::iter::once(line)) } {
+                // Published lists have `*` and `?` among their punctuation.
+                let is_pattern = entry.contains(['*', '?', '|']) && entry.contains(char::is_alphanumeric);
+                if let Some(pattern) = Query::new(mode, entry).ok().filter(|_| is_pattern) {
+                    self.patterns.push(pattern);
+                } else if (2..=usize::from(NgramLength::MAX)).contains(&words(entry)) {
+                    self.insert(mode, &as_counted(mode, entry));
+                    self.phrases.push(entry.to_owned());
+                } else {
+                    // No table has so long a phrase, so these are words that spaces separate.
+                    self.add(mode, entry.as_bytes());
+                }
             }
-        });
+        }
+    }
+
+    /// The entries of a user's list that have several words, and so hide no single word.
+    pub fn phrases(&self) -> &[String] {
+        &self.phrases
+    }
+
+    /// Shows the negations among the words that were added so far. They are often what sets complaints apart.
+    pub fn show_negations(&mut self, mode: Mode) {
+        let mut negations = Hidden::default();
+        NEGATIONS.split(' ').for_each(|word| negations.insert(mode, &as_counted(mode, word)));
+        self.entries
+            .retain(|word| !negations.entries.contains(word) && !word.to_ascii_lowercase().ends_with(b"n't"));
     }
 
     /// Whether nothing is hidden.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.entries.is_empty() && self.patterns.is_empty()
     }
 
-    /// A phrase is hidden if it begins or ends with such a word.
+    /// A phrase is hidden if it begins or ends with a hidden word or phrase.
     pub fn hides(&self, entry: &[u8]) -> bool {
         if self.is_empty() {
             return false;
         }
-        let mut words = entry.split(|byte| *byte == b' ');
-        let ends = [words.next(), words.next_back()];
-        ends.into_iter().flatten().any(|word| self.0.contains(&*with_one_apostrophe(word)))
+        let has = |part: &[u8]| self.entries.contains(&*with_one_apostrophe(part));
+        let mut spaces = (0..entry.len()).filter(|at| entry[*at] == b' ');
+        let is_listed = match self.phrases.is_empty() {
+            true => {
+                entry.split(|byte| *byte == b' ').next().is_some_and(has)
+                    || spaces.next_back().is_some_and(|at| has(&entry[at + 1..]))
+            }
+            false => has(entry) || spaces.any(|at| has(&entry[..at]) || has(&entry[at + 1..])),
+        };
+        is_listed || self.patterns.iter().any(|pattern| pattern.is_at_an_end_of(entry))
     }
 }
 
@@ -71,6 +128,33 @@ mod tests {
                 assert_eq!(hidden.hides(entry.as_bytes()), is_hidden, "{mode}: {entry}");
             }
         }
+    }
+
+    #[test]
+    fn an_own_list_has_comments_phrases_and_wildcards() {
+        let mut hidden = Hidden::default();
+        hidden.add_list(
+            Mode::Words,
+            "# sea words\nthe # and more\nNew York; ferr*\n*\n?\n1,000\na b c d e f\n",
+        );
+        for entry in ["the", "new york", "to new york", "ferry", "late ferries", "1,000", "c"] {
+            assert!(hidden.hides(entry.as_bytes()), "{entry}");
+        }
+        for entry in ["sea", "more", "new", "york", "new ferry times", "1", "x"] {
+            assert!(!hidden.hides(entry.as_bytes()), "{entry}");
+        }
+        assert_eq!(hidden.phrases(), ["New York"]);
+    }
+
+    #[test]
+    fn negations_can_stay_visible() {
+        let mut hidden = Hidden::default();
+        hidden.add(Mode::Words, "the not don’t nicht".as_bytes());
+        hidden.show_negations(Mode::Words);
+        assert_eq!(
+            ["the", "not", "don't", "nicht"].map(|it| hidden.hides(it.as_bytes())),
+            [true, false, false, false]
+        );
     }
 
     #[test]

@@ -14,6 +14,7 @@ pub mod fields;
 pub mod frequencies;
 mod hidden;
 pub mod keywords;
+mod list;
 pub mod report;
 #[cfg(test)]
 mod testing;
@@ -123,7 +124,12 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
 /// Explains why a pasted question has no hits, if the phrase is one.
 pub fn question_mark_hint(phrase: &str) -> Option<&'static str> {
     let is_question = phrase.trim_end().strip_suffix('?').is_some_and(|rest| !rest.ends_with('\\'));
-    is_question.then_some("? stands for one letter. If you meant a question mark, leave it out")
+    let is_expression =
+        [".*", ".+", ".?", "\\w", "\\b", "\\d", "[", "(?", "^"].iter().any(|sign| phrase.contains(sign));
+    let expression = "* stands for any letters, ? for one, and | separates alternatives. Regular expressions are not supported";
+    is_expression
+        .then_some(expression)
+        .or(is_question.then_some("? stands for one letter. If you meant a question mark, leave it out"))
 }
 
 /// The result of a question.

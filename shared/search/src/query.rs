@@ -10,7 +10,7 @@ use std::ops::Range;
 use words::{Mode, PLACEHOLDERS, for_each_token};
 
 /// A parsed query. It follows the rules of its mode: `Sea` finds `sea`, and `well-known` is a phrase of two words.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Query {
     mode: Mode,
     /// The alternatives, longest first.
@@ -67,6 +67,16 @@ impl Query {
     /// Finds every word, as `*` alone does.
     pub fn any_word(mode: Mode) -> Query {
         Query { mode, phrases: vec![vec![Pattern(vec![Part::AnyLetters])]], needles: None }
+    }
+
+    /// Whether a table's entry, with single spaces between its words, begins or ends with a hit.
+    pub fn is_at_an_end_of(&self, entry: &[u8]) -> bool {
+        let words: Vec<&[u8]> = entry.split(|byte| *byte == b' ').collect();
+        self.phrases.iter().filter(|phrase| phrase.len() <= words.len()).any(|phrase| {
+            let is_hit =
+                |words: &[&[u8]]| phrase.iter().zip(words).all(|(pattern, word)| pattern.matches(word));
+            is_hit(&words) || is_hit(&words[words.len() - phrase.len()..])
+        })
     }
 
     /// Returns the tokenization mode.

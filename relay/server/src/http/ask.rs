@@ -58,7 +58,7 @@ pub struct Hiding {
     #[param(example = "english")]
     #[serde(default)]
     stop_words: String,
-    /// Hide these words, and phrases that begin or end with one. Separate them by line ends, or else by commas
+    /// Hide these words or phrases, and phrases that begin or end with one. They may have wildcards. Separate them by commas or line ends
     #[param(example = "ship,boat")]
     #[serde(default)]
     without: String,
@@ -66,6 +66,10 @@ pub struct Hiding {
 
 impl Hiding {
     pub fn read(&self, mode: Mode) -> ApiResult<Hidden> {
+        self.read_with(mode, false)
+    }
+
+    fn read_with(&self, mode: Mode, keeps_negations: bool) -> ApiResult<Hidden> {
         let mut hidden = Hidden::default();
         for language in self.stop_words.split(',').filter(|language| !language.trim().is_empty()) {
             let list = stop_list(language).ok_or_else(|| {
@@ -74,8 +78,10 @@ impl Hiding {
             })?;
             hidden.add(mode, list.as_bytes());
         }
-        let separator = if self.without.contains('\n') { '\n' } else { ',' };
-        self.without.split(separator).for_each(|word| hidden.add(mode, word.as_bytes()));
+        if keeps_negations {
+            hidden.show_negations(mode);
+        }
+        hidden.add_list(mode, &self.without);
         Ok(hidden)
     }
 }
@@ -176,6 +182,9 @@ pub struct Sides {
     #[param(maximum = 100_000, default = top)]
     #[serde(default = "top")]
     top: u32,
+    /// Show negations such as `not` and `never`, although `stop_words` has them
+    #[serde(default)]
+    keep_negations: bool,
 }
 
 fn top() -> u32 {
@@ -206,7 +215,7 @@ pub async fn compare(
         let view_only = !access.may_count();
         let jobs = access.node.pair(&sides.a, &sides.b, sides.mode, !view_only).await?;
         jobs.iter().try_for_each(|(_, job)| access.check_table(job))?;
-        let hidden = hiding.read(jobs[0].1.options.mode)?;
+        let hidden = hiding.read_with(jobs[0].1.options.mode, sides.keep_negations)?;
         let options = Options { hidden, limit: sides.top as usize, cursor: None, view_only };
         let ask = move |cluster| {
             let [a, b] = jobs.map(|(name, job)| StoredCount::new(&cluster, job).map(|count| (name, count)));

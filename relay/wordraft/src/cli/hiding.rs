@@ -1,6 +1,7 @@
 //! The options `--stop-words` and `--without`, which hide words from tables.
 
 use super::failure::Failure;
+use super::output::printable;
 use super::reading::first_text;
 use api::url_part;
 use clap::builder::PossibleValuesParser;
@@ -15,7 +16,7 @@ pub struct Hiding {
     #[arg(long, value_name = "LANGUAGES", value_delimiter = ',', hide_possible_values = true, ignore_case = true,
           value_parser = PossibleValuesParser::new(stop_lists().map(|(language, _)| language)))]
     stop_words: Vec<String>,
-    /// Hide the words listed in this file. Counts and totals stay the same
+    /// Hide the words listed in this file, which may have wildcards, phrases and # comments. Counts and totals stay the same
     #[arg(long, value_name = "FILE")]
     without: Option<PathBuf>,
 }
@@ -28,7 +29,15 @@ impl Hiding {
         let mut hidden = Hidden::default();
         let lists = self.stop_words.iter().filter_map(|language| stop_list(language));
         lists.for_each(|list| hidden.add(mode, list.as_bytes()));
-        hidden.add(mode, &self.own_words()?);
+        hidden.add_list(mode, &String::from_utf8_lossy(&self.own_words()?));
+        if let [first, others @ ..] = hidden.phrases() {
+            let others =
+                if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
+            print_message!(
+                "wordraft: --without: \"{}\"{others} has several words, so it hides that phrase, but none of its words",
+                printable(first)
+            );
+        }
         Ok(hidden)
     }
 
@@ -43,13 +52,14 @@ impl Hiding {
         Ok(parameters.into_iter().filter(|(_, value)| !value.is_empty()).collect())
     }
 
-    /// Ends every line, so that the server does not split at commas.
+    /// Ends every line, so that the server keeps a comma within a word.
     fn own_words(&self) -> Result<Vec<u8>, Failure> {
         let Some(path) = &self.without else { return Ok(Vec::new()) };
         let text = first_text(path)?;
         // Lists of the Snowball project have comments after a `|`.
-        let lines =
-            text.split(|byte| *byte == b'\n').filter_map(|line| line.split(|byte| *byte == b'|').next());
+        let lines = text
+            .split(|byte| matches!(byte, b'\n' | b'\r'))
+            .filter_map(|line| line.split(|byte| *byte == b'|').next());
         Ok(lines.flat_map(|line| [line.trim_ascii(), b"\n"]).flatten().copied().collect())
     }
 }
