@@ -26,6 +26,8 @@ export interface Options {
   encoding?: string;
   /** Reads only this column of tables. */
   column?: string | number;
+  /** Reads only this sheet of workbooks. */
+  sheet?: string | number;
   /** With `column`: each row is a text, and its other cells are its fields. */
   rows?: boolean;
   /** Receives warnings about files that were left out, or may not have been read as intended. By default `console.warn`. */
@@ -154,6 +156,25 @@ export type Document = { id: string; name: string; kind: string | null; bytes: n
 
 /** Returns the text of a file. Several texts are joined by blank lines. */
 export function read(source: Source | Cluster, options?: Options): Promise<string>;
+
+/**
+ * Shows what is understood of files: a row for each column. `is_text` marks the one that most likely has the texts.
+ * The summary's `files` also have the kind, the sheets, the first `records`, and notes on what is left out.
+ */
+export function preview(
+  source: Source,
+  options?: Options & { records?: number },
+): Promise<
+  Table<{
+    name: string;
+    table: string;
+    column: string;
+    label: string;
+    filled: number;
+    is_text: boolean;
+    examples: string;
+  }>
+>;
 
 /** Returns a row for each text. */
 export function texts(

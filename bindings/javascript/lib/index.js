@@ -7,6 +7,7 @@ export {
   find,
   frequencies,
   ngrams,
+  preview,
   read,
   texts,
   variety,

@@ -23,6 +23,7 @@ export async function ask(name, sides, options = {}) {
 
 export const texts = (source, options) => ask("texts", [source], options);
 export const read = async (source, options) => (await texts(source, options)).map((row) => row.text).join("\n\n");
+export const preview = (source, options) => ask("preview", [source], options);
 export const count = (source, options) => ask("count", [source], options);
 export const ngrams = (source, length, options) =>
   ask("ngrams", [source], typeof length === "object" ? length : { ...options, length });

@@ -70,13 +70,14 @@ export async function withWasm(use) {
 }
 
 /** Calls `use` with the module's functions and the options as JSON, and returns its result as a table. */
-export async function table({ onWarning = console.warn, stopWords, without, column, ...options }, use) {
+export async function table({ onWarning = console.warn, stopWords, without, column, sheet, ...options }, use) {
   const list = (words) => (typeof words === "string" ? [words] : words && [...words]);
   const encoded = {
     ...options,
     stop_words: list(stopWords ?? options.stop_words),
     without: list(without),
     column: column?.toString(),
+    sheet: sheet?.toString(),
   };
   const { columns, rows, summary, warnings } = JSON.parse(await withWasm((wasm) => use(wasm, JSON.stringify(encoded))));
   for (const warning of warnings) onWarning(warning);

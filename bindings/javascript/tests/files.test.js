@@ -24,6 +24,16 @@ test("figures equal those of the command line", async () => {
   }
 });
 
+test("a preview names the column with the text", async () => {
+  const survey = new File(["rating,answer\n1,late again\n5,a calm crossing\n"], "survey.csv");
+  const columns = await wordraft.preview(survey, { records: 1 });
+  assert.deepEqual(picked(columns, ["column", "is_text"]), [
+    { column: "rating", is_text: false },
+    { column: "answer", is_text: true },
+  ]);
+  assert.deepEqual(columns.summary.files[0].texts[0].tables[0].rows, [["1", "late again"]]);
+});
+
 test("every kind of source gives the same words", async () => {
   const text = "Sea, señor, sea.";
   const bytes = new TextEncoder().encode(text);

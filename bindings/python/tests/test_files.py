@@ -4,6 +4,7 @@ import signal
 import threading
 
 import pandas
+import polars
 import pytest
 import wordraft
 from wordraft import Text
@@ -59,6 +60,14 @@ def test_rows_of_a_table_are_texts():
     survey = {"survey.csv": b"town,answer\nLeeds,more buses\nYork,more trees please\n"}
     towns = wordraft.dispersion(survey, "more", by="town", column="answer", rows=True)
     assert picked(towns, ["town", "total"]) == [{"town": "Leeds", "total": 2}, {"town": "York", "total": 3}]
+
+
+def test_parquet_is_read_as_a_table(tmp_path):
+    path = tmp_path / "survey.parquet"
+    polars.DataFrame({"rating": [1, 5], "answer": ["late again", "a calm crossing"]}).write_parquet(path)
+    assert [row["column"] for row in wordraft.preview(path) if row["is_text"]] == ["answer"]
+    ratings = wordraft.dispersion(path, "late", by="rating", column="answer", rows=True)
+    assert picked(ratings, ["rating", "total"]) == [{"rating": "1", "total": 2}, {"rating": "5", "total": 3}]
 
 
 def test_an_unreadable_file_is_a_warning_unless_it_is_the_only_one():

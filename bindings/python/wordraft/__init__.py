@@ -20,6 +20,8 @@ encoding
     The encoding of plain texts, if it is not detected correctly.
 column
     Reads only this column of tables. With ``rows=True``, each row is a text, and its other cells are its fields.
+sheet
+    Reads only this sheet of workbooks. `preview` shows the sheets and columns of a file.
 threads
     By default, one per core.
 """
@@ -27,7 +29,20 @@ threads
 from ._cluster import Cluster, Entry, Event, connect
 from ._lock import Lock
 from ._native import VERSION as __version__
-from ._questions import collocates, compare, count, dispersion, find, frequencies, ngrams, read, texts, variety, words
+from ._questions import (
+    collocates,
+    compare,
+    count,
+    dispersion,
+    find,
+    frequencies,
+    ngrams,
+    preview,
+    read,
+    texts,
+    variety,
+    words,
+)
 from ._results import Error, ReadWarning, Table
 from ._sources import Text
 
@@ -49,6 +64,7 @@ __all__ = [
     "find",
     "frequencies",
     "ngrams",
+    "preview",
     "read",
     "texts",
     "variety",

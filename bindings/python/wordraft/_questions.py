@@ -54,6 +54,17 @@ def texts(source: Source | Stored, **options: Unpack[Options]) -> Table:
     return _ask("texts", [source], options)
 
 
+def preview(source: Source, *, records: int | None = None, **options: Unpack[Options]) -> Table:
+    """Shows what is understood of files: a row for each column. `is_text` marks the one that most likely has the texts.
+
+    The summary's `files` also have the kind, the sheets, the first `records`, and notes on what is left out.
+
+    >>> [(row["column"], row["is_text"]) for row in preview({"a.csv": b"rating,answer\\n1,Too late\\n5,A calm sea"})]
+    [('rating', False), ('answer', True)]
+    """
+    return _ask("preview", [source], options, records=records)
+
+
 def count(
     source: Source | Stored,
     *,

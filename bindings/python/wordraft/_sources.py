@@ -33,6 +33,7 @@ class Options(TypedDict, total=False):
     fields: str
     encoding: str
     column: str | int
+    sheet: str | int
     rows: bool
     threads: int
 
@@ -79,6 +80,7 @@ def encode(options: Mapping[str, Any]) -> str:
     for name in ("stop_words", "without"):
         if (words := encoded.get(name)) is not None:
             encoded[name] = [words] if isinstance(words, str) else list(words)
-    if encoded.get("column") is not None:
-        encoded["column"] = str(encoded["column"])
+    for name in ("column", "sheet"):
+        if encoded.get(name) is not None:
+            encoded[name] = str(encoded[name])
     return json.dumps(encoded, default=operator.index)

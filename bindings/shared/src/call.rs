@@ -28,12 +28,13 @@ pub(crate) struct Options {
     pub without: Vec<String>,
     pub encoding: Option<String>,
     pub column: Option<String>,
+    pub sheet: Option<String>,
     pub rows: bool,
     pub fields: Option<String>,
     pub threads: Option<NonZeroUsize>,
 }
 
-const SHARED: [&str; 6] = ["mode", "encoding", "column", "rows", "fields", "threads"];
+const SHARED: [&str; 7] = ["mode", "encoding", "column", "sheet", "rows", "fields", "threads"];
 
 /// The options of `count` and `ngrams`.
 #[derive(Serialize, Deserialize)]
@@ -54,6 +55,12 @@ impl Count {
         questions::check_range("length", self.length, 2..=NgramLength::MAX).map_err(file_error)?;
         Ok(NgramLength::new(self.length).expect("it is in range"))
     }
+}
+
+/// The options of `preview`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Previewing {
+    pub records: Option<usize>,
 }
 
 /// For a function that has only the shared options.
@@ -151,7 +158,7 @@ impl Options {
             })?;
             hidden.add(self.mode, list.as_bytes());
         }
-        hidden.add(self.mode, self.without.join("\n").as_bytes());
+        hidden.add_list(self.mode, &(self.without.join("\n") + "\n"));
         Ok(hidden)
     }
 
@@ -173,7 +180,7 @@ impl Options {
 
     /// Strings are plain text, so they have no columns.
     pub fn check(&self, inputs: &[Input]) -> Result<(), Error> {
-        match inputs.iter().find(|input| self.column.is_some() && input.is_text()) {
+        match inputs.iter().find(|input| (self.column.is_some() || self.sheet.is_some()) && input.is_text()) {
             Some(input) => {
                 let message = format!("{} is a string, which has no columns", input.name());
                 Err(Error::invalid(message, "pass the table as a path or as bytes"))
@@ -184,8 +191,15 @@ impl Options {
 
     /// The first option that applies only to reading files.
     pub fn for_files(&self) -> Option<&'static str> {
-        let Options { encoding, column, rows, fields, threads, .. } = self;
-        let given = [encoding.is_some(), column.is_some(), *rows, fields.is_some(), threads.is_some()];
+        let Options { encoding, column, sheet, rows, fields, threads, .. } = self;
+        let given = [
+            encoding.is_some(),
+            column.is_some(),
+            sheet.is_some(),
+            *rows,
+            fields.is_some(),
+            threads.is_some(),
+        ];
         SHARED[1..].iter().zip(given).find_map(|(name, is_given)| is_given.then_some(*name))
     }
 }

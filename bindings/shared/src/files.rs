@@ -1,6 +1,6 @@
 //! Runs a call on files, in this process.
 
-use crate::call::{Count, NoOptions, WithQuestion, with_question};
+use crate::call::{Count, NoOptions, Previewing, WithQuestion, with_question};
 use crate::{Call, Counts, Error, Rows, Table, file_error};
 use api::code;
 use base::limits;
@@ -96,15 +96,25 @@ impl Call {
     fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
         self.options.check(&inputs)?;
         let cancelled = cancelled.clone();
-        Ok(Files::new(inputs, self.options.settings()?).with_progress(move |_| {
-            if cancelled.load(Ordering::Relaxed) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        }))
+        Ok(Files::new(inputs, self.options.settings()?).with_sheet(self.options.sheet.clone()).with_progress(
+            move |_| {
+                if cancelled.load(Ordering::Relaxed) {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            },
+        ))
     }
 
     fn on_one_side(&self, files: &Files) -> Result<Table, Error> {
         match self.function.as_str() {
             "count" => self.count(files),
             "ngrams" => self.ngrams(files),
+            "preview" => {
+                let records = self.own::<Previewing>()?.records.unwrap_or(texts::Preview::ROWS);
+                Ok(Table::of_previews(&files.preview(records).map_err(file_error)?))
+            }
             "texts" => {
                 self.own::<NoOptions>()?;
                 let text = |Text { name, fields, value, .. }| {

@@ -1,9 +1,10 @@
 //! Flattens answers into tables with one value per cell, as data frames and plotting libraries expect.
 
 use serde::{Serialize, Serializer};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use texts::Preview;
 use words::ByCount;
 
 /// The result of a call.
@@ -79,6 +80,22 @@ impl Table {
             _ => first_list(&mut summary),
         };
         Table { summary, ..table }
+    }
+
+    /// A row for each column of the files' tables. The summary has all the rest.
+    pub(crate) fn of_previews(previews: &[Preview]) -> Table {
+        let mut rows = Vec::new();
+        for text in previews.iter().flat_map(|preview| &preview.texts) {
+            for (table, number) in text.tables.iter().zip(0..) {
+                rows.extend(table.columns.iter().enumerate().map(|(at, column)| {
+                    let is_text = number == 0 && table.text_column == Some(at);
+                    let (name, label, examples) = (&column.name, &column.label, column.examples.join(" | "));
+                    list(json!([text.name, table.name, name, label, column.filled, is_text, examples]))
+                }));
+            }
+        }
+        let summary = Map::from_iter([("files".to_owned(), json!(previews))]);
+        Table { summary, ..Table::new("name table column label filled is_text examples", rows) }
     }
 
     /// Puts earlier warnings first.

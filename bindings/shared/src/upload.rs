@@ -80,6 +80,7 @@ impl<T: Transport> Room<'_, T> {
             false => vec![
                 ("encoding", options.encoding.clone()),
                 ("column", options.column.clone()),
+                ("sheet", options.sheet.clone()),
                 ("rows", options.rows.then(|| "true".to_owned())),
             ],
         };

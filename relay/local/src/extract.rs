@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use std::io::{self, Read};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, mpsc};
-use texts::{Evidence, Metadata, Options, ReadEvent, Refusal};
+use texts::{Evidence, Extraction, Metadata, Preview, ReadEvent, Refusal};
 
 /// Inputs up to this size get one thread each, in parallel.
 const SMALL_BYTES: u64 = 4 << 20;
@@ -60,6 +60,24 @@ impl Files {
         })
     }
 
+    /// Describes each file that can be read, with the first `rows` records of its tables.
+    pub fn preview(&self, rows: usize) -> Result<Vec<Preview>, Error> {
+        let (extraction, mut previews) = (self.extraction().unwrap_or_default(), Vec::new());
+        for input in &self.inputs {
+            match extraction.preview(input.name(), input.open()?, rows) {
+                Ok(preview) => previews.push(preview),
+                Err(Refusal::Io(error)) => return Err(Error::input(input.name(), &error)),
+                Err(why) => self.refused.lock().push(Refused::new(input.name(), &why)),
+            }
+        }
+        self.texts_read.store(previews.len(), Ordering::Relaxed);
+        Ok(previews)
+    }
+
+    fn extraction(&self) -> Option<Extraction> {
+        Some(Extraction::new(self.settings.reading.clone()?, self.sheet.clone()))
+    }
+
     /// Calls `make` with each text's pieces and the number of threads to use, then `end` on the result once the text has proved readable.
     pub(crate) fn for_each_text<M, T: Send>(
         &self,
@@ -67,8 +85,13 @@ impl Files {
         end: impl Fn(M) -> T + Sync,
     ) -> Result<Vec<Text<T>>, Error> {
         let per_input = for_each_input(&self.inputs, self.threads, |input, threads| {
-            let options = self.settings.reading.clone().filter(|_| !input.is_text());
-            extract(input, options, threads, |pieces, threads| make(input, pieces, threads), &end)
+            extract(
+                input,
+                self.extraction().filter(|_| !input.is_text()),
+                threads,
+                |pieces, threads| make(input, pieces, threads),
+                &end,
+            )
         })?;
         let (mut texts, mut refused) = (Vec::new(), Vec::new());
         for ((input, name), found) in self.inputs.iter().zip(document_names(&self.inputs)).zip(per_input) {
@@ -139,7 +162,7 @@ fn for_each_input<T: Send>(
 /// `options` is `None` to take the bytes as they are.
 fn extract<M, T>(
     input: &Input,
-    options: Option<Options>,
+    options: Option<Extraction>,
     threads: usize,
     make: impl Fn(&Pieces, usize) -> Result<M, Error>,
     end: impl Fn(M) -> T,
@@ -148,8 +171,7 @@ fn extract<M, T>(
         return Ok(InputResults::one(input, end(make(&Pieces::of(input)?, threads)?), Vec::new()));
     };
     // The fast path: all threads can read plain UTF-8 in parallel.
-    if options.encoding.is_none()
-        && options.column.is_none()
+    if options.is_default()
         && let Some((pieces, notes)) = Pieces::of_utf_8(input)?
     {
         let made = make(&pieces, threads);
@@ -197,17 +219,15 @@ fn extract<M, T>(
 }
 
 /// Starts a reader on its own thread, which stops when the receiver is dropped. Without threads, the file is read at once.
-fn events(input: &Input, options: Options) -> Result<mpsc::Receiver<ReadEvent>, Error> {
+fn events(input: &Input, options: Extraction) -> Result<mpsc::Receiver<ReadEvent>, Error> {
     let (name, file) = (input.name().to_owned(), input.open()?);
     if !HAS_THREADS {
         let (sender, events) = mpsc::channel();
-        texts::read_events(&name, file, options, &mut |event| sender.send(event).is_ok());
+        options.read_events(&name, file, &mut |event| sender.send(event).is_ok());
         return Ok(events);
     }
     let (sender, events) = mpsc::sync_channel(READ_AHEAD);
-    std::thread::spawn(move || {
-        texts::read_events(&name, file, options, &mut |event| sender.send(event).is_ok())
-    });
+    std::thread::spawn(move || options.read_events(&name, file, &mut |event| sender.send(event).is_ok()));
     Ok(events)
 }
 

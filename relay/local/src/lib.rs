@@ -58,6 +58,7 @@ impl Default for Settings {
 pub struct Files {
     inputs: Vec<Input>,
     settings: Settings,
+    sheet: Option<String>,
     threads: usize,
     progress: Box<dyn Fn(u64) -> ControlFlow<()> + Send + Sync>,
     notes: Mutex<Vec<Note>>,
@@ -74,6 +75,7 @@ impl Files {
         Files {
             inputs,
             settings,
+            sheet: None,
             threads: threads.filter(|_| HAS_THREADS).map_or(1, NonZeroUsize::get),
             progress: Box::new(|_| ControlFlow::Continue(())),
             notes: Mutex::default(),
@@ -98,6 +100,11 @@ impl Files {
     /// Calls `progress` with the size of each piece of text, on any thread. `Break` cancels the work.
     pub fn with_progress(self, progress: impl Fn(u64) -> ControlFlow<()> + Send + Sync + 'static) -> Files {
         Files { progress: Box::new(progress), ..self }
+    }
+
+    /// Reads only the sheet with this name or number of each workbook.
+    pub fn with_sheet(self, sheet: Option<String>) -> Files {
+        Files { sheet, ..self }
     }
 
     /// Removes and returns the warnings so far.

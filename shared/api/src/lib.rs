@@ -15,6 +15,7 @@ mod error;
 pub mod idempotency;
 mod jobs;
 mod keys;
+pub mod naming;
 mod safety;
 
 pub use documents::*;

@@ -53,6 +53,8 @@ pub struct Parameters {
     encoding: Option<String>,
     /// Read only this column of a table
     column: Option<String>,
+    /// Read only this sheet of a workbook, by name or number
+    sheet: Option<String>,
     /// `plain`: use the bytes unchanged, without detecting format or encoding
     #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
@@ -102,12 +104,13 @@ async fn counted(
     key: IdempotencyKey,
     text: impl Stream<Item = ApiResult<Bytes>>,
 ) -> ApiResult<CountedFile> {
-    let Parameters { mode, top, verify, sequence, name, encoding, column, r#as: taken_as } = parameters;
+    let Parameters { mode, top, verify, sequence, name, encoding, column, sheet, r#as: taken_as } =
+        parameters;
     let (job_options, kind) = super::jobs::check_options(Options { mode, top, verify, sequence })?;
     let name = named(name)?;
     let retention = Retention::Transient;
     let id = |number| key.document("count", number);
-    let (documents, refused) = match read_options(encoding.as_deref(), column, taken_as.as_deref())? {
+    let (documents, refused) = match read_options(encoding.as_deref(), column, sheet, taken_as.as_deref())? {
         Some(options) => {
             let taken = node.store_file(name, options, retention, id, text).await?;
             (taken.texts.iter().map(|text| text.document.id).collect(), view::refused_files(&taken))

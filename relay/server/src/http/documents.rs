@@ -13,7 +13,7 @@ use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
 };
 use crate::driver::NodeHandle;
-use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Options, TextColumn, Unreadable};
+use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Extraction, Options, TextColumn, Unreadable};
 use crate::long_work;
 use crate::service::Stored;
 use api::code;
@@ -45,6 +45,8 @@ pub struct AddParameters {
     encoding: Option<String>,
     /// Read only this column of a table
     column: Option<String>,
+    /// Read only this sheet of a workbook, by name or number
+    sheet: Option<String>,
     /// Store each row of a table as a separate text, with the other columns as its fields
     #[param(default = false)]
     #[serde(default)]
@@ -171,7 +173,7 @@ enum Intake {
     /// The bytes are stored unchanged.
     Plain,
     /// Each text in it is a document.
-    Texts(Options),
+    Texts(Extraction),
     /// All texts in it are one document.
     OneText,
 }
@@ -185,12 +187,12 @@ impl Adding {
 
 impl AddParameters {
     pub fn check(self) -> ApiResult<Adding> {
-        let AddParameters { name, keep, encoding, column, rows, r#as: taken_as } = self;
+        let AddParameters { name, keep, encoding, column, sheet, rows, r#as: taken_as } = self;
         let name = named(name)?;
         let retention = if keep { Retention::Keep } else { Retention::Transient };
-        let mut options = read_options(encoding.as_deref(), column, taken_as.as_deref())?;
+        let mut options = read_options(encoding.as_deref(), column, sheet, taken_as.as_deref())?;
         if rows {
-            let column = options.as_mut().and_then(|options| options.column.as_mut()).ok_or_else(|| {
+            let column = options.as_mut().and_then(|it| it.options.column.as_mut()).ok_or_else(|| {
                 ApiError::bad_request("rows=true requires the column that contains the text")
                     .hint("add column=NAME")
             })?;
@@ -332,17 +334,18 @@ pub enum TakenAs {
     Plain,
 }
 
-/// Parses the parameters `encoding`, `column` and `as`. `None`: store the bytes unchanged.
+/// Parses the parameters `encoding`, `column`, `sheet` and `as`. `None`: store the bytes unchanged.
 pub fn read_options(
     encoding: Option<&str>,
     column: Option<String>,
+    sheet: Option<String>,
     taken_as: Option<&str>,
-) -> ApiResult<Option<Options>> {
+) -> ApiResult<Option<Extraction>> {
     match taken_as {
         None => {}
-        Some("plain") if encoding.is_none() && column.is_none() => return Ok(None),
+        Some("plain") if encoding.is_none() && column.is_none() && sheet.is_none() => return Ok(None),
         Some("plain") => {
-            let error = ApiError::bad_request("as=plain cannot be combined with encoding or column");
+            let error = ApiError::bad_request("as=plain cannot be combined with encoding, column or sheet");
             return Err(error.hint("leave out one of them"));
         }
         Some(other) => {
@@ -356,7 +359,7 @@ pub fn read_options(
         })
     };
     let column = column.map(|name| TextColumn { name, by_row: false });
-    Ok(Some(Options { encoding: encoding.map(named).transpose()?, column }))
+    Ok(Some(Extraction::new(Options { encoding: encoding.map(named).transpose()?, column }, sheet)))
 }
 
 impl From<Unreadable> for ApiError {

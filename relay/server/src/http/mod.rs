@@ -31,6 +31,7 @@ mod metrics;
 pub mod origin;
 mod packed;
 pub(crate) mod page;
+mod preview;
 mod query;
 mod redirect;
 mod relays;
@@ -110,6 +111,7 @@ fn described(state: &AppState) -> Described {
         .of_server(routes!(docs::description))
         .of_server(routes!(docs::show))
         .of_room(Contribute, routes!(count::count))
+        .of_room(Contribute, routes!(preview::preview))
         .of_room_with_lists(View, routes!(documents::list))
         .of_room(Contribute, routes!(documents::add))
         .of_room_with_lists(Contribute, routes!(documents::describe))

@@ -54,7 +54,7 @@ impl Reader {
             *self.deadline.lock() = processor_time() + limits::READER_TIME_BASE;
             let mut input = Input { reader: self, piece: Bytes::new(), has_ended: false };
             let send = |event| self.send(&FromReader::Event(event)).is_ok();
-            events::read(&file.name, &mut input, file.options(), send);
+            events::read(&file.name, &mut input, file.task(), send);
             *self.deadline.lock() = Duration::MAX;
             // The rest of this file would be taken for the next one, and a large heap does not shrink.
             let is_reusable = input.has_ended && !self.is_large.load(Ordering::Relaxed);

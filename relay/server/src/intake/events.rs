@@ -1,10 +1,24 @@
 //! What a server needs of a file, in a form that can leave the process that has read it.
 
-use super::{Kind, Options, ReadEvent, Refusal, origin};
+use super::{Extraction, Kind, Preview, ReadEvent, Refusal, origin};
 use bytes::Bytes;
 use node::state_machine::Origin;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
+
+/// What to do with a file.
+#[derive(Default)]
+pub struct Task {
+    pub extraction: Extraction,
+    /// Describe it with this many rows, instead of extracting its texts.
+    pub preview: Option<usize>,
+}
+
+impl Task {
+    pub fn is_default(&self) -> bool {
+        self.extraction.is_default() && self.preview.is_none()
+    }
+}
 
 /// Like [`ReadEvent`]: each text has a `Begin`, any number of `Text`s and an `End`, unless it is `Refused`.
 #[derive(Debug, Serialize, Deserialize)]
@@ -21,6 +35,8 @@ pub enum Event {
     },
     /// The file itself is unreadable. This is the last event.
     Failed(Unreadable),
+    /// The only event of a preview that succeeds.
+    Preview(Preview),
 }
 
 /// What is known about a text besides its content.
@@ -64,9 +80,17 @@ impl From<Refusal> for Unreadable {
 }
 
 /// Reads a file, and passes its events to `receive` until that returns `false`.
-pub(super) fn read(name: &str, file: impl Read, options: Options, mut receive: impl FnMut(Event) -> bool) {
+pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
+    if let Some(rows) = task.preview {
+        receive(
+            task.extraction
+                .preview(name, file, rows)
+                .map_or_else(|why| Event::Failed(why.into()), Event::Preview),
+        );
+        return;
+    }
     let mut current = Kind::Plain;
-    texts::read_events(name, file, options, &mut |event| {
+    task.extraction.read_events(name, file, &mut |event| {
         receive(match event {
             ReadEvent::Begin { name, kind } => {
                 current = kind;

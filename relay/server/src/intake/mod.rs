@@ -16,10 +16,10 @@ use node::state_machine::Origin;
 use std::io::{self, Read};
 use tokio::sync::mpsc;
 
-pub use events::{Cause, Event, Extracted, Unreadable};
+pub use events::{Cause, Event, Extracted, Task, Unreadable};
 pub use texts::{
-    About, By, Encoding, Evidence, HEAD_BYTES, Kind, Metadata, Note, Options, ReadEvent, Refusal, TextColumn,
-    WINDOW_BYTES, is_plain, notes_on, read_first, rows,
+    About, By, Encoding, Evidence, Extraction, HEAD_BYTES, Kind, Metadata, Note, Options, Preview, ReadEvent,
+    Refusal, TextColumn, WINDOW_BYTES, is_plain, notes_on, read_first, rows,
 };
 
 /// The hint for an unknown encoding name.
@@ -38,11 +38,7 @@ pub fn use_child_processes() {
 }
 
 /// Starts reading the file that arrives in `pieces`. Reading stops when the receiver is dropped.
-pub(crate) fn extract(
-    name: String,
-    mut pieces: mpsc::Receiver<Bytes>,
-    options: Options,
-) -> mpsc::Receiver<Event> {
+pub(crate) fn extract(name: String, mut pieces: mpsc::Receiver<Bytes>, task: Task) -> mpsc::Receiver<Event> {
     let (sender, events) = mpsc::channel(READ_AHEAD);
     tokio::spawn(async move {
         let mut head = Vec::new();
@@ -54,11 +50,11 @@ pub(crate) fn extract(
         let source = Source { piece: head.into(), pieces };
         // Plain text meets no parser, and would be slowed down by the pipes.
         #[cfg(target_os = "linux")]
-        if parent::is_enabled() && !source.is_plain(&name) {
-            return parent::read(name, source, options, sender).await;
+        if parent::is_enabled() && !(task.is_default() && source.is_plain(&name)) {
+            return parent::read(name, source, task, sender).await;
         }
         std::thread::spawn(move || {
-            events::read(&name, source, options, |event| sender.blocking_send(event).is_ok())
+            events::read(&name, source, task, |event| sender.blocking_send(event).is_ok())
         });
     });
     events

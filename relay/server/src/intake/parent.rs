@@ -1,7 +1,7 @@
 //! Has a file read by a child process, and turns that process's death into a refusal of the file.
 
 use super::protocol::{self, File, FromReader, OUT_OF_MEMORY, OUT_OF_TIME, ToReader};
-use super::{Cause, Event, Options, Refusal, Source, Unreadable};
+use super::{Cause, Event, Refusal, Source, Task, Unreadable};
 use base::limits;
 use parking_lot::Mutex;
 use rustix::process::Signal;
@@ -43,9 +43,9 @@ struct Reader {
     output: BufReader<ChildStdout>,
 }
 
-pub async fn read(name: String, source: Source, options: Options, events: mpsc::Sender<Event>) {
+pub async fn read(name: String, source: Source, task: Task, events: mpsc::Sender<Event>) {
     let outcome = tokio::select! {
-        outcome = supervise(File::new(name, options), source, &events) => outcome,
+        outcome = supervise(File::new(name, task), source, &events) => outcome,
         // The client has left.
         () = events.closed() => return,
     };

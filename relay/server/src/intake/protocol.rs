@@ -1,6 +1,6 @@
 //! The messages between a server and its reader process. Both run the same program, so the format is free to change.
 
-use super::{Encoding, Event, Options, TextColumn};
+use super::{Encoding, Event, Extraction, Options, Task, TextColumn};
 use base::codec;
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -38,25 +38,35 @@ pub enum FromReader {
     },
 }
 
-/// A file's name, with its [`Options`].
+/// A file's name, with its [`Task`].
 #[derive(Serialize, Deserialize)]
 pub struct File {
     pub name: String,
     encoding: Option<String>,
     column: Option<(String, bool)>,
+    sheet: Option<String>,
+    preview: Option<usize>,
 }
 
 impl File {
-    pub fn new(name: String, Options { encoding, column }: Options) -> File {
+    pub fn new(name: String, Task { extraction, preview }: Task) -> File {
+        let Extraction { options: Options { encoding, column }, sheet, .. } = extraction;
         let encoding = encoding.map(|encoding| encoding.name().to_owned());
-        File { name, encoding, column: column.map(|TextColumn { name, by_row }| (name, by_row)) }
+        File {
+            name,
+            encoding,
+            column: column.map(|TextColumn { name, by_row }| (name, by_row)),
+            sheet,
+            preview,
+        }
     }
 
-    pub fn options(&self) -> Options {
-        Options {
+    pub fn task(&self) -> Task {
+        let options = Options {
             encoding: self.encoding.as_ref().and_then(|name| Encoding::for_label(name.as_bytes())),
             column: self.column.clone().map(|(name, by_row)| TextColumn { name, by_row }),
-        }
+        };
+        Task { extraction: Extraction::new(options, self.sheet.clone()), preview: self.preview }
     }
 }
 

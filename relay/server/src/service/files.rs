@@ -4,7 +4,7 @@ use super::chosen::AllFields;
 use super::names::some_of;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Event, Extracted, Options, Refusal, Unreadable};
+use crate::intake::{self, Event, Extracted, Extraction, Preview, Refusal, Task, Unreadable};
 use crate::long_work;
 use base::ids::DocumentId;
 use base::limits;
@@ -91,14 +91,14 @@ impl NodeHandle {
     pub async fn store_file<E: From<RequestError> + From<Unreadable>>(
         &self,
         name: String,
-        options: Options,
+        extraction: Extraction,
         retention: Retention,
         id: impl Fn(usize) -> Option<DocumentId> + Sync,
         file: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let events = intake::extract(name, source, options);
+        let events = intake::extract(name, source, Task { extraction, preview: None });
         let (flight, taken) = (FuturesOrdered::new(), StoredFile::default());
         let mut storing = Storing { node: self, retention, id: &id, events, flight, taken };
         let mut stored = tokio::select! {
@@ -136,6 +136,27 @@ impl NodeHandle {
         }
         stored.map(|()| taken)
     }
+
+    /// Describes a file, and stores nothing.
+    pub async fn preview_file<E: From<RequestError> + From<Unreadable>>(
+        &self,
+        name: String,
+        extraction: Extraction,
+        rows: usize,
+        file: impl Stream<Item = Result<Bytes, E>>,
+    ) -> Result<Preview, E> {
+        let _reader = self.take_reader()?;
+        let (pieces, source) = mpsc::channel(PIECES_WAITING);
+        let mut events = intake::extract(name, source, Task { extraction, preview: Some(rows) });
+        tokio::select! {
+            event = events.recv() => match event {
+                Some(Event::Preview(preview)) => Ok(preview),
+                Some(Event::Failed(why)) => Err(why.into()),
+                _ => Err(unexpected_reply().into()),
+            },
+            Err(broken) = feed(file, pieces) => Err(broken),
+        }
+    }
 }
 
 /// Feeds the file to the reader, which may stop early without an error.
@@ -172,7 +193,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 Event::Begin { name } => self.take::<E>(document_name(name)).await?,
                 Event::Refused { name, why } => self.taken.refused.push((name, why)),
                 Event::Failed(why) => return Err(why.into()),
-                Event::Text(_) | Event::End(_) => return Err(unexpected_reply().into()),
+                Event::Text(_) | Event::End(_) | Event::Preview(_) => return Err(unexpected_reply().into()),
             }
         }
         Ok(self.drain().await?)
@@ -216,7 +237,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                     return Ok(());
                 }
                 Some(Event::Failed(why)) => return Err(why.into()),
-                Some(Event::Begin { .. }) | None => return Err(unexpected_reply().into()),
+                Some(Event::Begin { .. } | Event::Preview(_)) | None => return Err(unexpected_reply().into()),
             }
         }
         self.drain().await?;
@@ -230,7 +251,9 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 }
                 Some(Event::Refused { name, why }) => Some(Err(End::Refused(name, why))),
                 Some(Event::Failed(why)) => Some(Err(End::Failed(why))),
-                Some(Event::Begin { .. }) | None => Some(Err(End::Request(unexpected_reply()))),
+                Some(Event::Begin { .. } | Event::Preview(_)) | None => {
+                    Some(Err(End::Request(unexpected_reply())))
+                }
             })
         });
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);

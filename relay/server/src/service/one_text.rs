@@ -2,7 +2,7 @@
 
 use super::files::{PIECES_WAITING, document_name, feed};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Cause, Event, Options, Unreadable};
+use crate::intake::{self, Cause, Event, Task, Unreadable};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
@@ -23,7 +23,7 @@ impl NodeHandle {
     ) -> Result<Document, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let mut events = intake::extract(name.clone(), source, Options::default());
+        let mut events = intake::extract(name.clone(), source, Task::default());
         let store = async {
             let first = events.recv().await;
             let (name, first) = match first {
@@ -51,7 +51,7 @@ fn joined<E: From<Unreadable>>(events: impl Stream<Item = Event>) -> impl Stream
             Event::Begin { .. } => Some(Ok(BETWEEN)),
             Event::Text(piece) => Some(Ok(piece)),
             // Files without text have no words.
-            Event::End(_) | Event::Refused { .. } => None,
+            Event::End(_) | Event::Refused { .. } | Event::Preview(_) => None,
             Event::Failed(why) => Some(Err(why.into())),
         };
         std::future::ready(piece)

@@ -8,7 +8,7 @@ use super::name_fields;
 use super::reading::Reading;
 use super::{fields, input, upload};
 use api::{DescribedText, Options, RefusedFile, Submission};
-use local::{Files, Input, NamePattern, Settings};
+use local::{Files, Input, NamePattern};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use words::Mode;
@@ -50,8 +50,8 @@ impl CorpusArguments {
         &self,
         ask: impl FnOnce(&Files) -> Result<T, local::Error>,
     ) -> Result<(T, Vec<RefusedFile>), Failure> {
-        let settings =
-            Settings { fields: self.fields.clone(), ..self.reading.settings(self.mode, self.threads) };
+        let mut settings = self.reading.settings(self.mode, self.threads);
+        settings.0.fields.clone_from(&self.fields);
         tokio::task::block_in_place(|| input::read("searching", self.inputs()?, settings, ask))
     }
 

@@ -42,7 +42,7 @@ pub struct CountOptions {
     #[arg(required_unless_present = "documents", value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Count stored texts instead: ids, names, or conditions such as 'author=Jane Austen & year<1815'
-    #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "encoding", "column", "taken_as"])]
+    #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "encoding", "column", "sheet", "rows", "taken_as"])]
     pub documents: Option<String>,
     /// Word rules. Options follow `words`, separated by commas
     #[arg(long, default_value_t, value_parser = ModeParser)]

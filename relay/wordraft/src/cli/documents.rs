@@ -46,9 +46,6 @@ enum Command {
         by_folder: bool,
         #[command(flatten)]
         reading: Reading,
-        /// Store each row of a table as a text, with the other columns as fields. A column called name, title or id names the text
-        #[arg(long, requires = "column")]
-        rows: bool,
     },
     /// Set fields of stored texts, such as author or year
     Describe {
@@ -57,7 +54,7 @@ enum Command {
         which: Option<String>,
         #[command(flatten)]
         fields: Fields,
-        /// Read the fields from a table (CSV, Excel): one row per text, with its name in the column "text"
+        /// Read the fields from a table (CSV, Excel): one row per text, with its name in one of the columns
         #[arg(long, value_name = "FILE", conflicts_with_all = ["which", "fields", "group", "pattern"])]
         table: Option<PathBuf>,
     },
@@ -85,8 +82,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Ls { which } => list(&client, which.as_deref(), output).await,
-        Command::Add { files, name, fields, by_folder, mut reading, rows } => {
-            reading.by_row = rows;
+        Command::Add { files, name, fields, by_folder, reading } => {
             add(&client, files, name, (&fields, by_folder), &reading, output).await
         }
         Command::Describe { table: Some(table), .. } => fields::take_table(&client, &table, output).await,
@@ -99,7 +95,11 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 }
 
 /// `copies` is the API's parameter: whether to include duplicates of a text.
-async fn chosen(client: &Client, which: &str, copies: Option<bool>) -> Result<Vec<DocumentView>, Failure> {
+pub async fn chosen(
+    client: &Client,
+    which: &str,
+    copies: Option<bool>,
+) -> Result<Vec<DocumentView>, Failure> {
     let copies = copies.map(|copies| ("copies", copies));
     let request = Request::get("documents").query(copies.as_slice());
     let request = if which.is_empty() { request } else { request.query(&[("documents", which)]) };

@@ -17,6 +17,7 @@ pub const FIRST_STEPS: [Example; 4] = [
 const OTHERS: &[Example] = &[
     ("Count on the cluster, and hide common words", "wordraft count --top 20 --stop-words english texts"),
     ("Save the word list for Excel", "wordraft count --local --output words.xlsx texts"),
+    ("See the columns and first records of a table", "wordraft preview words.xlsx"),
     ("Count pairs of words", "wordraft ngrams --length 2 --local texts"),
     ("List the stored words that begin with sea", "wordraft words --prefix sea --order word"),
     ("Follow three words through the years", "wordraft frequencies sail steam herring --by year"),

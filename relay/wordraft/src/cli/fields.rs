@@ -2,22 +2,26 @@
 
 use super::client::Client;
 use super::failure::Failure;
-use super::name_fields;
 use super::output::Output;
-use super::reading::first_text;
+use super::reading::remark_on;
+use super::{documents, name_fields};
 use api::client::{Method, Request};
-use api::{Described, DescribedText, Description};
+use api::copies::are_alike;
+use api::naming::NameIndex;
+use api::{Described, DescribedText, Description, DocumentView};
+use base::ids::DocumentId;
 use local::{Input, NamePattern};
 use node::state_machine::{TextFields, check_fields};
 use serde_json::json;
-use server::intake;
 use std::path::Path;
+use texts::{Extraction, Table};
+use unicode_normalization::UnicodeNormalization as _;
 
 /// The field that names the group of a text.
 pub const GROUP: &str = "group";
 
-/// Accepted headers of the column that identifies the text.
-const NAMES: [&str; 5] = ["text", "name", "file", "document", "id"];
+/// The usual headers of the column that identifies the text, in order of preference.
+const NAMES: [&str; 6] = ["text", "name", "file", "filename", "document", "id"];
 
 /// Said of each text
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -80,7 +84,11 @@ pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Desc
 
 /// Sets fields from a table with one row per text and one column per field.
 pub async fn take_table(client: &Client, path: &Path, output: &mut Output) -> Result<(), Failure> {
-    let texts = read_table(path)?;
+    let tables = read_tables(path)?;
+    let texts = texts_of(&tables, &documents::chosen(client, "", None).await?).ok_or_else(|| {
+        Failure::usage(format!("{} has no column with the names of texts", path.display()))
+            .hint("add a first row such as: text, author, year")
+    })?;
     let Described { described } = describe(client, texts).await?;
     match output.is_json() {
         true => output.json(&json!({ "described": described })),
@@ -92,57 +100,67 @@ pub fn summary(texts: usize) -> String {
     format!("fields set for {}", super::size::counted(texts as u64, "text"))
 }
 
-fn read_table(path: &Path) -> Result<Vec<DescribedText>, Failure> {
+fn read_tables(path: &Path) -> Result<Vec<Table>, Failure> {
     let name = path.display().to_string();
-    // The first sheet or file is the table.
-    let text = first_text(path)?;
-    let rows = intake::rows(&String::from_utf8_lossy(&text))
-        .map_err(|why| Failure::usage(format!("{name} cannot be read: {why}")).hint(why.hint()))?;
-    texts_of(rows).ok_or_else(|| {
-        Failure::usage(format!("{name} has no column with the names of texts"))
-            .hint("add a first row such as: text, author, year")
-    })
-}
-
-fn texts_of(rows: Vec<Vec<String>>) -> Option<Vec<DescribedText>> {
-    let mut rows = rows.into_iter();
-    let header = rows.next()?;
-    let is_called = |name: &str| header.iter().position(|cell| cell.to_lowercase() == *name);
-    let at = NAMES.iter().find_map(|name| is_called(name))?;
-    let text = |row: Vec<String>| {
-        let text = row.get(at).filter(|text| !text.is_empty())?.clone();
-        let cells = header.iter().zip(row).enumerate();
-        let fields = cells.filter(|(column, (name, _))| *column != at && !name.is_empty());
-        Some(DescribedText { text, fields: fields.map(|(_, (name, value))| (name.clone(), value)).collect() })
+    let file = std::fs::read(path).map_err(|error| Failure::input(&name, &error))?;
+    let read = |name: &str| {
+        Extraction::default()
+            .preview(name, &file[..], usize::MAX)
+            .map(|preview| preview.texts.into_iter().next())
     };
-    Some(rows.filter_map(text).collect())
+    let mut text = read(&name);
+    // Whatever its name, a plain text is meant as a table here.
+    if matches!(&text, Ok(Some(text)) if text.tables.is_empty() && text.kind == texts::Kind::Plain.as_str()) {
+        text = read(&format!("{name}.csv"));
+    }
+    let text =
+        text.map_err(|why| Failure::usage(format!("{name} cannot be read: {why}")).hint(why.hint()))?;
+    let (tables, notes) = text.map(|text| (text.tables, text.notes)).unwrap_or_default();
+    remark_on(&name, None, &notes);
+    Ok(tables)
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn table(text: &str) -> Option<String> {
-        let texts = texts_of(intake::rows(text).expect("a table"))?;
-        Some(texts.iter().map(|DescribedText { text, fields }| format!("{text}{fields:?}")).collect())
-    }
-
-    #[test]
-    fn a_table_says_something_about_each_text() {
-        let expected =
-            r#"emma.txt{"author": "Jane Austen", "year": "1815"}dubliners.txt{"author": "", "year": "1914"}"#;
-        for spelling in [
-            "text,author,year\nemma.txt,Jane Austen,1815\ndubliners.txt,,1914\n",
-            "year;Name;author\r\n1815;emma.txt;Jane Austen\r\n\r\n1914;dubliners.txt\r\n",
-            "file\tauthor\tyear\t\nemma.txt\tJane Austen\t1815\t\n\t\t\ndubliners.txt\t\t1914\t\n",
-        ] {
-            let expected = if spelling.starts_with("year") {
-                expected.replace(r#""author": "", "#, "")
-            } else {
-                expected.to_owned()
-            };
-            assert_eq!(table(spelling), Some(expected), "{spelling}");
+/// Takes the column that names the most `stored` texts, on any sheet. A usual header counts more than any number of names.
+fn texts_of(tables: &[Table], stored: &[DocumentView]) -> Option<Vec<DescribedText>> {
+    let index = NameIndex::new(stored.iter().map(|text| text.name.as_str()), |name| name.nfc().collect());
+    let columns = tables.iter().flat_map(|table| (0..table.columns.len()).map(move |at| (table, at)));
+    let scored = columns.map(|(table, at)| {
+        let header = NAMES.iter().rev().position(|name| table.columns[at].name.eq_ignore_ascii_case(name));
+        let has_ids = table.rows.iter().any(|row| row[at].parse::<DocumentId>().is_ok());
+        let matches = index.matches(&table.rows, at) + usize::from(has_ids);
+        ((matches > 0, header, matches), table, at)
+    });
+    let (_, table, at) = scored
+        .filter(|((has_names, header, _), ..)| *has_names || header.is_some())
+        .rev()
+        .max_by_key(|(score, ..)| *score)?;
+    // A second header row names no text, and has no number.
+    let is_header = |row: &&Vec<String>| {
+        !row.iter().any(|cell| cell.contains(char::is_numeric)) && index.find(&row[at]).is_empty()
+    };
+    let has_second_header = table.rows.len() > 1
+        && table.rows.first().iter().all(is_header)
+        && !table.rows.get(1).iter().all(is_header);
+    let text = |row: &Vec<String>| {
+        let is_exact =
+            |cell: &str| index.find(cell).iter().all(|found| are_alike(&stored[*found].name, cell));
+        let text = if is_exact(&row[at]) { &row[at] } else { &stored[index.find(&row[at])[0]].name };
+        let cells = table.columns.iter().zip(row).enumerate();
+        // A column without a header is named by its number.
+        let fields =
+            cells.filter(|(number, (column, _))| *number != at && column.name != (number + 1).to_string());
+        DescribedText {
+            text: text.clone(),
+            fields: fields.map(|(_, (column, value))| (column.name.clone(), value.clone())).collect(),
         }
-        assert_eq!(table("author,year\nJane Austen,1815\n"), None);
-    }
+    };
+    Some(
+        table
+            .rows
+            .iter()
+            .skip(has_second_header.into())
+            .filter(|row| !row[at].is_empty())
+            .map(text)
+            .collect(),
+    )
 }

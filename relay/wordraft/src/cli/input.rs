@@ -37,12 +37,12 @@ pub fn all_or_suggest(paths: Vec<PathBuf>, option: &str) -> Result<Vec<Input>, F
 pub fn read<T>(
     activity: &'static str,
     inputs: Vec<Input>,
-    settings: Settings,
+    (settings, sheet): (Settings, Option<String>),
     work: impl FnOnce(&Files) -> Result<T, local::Error>,
 ) -> Result<(T, Vec<RefusedFile>), Failure> {
     let bar = progress::bytes(activity, inputs.iter().map(Input::size).sum());
     let shown = bar.clone();
-    let files = Files::new(inputs, settings).with_progress(move |bytes| {
+    let files = Files::new(inputs, settings).with_sheet(sheet).with_progress(move |bytes| {
         shown.inc(bytes);
         ControlFlow::Continue(())
     });

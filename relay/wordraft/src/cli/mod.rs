@@ -35,6 +35,7 @@ mod ngrams;
 mod node;
 mod other_cluster;
 mod output;
+mod preview;
 mod progress;
 mod reading;
 mod recover;
@@ -95,6 +96,7 @@ enum Command {
     Compare(compare::Arguments),
     #[command(flatten)]
     Question(ask::Arguments),
+    Preview(preview::Arguments),
     Documents(documents::Arguments),
     Jobs(jobs::Arguments),
     Kv(kv::Arguments),
@@ -184,6 +186,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Question(arguments) => arguments.needs_relay(),
         Command::Relay(_)
         | Command::Restore(_)
+        | Command::Preview(_)
         | Command::Sample(_)
         | Command::Replay(_)
         | Command::Completions(_)
@@ -212,6 +215,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Backup(arguments) => backup::backup(global, arguments, output).await,
         Command::Restore(arguments) => backup::restore(arguments, output),
         Command::Recover(arguments) => recover::run(global, arguments, output).await,
+        Command::Preview(arguments) => tokio::task::block_in_place(|| preview::run(arguments, output)),
         Command::Sample(arguments) => sample::run(arguments, output),
         Command::Replay(arguments) => replay::run(arguments, output),
         Command::Completions(arguments) => man::completions(arguments, output),

@@ -15,15 +15,18 @@ pub struct Reading {
     /// Encoding of plain texts, such as windows-1251, if it is not detected correctly
     #[arg(long, value_name = "NAME", value_parser = encoding, conflicts_with = "taken_as")]
     encoding: Option<&'static Encoding>,
-    /// Read only this column, by name or number, of tables (CSV, spreadsheets, JSON) and annotated corpora; "speech" for plays in TEI
+    /// Read only this column, by name or number, of tables, chats, transcripts and annotated corpora. `wordraft preview` lists a file's columns
     #[arg(long, value_name = "NAME", conflicts_with = "taken_as")]
     column: Option<String>,
+    /// Read only this sheet of workbooks, by name or number
+    #[arg(long, value_name = "NAME", conflicts_with = "taken_as")]
+    sheet: Option<String>,
+    /// Make each row of a table a text, with the other columns as its fields. A column called name, title or id names the text
+    #[arg(long, requires = "column")]
+    rows: bool,
     /// Read all files as plain text, without detecting their kind
     #[arg(long = "as", value_name = "KIND")]
     taken_as: Option<TakenAs>,
-    /// Each row is a text of its own.
-    #[arg(skip)]
-    pub by_row: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -32,16 +35,16 @@ enum TakenAs {
     Plain,
 }
 
-fn encoding(name: &str) -> Result<&'static Encoding, String> {
+pub fn encoding(name: &str) -> Result<&'static Encoding, String> {
     Encoding::for_label(name.as_bytes()).ok_or_else(|| format!("there is no such encoding: {ENCODINGS_HINT}"))
 }
 
 impl Reading {
-    /// The settings for reading in this process.
-    pub fn settings(&self, mode: Mode, threads: Option<NonZeroUsize>) -> Settings {
-        let column = self.column.clone().map(|name| TextColumn { name, by_row: self.by_row });
+    /// The settings for reading in this process, and the sheet.
+    pub fn settings(&self, mode: Mode, threads: Option<NonZeroUsize>) -> (Settings, Option<String>) {
+        let column = self.column.clone().map(|name| TextColumn { name, by_row: self.rows });
         let reading = self.taken_as.is_none().then_some(Options { encoding: self.encoding, column });
-        Settings { mode, reading, fields: None, threads }
+        (Settings { mode, reading, fields: None, threads }, self.sheet.clone())
     }
 
     /// The options as query parameters.
@@ -51,7 +54,8 @@ impl Reading {
         encoding
             .into_iter()
             .chain(column)
-            .chain(self.by_row.then_some(("rows", "true")))
+            .chain(self.sheet.as_deref().map(|sheet| ("sheet", sheet)))
+            .chain(self.rows.then_some(("rows", "true")))
             .chain(self.taken_as.map(|TakenAs::Plain| ("as", "plain")))
             .collect()
     }

@@ -16,3 +16,4 @@ mod questions;
 mod recording;
 mod sample;
 mod signals;
+mod tables;

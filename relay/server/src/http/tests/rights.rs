@@ -80,7 +80,7 @@ async fn every_route_requires_its_documented_permission() {
         [
             "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, get collocates, \
              get documents/{document}/content, get find, get keys/changes, get keys/events, get kv, get kv/{key}, get links, get uploads/{upload}, patch documents, \
-             post count, post documents, post jobs, put uploads/{upload}",
+             post count, post documents, post jobs, post preview, put uploads/{upload}",
             "manage: delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
              delete cluster/relays/{relay}, delete kv/{key}, get backup, get cluster/faults, get lab, post cluster/faults, post cluster/transfer, \
              post lab/faults, post lab/predictions, post lab/voters, put cluster/members/{node}/policy, put kv/{key}",
