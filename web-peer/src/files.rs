@@ -1,13 +1,16 @@
 //! The file worker. It extracts text from documents, archives and encodings other than UTF-8, and exports tables. The page
 //! loads it on demand, which keeps these parsers out of the initial download.
 
+pub mod tables;
+
+use self::tables::Choice;
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
+use ::tables::{Cell, Format, Sheet};
 use js_sys::{Array, Uint8Array};
-use node::state_machine::{Job, JobState, Origin, TextFields, check_fields};
+use node::state_machine::{Job, JobState, Origin, TextFields};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
-use tables::{Cell, Format, Sheet};
-use texts::{Encoding, Evidence, Kind, Metadata, Note, Options, Refusal, TextSink};
+use texts::{Encoding, Evidence, Kind, Metadata, Note, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CharacterCounts, CountReport, ReportDocument};
@@ -19,6 +22,8 @@ pub enum ToFiles {
         name: String,
         /// The encoding, if the user specified one.
         encoding: Option<String>,
+        /// A [`Choice`] as JSON. Without one, a table is answered by [`FromFiles::Preview`].
+        choice: Option<String>,
     },
     /// Exports a finished job's table, attached as CSV. Answered by [`FromFiles::Table`].
     Write { form: Format, job: Box<Job>, texts: TextsOfJob },
@@ -62,6 +67,8 @@ pub enum FromFiles {
     /// The exported file is attached.
     Table,
     Crashed,
+    /// The file is a table: its [`texts::Preview`] as JSON.
+    Preview(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -113,8 +120,8 @@ pub fn run() {
     let target = scope.clone();
     let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
         let _torn_down = match from_value(&event.data()) {
-            Ok((ToFiles::Read { name, encoding }, Attachment::Blob(blob))) => {
-                read(&target, &name, encoding.as_deref(), blob)
+            Ok((ToFiles::Read { name, encoding, choice }, Attachment::Blob(blob))) => {
+                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob)
             }
             Ok((ToFiles::Write { form, job, texts }, Attachment::Blob(table))) => {
                 post_table(&target, write(form, &job, texts, table))
@@ -128,11 +135,41 @@ pub fn run() {
     let _torn_down = scope.post_message(&READY.into());
 }
 
-fn read(target: &JsValue, name: &str, encoding: Option<&str>, blob: Blob) -> Result<(), JsValue> {
-    let encoding = encoding.and_then(|label| Encoding::for_label(label.as_bytes()));
-    let mut sink = PageSink { target, text: None };
-    if let Err(why) = texts::read(name, BlobFile::new(blob), Options { encoding, column: None }, &mut sink) {
-        let _torn_down = sink.refused(name, why);
+fn read(
+    target: &JsValue,
+    name: &str,
+    encoding: Option<&str>,
+    choice: Option<&str>,
+    blob: Blob,
+) -> Result<(), JsValue> {
+    let chosen: Choice = choice.and_then(|choice| serde_json::from_str(choice).ok()).unwrap_or_default();
+    let extraction = chosen.extraction(encoding.and_then(|label| Encoding::for_label(label.as_bytes())));
+    let mut sink = PageSink { text: None, choice: &chosen, messages: Vec::new(), is_table: None };
+    if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
+        let _never_fails = sink.refused(name, why);
+    }
+    if choice.is_none() && sink.is_table == Some(true) {
+        let preview = |rows| extraction.preview(name, BlobFile::new(blob.clone()), rows);
+        let preview =
+            preview(tables::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS));
+        let has_choice = |preview: &texts::Preview| {
+            preview
+                .texts
+                .iter()
+                .flat_map(|text| &text.tables)
+                .any(|table| table.text_column.is_some() || table.columns.len() > 1)
+        };
+        if let Some(json) =
+            preview.ok().filter(has_choice).and_then(|preview| serde_json::to_string(&preview).ok())
+        {
+            sink.messages = vec![(FromFiles::Preview(json), None)];
+        }
+    }
+    for (message, text) in sink.messages {
+        match text {
+            Some(text) => post_with(target, &message, Attachment::Blob(text))?,
+            None => post(target, &message)?,
+        }
     }
     post(target, &FromFiles::Done)
 }
@@ -168,16 +205,19 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
     let report = report.with_characters(texts.characters.into_iter());
     let mut rows = Vec::new();
     BlobFile::new(table).read_to_end(&mut rows)?;
-    let rows = tables::rows_of_csv(&rows).ok_or(io::ErrorKind::InvalidData)?;
+    let rows = ::tables::rows_of_csv(&rows).ok_or(io::ErrorKind::InvalidData)?;
     let mut file = Vec::new();
-    tables::write(form, &report, rows.into_iter(), &mut file)?;
+    ::tables::write(form, &report, rows.into_iter(), &mut file)?;
     blob_of(&Array::of1(&Uint8Array::from(file.as_slice())))
 }
 
-/// Posts each extracted text to the page.
+/// Collects the extracted texts for the page. The browser holds their content.
 struct PageSink<'a> {
-    target: &'a JsValue,
     text: Option<PendingText>,
+    choice: &'a Choice,
+    messages: Vec<(FromFiles, Option<Blob>)>,
+    /// Whether all texts so far are tables.
+    is_table: Option<bool>,
 }
 
 struct PendingText {
@@ -186,12 +226,21 @@ struct PendingText {
     parts: Array,
     waiting: Vec<u8>,
     foreign: Vec<String>,
+    /// In a word processor's document: the number of cells, and of lines.
+    cells_and_lines: [usize; 2],
 }
 
 impl TextSink for PageSink<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
         let (name, parts) = (name.to_owned(), Array::new());
-        self.text = Some(PendingText { name, kind, parts, waiting: Vec::new(), foreign: Vec::new() });
+        self.text = Some(PendingText {
+            name,
+            kind,
+            parts,
+            waiting: Vec::new(),
+            foreign: Vec::new(),
+            cells_and_lines: [0; 2],
+        });
         Ok(())
     }
 
@@ -199,6 +248,11 @@ impl TextSink for PageSink<'_> {
         let Some(text) = &mut self.text else { return Ok(()) };
         if text.foreign.len() < FOREIGN_WORDS && !piece.is_ascii() {
             text.note_foreign(&String::from_utf8_lossy(piece));
+        }
+        if matches!(text.kind, Kind::Word | Kind::OpenDocument | Kind::RichText) {
+            for (count, end) in text.cells_and_lines.iter_mut().zip([base::RECORD_BOUNDARY, b'\n']) {
+                *count += piece.split(|byte| *byte == end).count() - 1;
+            }
         }
         text.waiting.extend_from_slice(piece);
         if text.waiting.len() >= PART_BYTES { text.hand_over() } else { Ok(()) }
@@ -208,11 +262,15 @@ impl TextSink for PageSink<'_> {
         let Some(mut text) = self.text.take() else { return Ok(()) };
         text.hand_over()?;
         let blob = blob_of(&text.parts)?;
-        // The page counts whole tables, and has no way to name a column.
+        // Interviews are often typed into a table.
+        let [cells, lines] = text.cells_and_lines;
+        let is_table = cells * 3 > lines * 2 || about.notes.iter().any(tables::asks_for_column);
+        self.is_table = Some(self.is_table != Some(false) && is_table);
+        // The page has no choice of annotations.
         let notes = about
             .notes
             .iter()
-            .filter(|note| !matches!(note, Note::Table | Note::Annotations))
+            .filter(|note| !matches!(note, Note::Annotations))
             .map(ToString::to_string)
             .collect();
         let origin = Origin {
@@ -223,10 +281,10 @@ impl TextSink for PageSink<'_> {
             words_by_space: None,
             characters: None,
         };
-        let fields =
-            about.fields.into_iter().filter(|field| check_fields(&[field.clone()].into()).is_ok()).collect();
+        let fields = self.choice.fields(about.fields);
         let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields };
-        post_with(self.target, &FromFiles::Text(extracted), Attachment::Blob(blob)).map_err(failure)
+        self.messages.push((FromFiles::Text(extracted), Some(blob)));
+        Ok(())
     }
 
     fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
@@ -236,7 +294,8 @@ impl TextSink for PageSink<'_> {
             hint: why.hint().to_owned(),
             wants_encoding: matches!(why, Refusal::UnclearEncoding { .. }),
         };
-        post(self.target, &FromFiles::Refused(refused)).map_err(failure)
+        self.messages.push((FromFiles::Refused(refused), None));
+        Ok(())
     }
 }
 

@@ -11,6 +11,7 @@ fn main() {
             Part::Cluster => Render::CLUSTER,
             Part::Keys => Render::KEYS,
             Part::Invite => Render::INVITE,
+            Part::Files => Render::FILES,
         };
         ready(Some(render)).boxed_local()
     });

@@ -14,6 +14,7 @@ async fn load(part: Part) -> Result<Render, SplitLoaderError> {
         Part::Cluster => cluster().await,
         Part::Keys => keys().await,
         Part::Invite => invite().await,
+        Part::Files => files().await,
     }
 }
 
@@ -35,4 +36,9 @@ fn keys() -> Result<Render, SplitLoaderError> {
 #[wasm_split(invite, fallible)]
 fn invite() -> Result<Render, SplitLoaderError> {
     Ok(Render::INVITE)
+}
+
+#[wasm_split(files, fallible)]
+fn files() -> Result<Render, SplitLoaderError> {
+    Ok(Render::FILES)
 }

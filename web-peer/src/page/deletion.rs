@@ -3,6 +3,7 @@
 //! People who leave the page meanwhile believe that they have deleted the text, so leaving ends the wait.
 
 use super::controller::{Controller, use_controller};
+use super::format::plural;
 use super::lifecycle::Listener;
 use super::model::{Action, Deletion};
 use super::place;
@@ -23,6 +24,8 @@ const UNDO_TIME_MS: u32 = 8000;
 
 /// A row that someone else has deleted meanwhile never returns.
 const FOCUS_ATTEMPTS_MAX: u32 = 100;
+
+const DELETED_AT_ONCE: usize = 128;
 
 /// A deletion that can still be undone. Dropping it cancels it.
 pub struct Pending {
@@ -85,19 +88,26 @@ impl Controller {
     }
 
     async fn carry_out_deletion(&self, document: DocumentId) {
-        let Some(Pending { copies, .. }) = self.deletions().remove(&document) else { return };
+        let Some(Pending { copies, _listeners: listeners, .. }) = self.deletions().remove(&document) else {
+            return;
+        };
+        // The browser goes on asking before it closes the page, while requests remain to be sent.
+        let _listeners = listeners.filter(|_| copies.len() > DELETED_AT_ONCE);
         self.dispatch(Action::Deleting(document, Deletion::Requested));
-        // All at once, because the page may be closing.
-        let requests = copies.into_iter().map(|document| self.ask(Request::DeleteDocument { document }));
-        for answer in join_all(requests).await {
-            match answer {
-                Some(Ok(_)) => continue,
-                // Another member was faster.
-                Some(Err(error)) if error.code == ErrorCode::NotFound => continue,
-                Some(Err(error)) => self.complain(&error),
-                None => {}
+        // Many at once, because the page may be closing.
+        for some in copies.chunks(DELETED_AT_ONCE) {
+            for answer in
+                join_all(some.iter().map(|&document| self.ask(Request::DeleteDocument { document }))).await
+            {
+                match answer {
+                    Some(Ok(_)) => continue,
+                    // Another member was faster.
+                    Some(Err(error)) if error.code == ErrorCode::NotFound => continue,
+                    Some(Err(error)) => self.complain(&error),
+                    None => {}
+                }
+                return self.dispatch(Action::Kept(document));
             }
-            return self.dispatch(Action::Kept(document));
         }
     }
 }
@@ -106,6 +116,8 @@ impl Controller {
 pub struct Props {
     pub document: Rc<Document>,
     pub deletion: Deletion,
+    /// How many further rows go with it.
+    pub others: usize,
     /// The width of the table.
     pub columns: usize,
 }
@@ -121,10 +133,15 @@ pub fn Deleting(props: &Props) -> Html {
         place::focus("stored-texts");
         controller.request_deletion(document);
     });
+    let name = if props.others > 0 {
+        plural(props.others as u64 + 1, "text", "texts")
+    } else {
+        props.document.name.clone()
+    };
     html! {
         <tbody><tr><td class="about" colspan={props.columns.to_string()}>
             <span class="deleting" role="status">
-                { "Deleting " }<bdi>{ props.document.name.clone() }</bdi>{ " for everyone" }
+                { "Deleting " }<bdi>{ name }</bdi>{ " for everyone" }
                 <span class="soon">{ " in a few seconds" }</span><span class="paused">{ " when you move on" }</span>
             </span>
             if props.deletion == Deletion::Waiting {

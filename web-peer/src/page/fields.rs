@@ -1,7 +1,9 @@
 //! Groups texts by the values of their metadata fields, for selecting and comparing them.
 
 use super::collation::sort_by_name;
+use api::naming::NameIndex;
 use base::ids::DocumentId;
+use js_sys::JsString;
 use node::state_machine::{Document, TextFields};
 use questions::fields::{ValueKey, number_of};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +31,46 @@ impl Field {
     pub fn choices(&self) -> impl Iterator<Item = &Value> {
         self.spans.iter().chain(&self.values)
     }
+
+    /// The values of a selection such as `rating=1,rating=2`, if they are all of this field.
+    pub fn values_in<'a>(&'a self, mut chosen: &str) -> Option<Vec<&'a Value>> {
+        let mut values = Vec::new();
+        while !chosen.is_empty() {
+            let goes_on = |value: &'a Value| {
+                let after = chosen.strip_prefix(value.condition.as_deref()?)?;
+                Some((value, if after.is_empty() { after } else { after.strip_prefix(',')? }))
+            };
+            let (value, after) =
+                self.values.iter().filter_map(goes_on).min_by_key(|(_, after)| after.len())?;
+            values.push(value);
+            chosen = after;
+        }
+        Some(values).filter(|values| !values.is_empty())
+    }
+
+    /// One group of several values.
+    pub fn union(&self, values: &[&Value]) -> Value {
+        let labels: Vec<&str> = values.iter().map(|value| &*value.label).collect();
+        let conditions: Option<Vec<&str>> = values.iter().map(|value| value.condition.as_deref()).collect();
+        Value {
+            // The name can be a long question, and labels are cut off at their end.
+            label: format!("{} ({})", labels.join(" or "), self.name),
+            condition: conditions.map(|conditions| conditions.join(",")),
+            texts: values.iter().flat_map(|value| value.texts.iter().copied()).collect(),
+        }
+    }
+
+    /// The two lowest and the two highest values, if it is a scale such as a rating from 1 to 5.
+    pub fn ends_of_scale(&self) -> Option<[Value; 2]> {
+        let is_point = |value: &Value| {
+            number_of(&value.label).is_some_and(|it| it.fract() == 0.0 && (0.0..=10.0).contains(&it))
+        };
+        let is_shared =
+            self.values.iter().map(|value| value.texts.len()).sum::<usize>() >= 3 * self.values.len();
+        let [one, two, .., last_but_one, last] = &self.values[..] else { return None };
+        (is_shared && self.values.iter().all(is_point))
+            .then(|| [self.union(&[one, two]), self.union(&[last_but_one, last])])
+    }
 }
 
 /// A value of a field, and the texts that have it.
@@ -45,6 +87,14 @@ impl Value {
     pub fn written(&self) -> String {
         self.condition.clone().unwrap_or_else(|| written(&self.texts))
     }
+}
+
+/// Finds texts by the names that people write in a spreadsheet.
+pub fn name_index(texts: &[Rc<Document>]) -> NameIndex {
+    let compose = |name: &str| {
+        if name.is_ascii() { name.to_owned() } else { JsString::from(name).normalize("NFC").into() }
+    };
+    NameIndex::new(texts.iter().map(|text| text.name.as_str()), compose)
 }
 
 /// Texts by their ids.

@@ -1,17 +1,18 @@
-//! Shortens the names of texts by the folder that all of them share.
+//! Shortens the names of texts by the folder, or the table, that all of them share.
 
 use node::state_machine::Document;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// A folder with its final slash, or nothing.
+/// A folder with its final slash, the `survey.csv, ` before the numbers of rows, or nothing.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Folder(AttrValue);
 
 impl Folder {
     pub fn of<'a>(texts: impl Iterator<Item = &'a Rc<Document>> + Clone) -> Folder {
         let first = texts.clone().next().map_or("", |text| &text.name);
-        let mut folders = first.rmatch_indices('/').map(|(at, _)| &first[..=at]);
+        let table = first.rfind(", row ").map(|at| &first[..at + ", ".len()]);
+        let mut folders = table.into_iter().chain(first.rmatch_indices('/').map(|(at, _)| &first[..=at]));
         let has_all = |folder: &&str| {
             texts.clone().all(|text| text.name.len() > folder.len() && text.name.starts_with(folder))
         };
@@ -19,7 +20,7 @@ impl Folder {
     }
 
     pub fn name(&self) -> Option<&str> {
-        self.0.strip_suffix('/')
+        self.0.strip_suffix('/').or(self.0.strip_suffix(", "))
     }
 
     pub fn shorten(&self, name: &str) -> String {

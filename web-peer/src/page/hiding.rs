@@ -53,8 +53,9 @@ impl Hidden {
     }
 
     fn own_words(&self) -> Vec<&str> {
-        let words = self.own.split(|letter: char| letter == ',' || letter.is_whitespace());
-        words.filter(|word| !word.is_empty()).collect()
+        // With commas, an entry can be a phrase.
+        let separator = if self.own.contains(',') { ',' } else { ' ' };
+        self.own.split(separator).map(str::trim).filter(|word| !word.is_empty()).collect()
     }
 
     /// The query parameters `stop_words` and `without`.

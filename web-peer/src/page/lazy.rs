@@ -21,10 +21,12 @@ pub enum Part {
     Keys,
     /// The panel behind *Invite*.
     Invite,
+    /// The detection of formats, and the preview of tables.
+    Files,
 }
 
 impl Part {
-    pub(super) const ALL: [Part; 4] = [Part::Texts, Part::Cluster, Part::Keys, Part::Invite];
+    pub(super) const ALL: [Part; 5] = [Part::Texts, Part::Cluster, Part::Keys, Part::Invite, Part::Files];
 }
 
 /// Downloads a part's code. The result is `None` if that fails.
@@ -46,19 +48,38 @@ pub(super) fn use_preload(parts: &'static [Part], is_needed: bool) {
     });
 }
 
+/// See [`texts::is_plain`].
+pub(super) type IsPlain = fn(&str, &[u8]) -> bool;
+
+/// If the page's own relay has gone, its name alone decides whether a file is plain text.
+pub(super) async fn is_plain() -> IsPlain {
+    let by_name: IsPlain = |name, head| {
+        let extension = name.rsplit_once('.').map(|(_, end)| end).filter(|end| !end.contains([' ', '/']));
+        extension.is_none_or(|end| end.eq_ignore_ascii_case("txt")) && !head.contains(&0)
+    };
+    load(Part::Files).await.and_then(|Render(_, is_plain)| is_plain).unwrap_or(by_name)
+}
+
 /// Renders a part.
 #[derive(Clone, Copy)]
-pub struct Render(fn(&Props) -> Html);
+pub struct Render(fn(&Props) -> Html, Option<IsPlain>);
 
 impl Render {
+    pub const FILES: Render = Render(
+        |props| html! { <super::tables::Tables model={props.model.clone()} /> },
+        Some(texts::is_plain),
+    );
     pub const TEXTS: Render =
-        Render(|props| html! { <super::texts::Explorer model={props.model.clone()} /> });
+        Render(|props| html! { <super::texts::Explorer model={props.model.clone()} /> }, None);
     pub const CLUSTER: Render =
-        Render(|props| html! { <super::cluster::Cluster model={props.model.clone()} /> });
-    pub const KEYS: Render = Render(|props| html! { <super::keys::Keys is_open={props.is_open} /> });
-    pub const INVITE: Render = Render(|props| {
-        html! { <super::invite::Invite connected={props.model.is_connected()} /> }
-    });
+        Render(|props| html! { <super::cluster::Cluster model={props.model.clone()} /> }, None);
+    pub const KEYS: Render = Render(|props| html! { <super::keys::Keys is_open={props.is_open} /> }, None);
+    pub const INVITE: Render = Render(
+        |props| {
+            html! { <super::invite::Invite connected={props.model.is_connected()} /> }
+        },
+        None,
+    );
 }
 
 #[derive(PartialEq, Properties)]
@@ -84,7 +105,7 @@ pub(super) fn Lazy(props: &Props) -> Html {
     });
     let is_slow = use_lasting(loaded.is_none(), LOADING_MS);
     match *loaded {
-        Some(Some(Render(render))) => render(props),
+        Some(Some(Render(render, _))) => render(props),
         // After an upgrade, the relay no longer has this page's modules.
         Some(None) => html! {
             <section class="notice unloaded" role="alert">

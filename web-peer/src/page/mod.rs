@@ -41,6 +41,7 @@ mod rules;
 mod script;
 mod storage;
 mod table;
+mod tables;
 mod text;
 mod texts;
 mod ticks;

@@ -74,6 +74,8 @@ pub struct Model {
     pub problems: Vec<Problem>,
     /// Open prompts for the user.
     pub questions: Vec<Question>,
+    /// Tables that wait for the user's choice, in order.
+    pub tables: Vec<PendingTable>,
     /// Warnings about the texts that this tab has read.
     pub notes: BTreeMap<DocumentId, Vec<String>>,
     /// The job that the user selected, or whose texts the user added.
@@ -138,6 +140,14 @@ pub struct Question {
     pub mode: Mode,
 }
 
+#[derive(Clone, Debug, PartialEq)]
+pub struct PendingTable {
+    pub key: u32,
+    pub file: InputFile,
+    /// As JSON.
+    pub preview: Rc<str>,
+}
+
 /// Why this tab's node stopped.
 #[derive(Clone, Debug, PartialEq)]
 pub enum End {
@@ -169,7 +179,8 @@ pub enum Action {
     /// The problem with this key was dismissed.
     ProblemRead(u32),
     Asked(Question),
-    /// The prompt with this key was answered or dismissed.
+    TableFound(PendingTable),
+    /// The prompt or table with this key was answered or dismissed.
     Answered(u32),
     /// The files are read again, which replaces other prompts about them.
     ReadAgain(Vec<InputFile>),
@@ -274,9 +285,16 @@ impl Model {
         others.map(|other| other.id).chain([text.id]).collect()
     }
 
-    /// Includes the text itself.
-    pub fn copies_of(&self, text: &Document) -> Vec<DocumentId> {
-        self.documents.values().filter(|other| is_copy(text, other)).map(|copy| copy.id).collect()
+    /// Includes the texts themselves.
+    pub fn copies_of(&self, texts: &[Rc<Document>]) -> Vec<DocumentId> {
+        let mut by_name: BTreeMap<&str, Vec<&Document>> = BTreeMap::new();
+        texts.iter().for_each(|text| by_name.entry(copies::last_part(&text.name)).or_default().push(text));
+        let is_one = |other: &&Rc<Document>| {
+            by_name
+                .get(copies::last_part(&other.name))
+                .is_some_and(|texts| texts.iter().any(|text| is_copy(text, other)))
+        };
+        self.documents.values().filter(is_one).map(|copy| copy.id).collect()
     }
 
     /// Returns the word count of each text that has been counted in the default mode.
@@ -492,7 +510,11 @@ impl Reducible for Model {
             Action::Problem(problem) => model.problems.push(problem),
             Action::ProblemRead(key) => model.problems.retain(|problem| problem.key != key),
             Action::Asked(question) => model.questions.push(question),
-            Action::Answered(key) => model.questions.retain(|question| question.key != key),
+            Action::TableFound(table) => model.tables.push(table),
+            Action::Answered(key) => {
+                model.questions.retain(|question| question.key != key);
+                model.tables.retain(|table| table.key != key);
+            }
             Action::ReadAgain(files) => model.questions.retain(|question| question.files != files),
             Action::Noted(document, notes) => {
                 model.notes.insert(document, notes);

@@ -1,5 +1,6 @@
 //! Extracts texts from the user's files. Plain UTF-8 is used directly; other files go to a worker loaded on demand.
 
+use super::lazy::IsPlain;
 use crate::bridge::{Attachment, READY, from_value, post_with};
 use crate::failure::{message_of, text_of};
 use crate::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
@@ -29,17 +30,26 @@ pub struct InputFile {
     pub blob: Result<Blob, String>,
     /// The encoding, if the user specified one.
     pub encoding: Option<String>,
+    /// How to read it if it is a table, as JSON. Without this, the user is asked.
+    pub choice: Option<String>,
 }
 
 impl InputFile {
     /// A text that the page has in memory.
     pub fn of(name: &str, text: &[u8]) -> InputFile {
         let blob = super::export::blob_of(text).ok_or_else(|| "the browser has no memory for it".to_owned());
-        InputFile { name: name.to_owned(), blob, encoding: None }
+        InputFile { name: name.to_owned(), blob, encoding: None, choice: None }
     }
 }
 
 pub type ReadText = (TextOfFile, Attachment);
+
+pub enum Found {
+    Text(ReadText),
+    Refused(RefusedFile),
+    /// Its preview, as JSON.
+    Table(String),
+}
 
 /// Reads files sequentially. Dropping it terminates the worker.
 #[derive(Default)]
@@ -49,26 +59,26 @@ pub struct Reading {
 
 impl Reading {
     /// All texts of a file: one, or those of an archive. `plain` is the result of [`as_plain_text`].
-    pub async fn read(&mut self, file: &InputFile, plain: Plain) -> Vec<Result<ReadText, RefusedFile>> {
+    pub async fn read(&mut self, file: &InputFile, plain: Plain) -> Vec<Found> {
         let blob = match plain {
-            Plain::Text(text) => return vec![Ok(*text)],
+            Plain::Text(text) => return vec![Found::Text(*text)],
             Plain::Other(blob) => blob,
             // Chromium lists such a file with an empty name.
             Plain::Unreadable(_) if file.name.ends_with('/') => {
                 let message = "the browser cannot open a file in it whose name is not UTF-8".to_owned();
                 let hint = "rename that file, or add the folder as a zip archive";
-                return vec![Err(refused(&file.name, message, hint))];
+                return vec![refused(&file.name, message, hint)];
             }
             Plain::Unreadable(why) => {
                 let hint = "it may have been changed or deleted: choose it again";
-                return vec![Err(refused(&file.name, format!("it cannot be read: {why}"), hint))];
+                return vec![refused(&file.name, format!("it cannot be read: {why}"), hint)];
             }
         };
         let mut files = match self.files.take() {
             Some(files) => files,
             None => match Files::start().await {
                 Ok(files) => files,
-                Err(why) => return vec![Err(not_loaded(&file.name, &why))],
+                Err(why) => return vec![not_loaded(&file.name, &why)],
             },
         };
         match read(&mut files, file, &blob).await {
@@ -80,7 +90,7 @@ impl Reading {
             None => {
                 let message = "its contents cannot be parsed".to_owned();
                 let hint = "open it in the program that made it and save it again";
-                vec![Err(refused(&file.name, message, hint))]
+                vec![refused(&file.name, message, hint)]
             }
         }
     }
@@ -94,12 +104,12 @@ pub enum Plain {
 }
 
 /// This mostly waits for the browser, so it can run for many files at once.
-pub async fn as_plain_text(file: &InputFile) -> Plain {
+pub async fn as_plain_text(file: &InputFile, is_plain: IsPlain) -> Plain {
     let blob = match &file.blob {
         Ok(blob) => blob,
         Err(why) => return Plain::Unreadable(why.clone()),
     };
-    match read_utf8(file, blob).await {
+    match read_utf8(file, blob, is_plain).await {
         Ok(Some(text)) => Plain::Text(Box::new(text)),
         Ok(None) => Plain::Other(blob.clone()),
         Err(thrown) => Plain::Unreadable(text_of(&thrown)),
@@ -107,7 +117,7 @@ pub async fn as_plain_text(file: &InputFile) -> Plain {
 }
 
 /// The text of a file whose bytes are UTF-8 already.
-async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, JsValue> {
+async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<Option<ReadText>, JsValue> {
     let InputFile { name, encoding, .. } = file;
     // Each read of a blob is a round trip to another process, so a small file is read only once.
     let mut content = Attachment::Blob(blob.clone());
@@ -116,7 +126,7 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
     }
     let head = content.read(0, HEAD_BYTES).await?;
     let mark = if head.starts_with(UTF_8_MARK) { UTF_8_MARK.len() } else { 0 };
-    if encoding.is_some() || !texts::is_plain(name, &head[mark..]) {
+    if encoding.is_some() || !is_plain(name, &head[mark..]) {
         return Ok(None);
     }
     let mut at = mark as u64;
@@ -155,11 +165,16 @@ async fn read_utf8(file: &InputFile, blob: &Blob) -> Result<Option<ReadText>, Js
     Ok(Some((text, without_mark)))
 }
 
-fn refused(name: &str, message: String, hint: &str) -> RefusedFile {
-    RefusedFile { name: name.to_owned(), message, hint: hint.to_owned(), wants_encoding: false }
+fn refused(name: &str, message: String, hint: &str) -> Found {
+    Found::Refused(RefusedFile {
+        name: name.to_owned(),
+        message,
+        hint: hint.to_owned(),
+        wants_encoding: false,
+    })
 }
 
-fn not_loaded(name: &str, why: &str) -> RefusedFile {
+fn not_loaded(name: &str, why: &str) -> Found {
     let message = format!("the reader for this file type could not be loaded ({why})");
     // Browsers load workers only from the page's own origin.
     match super::relays::moved_to() {
@@ -220,20 +235,17 @@ impl Files {
 }
 
 /// `None`: the reader has failed.
-async fn read(
-    files: &mut Files,
-    file: &InputFile,
-    blob: &Blob,
-) -> Option<Vec<Result<ReadText, RefusedFile>>> {
-    let InputFile { name, encoding, .. } = file;
-    if !files.ask(&ToFiles::Read { name: name.clone(), encoding: encoding.clone() }, blob) {
+async fn read(files: &mut Files, file: &InputFile, blob: &Blob) -> Option<Vec<Found>> {
+    let InputFile { name, encoding, choice, .. } = file.clone();
+    if !files.ask(&ToFiles::Read { name, encoding, choice }, blob) {
         return None;
     }
     let mut texts = Vec::new();
     loop {
         match files.hear().await? {
-            (FromFiles::Text(text), content) => texts.push(Ok((text, content))),
-            (FromFiles::Refused(refused), _) => texts.push(Err(refused)),
+            (FromFiles::Text(text), content) => texts.push(Found::Text((text, content))),
+            (FromFiles::Refused(refused), _) => texts.push(Found::Refused(refused)),
+            (FromFiles::Preview(json), _) => texts.push(Found::Table(json)),
             (FromFiles::Done, _) => return Some(texts),
             _ => return None,
         }

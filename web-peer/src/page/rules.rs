@@ -78,11 +78,12 @@ pub fn Rules() -> Html {
     }
 }
 
-const OPTIONS: [(WordOptions, &str, &str); 6] = [
+const OPTIONS: [(WordOptions, &str, &str); 7] = [
     (WordOptions::ELISION, "Ignore elided articles", "l’école is école"),
     (WordOptions::NO_ACCENTS, "Ignore accents", "café is cafe"),
     (WordOptions::NO_NUMBERS, "Ignore numbers", "1815 is not a word"),
     (WordOptions::TURKISH, "Turkish i", "I is ı, İ is i"),
     (WordOptions::HYPHENS, "Keep hyphenated words", "mother-in-law is one word"),
     (WordOptions::CASE, "Keep capitals", "Bill is not bill"),
+    (WordOptions::SOCIAL, "Keep emoji, hashtags and links", "😂, #ferry and @mira are words"),
 ];

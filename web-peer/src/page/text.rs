@@ -239,7 +239,7 @@ pub fn asked_texts(chosen: &Chosen<'_>, some: usize, all: usize) -> String {
     match chosen {
         Chosen::All => format!("In all {}", plural(all as u64, "text", "texts")),
         Chosen::Written(texts) => format!("Only in {texts}"),
-        Chosen::Groups(_) | Chosen::Texts(_) => {
+        Chosen::Groups(_) | Chosen::Union(_) | Chosen::Texts(_) => {
             format!("In {} of {}", count(some as u64), plural(all as u64, "text", "texts"))
         }
     }

@@ -1,5 +1,6 @@
 //! A list of texts with checkboxes.
 
+use super::format::count;
 use super::markup::value_of;
 use base::ids::DocumentId;
 use node::state_machine::Document;
@@ -9,6 +10,7 @@ use yew::prelude::*;
 
 /// A longer list can be searched.
 const SHORT: usize = 12;
+const SHOWN_MAX: usize = 300;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -60,13 +62,16 @@ pub fn Ticks(props: &Props) -> Html {
             }
             <fieldset class="ticks">
                 <legend class="unseen">{ legend.clone() }</legend>
-                { for shown.iter().map(|text| html! {
+                { for shown.iter().take(SHOWN_MAX).map(|text| html! {
                     <label key={text.id.to_string()}>
                         <input type="checkbox" checked={ticked.contains(&text.id)} onchange={toggle(text.id)} />
                         <bdi>{ text.name.clone() }</bdi>
                     </label>
                 }) }
             </fieldset>
+            if shown.len() > SHOWN_MAX {
+                <p class="quiet">{ format!("Search to see {} more.", count((shown.len() - SHOWN_MAX) as u64)) }</p>
+            }
         </>
     }
 }

@@ -1,9 +1,10 @@
 //! Counts the user's files: extracts their texts, uploads them, and submits one job for all.
 
 use super::controller::{Controller, counting};
-use super::model::{Action, Problem, Question, Upload};
+use super::lazy;
+use super::model::{Action, PendingTable, Problem, Question, Upload};
 use super::place;
-use super::reading::{InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
+use super::reading::{Found, InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
 use crate::bridge::{Client, UploadOptions, UploadProgress};
 use crate::files::RefusedFile;
 use base::ids::{DocumentId, JobId};
@@ -31,6 +32,7 @@ const NAMED_MAX: usize = 20;
 enum Taken {
     Stored { document: DocumentId, file: usize, fields: TextFields, guess: Option<(String, Vec<String>)> },
     Refused { why: RefusedFile, file: usize },
+    Table { preview: String, file: usize },
 }
 
 impl Controller {
@@ -62,7 +64,7 @@ impl Controller {
             Taken::Stored { document, file, fields: own, .. } => {
                 Some((*document, fields.get(*file).unwrap_or(own).clone()))
             }
-            Taken::Refused { .. } => None,
+            Taken::Refused { .. } | Taken::Table { .. } => None,
         });
         self.set_fields(described.filter(|(_, fields)| !fields.is_empty()).collect()).await;
         self.count_taken(files, taken, mode).await;
@@ -94,8 +96,14 @@ impl Controller {
     ) -> Result<Vec<Taken>, RequestError> {
         let is_small =
             |file: &InputFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
-        let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
-        let plain = stream::iter(files).map(as_plain_text).buffered(at_once);
+        // The rows of a table are small texts too.
+        let at_once = if files.iter().all(|file| is_small(file) || file.choice.is_some()) {
+            SMALL_UPLOADS_AT_ONCE
+        } else {
+            UPLOADS_AT_ONCE
+        };
+        let is_plain = lazy::is_plain().await;
+        let plain = stream::iter(files).map(|file| as_plain_text(file, is_plain)).buffered(at_once);
         let read =
             stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
                 let (file, key) = (files.get(at)?, self.next_key());
@@ -107,12 +115,15 @@ impl Controller {
             });
         let stored = read.flatten().map(|(file, text)| async move {
             match text {
-                Ok(text) => self.store(client, file, text).await,
-                Err(why) => Ok(Taken::Refused { why, file }),
+                Found::Text(text) => self.store(client, file, text).await,
+                Found::Refused(why) => Ok(Taken::Refused { why, file }),
+                Found::Table(preview) => Ok(Taken::Table { preview, file }),
             }
         });
         // Results arrive in order, so all earlier files are done.
-        let advance = |(Taken::Stored { file, .. } | Taken::Refused { file, .. }): &Taken| {
+        let advance = |(Taken::Stored { file, .. }
+                       | Taken::Refused { file, .. }
+                       | Taken::Table { file, .. }): &Taken| {
             self.dispatch(Action::FilesDone(file - done.replace(*file)));
         };
         stored.buffered(at_once).inspect_ok(advance).try_collect().await
@@ -152,6 +163,11 @@ impl Controller {
                     (file, Some(encoding), foreign)
                 }
                 Taken::Refused { why, file } if why.wants_encoding => (file, None, vec![why.name]),
+                Taken::Table { preview, file } => {
+                    let (file, preview) = (files[file].clone(), preview.into());
+                    self.dispatch(Action::TableFound(PendingTable { key: self.next_key(), file, preview }));
+                    continue;
+                }
                 Taken::Refused { why, .. } => {
                     refused.push(why);
                     continue;

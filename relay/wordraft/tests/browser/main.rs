@@ -36,6 +36,7 @@ mod relays;
 mod restored;
 mod size;
 mod stores;
+mod tables;
 mod texts;
 mod tiny_page;
 mod unusual;

@@ -9,8 +9,8 @@ const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     // The page takes files once these have arrived.
     (&["index.html", "style-", "icon-"], [10, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
-    (&["app-", "worker"], [989, 1320]),
-    (&PARTS, [320, 400]),
+    (&["app-", "worker"], [985, 1320]),
+    (&PARTS, [380, 480]),
     (&["counter.js", "counter_bg", "counter_loader"], [220, 290]),
 ];
 
@@ -49,7 +49,7 @@ async fn the_page_is_within_its_budget() {
 
 /// The parts that the tab has loaded, and whether a worker has loaded the counting module.
 const LOADED: &str = "
-    const parts = performance.getEntriesByType('resource').flatMap((file) => file.name.match(/split_\\w+/) ?? []);
+    const parts = performance.getEntriesByType('resource').flatMap((file) => file.name.match(/split_\\w+/) ?? []).sort();
     const counter = fetch('/counter_loader.js', { cache: 'only-if-cached', mode: 'same-origin' });
     return counter.then((cached) => cached.ok, () => false).then((counter) => ({ parts, counter }));";
 
@@ -62,7 +62,7 @@ async fn views_and_counting_workers_are_loaded_on_demand() {
     assert_eq!(tab.run(LOADED).await, json!({ "parts": [], "counter": false }));
     tab.click("#example-words").await;
     tab.element("#most-frequent").await;
-    assert_eq!(tab.run(LOADED).await, json!({ "parts": ["split_texts"], "counter": true }));
+    assert_eq!(tab.run(LOADED).await, json!({ "parts": ["split_files", "split_texts"], "counter": true }));
 
     relay.kill();
     tab.click("#to-keys").await;

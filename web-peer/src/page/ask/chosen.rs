@@ -17,6 +17,8 @@ pub enum Chosen<'a> {
     All,
     /// One value of each of these fields.
     Groups(Vec<(&'a Field, &'a Value)>),
+    /// Several values of one field.
+    Union(Value),
     Texts(BTreeSet<DocumentId>),
     /// An expression that only the relay evaluates: `year<1815`, `emma.txt`.
     Written(&'a str),
@@ -44,30 +46,36 @@ impl<'a> Chosen<'a> {
                 rest = after;
             }
         }
-        if rest.is_empty() { Chosen::Groups(groups) } else { Chosen::Written(chosen) }
+        let union =
+            || fields.iter().find_map(|field| Some(Chosen::Union(field.union(&field.values_in(chosen)?))));
+        if rest.is_empty() { Chosen::Groups(groups) } else { union().unwrap_or(Chosen::Written(chosen)) }
     }
 
     /// `None`: only the relay knows.
     fn texts(&self) -> Option<BTreeSet<DocumentId>> {
         match self {
             Chosen::Groups(groups) => common(groups.iter().map(|(_, value)| *value)),
-            Chosen::Texts(texts) => Some(texts.clone()),
+            Chosen::Union(Value { texts, .. }) | Chosen::Texts(texts) => Some(texts.clone()),
             Chosen::All | Chosen::Written(_) => None,
         }
     }
 
     /// A label, if the texts are selected by fields.
     pub fn groups(&self) -> Option<String> {
-        let Chosen::Groups(groups) = self else { return None };
-        let labels: Vec<&str> = groups.iter().map(|(_, value)| &*value.label).collect();
-        Some(labels.join(", "))
+        match self {
+            Chosen::Groups(groups) => {
+                Some(groups.iter().map(|(_, value)| &*value.label).collect::<Vec<_>>().join(", "))
+            }
+            Chosen::Union(value) => Some(value.label.clone()),
+            Chosen::All | Chosen::Texts(_) | Chosen::Written(_) => None,
+        }
     }
 
     /// A short label, or `None` for all texts.
     pub fn name(&self, texts: &[Rc<Document>]) -> Option<String> {
         match self {
             Chosen::All => None,
-            Chosen::Groups(_) => self.groups(),
+            Chosen::Groups(_) | Chosen::Union(_) => self.groups(),
             Chosen::Texts(ids) => {
                 let only = texts.iter().find(|text| ids.len() == 1 && ids.contains(&text.id));
                 Some(only.map_or_else(|| plural(ids.len() as u64, "text", "texts"), |text| text.name.clone()))

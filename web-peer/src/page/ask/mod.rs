@@ -33,7 +33,7 @@ use super::place::{self, RoomAddress};
 use super::rules::{Rules, use_mode};
 use super::texts::Jobs;
 use super::{lifecycle, text};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, JobId};
 use node::state_machine::Job;
 use search::Search;
 use std::collections::BTreeSet;
@@ -217,6 +217,17 @@ fn Answers(props: &AnswersProps) -> Html {
         }
         Question::Typical { a, b } => {
             let names = [&a, &b].map(|side| Chosen::read(side, &fields).groups());
+            // The quotes are those of the keyword's own side.
+            let counts = model.clone();
+            let on_word = on_ask.reform(move |(word, side, job): (String, String, Option<JobId>)| {
+                let is_count = side.is_empty() || job.is_some_and(|job| job.to_string() == side);
+                let texts = job
+                    .and_then(|job| counts.jobs.get(&job))
+                    .map(|job| (job.id, texts_of(&counts, Some(job))));
+                let counted =
+                    texts.map(|(job, texts)| if texts.is_empty() { job.to_string() } else { texts });
+                in_context(&word, &counted.filter(|_| is_count).unwrap_or(side))
+            });
             html! {
                 <>
                     if !place::only_watches() {

@@ -9,6 +9,10 @@ use node::state_machine::{Document, JobKind, JobState};
 use std::rc::Rc;
 use yew::prelude::*;
 
+/// Single texts are offered up to this number, and the values of a field are ticked up to that.
+const SINGLES_MAX: usize = 300;
+const TICKS_MAX: usize = 12;
+
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
@@ -41,9 +45,15 @@ pub fn Sides(props: &Props) -> Html {
             html! { <option key={id.clone()} value={id} {selected}>{ name }</option> }
         };
         let group = |value: &Value| option(value.written(), text::group(value, value.texts.len()));
-        let singles: Html = texts.iter().map(|text| option(text.id.to_string(), text.name.clone())).collect();
+        let listed =
+            texts.iter().enumerate().filter(|(at, text)| *at < SINGLES_MAX || text.id.to_string() == chosen);
+        let singles: Html = listed.map(|(_, text)| option(text.id.to_string(), text.name.clone())).collect();
+        let union = values_of(fields, chosen)
+            .filter(|(_, values)| values.len() > 1)
+            .map(|(field, values)| field.union(&values));
         html! {
             <>
+                { for union.iter().map(group) }
                 { for fields.iter().map(|field| html! {
                     <optgroup key={field.name.clone()} label={field.name.clone()}>{ for field.choices().map(group) }</optgroup>
                 }) }
@@ -60,9 +70,34 @@ pub fn Sides(props: &Props) -> Html {
             </>
         }
     };
+    // A group's values can be ticked, to join them.
+    let ticks = |side: usize| {
+        let (field, ticked) = values_of(fields, [a, b][side])
+            .filter(|(field, _)| (3..=TICKS_MAX).contains(&field.values.len()))?;
+        let tick = |value: &Value| {
+            let is_ticked = ticked.contains(&value);
+            let then: Vec<&Value> =
+                field.values.iter().filter(|other| ticked.contains(other) != (*other == value)).collect();
+            let mut sides = [a.clone(), b.clone()];
+            sides[side] = field.union(&then).written();
+            let ask = props
+                .on_ask
+                .reform(move |_: Event| Question::Typical { a: sides[0].clone(), b: sides[1].clone() });
+            html! {
+                <label key={value.label.clone()} class="pair">
+                    <input type="checkbox" checked={is_ticked} disabled={then.is_empty() || value.condition.is_none()} onchange={ask} /><bdi>{ &value.label }</bdi>
+                </label>
+            }
+        };
+        Some(html! {
+            <div class="choices" role="group" aria-label={["The first group", "The second group"][side]}>
+                <span class="quiet">{ ["First group:", "Second group:"][side] }</span>{ for field.values.iter().map(tick) }
+            </div>
+        })
+    };
     html! {
-        <form id="ask-typical" onchange={submit} autocomplete="off">
-            <div class="choices">
+        <form id="ask-typical" autocomplete="off">
+            <div class="choices" onchange={submit}>
                 <label for="typical">{ "Which words set" }</label>
                 <select id="typical" ~value={a.clone()} ref={here}>{ options(a) }</select>
                 <span class="pair">
@@ -73,13 +108,20 @@ pub fn Sides(props: &Props) -> Html {
                     </select>
                 </span>
             </div>
+            <div class="groups">{ for [0, 1].into_iter().filter_map(ticks) }</div>
         </form>
     }
 }
 
+fn values_of<'a>(fields: &'a [Field], chosen: &str) -> Option<(&'a Field, Vec<&'a Value>)> {
+    fields.iter().find_map(|field| Some((field, field.values_in(chosen)?)))
+}
+
 /// The comparison that the tab opens with.
 pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field]) -> Question {
-    let (a, b) = first_groups(fields).unwrap_or_else(|| first_text(texts));
+    let scale =
+        fields.iter().find_map(Field::ends_of_scale).map(|[low, high]| (low.written(), high.written()));
+    let (a, b) = scale.or_else(|| first_groups(fields)).unwrap_or_else(|| first_text(texts));
     Question::Typical { a, b }
 }
 

@@ -3,12 +3,16 @@
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::folder::{Folder, use_folder};
-use super::super::format::{plural, rate, shorten};
+use super::super::format::{count, plural, rate, shorten};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::rules::use_mode;
 use super::super::text;
 use super::figures::{Row, bar, largest, shown, without};
+use super::literally;
+use base::ids::JobId;
 use measures::{ComparedWord, ComparisonReport};
+use questions::frequencies::FrequencyTable;
+use std::collections::BTreeMap;
 use tables::Sheet;
 use yew::prelude::*;
 
@@ -26,7 +30,8 @@ pub struct Props {
     pub b: String,
     /// Of groups, as people call them.
     pub names: [Option<String>; 2],
-    pub on_word: Callback<String>,
+    /// With the word, and its side: that side's selection, or else its count.
+    pub on_word: Callback<(String, String, Option<JobId>)>,
 }
 
 #[component]
@@ -41,8 +46,17 @@ pub fn Typical(props: &Props) -> Html {
         ("top", TOP),
         ("stop_words", &stop_words),
         ("without", &without_these),
+        ("keep_negations", "true"),
     ];
     let answer = use_answer::<ComparisonReport>(format!("compare?{}", parameters(&asked)));
+    let report = answer.as_deref().and_then(|answer| answer.as_ref().ok());
+    let spreads = [use_spread(report, 0), use_spread(report, 1)];
+    let on_words = [a, b].into_iter().zip(0..).map(|(side, at): (_, usize)| {
+        let (side, job) = (side.clone(), report.and_then(|report| report.texts[at].job));
+        on_word.reform(move |word| (word, side.clone(), job))
+    });
+    let sides: Vec<Side> =
+        spreads.into_iter().zip(on_words).map(|(spread, on_word)| Side { spread, on_word }).collect();
     let found = match answer.as_deref() {
         _ if a == b => {
             html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
@@ -52,7 +66,8 @@ pub fn Typical(props: &Props) -> Html {
                 if report.mode != *mode {
                     <p class="quiet">{ text::other_rules(report.mode) }</p>
                 }
-                { sides(report, names, &folder, on_word) }
+                <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
+                <p class="saves">{ export::table("keywords", Sheet::from(report)) }</p>
             </>
         },
         _ => without(answer.as_deref()),
@@ -61,24 +76,42 @@ pub fn Typical(props: &Props) -> Html {
         <div id="typical-words">
             <p class="quiet">{ text::EVIDENCE }<span class="size">{ text::SIZE }</span>{ text::FORMULAS }</p>
             <Hiding />
+            if !stop_words.is_empty() {
+                <p class="quiet">{ "Negations such as “not” stay visible here." }</p>
+            }
             { found }
         </div>
     }
 }
 
-fn sides(
-    report: &ComparisonReport,
-    names: &[Option<String>; 2],
-    folder: &Folder,
-    on_word: &Callback<String>,
-) -> Html {
-    let export = export::table("keywords", Sheet::from(report));
-    html! {
-        <>
-            <div class="charts">{ for [0, 1].map(|side| keywords(report, side, names, folder, on_word)) }</div>
-            <p class="saves">{ export }</p>
-        </>
-    }
+/// The number of a side's texts, and in how many of them each keyword occurs.
+type Spread = (u64, BTreeMap<String, u64>);
+
+struct Side {
+    spread: Option<Spread>,
+    on_word: Callback<String>,
+}
+
+/// A keyword that one person repeats says little about the group. `None` for a single text, and until the answer has arrived.
+#[hook]
+fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> {
+    let path = report.and_then(|report| {
+        let words: Vec<String> =
+            [&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)).collect();
+        let (job, words) =
+            (report.texts[side].job?.to_string(), Some(words.join(",")).filter(|words| !words.is_empty())?);
+        Some(format!(
+            "frequencies?{}",
+            parameters(&[("words", &words), ("documents", &job), ("mode", report.mode.as_str())])
+        ))
+    });
+    let answer = use_answer::<FrequencyTable>(path.unwrap_or_default())?;
+    let table = answer.as_ref().as_ref().ok().filter(|table| table.columns.len() > 1)?;
+    let texts = table
+        .rows
+        .iter()
+        .map(|row| (row.word.clone(), row.hits.iter().filter(|hits| **hits > 0).count() as u64));
+    Some((table.columns.len() as u64, texts.collect()))
 }
 
 fn keywords(
@@ -86,7 +119,7 @@ fn keywords(
     side: usize,
     names: &[Option<String>; 2],
     folder: &Folder,
-    on_word: &Callback<String>,
+    Side { spread, on_word }: &Side,
 ) -> Html {
     let sides = [&report.typical.a, &report.typical.b];
     let (words, all_words) = (sides[side], || sides.into_iter().flatten());
@@ -97,13 +130,18 @@ fn keywords(
     let size = largest(all_words().map(|word| word.log_ratio));
     let row = |word: &ComparedWord| {
         html! {
-            <Row key={word.word.clone()} word={word.word.clone()} columns=5 formulas={word.formulas.clone()} on_word={on_word.clone()}>
+            <Row key={word.word.clone()} word={word.word.clone()} columns={5 + usize::from(spread.is_some())} formulas={word.formulas.clone()} on_word={on_word.clone()}>
                 { for [side, 1 - side].map(|side| html! { <td class="number">{ rate(word.per_million[side]) }</td> }) }
+                if let Some((_, texts)) = spread {
+                    <td class="number spread">{ texts.get(&literally(&word.word)).map(|texts| count(*texts)) }</td>
+                }
                 <td class="number">{ shown(word.g2.map(f64::abs)) }{ bar(word.g2, evidence) }</td>
                 <td class="number size">{ shown(word.log_ratio.map(f64::abs)) }{ bar(word.log_ratio, size) }</td>
             </Row>
         }
     };
+    // The column with the number of texts needs room.
+    let heading_chars = if spread.is_some() { HEADING_CHARS_MAX / 2 } else { HEADING_CHARS_MAX };
     // The most evidence comes first.
     let is_sure = |word: &ComparedWord| word.g2.is_some_and(|g2| g2.abs() >= EVIDENCE_MIN);
     let (sure, unsure) = words.split_at(words.partition_point(is_sure));
@@ -117,20 +155,23 @@ fn keywords(
                 <tr>
                     <th scope="col" rowspan="2">{ "Word" }</th>
                     <th scope="colgroup" colspan="2" class="number">{ "Per million words" }</th>
+                    if let Some((all, _)) = spread {
+                        <th scope="col" rowspan="2" class="number">{ "Texts" }<small>{ format!("of {}", count(*all)) }</small></th>
+                    }
                     <th scope="col" rowspan="2" class="number">{ "Evidence" }</th>
                     <th scope="col" rowspan="2" class="number size">{ "Size" }</th>
                     <td rowspan="2" />
                 </tr>
                 <tr>
                     { for names.iter().map(|name| html! {
-                        <th scope="col" class="number" title={name.clone()}><bdi>{ shorten(&folder.shorten(name), HEADING_CHARS_MAX) }</bdi></th>
+                        <th scope="col" class="number" title={name.clone()}><bdi>{ shorten(&folder.shorten(name), heading_chars) }</bdi></th>
                     }) }
                 </tr>
             </thead>
             <tbody>{ for sure.iter().map(row) }</tbody>
             if !unsure.is_empty() {
                 <tbody>
-                    <tr><th scope="rowgroup" colspan="6" class="unsure">{ text::UNSURE }</th></tr>
+                    <tr><th scope="rowgroup" colspan={(6 + usize::from(spread.is_some())).to_string()} class="unsure">{ text::UNSURE }</th></tr>
                     { for unsure.iter().map(row) }
                 </tbody>
             }

@@ -1,15 +1,19 @@
 //! The cells of the table of texts: what typing and pasting into them changes.
 
 use super::super::controller::Controller;
+use super::super::fields::name_index;
 use super::super::format::plural;
 use super::super::model::Model;
 use super::super::place;
+use super::super::reading::InputFile;
+use super::intake::PASTED_TABLE;
 use base::ids::DocumentId;
 use node::state_machine::{Document, TextFields};
 use node::wire::invitation::Permission;
 use std::rc::Rc;
 use wasm_bindgen::JsCast as _;
 use web_sys::{ClipboardEvent, HtmlInputElement};
+use words::Mode;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -51,6 +55,7 @@ pub struct Grid {
     /// All rows in order, including those that are not shown.
     pub rows: Rc<Vec<Rc<Document>>>,
     pub columns: Rc<Vec<String>>,
+    pub mode: Mode,
 }
 
 impl Grid {
@@ -71,7 +76,7 @@ impl Grid {
         let (model, permission) = (&self.model, place::permission());
         let is_mine =
             |id: &DocumentId| model.documents.get(id).is_some_and(|copy| may_change(model, copy, permission));
-        let copies = model.copies_of(&self.rows[row]).into_iter().filter(is_mine);
+        let copies = model.copies_of(&self.rows[row..=row]).into_iter().filter(is_mine);
         let texts = copies.map(|id| (id, fields.clone())).collect();
         self.controller.spawn(async move |controller| {
             if let Err(reason) = controller.describe(texts).await {
@@ -89,6 +94,13 @@ impl Grid {
             self.position(&event.target_dyn_into()?).filter(|_| pasted.contains(['\t', '\n', '\r']))?;
         event.prevent_default();
         let pasted = pasted.replace("\r\n", "\n");
+        // Rows that name their texts are matched by name, after a preview.
+        let texts = self.model.listed();
+        let cells = pasted.lines().filter(|line| line.contains('\t')).flat_map(|line| line.split('\t'));
+        if name_index(&texts).count(cells) * 2 >= pasted.lines().count().min(texts.len()).max(1) {
+            self.controller.count(vec![InputFile::of(PASTED_TABLE, pasted.as_bytes())], self.mode);
+            return Some(());
+        }
         let lines = pasted.trim_end_matches(['\n', '\r']).split(['\n', '\r']);
         let (columns, permission) = (&self.columns[column..], place::permission());
         let fields = |line: &str| {

@@ -50,8 +50,7 @@ fn Form(props: &ModelProps) -> Html {
             if meant.is_empty() {
                 return outcome.set(Some(Err("Select at least one text.".to_owned())));
             }
-            let copies =
-                meant.iter().flat_map(|text| model.copies_of(text)).map(|id| (id, changes.clone())).collect();
+            let copies = model.copies_of(&meant).into_iter().map(|id| (id, changes.clone())).collect();
             let about = plural(meant.len() as u64, "text", "texts");
             let saved = match value.trim() {
                 "" => format!("Removed {} from {about}.", name.trim()),

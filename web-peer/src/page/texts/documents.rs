@@ -10,6 +10,7 @@ use super::super::top::use_typed;
 use super::super::{place, text};
 use super::cells::{Cell, Grid, cancel, may_change};
 use super::describe::Describe;
+use super::selection::use_selection;
 use base::ids::DocumentId;
 use node::state_machine::{Document, TextFields};
 use std::collections::BTreeMap;
@@ -30,18 +31,32 @@ pub fn Documents(props: &ModelProps) -> Html {
     let controller = use_controller();
     let (model, (wanted, on_search)) = (&props.model, use_typed());
     let (folder, is_long, permission) = (use_folder(), model.documents.len() > ROWS_MAX, place::permission());
-    let wanted = if is_long { wanted.to_lowercase() } else { String::new() };
+    let (selection, mode) = (use_selection(model), use_mode());
+    let has_search = is_long || selection.is_open();
+    let wanted = if has_search { wanted.to_lowercase() } else { String::new() };
     let texts = use_memo((model.documents.clone(), model.fields.clone(), wanted), |(.., wanted)| {
         let mut texts = model.listed();
-        texts.retain(|text| text.name.to_lowercase().contains(wanted));
+        let has_value = |text: &Document| {
+            model
+                .fields
+                .get(&text.id)
+                .is_some_and(|fields| fields.values().any(|it| it.to_lowercase() == *wanted))
+        };
+        texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
         texts
     });
-    let more = texts.len().saturating_sub(ROWS_MAX);
+    let (first, hidden) = (selection.deleting(), selection.hidden());
+    let shown = first
+        .iter()
+        .filter_map(|id| model.documents.get(id))
+        .chain(texts.iter().filter(|text| !hidden.contains(&text.id)));
+    let more = shown.clone().count().saturating_sub(ROWS_MAX);
     let (columns, words) = (Rc::new(columns(model)), model.words());
     let row = |text: &Rc<Document>| {
         let key = text.id.to_string();
         if let Some(deletion) = model.deletions.get(&text.id) {
-            return html! { <Deleting {key} document={text.clone()} deletion={*deletion} columns={columns.len() + 1} /> };
+            let others = if first == Some(text.id) { selection.deleted_rows() - 1 } else { 0 };
+            return html! { <Deleting {key} document={text.clone()} deletion={*deletion} {others} columns={columns.len() + 1} /> };
         }
         let incomplete =
             model.cluster.iter().flat_map(|view| &view.incomplete).filter(|part| part.document == text.id);
@@ -50,15 +65,20 @@ pub fn Documents(props: &ModelProps) -> Html {
         html! {
             <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
                 columns={columns.clone()} fields={model.fields.get(&text.id).cloned().unwrap_or_default()}
-                may_change={may_change(model, text, permission)} copies={model.row_of(text)}
+                may_change={may_change(model, text, permission)} copies={model.row_of(text)} tick={selection.tick(text.id)}
                 is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
     };
-    let typed = Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone() };
+    let typed =
+        Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
+    let bar = selection.bar(&typed.controller, model, &texts);
     let pasted = typed.clone();
     html! {
         <div class="stored">
-            if is_long {
+            if !place::only_watches() {
+                { bar }
+            }
+            if has_search {
                 <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
             }
             <div id="stored-texts" class="scroll" tabindex="0" role="region" aria-label="Stored texts">
@@ -70,7 +90,7 @@ pub fn Documents(props: &ModelProps) -> Html {
                             { for columns.iter().map(|name| html! { <th scope="col" data-field={name.to_lowercase()}><bdi>{ name }</bdi></th> }) }
                         </tr>
                     </thead>
-                    { for texts.iter().take(ROWS_MAX).map(row) }
+                    { for shown.take(ROWS_MAX).map(row) }
                 </table>
             </div>
             if more > 0 {
@@ -85,9 +105,12 @@ pub fn Documents(props: &ModelProps) -> Html {
 
 /// The names of all fields, which are not case-sensitive.
 fn columns(model: &Model) -> Vec<String> {
-    let usual = USUAL.into_iter().filter(|_| !place::only_watches());
-    let names = usual.chain(model.fields.values().flat_map(TextFields::keys).map(String::as_str));
-    let names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name)).collect();
+    let names = model.fields.values().flat_map(TextFields::keys);
+    let mut names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
+    // Empty columns would push a table's own out of sight.
+    if !place::only_watches() && names.keys().all(|name| USUAL.contains(&&**name) || name == "group") {
+        USUAL.into_iter().for_each(|name| _ = names.entry(name.to_owned()).or_insert(name));
+    }
     names.into_values().map(str::to_owned).collect()
 }
 
@@ -103,12 +126,14 @@ struct RowProps {
     is_own: bool,
     /// All texts that this row stands for.
     copies: Vec<DocumentId>,
+    /// While texts are being selected: whether this one is, and what changes that.
+    tick: Option<(bool, Callback<DocumentId>)>,
 }
 
 #[component]
 fn Row(props: &RowProps) -> Html {
     let controller = use_controller();
-    let RowProps { document, words, notes, columns, fields, may_change, is_own, copies } = props;
+    let RowProps { document, words, notes, columns, fields, may_change, is_own, copies, tick } = props;
     let copies = copies.clone();
     let (id, mode, folder, is_open) = (document.id, use_mode(), use_folder(), use_state(|| false));
     let cell = |name: &String| {
@@ -130,6 +155,9 @@ fn Row(props: &RowProps) -> Html {
         <tbody class={open.then_some("open")}>
             <tr>
                 <th scope="row">
+                    if let Some((is_ticked, toggle)) = tick.as_ref().filter(|_| *may_change) {
+                        <input type="checkbox" checked={*is_ticked} onchange={toggle.reform(move |_: Event| id)} aria-label={format!("Select {}", document.name)} />
+                    }
                     <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ with_ending(title_in(&folder.shorten(&document.name), fields)) }</button>
                 </th>
                 { for columns.iter().map(cell) }

@@ -58,6 +58,9 @@ pub fn Example() -> Html {
     }
 }
 
+/// The start of the names of its texts.
+pub const FOLDER: &str = "Invented example/";
+
 /// The context of three hits in the example.
 const HITS: [[&str; 2]; 3] = [
     ["says the north pier", "is to burn gas"],
@@ -75,7 +78,7 @@ impl Controller {
         let texts = parse(example).map(|ExampleText { title, author, year, text }| {
             let fields =
                 [("author", author), ("year", year)].map(|(name, value)| (name.to_owned(), value.to_owned()));
-            (InputFile::of(&format!("Invented example/{title}"), text.as_bytes()), TextFields::from(fields))
+            (InputFile::of(&format!("{FOLDER}{title}"), text.as_bytes()), TextFields::from(fields))
         });
         let (files, fields) = texts.unzip();
         self.count_with_fields(files, fields, mode).await;

@@ -15,6 +15,8 @@ use yew::prelude::*;
 /// A pasted text is named after this many of its first words.
 const NAME_WORDS: usize = 5;
 
+pub const PASTED_TABLE: &str = "pasted table.tsv";
+
 thread_local! {
     /// The text being typed. It outlives the form, which moves when the room gets its first text.
     static DRAFT: RefCell<Option<String>> = const { RefCell::new(None) };
@@ -86,6 +88,10 @@ pub fn Intake(props: &Props) -> Html {
 fn name_of(text: &str) -> String {
     let words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
     let name: String = words.take(NAME_WORDS).collect::<Vec<_>>().join(" ").chars().take(40).collect();
+    // Spreadsheets copy rows as lines of tab-separated values. Indented paragraphs begin with their tab.
+    if text.lines().nth(1).is_some() && text.lines().take(20).all(|line| line.trim_start().contains('\t')) {
+        return PASTED_TABLE.to_owned();
+    }
     if name.is_empty() { "pasted text".to_owned() } else { name + " …" }
 }
 

@@ -9,7 +9,9 @@ mod intake;
 mod job;
 mod names;
 mod result;
+mod selection;
 
+pub use cells::may_change;
 pub use explorer::Explorer;
 pub use job::Jobs;
 
@@ -80,6 +82,9 @@ pub fn Texts(props: &ModelProps) -> Html {
             ondragover={move |event| _ = over(event)} ondragleave={move |event| _ = leave(event)} ondrop={on_drop}>
             <ContextProvider<Folder> context={Folder::of(model.documents.values())}>{ content }</ContextProvider<Folder>>
             <intake::Uploads model={model.clone()} />
+            if !model.tables.is_empty() {
+                <Lazy part={Part::Files} model={model.clone()} />
+            }
         </div>
     }
 }
@@ -104,7 +109,7 @@ fn welcome(model: &UseReducerHandle<Model>, is_joining: bool) -> Html {
                 }
                 <div class="drop">
                     <h3>{ "Drop files or a folder here" }</h3>
-                    <p class="quiet">{ "Word, PDF, EPUB and plain text all work." }</p>
+                    <p class="quiet">{ "Word, PDF, EPUB, spreadsheets, chats and plain text all work." }</p>
                     <intake::Intake is_compact=false />
                 </div>
                 <p id="readers"><strong>{ text::READERS }</strong><br />{ text::lifetime(model.cluster.as_deref()) }</p>

@@ -1,0 +1,139 @@
+//! Tables on the page: a survey becomes texts, and a sheet of metadata becomes fields.
+
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+use testkit::cluster::TIMEOUT;
+use testkit::{Browser, Tab, TestRelay, until};
+
+async fn open(browser: &Browser, relay: &TestRelay) -> Tab {
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    tab
+}
+
+async fn see_stored(relay: &TestRelay, what: &str, is_right: impl Fn(&[Value]) -> bool) {
+    until(what, TIMEOUT, async || {
+        let list = relay.room().get("documents").await.map_err(|error| error.to_string())?.json();
+        let texts = list["documents"].as_array().unwrap();
+        if is_right(texts) {
+            Ok(())
+        } else {
+            Err(format!("{} texts, such as {:?}", texts.len(), texts.first()))
+        }
+    })
+    .await;
+}
+
+fn survey(answers: usize) -> String {
+    let row = |at: usize| {
+        let rating = at % 5 + 1;
+        let answer = match rating {
+            1 => "The ferry was late, and the cabin was not clean",
+            2 => "Late again. Nobody told us why",
+            3 => "It was a crossing like any other",
+            _ => "The crew was friendly, and the cabin was quiet",
+        };
+        format!("2026/07/{:02} 9:15:00,guest{at}@example.org,{rating},\"{answer}\"\r\n", at % 28 + 1)
+    };
+    "Timestamp,Email Address,Rating,How was your crossing?\r\n".to_owned()
+        + &(0..answers).map(row).collect::<String>()
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn three_clicks_lead_from_a_survey_to_the_quotes_of_unhappy_customers() {
+    let answers = std::env::var("ANSWERS").map_or(500, |answers| answers.parse().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("survey.csv");
+    std::fs::write(&path, survey(answers)).unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.drop_files("#drop", &[&path]).await;
+    assert_eq!(tab.text("#table th.chosen").await, "How was your crossing?");
+    tab.has_no_barriers("table-columns").await;
+
+    tab.click("#use-table").await;
+    tab.until("document.querySelector('#job[data-state=done]')", TIMEOUT * (answers / 500).max(1) as u32)
+        .await;
+    let is_right =
+        |text: &Value| text["fields"]["Rating"].is_string() && text["fields"]["Email Address"].is_null();
+    see_stored(&relay, "every answer", |texts| texts.len() == answers && texts.iter().all(is_right)).await;
+    tab.screenshot("table-rows").await;
+
+    tab.click("#tab-keywords").await;
+    tab.element("#typical-words td.spread:not(:empty)").await;
+    assert!(tab.text("#typical-words caption").await.contains("1 or 2 (Rating)"));
+    let rows = "return Object.fromEntries([...document.querySelector('#typical-words table').querySelectorAll('.explained')]
+        .map((row) => [row.cells[0].innerText, row.querySelector('.spread').innerText.replace(',', '')]))";
+    let keywords = tab.run(rows).await;
+    assert_eq!(
+        [&keywords["late"], &keywords["not"]],
+        [2, 1].map(|fifths| json!((answers / 5 * fifths).to_string())).each_ref()
+    );
+    tab.has_no_barriers("table-keywords").await;
+
+    // Happy customers mention the cabin too.
+    tab.run("[...document.querySelectorAll('#typical-words .word button')].find((word) => word.innerText == 'cabin').click()").await;
+    tab.element("#concordance tr[dir]").await;
+    let quotes = tab.text("#concordance").await;
+    assert!(quotes.contains("quiet") != quotes.contains("not clean"), "{quotes}");
+    tab.screenshot("table-quotes").await;
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_sheet_in_another_order_sets_the_fields_of_its_texts_and_can_be_undone() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: String, content: String| {
+        let path = folder.path().join(name);
+        std::fs::write(&path, content).unwrap();
+        path
+    };
+    let speeches: Vec<PathBuf> =
+        (1..=58).map(|at| write(format!("speech{at}.txt"), format!("Fellow citizens {at}"))).collect();
+    let rows: String =
+        (1..=58).map(|at| at * 7 % 59).map(|at| format!("{};Speech{at};P{at}\r\n", 1785 + 4 * at)).collect();
+    let sheet = write("metadata.csv".to_owned(), format!("\u{feff}year;Datei;president\r\n{rows}"));
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.drop_files("#drop", &speeches.iter().map(PathBuf::as_path).collect::<Vec<&Path>>()).await;
+    tab.element("#job[data-state=done]").await;
+
+    tab.drop_files("#drop", &[&sheet]).await;
+    assert!(tab.text("#table-title").await.contains("58 texts"));
+    tab.has_no_barriers("table-metadata").await;
+    tab.click("#use-table").await;
+    let is_right = |text: &Value| {
+        let at: u32 =
+            text["name"].as_str().unwrap().trim_matches(|letter: char| !letter.is_numeric()).parse().unwrap();
+        text["fields"] == json!({"year": (1785 + 4 * at).to_string(), "president": format!("P{at}")})
+    };
+    see_stored(&relay, "every field", |texts| texts.len() == 58 && texts.iter().all(is_right)).await;
+    tab.element("#undo-fields").await;
+    tab.screenshot("table-fields").await;
+    tab.click("#undo-fields").await;
+    see_stored(&relay, "no field", |texts| texts.iter().all(|text| text["fields"]["year"].is_null())).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn several_texts_are_deleted_together() {
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.click("#example-words").await;
+    tab.element("#job[data-state=done]").await;
+    relay.room().post("documents?name=own.txt&keep=true", "my own words").await.unwrap().ok();
+    tab.click("#select").await;
+    for row in 1..=2 {
+        tab.click(&format!("#documents tbody:nth-of-type({row}) [type=checkbox]")).await;
+    }
+    tab.has_no_barriers("selection").await;
+    tab.click("#delete-selected").await;
+    tab.click("#documents .undo + button").await;
+    see_stored(&relay, "two texts fewer", |texts| texts.len() == 29).await;
+    tab.click("#delete-example").await;
+    tab.click("#documents .undo + button").await;
+    see_stored(&relay, "only the own text", |texts| texts.len() == 1 && texts[0]["name"] == "own.txt").await;
+}
