@@ -119,6 +119,7 @@ mod delimited {
 
     #[test]
     fn a_header_is_named_without_its_line_breaks_and_may_repeat() {
+        check("a.csv", "warm,bread\n".repeat(3), "warm", "warm|warm");
         check("a.csv", "id,\"Was  war\nscho\u{308}n?\"\n1,a\n", "was war schön?", "a");
         let notes = check("a.csv", "why,id,why\na,1,b\n", "why", "a|b");
         assert!(matches!(&notes[..], [Note::SeveralColumns { names }] if names.contains("number 3")));
