@@ -18,6 +18,7 @@ pub struct Hidden {
     entries: BTreeSet<Vec<u8>>,
     /// The phrases as they were written.
     phrases: Vec<String>,
+    split: Vec<String>,
     patterns: Vec<Query>,
 }
 
@@ -36,24 +37,31 @@ impl Hidden {
         }
     }
 
-    /// Adds a user's list, which can have comments, phrases and wildcards. `New York` hides neither of its words.
+    /// Adds a user's list, which can have comments, phrases and wildcards.
+    ///
+    /// Spaces separate words, as in `the and of`, unless at least half of the entries are single words. Then `New York` is a phrase,
+    /// and hides neither of its words.
     pub fn add_list(&mut self, mode: Mode, text: &str) {
         let words = |entry: &str| as_counted(mode, entry).split(|byte| *byte == b' ').count();
-        for line in list::lines(text) {
-            // In a list of lines, a comma can be part of a word: `1,000`.
-            let is_one = text.contains('\n') && words(line) == 1 && !line.contains(['*', '?']);
-            for entry in if is_one { vec![line] } else { list::entries(std::iter::once(line)) } {
-                // Published lists have `*` and `?` among their punctuation.
-                let is_pattern = entry.contains(['*', '?', '|']) && entry.contains(char::is_alphanumeric);
-                if let Some(pattern) = Query::new(mode, entry).ok().filter(|_| is_pattern) {
-                    self.patterns.push(pattern);
-                } else if (2..=usize::from(NgramLength::MAX)).contains(&words(entry)) {
-                    self.insert(mode, &as_counted(mode, entry));
-                    self.phrases.push(entry.to_owned());
-                } else {
-                    // No table has so long a phrase, so these are words that spaces separate.
-                    self.add(mode, entry.as_bytes());
-                }
+        // In a list of lines, a comma can be part of a word: `1,000`.
+        let is_one = |line: &str| text.contains('\n') && words(line) == 1 && !line.contains(['*', '?']);
+        let entries = |line| if is_one(line) { vec![line] } else { list::entries(std::iter::once(line)) };
+        let entries: Vec<&str> =
+            list::lines(text).filter(|line| !line.is_empty()).flat_map(entries).collect();
+        let has_phrases = entries.iter().filter(|entry| words(entry) == 1).count() * 2 >= entries.len();
+        for entry in entries {
+            // Published lists have `*` and `?` among their punctuation.
+            let is_pattern = entry.contains(['*', '?', '|']) && entry.contains(char::is_alphanumeric);
+            // No table has a longer phrase.
+            let may_be_phrase = (2..=usize::from(NgramLength::MAX)).contains(&words(entry));
+            if let Some(pattern) = Query::new(mode, entry).ok().filter(|_| is_pattern) {
+                self.patterns.push(pattern);
+            } else if may_be_phrase && has_phrases {
+                self.insert(mode, &as_counted(mode, entry));
+                self.phrases.push(entry.to_owned());
+            } else {
+                self.add(mode, entry.as_bytes());
+                self.split.extend(may_be_phrase.then(|| entry.to_owned()));
             }
         }
     }
@@ -61,6 +69,11 @@ impl Hidden {
     /// The entries of a user's list that have several words, and so hide no single word.
     pub fn phrases(&self) -> &[String] {
         &self.phrases
+    }
+
+    /// The entries of a user's list that could be phrases, but hide each of their words.
+    pub fn split_entries(&self) -> &[String] {
+        &self.split
     }
 
     /// Shows the negations among the words that were added so far. They are often what sets complaints apart.
@@ -144,6 +157,19 @@ mod tests {
             assert!(!hidden.hides(entry.as_bytes()), "{entry}");
         }
         assert_eq!(hidden.phrases(), ["New York"]);
+    }
+
+    #[test]
+    fn spaces_separate_the_words_of_a_list_that_has_few_other_separators() {
+        for list in ["the and of", "the and of\n\n\n", "the a\nand in\nof\n"] {
+            let mut hidden = Hidden::default();
+            hidden.add_list(Mode::Words, list);
+            assert_eq!(
+                ["the", "and", "of", "sea"].map(|it| hidden.hides(it.as_bytes())),
+                [true, true, true, false]
+            );
+            assert!(hidden.phrases().is_empty() && !hidden.split_entries().is_empty(), "{list}");
+        }
     }
 
     #[test]

@@ -7,11 +7,11 @@ use crate::formats::FileTexts;
 use crate::records::{self, Name, Tree, Value};
 use crate::unpack::{Budget, check_size};
 use crate::writer::TextWriter;
-use crate::{Kind, Note, Refusal};
+use crate::{Kind, Refusal};
 use base::limits;
 use std::io;
 
-/// What a value costs in the decompression budget, and in memory, besides its text.
+/// The cost of a value in the decompression budget, and in memory, besides its text.
 const OVERHEAD_BYTES: usize = 1;
 const VALUE_BYTES: usize = 64;
 
@@ -41,9 +41,9 @@ impl Meter<'_> {
 pub fn read(output: FileTexts<'_, '_>, file: Vec<u8>, budget: &Budget) -> Result<(), Refusal> {
     let (kind, meter) = (output.kind, Meter { budget, row_bytes: 0 });
     let only = output.column().filter(|_| !output.needs_fields());
-    let rows = |only: Option<&Name>, visit: Visit<'_>| match kind {
-        Kind::Parquet => parquet::read(file, only, meter, visit),
-        _ => arrow::read(&file, meter, visit),
+    let rows = |only: Option<&Name>, visit: Visit<'_>| match kind == Kind::Parquet {
+        true => parquet::read(file, only, meter, visit),
+        false => arrow::read(&file, meter, visit),
     };
     if output.wants_records() {
         return output.records(|records| {
@@ -55,12 +55,11 @@ pub fn read(output: FileTexts<'_, '_>, file: Vec<u8>, budget: &Budget) -> Result
         let mut names = None;
         rows(None, &mut |row| {
             if let (None, Value::Object(members)) = (&names, &row) {
-                names =
-                    Some(records::list(&members.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>()));
+                names = Some(members.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>());
             }
             Ok(write(&row, out)?)
         })?;
-        Ok(vec![names.map_or(Note::Table, |names| Note::Columns { names })])
+        Ok(records::table_notes(&names.unwrap_or_default()))
     })
 }
 

@@ -191,7 +191,7 @@ fn word(output: FileTexts<'_, '_>, mut package: Package) -> Result<(), Refusal> 
         Ok(text) if kind::is_word_transcript(&text) => {
             subtitles::read(&text, Turns::as_records(records)).map(drop)
         }
-        _ => writer::tables(records, |out| office::word(&mut copy, out)),
+        Ok(_) | Err(_) => writer::tables(records, |out| office::word(&mut copy, out)),
     };
     output.either(records, |out| match out.except_transcript(|out| office::word(&mut package, out))? {
         Some(text) => subtitles::read(&text, Turns::as_text(out)).map(|_| vec![Note::Transcript]),

@@ -118,8 +118,8 @@ fn web_page(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
             let tables = |records: &mut Records<'_>| {
                 crate::writer::tables(records, |out| html::read(&mut Decoded::of_text(&sample.text), out))
             };
-            let note = output.probe(tables).table_note();
-            output.whole(|out| html::read(&mut text, out).map(|()| vec![note]))
+            let notes = records::table_notes(&output.probe(tables).columns);
+            output.whole(|out| html::read(&mut text, out).map(|()| notes))
         }
     }
 }
@@ -160,11 +160,11 @@ fn json(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Resu
     if output.wants_records() && (is_named || output.finds(in_sample)) {
         return output.records(|records| json::read_records(text, false, records));
     }
-    let note = output.probe(in_sample).table_note();
-    output.whole(|out| Ok(json::read(&mut text, is_named, out)?.into_iter().chain([note]).collect()))
+    let notes = records::table_notes(&output.probe(in_sample).columns);
+    output.whole(|out| Ok(json::read(&mut text, is_named, out)?.into_iter().chain(notes).collect()))
 }
 
-/// Whatever its name, a text file is a table if it has the wanted column.
+/// A text file of any name is a table if it has the wanted column.
 fn plain(
     mut output: FileTexts<'_, '_>,
     head: &[u8],
@@ -172,15 +172,14 @@ fn plain(
 ) -> Result<(), Refusal> {
     let is_delimited = records::is_delimited(output.name);
     if !output.wants_records() && !is_delimited {
-        let note = crate::plain_note(output.name, head);
-        return unchanged(output, head, text, None, note);
+        let notes = Vec::from_iter(crate::plain_note(output.name, head));
+        return unchanged(output, head, text, None, notes);
     }
     let sample = text.peek(delimited::SAMPLE_BYTES)?;
     let as_table = |records: &mut Records<'_>| delimited::read(&sample.text[..], records);
     if !output.wants_records() {
-        let (separator, note) =
-            (CellSeparator::of(&sample.text, sample.is_whole), output.probe(as_table).table_note());
-        return unchanged(output, head, text, Some(separator), Some(note));
+        let notes = records::table_notes(&output.probe(as_table).columns);
+        return unchanged(output, head, text, Some(CellSeparator::of(&sample.text, sample.is_whole)), notes);
     }
     let (start, lines) = (json::assignment_bytes(&sample.text), normalize_newlines(&sample.text));
     let may_be_json = start > 0
@@ -203,8 +202,8 @@ fn plain(
         // For the warning, which lists the columns.
         output.finds(as_table);
     }
-    let note = crate::plain_note(output.name, head);
-    unchanged(output, head, text, None, note)
+    let notes = Vec::from_iter(crate::plain_note(output.name, head));
+    unchanged(output, head, text, None, notes)
 }
 
 fn unchanged(
@@ -212,7 +211,7 @@ fn unchanged(
     head: &[u8],
     mut text: Decoded<'_, impl Read>,
     mut separator: Option<CellSeparator>,
-    note: Option<Note>,
+    mut notes: Vec<Note>,
 ) -> Result<(), Refusal> {
     let is_book = separator.is_none() && kind::mentions_gutenberg(head);
     let (to, unused) = output.into_destination();
@@ -224,6 +223,6 @@ fn unchanged(
             None => texts.text(piece)?,
         }
     }
-    let notes = note.into_iter().chain(unused).collect();
+    notes.extend(unused);
     Ok(texts.end(Metadata { encoding: text.found(), notes, fields: Vec::new() })?)
 }

@@ -46,7 +46,7 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
     let start =
         |bytes: usize| Document::open(&sample[..bytes.min(sample.len())], &sample, true, budget.clone());
     let in_sample = |records: &mut Records<'_>| start(SAMPLE_BYTES)?.records(records);
-    let mut note = None;
+    let mut notes = Vec::new();
     match document.dialect {
         Dialect::Workbook => {
             return sheets::read(output, |table| workbook::read(&mut document.parser, table));
@@ -58,8 +58,8 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
         Dialect::Other if output.column().is_none() => {
             let mut tables = Tables::new(0);
             output.probe_into(None, &mut tables, |records| start(SHORT_SAMPLE_BYTES)?.records(records));
-            note = tables.finish(&[]).first().and_then(records::table_note);
-            if note.is_some() && output.is_preview() {
+            notes = tables.finish(&[]).first().and_then(records::table_notes).unwrap_or_default();
+            if !notes.is_empty() && output.is_preview() {
                 return output.records(|records| document.records(records));
             }
         }
@@ -81,9 +81,17 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
             };
             return output.either(tables, |out| document.text(out));
         }
-        _ => {}
+        Dialect::Tei
+        | Dialect::Ttml
+        | Dialect::Feed
+        | Dialect::Wiki
+        | Dialect::FictionBook
+        | Dialect::Svg
+        | Dialect::Page
+        | Dialect::Evernote
+        | Dialect::Other => {}
     }
-    output.whole(|out| Ok(document.text(out)?.into_iter().chain(note).collect()))
+    output.whole(|out| Ok(document.text(out)?.into_iter().chain(notes).collect()))
 }
 
 impl<'a> Document<'a> {
@@ -114,7 +122,15 @@ impl<'a> Document<'a> {
             Dialect::Svg => svg::read(&self.root, &mut self.parser, out).map(|()| None)?,
             Dialect::Ttml => ttml::read(&mut self.parser, Turns::as_text(out)).map(|()| None)?,
             Dialect::Page => page::read(&mut self.parser, out).map(|()| None)?,
-            _ => prose::read(self, None, out)?,
+            Dialect::Tei
+            | Dialect::Feed
+            | Dialect::Wiki
+            | Dialect::FictionBook
+            | Dialect::Evernote
+            | Dialect::Other => prose::read(self, None, out)?,
+            Dialect::Workbook | Dialect::Translations | Dialect::Elan => {
+                unreachable!("`read` takes these as tables")
+            }
         };
         out.end_line()?;
         Ok(Vec::from_iter(note))

@@ -69,8 +69,8 @@ pub enum Note {
         /// The number of links.
         count: usize,
     },
-    /// Like [`Note::Table`], for a table with a header.
-    #[error("it is a table, so all its columns are counted ({names}); name a column to count only that one")]
+    /// Follows [`Note::Table`] if the table has a header.
+    #[error("its columns are {names}")]
     Columns {
         /// The first columns, separated by commas.
         names: String,
@@ -80,7 +80,7 @@ pub enum Note {
         "it is a chat, so its dates and names are counted too; the column \"message\" has only what was written"
     )]
     Chat,
-    /// Messages of a chat were skipped because nobody wrote them.
+    /// Messages of a chat were skipped because they have no written text.
     #[error("{} left out: attachments, calls and notices", counted(*count, "message is", "messages are"))]
     ChatNotices {
         /// Their number.

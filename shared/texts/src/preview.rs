@@ -20,7 +20,7 @@ const ROWS_BYTES_MAX: usize = 64 << 20;
 /// How many texts of an archive or a mailbox are described.
 const TEXTS_MAX: usize = 20;
 
-/// What a file contains.
+/// The structure and the first records of a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -57,7 +57,7 @@ pub struct PreviewedText {
     pub sheets: Vec<Sheet>,
     /// Its tables, the one that most likely has the texts first.
     pub tables: Vec<Table>,
-    /// What is left out, and what may be wrong.
+    /// Warnings about omitted or doubtful parts.
     pub notes: Vec<String>,
 }
 
@@ -94,7 +94,7 @@ pub struct Table {
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = PreviewedColumn))]
 #[non_exhaustive]
 pub struct Column {
-    /// What selects it: its header, or its number if it has none or shares it.
+    /// The name that selects it: its header, or its number if it has none or shares it.
     pub name: String,
     /// Another name, such as a survey's question. It may be empty.
     pub label: String,

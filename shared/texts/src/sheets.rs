@@ -57,7 +57,7 @@ pub fn read(
         findings.check(None, sheet)?;
         let sheets = (sheet.is_none() && findings.sheets_with_rows > 1)
             .then(|| Note::SeveralSheets { names: findings.sheet_names() });
-        Ok([findings.table_note()].into_iter().chain(sheets).collect())
+        Ok(crate::records::table_notes(&findings.columns).into_iter().chain(sheets).collect())
     })
 }
 

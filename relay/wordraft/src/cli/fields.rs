@@ -109,7 +109,7 @@ fn read_tables(path: &Path) -> Result<Vec<Table>, Failure> {
             .map(|preview| preview.texts.into_iter().next())
     };
     let mut text = read(&name);
-    // Whatever its name, a plain text is meant as a table here.
+    // A plain text of any name is meant as a table here.
     if matches!(&text, Ok(Some(text)) if text.tables.is_empty() && text.kind == texts::Kind::Plain.as_str()) {
         text = read(&format!("{name}.csv"));
     }

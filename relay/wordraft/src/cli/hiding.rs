@@ -30,11 +30,15 @@ impl Hiding {
         let lists = self.stop_words.iter().filter_map(|language| stop_list(language));
         lists.for_each(|list| hidden.add(mode, list.as_bytes()));
         hidden.add_list(mode, &String::from_utf8_lossy(&self.own_words()?));
-        if let [first, others @ ..] = hidden.phrases() {
+        for (entries, effect) in [
+            (hidden.phrases(), "that phrase, but none of its words"),
+            (hidden.split_entries(), "each of them, because most entries have several"),
+        ] {
+            let [first, others @ ..] = entries else { continue };
             let others =
                 if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
             print_message!(
-                "wordraft: --without: \"{}\"{others} has several words, so it hides that phrase, but none of its words",
+                "wordraft: --without: \"{}\"{others} has several words, and hides {effect}",
                 printable(first)
             );
         }

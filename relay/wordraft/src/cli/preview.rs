@@ -9,7 +9,7 @@ use local::Settings;
 use std::path::PathBuf;
 use texts::{Column, Encoding, Options, Preview, PreviewedText, Table, TextColumn};
 
-/// What fits on a line of a terminal.
+/// Fits on a line of a terminal.
 const EXAMPLES_COLUMNS: usize = 70;
 const RECORDS_COLUMNS: usize = 110;
 

@@ -11,7 +11,7 @@ const SENDER_BYTES_MAX: usize = 120;
 const LEFT_TO_RIGHT: char = '\u{200E}';
 const RIGHT_TO_LEFT: char = '\u{200F}';
 
-/// What Android writes in the place of a message, unless it is in angle brackets.
+/// Android's placeholders for a message, apart from those in angle brackets.
 const NOTICES: [&str; 21] = [
     "null",
     "This message was deleted",
@@ -41,7 +41,7 @@ struct Stamp<'a> {
     /// The date's numbers, in the order of the file.
     numbers: [u32; 3],
     time: &'a str,
-    /// What follows the date's first number, and its last.
+    /// The characters after the date's first number, and after its last.
     signs: [Option<char>; 2],
 }
 
@@ -119,7 +119,7 @@ fn date_order(text: &str) -> Option<[usize; 3]> {
     possible.next().filter(|_| possible.next().is_none())
 }
 
-/// What the sender has typed, without attachments and the program's remarks, which iOS begins with `mark`.
+/// The sender's text, without attachments and the program's remarks, which iOS begins with `mark`.
 fn written(message: &str, is_ios: bool, mark: char) -> String {
     let is_file = |line: &str| {
         let name = line.rsplit_once(" (").filter(|_| line.ends_with(')')).map(|(name, _)| name);

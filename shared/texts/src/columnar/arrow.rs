@@ -39,7 +39,7 @@ pub fn read(file: &[u8], mut meter: Meter<'_>, visit: Visit<'_>) -> Result<(), R
     Ok(())
 }
 
-/// The library allocates whatever size a message states, and a failed allocation ends the process.
+/// The library allocates the size that a message states, and a failed allocation ends the process.
 fn check_sizes(mut rest: &[u8], meter: &Meter<'_>) -> Result<(), Refusal> {
     let truncated = || damaged("a part of it is truncated");
     while let Some([0xFF, 0xFF, 0xFF, 0xFF, length @ ..]) =

@@ -153,7 +153,7 @@ pub fn fits(cells: &[Cow<'_, str>], width: usize) -> bool {
     cells.get(width..).is_some_and(|extra| extra.iter().all(|cell| cell.trim().is_empty()))
 }
 
-/// Whether each row has one more cell than the header, and a first cell of its own.
+/// Whether each row has one more cell than the header, and a unique first cell.
 fn has_row_names(width: usize, body: &[Row<'_>]) -> bool {
     let mut names = BTreeSet::new();
     let mut is_named = |row: &Row<'_>| {

@@ -102,7 +102,7 @@ fn every_table_has_columns_by_name_and_number() {
         ("a.json", r#"[{"year": 1, "text": "a\nb"}]"#, "1|a b"),
     ] {
         assert!(
-            matches!(&check(name, file, whole)[..], [Note::Columns { names }] if names.ends_with(", text"))
+            matches!(&check(name, file, whole)[..], [Note::Table, Note::Columns { names }] if names.ends_with(", text"))
         );
         assert_eq!([column(name, file, "text"), column(name, file, "2")], ["a b"; 2], "{file}");
         assert!(column(name, file, "3").contains("no column"), "{file}");

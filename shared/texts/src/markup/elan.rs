@@ -1,4 +1,4 @@
-//! ELAN's annotations as records. The tiers of speech are the column `text`; each tier that depends on one is a column of its own.
+//! ELAN's annotations as records. The tiers of speech are the column `text`; each tier that depends on one is another column.
 
 use super::parser::{Node, Parser};
 use crate::Refusal;

@@ -3,7 +3,7 @@
 use super::dialect::{Dialect, Role};
 use super::parser::{Element, Node, Parser};
 use crate::preview::{Column, Table};
-use crate::records::{Members, Records, Tree, Value, list};
+use crate::records::{Members, Records, Tree, Value};
 use crate::{Note, Refusal};
 use quick_xml::escape::unescape;
 use std::collections::BTreeMap;
@@ -113,13 +113,13 @@ fn add(children: &mut Members, positions: &mut BTreeMap<String, usize>, name: St
     }
 }
 
-/// The warning for a file whose main table is this, unless it looks like the paragraphs or sections of a document.
-pub fn table_note(table: &Table) -> Option<Note> {
+/// The warnings for a file whose main table is this, unless it looks like the paragraphs or sections of a document.
+pub fn table_notes(table: &Table) -> Option<Vec<Note>> {
     let is_usual = |column: &&Column| column.filled * 2 >= table.records;
     let is_paragraph = table.name.ends_with(&table.columns.get(table.text_column?)?.name);
     let is_records = table.records > 1
         && table.name.matches('.').count() < 2
         && table.columns.iter().filter(is_usual).count() > 1;
     let names: Vec<String> = table.columns.iter().map(|column| column.name.clone()).collect();
-    (is_records && !is_paragraph).then(|| Note::Columns { names: list(&names) })
+    (is_records && !is_paragraph).then(|| crate::records::table_notes(&names))
 }

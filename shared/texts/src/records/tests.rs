@@ -260,7 +260,10 @@ mod nested {
         assert_eq!(fields("a.xml", reviews, "body"), ["id=1 by=Ann", "id=2 body.lang=x"]);
         check("a.xml", "<posts><row Body='&lt;p&gt;a&lt;/p&gt;'/><row Body='b'/></posts>", "body", "a|b");
         assert_eq!(fields("a.xml", "<all><a n='1'>x</a><a n='2'>y</a></all>", "a"), ["n=1", "n=2"]);
-        assert!(matches!(check("a.xml", reviews, "", "Ann a bc d|e")[..], [Note::Columns { .. }]));
+        assert!(matches!(
+            check("a.xml", reviews, "", "Ann a bc d|e")[..],
+            [Note::Table, Note::Columns { .. }]
+        ));
         check(
             "a.xml",
             "<TEI><text><s><w lemma='be'>were</w><w lemma='late'>late</w><pc>.</pc></s></text></TEI>",
@@ -693,7 +696,10 @@ mod columnar {
         ];
         for file in compressions.map(|it| parquet(&texts, it)).into_iter().chain(arrow(&texts)) {
             assert_eq!([check("a", &file, "text", "a b|c"), check("a", &file, "2", "a b|c")], [[], []]);
-            assert_eq!(check("a", &file, "", "7|a b|7|c"), [Note::Columns { names: "id, text".to_owned() }]);
+            assert_eq!(
+                check("a", &file, "", "7|a b|7|c"),
+                [Note::Table, Note::Columns { names: "id, text".to_owned() }]
+            );
             assert_eq!(fields("a", &file, "text"), ["id=7"; 2]);
             assert!(refusal("a", &file, "x").ends_with("id, text"));
             assert!(refusal("a", &file[..file.len() / 2], "text").contains("not a valid"));
