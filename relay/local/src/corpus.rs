@@ -1,10 +1,9 @@
 //! Files as the corpus of a question.
 
-use crate::pieces::Pieces;
+use crate::pieces::{Buffer, Pieces};
 use crate::{Error, ErrorKind, Fields, Files, Input, on_threads};
-use base::read_buffer::ReadBuffer;
 use parking_lot::Mutex;
-use questions::{Corpus, Scan, Text};
+use questions::{Corpus, Scan, Spool, Text};
 use search::collation::name_key;
 use search::{Segment, Segmenter};
 use std::sync::Arc;
@@ -41,6 +40,10 @@ impl Corpus for Files {
         Ok(texts)
     }
 
+    fn spool(&self) -> Box<dyn Spool> {
+        Box::new(crate::spool())
+    }
+
     fn field(&self, name: &str) -> Result<Vec<Option<String>>, Error> {
         let values: Vec<_> =
             self.fields.lock().iter().map(|fields| value_of(fields, name).cloned()).collect();
@@ -70,7 +73,7 @@ fn for_each_segment(
     add: &(dyn Fn(&Segment) -> Result<(), questions::Error> + Sync),
 ) -> Result<(), Error> {
     // The segmenter is `None` once the text has ended.
-    let source = Mutex::new((Some(Segmenter::new(&scan.query, scan.span)), ReadBuffer::new()));
+    let source = Mutex::new((Some(Segmenter::new(&scan.query, scan.span)), Buffer::default()));
     let next = || -> Result<Option<Segment>, Error> {
         let (unfinished, buffer) = &mut *source.lock();
         while let Some(segmenter) = unfinished {

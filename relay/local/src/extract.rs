@@ -1,20 +1,16 @@
 //! Extracts the texts of the inputs, and hands each to the working threads in pieces.
 
-use crate::pieces::Pieces;
-use crate::{Error, ErrorKind, Fields, Files, HAS_THREADS, Input, Note, Refused, document_names};
-use base::read_buffer::{READ_BYTES, ReadBuffer};
-use bytes::{Buf as _, Bytes};
+use crate::events::{End, Events, Next, out_of_order};
+use crate::pieces::{Buffer, Extracted, Pieces};
+use crate::{Error, Fields, Files, Input, Note, Refused, document_names, on_threads};
 use parking_lot::Mutex;
-use std::io::{self, Read};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, mpsc};
 use texts::{Evidence, Extraction, Metadata, Preview, ReadEvent, Refusal};
 
 /// Inputs up to this size get one thread each, in parallel.
 const SMALL_BYTES: u64 = 4 << 20;
-
-/// The number of events to read ahead.
-const READ_AHEAD: usize = 4;
+/// The same for the texts within an input, which wait in memory.
+const SHORT_BYTES: usize = 1 << 20;
 
 /// One text of an input, with what was made of it. An archive or a mailbox has several.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +42,7 @@ impl Files {
     /// Extracts all texts into memory. Invalid UTF-8 becomes U+FFFD.
     pub fn read(&self) -> Result<Vec<Text<String>>, Error> {
         let collect = |input: &Input, pieces: &Pieces, _| {
-            let (mut text, mut buffer) = (Vec::new(), ReadBuffer::new());
+            let (mut text, mut buffer) = (Vec::new(), Buffer::default());
             while let Some((_, bytes)) =
                 pieces.next(&mut buffer).map_err(|error| Error::input(input.name(), &error))?
             {
@@ -64,7 +60,7 @@ impl Files {
     pub fn preview(&self, rows: usize) -> Result<Vec<Preview>, Error> {
         let (extraction, mut previews) = (self.extraction().unwrap_or_default(), Vec::new());
         for input in &self.inputs {
-            match extraction.preview(input.name(), input.open()?, rows) {
+            match extraction.preview_source(input.name(), input.source(input.size())?, rows) {
                 Ok(preview) => previews.push(preview),
                 Err(Refusal::Io(error)) => return Err(Error::input(input.name(), &error)),
                 Err(why) => self.refused.lock().push(Refused::new(input.name(), &why)),
@@ -84,9 +80,9 @@ impl Files {
         make: impl Fn(&Input, &Pieces, usize) -> Result<M, Error> + Sync,
         end: impl Fn(M) -> T + Sync,
     ) -> Result<Vec<Text<T>>, Error> {
-        let per_input = for_each_input(&self.inputs, self.threads, |input, threads| {
+        let per_input = for_each_input(&self.inputs, self.threads, |input, size, threads| {
             extract(
-                input,
+                (input, size),
                 self.extraction().filter(|_| !input.is_text()),
                 threads,
                 |pieces, threads| make(input, pieces, threads),
@@ -127,89 +123,73 @@ impl Files {
 fn for_each_input<T: Send>(
     inputs: &[Input],
     threads: usize,
-    work: impl Fn(&Input, usize) -> Result<T, Error> + Sync,
+    work: impl Fn(&Input, Option<u64>, usize) -> Result<T, Error> + Sync,
 ) -> Result<Vec<T>, Error> {
-    let is_small = |input: &Input| input.size().is_some_and(|bytes| bytes <= SMALL_BYTES);
-    let (small, large): (Vec<_>, Vec<_>) = inputs.iter().enumerate().partition(|(_, input)| is_small(input));
-    let small = Mutex::new(small.into_iter());
+    let shares = on_threads(inputs.chunks(inputs.len().div_ceil(threads).max(100)), |share| share.iter().map(Input::size).collect::<Vec<_>>());
+    let sizes = shares.concat();
+    // Among many, a large file is small too. That lets compressed files be unpacked side by side.
+    let small_bytes = SMALL_BYTES.max(sizes.iter().flatten().sum::<u64>() / (4 * threads as u64));
+    let is_small = |at: &usize| inputs.len() > 1 && sizes[*at].is_some_and(|bytes| bytes <= small_bytes);
+    let (small, large): (Vec<_>, Vec<_>) = (0..inputs.len()).partition(is_small);
+    let (helpers, small) = (threads.min(small.len()), Mutex::new(small.into_iter()));
     let next_small = || small.lock().next();
-    let take_small = || {
-        let mut done = Vec::new();
-        while let Some((at, input)) = next_small() {
-            let result = work(input, 1);
-            if result.is_err() {
-                small.lock().by_ref().for_each(drop);
-            }
-            done.push((at, result?));
-        }
-        Ok::<_, Error>(done)
+    let take_small = |_| {
+        let results = std::iter::from_fn(next_small).map(|at| Ok((at, work(&inputs[at], sizes[at], 1)?)));
+        results.collect::<Result<Vec<_>, Error>>().inspect_err(|_| small.lock().by_ref().for_each(drop))
     };
-    let mut done = std::thread::scope(|scope| {
-        let others: Vec<_> = (1..threads).map(|_| scope.spawn(take_small)).collect();
-        let mut done = take_small()?;
-        for other in others {
-            done.extend(other.join().expect("reading does not panic")?);
-        }
-        Ok::<_, Error>(done)
-    })?;
-    for (at, input) in large {
-        done.push((at, work(input, threads)?));
+    let mut done = Vec::new();
+    for share in on_threads(0..helpers, take_small) {
+        done.extend(share?);
     }
-    done.sort_unstable_by_key(|(at, _)| *at);
-    Ok(done.into_iter().map(|(_, done)| done).collect())
+    for at in large {
+        done.push((at, work(&inputs[at], sizes[at], threads)?));
+    }
+    Ok(in_order(done).collect())
+}
+
+fn in_order<T>(mut numbered: Vec<(usize, T)>) -> impl Iterator<Item = T> {
+    numbered.sort_by_key(|(at, _)| *at);
+    numbered.into_iter().map(|(_, item)| item)
 }
 
 /// `options` is `None` to take the bytes as they are.
-fn extract<M, T>(
-    input: &Input,
+fn extract<M, T: Send>(
+    (input, size): (&Input, Option<u64>),
     options: Option<Extraction>,
     threads: usize,
-    make: impl Fn(&Pieces, usize) -> Result<M, Error>,
-    end: impl Fn(M) -> T,
+    make: impl Fn(&Pieces, usize) -> Result<M, Error> + Sync,
+    end: impl Fn(M) -> T + Sync,
 ) -> Result<InputResults<T>, Error> {
+    // Starting a thread takes longer than counting a short text.
+    let for_plain = if size.is_some_and(|bytes| bytes <= SHORT_BYTES as u64) { 1 } else { threads };
     let Some(options) = options else {
-        return Ok(InputResults::one(input, end(make(&Pieces::of(input)?, threads)?), Vec::new()));
+        return Ok(InputResults::one(input, end(make(&Pieces::of(input)?, for_plain)?), Vec::new()));
     };
     // The fast path: all threads can read plain UTF-8 in parallel.
     if options.is_default()
-        && let Some((pieces, notes)) = Pieces::of_utf_8(input)?
+        && let Some((pieces, notes)) = Pieces::of_utf_8(input, size)?
     {
-        let made = make(&pieces, threads);
+        let made = make(&pieces, for_plain);
         if pieces.were_utf_8() {
             return Ok(InputResults::one(input, end(made?), notes));
         }
     }
-    let events = events(input, options)?;
-    let file = Arc::new(Mutex::new(Reader { events, piece: Bytes::new(), end: None }));
-    let (mut texts, mut is_over) = (InputResults { made: Vec::new(), refused: Vec::new() }, false);
-    while !is_over {
-        let next = file.lock().events.recv().ok();
-        let refused = match next {
-            None => break,
-            Some(ReadEvent::Begin { name, .. }) => {
-                let made = share(Source(file.clone()), threads)
-                    .map_err(|error| Error::input(input.name(), &error))
-                    .and_then(|(pieces, threads)| make(&pieces, threads));
-                match file.lock().end.take() {
-                    Some(End::Whole(about)) => {
-                        texts.made.push((name, about, end(made?)));
-                        continue;
-                    }
-                    Some(End::Refused(name, why)) => (name, why),
-                    Some(End::Failed(why)) => {
-                        is_over = true;
-                        (input.name().to_owned(), why)
-                    }
-                    // It was not read to its end.
-                    None => return Err(made.err().unwrap_or_else(|| out_of_order(input))),
-                }
-            }
-            Some(ReadEvent::Refused { name, why }) => (name, why),
-            Some(ReadEvent::Failed(Refusal::Io(error))) => return Err(Error::input(input.name(), &error)),
-            Some(ReadEvent::Failed(why)) => (input.name().to_owned(), why),
-            Some(ReadEvent::Text(_) | ReadEvent::End(_)) => return Err(out_of_order(input)),
-        };
-        texts.refused.push(Refused::new(&refused.0, &refused.1));
+    let events = Events::start(input, size, options, threads)?;
+    let (helpers, queue) = (if events.is_simple() { 1 } else { threads }, Mutex::new((events, 0)));
+    let work = |_| {
+        let outcomes = std::iter::from_fn(|| next_text(input, &queue, threads, &make).transpose());
+        let ended = outcomes.map(|next| next.map(|(at, text)| (at, text.map(|(name, about, made)| (name, about, end(made))))));
+        ended.collect::<Result<Vec<_>, Error>>().inspect_err(|_| queue.lock().0 = Events::default())
+    };
+    let (mut outcomes, mut texts) = (Vec::new(), InputResults { made: Vec::new(), refused: Vec::new() });
+    for share in on_threads(0..helpers, work) {
+        outcomes.extend(share?);
+    }
+    for outcome in in_order(outcomes) {
+        match outcome {
+            Ok(made) => texts.made.push(made),
+            Err(refused) => texts.refused.push(refused),
+        }
     }
     if texts.made.is_empty() && texts.refused.is_empty() {
         let nothing = Refusal::damaged("archive", "there is no file in it");
@@ -218,82 +198,60 @@ fn extract<M, T>(
     Ok(texts)
 }
 
-/// Starts a reader on its own thread, which stops when the receiver is dropped. Without threads, the file is read at once.
-fn events(input: &Input, options: Extraction) -> Result<mpsc::Receiver<ReadEvent>, Error> {
-    let (name, file) = (input.name().to_owned(), input.open()?);
-    if !HAS_THREADS {
-        let (sender, events) = mpsc::channel();
-        options.read_events(&name, file, &mut |event| sender.send(event).is_ok());
-        return Ok(events);
-    }
-    let (sender, events) = mpsc::sync_channel(READ_AHEAD);
-    std::thread::spawn(move || options.read_events(&name, file, &mut |event| sender.send(event).is_ok()));
-    Ok(events)
-}
+type Outcome<M> = Result<(String, Metadata, M), Refused>;
 
-/// Returns a text's pieces, and how many threads it is worth. Starting one takes longer than counting an e-mail.
-fn share(mut text: impl Read + Send + 'static, threads: usize) -> io::Result<(Pieces, usize)> {
-    let mut head = Vec::new();
-    let is_short = text.by_ref().take(READ_BYTES as u64).read_to_end(&mut head)? < READ_BYTES;
-    let whole = Read::chain(io::Cursor::new(head), text);
-    Ok((Pieces::stream(Box::new(whole)), if is_short { 1 } else { threads }))
-}
-
-fn out_of_order(input: &Input) -> Error {
-    let message = format!("{} was not read in order", input.name());
-    Error::new(ErrorKind::Failed, message, "this is a bug in wordraft: please report it")
-}
-
-struct Reader {
-    events: mpsc::Receiver<ReadEvent>,
-    piece: Bytes,
-    /// How the current text ended, if it has.
-    end: Option<End>,
-}
-
-enum End {
-    Whole(Metadata),
-    Refused(String, Refusal),
-    Failed(Refusal),
-}
-
-/// Reads the current text to its end.
-struct Source(Arc<Mutex<Reader>>);
-
-impl Read for Source {
-    fn read(&mut self, room: &mut [u8]) -> io::Result<usize> {
-        let mut file = self.0.lock();
-        while file.piece.is_empty() {
-            if file.end.is_some() {
-                return Ok(0);
-            }
-            match file.events.recv().ok() {
-                Some(ReadEvent::Text(piece)) => file.piece = piece,
-                Some(ReadEvent::End(about)) => file.end = Some(End::Whole(about)),
-                Some(ReadEvent::Refused { name, why }) => file.end = Some(End::Refused(name, why)),
-                Some(ReadEvent::Failed(why)) => file.end = Some(End::Failed(why)),
-                Some(ReadEvent::Begin { .. }) | None => return Err(io::ErrorKind::UnexpectedEof.into()),
+/// Works on the next text, and returns it with its number. A short text is taken from the queue whole, so that other threads can take
+/// the following ones. A long text keeps the queue, and gets all threads.
+fn next_text<M>(
+    input: &Input,
+    queue: &Mutex<(Events, usize)>,
+    threads: usize,
+    make: impl Fn(&Pieces, usize) -> Result<M, Error>,
+) -> Result<Option<(usize, Outcome<M>)>, Error> {
+    let mut queue = queue.lock();
+    let (events, taken) = &mut *queue;
+    let number = std::mem::replace(taken, *taken + 1);
+    let refused = |name: &str, why| Ok(Some((number, Err(Refused::new(name, &why)))));
+    let name = match events.between_texts() {
+        None => return Ok(None),
+        Some(ReadEvent::Begin { name, .. }) => name,
+        Some(ReadEvent::Refused { name, why }) => return refused(&name, why),
+        Some(ReadEvent::Failed(Refusal::Io(error))) => return Err(Error::input(input.name(), &error)),
+        Some(ReadEvent::Failed(why)) => return refused(input.name(), why),
+        Some(ReadEvent::Text(_) | ReadEvent::End(_)) => return refused(input.name(), out_of_order()),
+    };
+    let (mut text, mut bytes) = (Extracted::default(), 0);
+    while text.end.is_none() && bytes <= SHORT_BYTES {
+        match events.within_text() {
+            Next::Task(task) => task(),
+            Next::End(end) => text.end = Some(end),
+            Next::Piece(piece) => {
+                bytes += piece.len();
+                text.ready.push_back(piece);
             }
         }
-        let bytes = file.piece.len().min(room.len());
-        file.piece.copy_to_slice(&mut room[..bytes]);
-        Ok(bytes)
     }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_short_text_gets_one_thread() {
-        for (bytes, expected) in [(0, 1), (READ_BYTES - 1, 1), (3 * READ_BYTES + 1, 8)] {
-            let (pieces, threads) = share(io::repeat(b'a').take(bytes as u64), 8).unwrap();
-            let (mut buffer, mut read) = (ReadBuffer::new(), 0);
-            while let Some((_, piece)) = pieces.next(&mut buffer).unwrap() {
-                read += piece.len();
-            }
-            assert_eq!((read, threads), (bytes, expected));
+    let (made, end) = match text.end.take() {
+        Some(End::Refused(name, why)) => return refused(&name, why),
+        Some(End::Failed(why)) => return refused(input.name(), why),
+        end @ Some(End::Whole(_)) => {
+            drop(queue);
+            (make(&Pieces::Extracted(Mutex::new(text)), 1), end)
         }
+        None => {
+            let pieces = Pieces::Extracted(Mutex::new(Extracted { events: Some(std::mem::take(events)), ..text }));
+            let made = make(&pieces, threads);
+            let Pieces::Extracted(text) = pieces else { unreachable!("it was made above") };
+            let Extracted { events: rest, end, .. } = text.into_inner();
+            *events = rest.filter(|_| end.is_some()).unwrap_or_default();
+            (made, end)
+        }
+    };
+    match end {
+        Some(End::Whole(about)) => Ok(Some((number, Ok((name, about, made?))))),
+        Some(End::Refused(name, why)) => refused(&name, why),
+        Some(End::Failed(why)) => refused(input.name(), why),
+        // It was not read to its end.
+        None => made.and_then(|_| refused(input.name(), out_of_order())),
     }
 }

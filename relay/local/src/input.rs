@@ -3,9 +3,11 @@
 use crate::Error;
 use bytes::Bytes;
 use std::ffi::OsStr;
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use texts::Frame;
 
 /// A file to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +24,7 @@ enum Source {
     StandardInput,
     Bytes(Bytes),
     Text(Bytes),
+    Frame(Frame),
 }
 
 impl Input {
@@ -46,6 +49,16 @@ impl Input {
         Input { source: Source::Text(text.into().into()), path: None, name: name.into() }
     }
 
+    /// A table in memory. It is read like an Arrow file.
+    pub fn frame(name: impl Into<String>, frame: Frame) -> Input {
+        Input { source: Source::Frame(frame), path: None, name: name.into() }
+    }
+
+    /// Whether it was made by [`Input::frame`].
+    pub fn is_frame(&self) -> bool {
+        matches!(self.source, Source::Frame(_))
+    }
+
     /// The name used in messages and reports.
     pub fn name(&self) -> &str {
         &self.name
@@ -66,8 +79,33 @@ impl Input {
         Ok(match (self.open_file()?, &self.source) {
             (Some(file), _) => Box::new(file),
             (None, Source::Bytes(bytes) | Source::Text(bytes)) => Box::new(io::Cursor::new(bytes.clone())),
-            (None, _) => Box::new(io::stdin()),
+            (None, Source::Frame(_)) => {
+                let message = format!("{} is a table in memory, not a file", self.name);
+                return Err(Error::new(crate::ErrorKind::Invalid, message, "save it as Parquet or CSV first"));
+            }
+            (None, Source::File | Source::StandardInput) => Box::new(io::stdin()),
         })
+    }
+
+    /// Opens it for extraction, given its [size](Input::size).
+    #[cfg_attr(not(unix), allow(unused_variables))]
+    pub(crate) fn source(&self, size: Option<u64>) -> Result<texts::Source, Error> {
+        // Virtual files, as in /proc, report no length or a wrong one.
+        #[cfg(unix)]
+        if let Some(bytes) = size.filter(|bytes| *bytes > base::read_buffer::READ_BYTES as u64)
+            && let Some(file) = self.open_file()?
+        {
+            return Ok(texts::Source::File(Arc::new(OnDisk { file, bytes })));
+        }
+        Ok(match (&self.source, self.in_memory()) {
+            (Source::Frame(frame), _) => texts::Source::Frame(frame.clone()),
+            (_, Some(bytes)) => texts::Source::File(Arc::new(bytes.clone())),
+            (_, None) => texts::Source::Stream(self.open()?),
+        })
+    }
+
+    pub(crate) fn in_memory(&self) -> Option<&Bytes> {
+        if let Source::Bytes(bytes) | Source::Text(bytes) = &self.source { Some(bytes) } else { None }
     }
 
     /// Opens it, if it is a file on disk.
@@ -77,11 +115,13 @@ impl Input {
 
     /// Its size in bytes, unless it is a stream.
     pub fn size(&self) -> Option<u64> {
-        if let Source::Bytes(bytes) | Source::Text(bytes) = &self.source {
-            return Some(bytes.len() as u64);
+        match &self.source {
+            Source::Bytes(bytes) | Source::Text(bytes) => Some(bytes.len() as u64),
+            Source::Frame(frame) => Some(frame.bytes()),
+            Source::File | Source::StandardInput => {
+                self.on_disk()?.metadata().ok().filter(Metadata::is_file).map(|file| file.len())
+            }
         }
-        let metadata = self.on_disk()?.metadata().ok()?;
-        metadata.is_file().then_some(metadata.len())
     }
 
     /// Fails if it is missing or may not be read. A named pipe is not tried, since it can be opened only once.
@@ -102,6 +142,27 @@ impl Input {
 
     fn on_disk(&self) -> Option<&Path> {
         self.path.as_deref().filter(|_| self.source == Source::File)
+    }
+}
+
+/// A regular file, up to its length when opened.
+#[cfg(unix)]
+pub(crate) struct OnDisk {
+    pub file: File,
+    pub bytes: u64,
+}
+
+#[cfg(unix)]
+impl texts::ReadAt for OnDisk {
+    fn size(&self) -> u64 {
+        self.bytes
+    }
+
+    fn read_at(&self, buffer: &mut [u8], position: u64) -> io::Result<()> {
+        std::os::unix::fs::FileExt::read_exact_at(&self.file, buffer, position).map_err(|error| match error.kind() {
+            io::ErrorKind::UnexpectedEof => io::Error::other("it was shortened while it was read"),
+            _ => error,
+        })
     }
 }
 

@@ -4,6 +4,7 @@
 mod corpus;
 mod count;
 mod error;
+mod events;
 mod extract;
 mod input;
 mod name_fields;
@@ -132,10 +133,15 @@ impl Files {
 
 const HAS_THREADS: bool = !cfg!(target_family = "wasm");
 
+/// A temporary file that stays in memory while it is small. Wasm has no files.
+fn spool() -> tempfile::SpooledTempFile {
+    tempfile::SpooledTempFile::new(if cfg!(target_family = "wasm") { usize::MAX } else { 16 << 20 })
+}
+
 /// Works on each item on its own thread, and on the first one on this thread. Returns the results in order.
 fn on_threads<I: Send, T: Send>(items: impl IntoIterator<Item = I>, work: impl Fn(I) -> T + Sync) -> Vec<T> {
     let mut items = items.into_iter();
-    if !HAS_THREADS {
+    if !HAS_THREADS || items.size_hint().1 == Some(1) {
         return items.map(work).collect();
     }
     std::thread::scope(|scope| {

@@ -13,9 +13,6 @@ use words::{
     Overview, Totals,
 };
 
-/// The spill file stays in memory up to this size. Wasm has no temporary files.
-const MEMORY_BYTES: usize = if cfg!(target_family = "wasm") { usize::MAX } else { 64 << 20 };
-
 /// Bytes of text per partition, so that its distinct n-grams fit in the CPU cache.
 const PART_BYTES: u64 = 256 << 10;
 const PARTS_MAX: u64 = 1024;
@@ -181,7 +178,7 @@ struct Spilled {
 
 impl Default for SpillFile {
     fn default() -> SpillFile {
-        let file = SpooledTempFile::new(MEMORY_BYTES);
+        let file = crate::spool();
         SpillFile(Mutex::new(Spilled { file, end: 0, extents: BTreeMap::new(), unreadable: None }))
     }
 }

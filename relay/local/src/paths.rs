@@ -3,7 +3,7 @@
 use crate::input::decoded;
 use crate::{Error, ErrorKind, Note};
 use glob::{MatchOptions, Pattern};
-use search::collation::compare_names;
+use search::collation::name_key;
 use std::ffi::OsString;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -38,9 +38,9 @@ impl FileSystem for Disk {
         let mut entries = Vec::new();
         for entry in folder.read_dir()? {
             let entry = entry?;
-            let is_folder = entry.file_type()?.is_dir();
-            if is_folder || entry.path().is_file() {
-                entries.push(FolderEntry { name: entry.file_name(), is_folder });
+            let kind = entry.file_type()?;
+            if kind.is_dir() || kind.is_file() || entry.path().is_file() {
+                entries.push(FolderEntry { name: entry.file_name(), is_folder: kind.is_dir() });
             }
         }
         Ok(entries)
@@ -118,9 +118,9 @@ fn matching(system: &impl FileSystem, folder: &Path, pattern: &str) -> Result<Ve
 fn sorted(system: &impl FileSystem, folder: PathBuf) -> Result<Vec<FolderEntry>, Error> {
     let folder = if folder.as_os_str().is_empty() { ".".into() } else { folder };
     let mut entries = system.list(&folder).map_err(|error| Error::input(&decoded(&folder), &error))?;
-    entries.sort_by(|one, other| {
-        let [one, other] = [one, other].map(|entry| entry.name.to_string_lossy());
-        compare_names(&one, &other).then_with(|| one.cmp(&other))
+    entries.sort_by_cached_key(|entry| {
+        let name = entry.name.to_string_lossy().into_owned();
+        (name_key(&name), name)
     });
     Ok(entries)
 }

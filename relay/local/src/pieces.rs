@@ -1,10 +1,13 @@
 //! Hands out numbered pieces of an input to the counting threads, and validates UTF-8 on the way.
 
-use crate::{Error, Files, Input};
+use crate::events::{End, Events, Next};
 #[cfg(unix)]
-use base::read_buffer::READ_BYTES;
-use base::read_buffer::ReadBuffer;
-use parking_lot::Mutex;
+use crate::input::OnDisk;
+use crate::{Error, Files, Input};
+use base::read_buffer::{READ_BYTES, ReadBuffer};
+use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
+use std::collections::VecDeque;
 #[cfg(unix)]
 use std::fs::File;
 use std::io::{self, Read};
@@ -15,19 +18,46 @@ use std::os::unix::fs::FileExt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use texts::Note;
 #[cfg(unix)]
-use texts::{HEAD_BYTES, WINDOW_BYTES, notes_if_plain};
+use texts::{HEAD_BYTES, ReadAt as _, WINDOW_BYTES, notes_if_plain};
+
+/// A longer piece of an extracted text is shared between threads.
+const PIECE_BYTES_MAX: usize = 4 * READ_BYTES;
 
 pub enum Pieces {
     /// A regular file, up to its length when opened. Threads read concurrently, because taking turns costs a third of
     /// the second thread's speed-up.
     #[cfg(unix)]
     File {
-        file: File,
-        bytes: u64,
+        file: OnDisk,
         next: AtomicU64,
         utf_8: Utf8,
     },
     Stream(Mutex<Stream>),
+    Extracted(Mutex<Extracted>),
+}
+
+/// A text in memory, or one that a reader is still passing on.
+#[derive(Default)]
+pub struct Extracted {
+    pub ready: VecDeque<Bytes>,
+    pub events: Option<Events>,
+    pub end: Option<End>,
+    pub next: u64,
+    pub is_stopped: bool,
+}
+
+/// Holds one thread's current piece.
+#[derive(Default)]
+pub struct Buffer {
+    /// Allocated on first use, since clearing it takes longer than counting a short text.
+    read: Option<Box<ReadBuffer>>,
+    piece: Bytes,
+}
+
+impl Buffer {
+    fn room(&mut self) -> &mut [u8] {
+        &mut self.read.get_or_insert_with(ReadBuffer::new)[..]
+    }
 }
 
 pub struct Stream {
@@ -82,22 +112,23 @@ const DECIDING_PIECES: u64 = (WINDOW_BYTES / READ_BYTES) as u64;
 impl Pieces {
     /// Opens a file that looks like plain UTF-8. Confirm with [`Pieces::were_utf_8`] after reading it.
     #[cfg_attr(not(unix), allow(unused_variables))]
-    pub fn of_utf_8(input: &Input) -> Result<Option<(Pieces, Vec<Note>)>, Error> {
+    pub fn of_utf_8(input: &Input, size: Option<u64>) -> Result<Option<(Pieces, Vec<Note>)>, Error> {
         #[cfg(unix)]
-        if let Some(bytes) = input.size()
+        if let Some(bytes) = size
             && let Some(mut file) = input.open_file()?
         {
             let failure = |error| Error::input(input.name(), &error);
             if bytes <= READ_BYTES as u64 {
                 let mut text = Vec::with_capacity(bytes as usize + 1);
-                file.read_to_end(&mut text).map_err(failure)?;
+                // Without `take`, this would ask the system for the size and the position again.
+                file.by_ref().take(u64::MAX).read_to_end(&mut text).map_err(failure)?;
                 let head = &text[..text.len().min(HEAD_BYTES)];
                 let notes = notes_if_plain(input.name(), head).filter(|_| str::from_utf8(&text).is_ok());
-                return Ok(notes.map(|notes| (Pieces::stream(Box::new(io::Cursor::new(text))), notes)));
+                return Ok(notes.map(|notes| (Pieces::of_bytes(text.into()), notes)));
             }
             let mut head = [0; HEAD_BYTES];
             file.read_exact_at(&mut head, 0).map_err(failure)?;
-            let pieces = Pieces::File { file, bytes, next: AtomicU64::new(0), utf_8: Utf8::new(true) };
+            let pieces = Pieces::File { file: OnDisk { file, bytes }, next: AtomicU64::new(0), utf_8: Utf8::new(true) };
             return Ok(notes_if_plain(input.name(), &head).map(|notes| (pieces, notes)));
         }
         Ok(None)
@@ -107,7 +138,7 @@ impl Pieces {
         match self {
             #[cfg(unix)]
             Pieces::File { utf_8, .. } => !utf_8.is_broken.load(Ordering::Relaxed),
-            Pieces::Stream(_) => true,
+            Pieces::Stream(_) | Pieces::Extracted(_) => true,
         }
     }
 
@@ -118,19 +149,23 @@ impl Pieces {
             let bytes =
                 file.metadata().map_or(0, |metadata| if metadata.is_file() { metadata.len() } else { 0 });
             if bytes > READ_BYTES as u64 {
-                return Ok(Pieces::File { file, bytes, next: AtomicU64::new(0), utf_8: Utf8::new(false) });
+                return Ok(Pieces::File { file: OnDisk { file, bytes }, next: AtomicU64::new(0), utf_8: Utf8::new(false) });
             }
             return Ok(Pieces::stream(Box::new(file)));
         }
-        Ok(Pieces::stream(input.open()?))
+        input.in_memory().map_or_else(|| input.open().map(Pieces::stream), |bytes| Ok(Pieces::of_bytes(bytes.clone())))
     }
 
-    pub fn stream(source: Box<dyn Read + Send>) -> Pieces {
+    fn of_bytes(text: Bytes) -> Pieces {
+        Pieces::Extracted(Mutex::new(Extracted { ready: [text].into(), ..Extracted::default() }))
+    }
+
+    fn stream(source: Box<dyn Read + Send>) -> Pieces {
         Pieces::Stream(Mutex::new(Stream { source: Some(source), next: 0 }))
     }
 
     /// Reads the next piece, and returns it with its index.
-    pub fn next<'a>(&self, buffer: &'a mut ReadBuffer) -> io::Result<Option<(u64, &'a [u8])>> {
+    pub fn next<'a>(&self, buffer: &'a mut Buffer) -> io::Result<Option<(u64, &'a [u8])>> {
         let mut claim = Claim::SINGLE;
         self.next_in(&mut claim, buffer)
     }
@@ -141,25 +176,26 @@ impl Pieces {
     pub fn next_in<'a>(
         &self,
         claim: &mut Claim,
-        buffer: &'a mut ReadBuffer,
+        buffer: &'a mut Buffer,
     ) -> io::Result<Option<(u64, &'a [u8])>> {
         match self {
             #[cfg(unix)]
-            Pieces::File { file, bytes, next, utf_8 } => {
+            Pieces::File { file: on_disk @ OnDisk { file, bytes }, next, utf_8 } => {
                 let index = claim.take(next, bytes.div_ceil(READ_BYTES as u64));
                 let start = index.saturating_mul(READ_BYTES as u64);
-                let piece = &mut buffer[..bytes.saturating_sub(start).min(READ_BYTES as u64) as usize];
-                file.read_exact_at(piece, start).map_err(|error| match error.kind() {
-                    io::ErrorKind::UnexpectedEof => io::Error::other("it was shortened while it was read"),
-                    _ => error,
-                })?;
+                let piece = &mut buffer.room()[..bytes.saturating_sub(start).min(READ_BYTES as u64) as usize];
+                on_disk.read_at(piece, start)?;
                 if !utf_8.allows(file, index, piece)? {
                     self.end();
                     return Ok(None);
                 }
                 Ok((!piece.is_empty()).then_some((index, piece)))
             }
-            Pieces::Stream(stream) => stream.lock().next(&mut buffer[..]),
+            Pieces::Stream(stream) => stream.lock().next(buffer.room()),
+            Pieces::Extracted(text) => Ok(Extracted::next(text.lock()).map(|(index, piece)| {
+                buffer.piece = piece;
+                (index, &buffer.piece[..])
+            })),
         }
     }
 
@@ -167,8 +203,9 @@ impl Pieces {
     pub fn end(&self) {
         match self {
             #[cfg(unix)]
-            Pieces::File { bytes, next, .. } => next.store(*bytes, Ordering::Relaxed),
+            Pieces::File { file, next, .. } => next.store(file.bytes, Ordering::Relaxed),
             Pieces::Stream(stream) => stream.lock().source = None,
+            Pieces::Extracted(text) => text.lock().is_stopped = true,
         }
     }
 }
@@ -182,7 +219,7 @@ impl Files {
         mut claim: Claim,
         mut take: impl FnMut(u64, &[u8]) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let (mut buffer, unreadable) = (ReadBuffer::new(), |error| Error::input(input.name(), &error));
+        let (mut buffer, unreadable) = (Buffer::default(), |error| Error::input(input.name(), &error));
         let mut take_all = || {
             while let Some((index, bytes)) = pieces.next_in(&mut claim, &mut buffer).map_err(unreadable)? {
                 self.advance(bytes)?;
@@ -255,6 +292,24 @@ fn is_letter_across(file: &File, place: u64) -> io::Result<bool> {
     Ok((0..3).any(|from| letter_from(from).is_some_and(|letter| from + letter.len_utf8() > 3)))
 }
 
+impl Extracted {
+    fn next(mut text: MutexGuard<'_, Extracted>) -> Option<(u64, Bytes)> {
+        while !text.is_stopped {
+            let Extracted { ready, events, end, next, .. } = &mut *text;
+            match ready.front_mut() {
+                Some(first) if first.is_empty() => drop(ready.pop_front()),
+                Some(first) => return Some((std::mem::replace(next, *next + 1), first.split_to(first.len().min(PIECE_BYTES_MAX)))),
+                None => match events.as_mut().filter(|_| end.is_none())?.within_text() {
+                    Next::Piece(piece) => ready.push_back(piece),
+                    Next::End(how) => *end = Some(how),
+                    Next::Task(task) => MutexGuard::unlocked(&mut text, task),
+                },
+            }
+        }
+        None
+    }
+}
+
 impl Stream {
     fn next<'a>(&mut self, room: &'a mut [u8]) -> io::Result<Option<(u64, &'a [u8])>> {
         while let Some(source) = &mut self.source {
@@ -281,10 +336,10 @@ mod tests {
         let is_utf_8 = |text: &[u8]| {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), text).unwrap();
-            let Some((pieces, _)) = Pieces::of_utf_8(&Input::file(file.path().to_owned())).unwrap() else {
+            let Some((pieces, _)) = Pieces::of_utf_8(&Input::file(file.path().to_owned()), Some(text.len() as u64)).unwrap() else {
                 return false;
             };
-            let (mut buffer, mut bytes) = (ReadBuffer::new(), 0);
+            let (mut buffer, mut bytes) = (Buffer::default(), 0);
             while let Some((_, piece)) = pieces.next(&mut buffer).unwrap() {
                 bytes += piece.len();
             }
@@ -313,8 +368,8 @@ mod tests {
         let text = tempfile::NamedTempFile::new().unwrap();
         text.as_file().set_len(3 * READ_BYTES as u64).unwrap();
         let pieces = Pieces::of(&Input::file(text.path().to_owned())).unwrap();
-        let mut buffer = ReadBuffer::new();
-        buffer.fill(1);
+        let mut buffer = Buffer::default();
+        buffer.room().fill(1);
         assert_eq!(pieces.next(&mut buffer).unwrap(), Some((0, &[0; READ_BYTES][..])));
         text.as_file().set_len(READ_BYTES as u64).unwrap();
         assert!(pieces.next(&mut buffer).unwrap_err().to_string().contains("shortened"));

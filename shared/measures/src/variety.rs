@@ -3,8 +3,10 @@
 //! The plain ratio falls as a text grows. Averaging over blocks or windows of a fixed length makes texts of different
 //! lengths comparable.
 
+mod recent;
+
 use crate::figures::{number, ratio};
-use std::hash::{BuildHasherDefault, Hasher};
+use recent::Recent;
 use std::num::NonZeroU64;
 
 /// The length of a block or window in words.
@@ -23,45 +25,27 @@ impl Window {
     }
 }
 
-#[expect(clippy::disallowed_types, reason = "its order is never seen")]
-type Places = std::collections::HashMap<u64, u64, BuildHasherDefault<Hashed>>;
-
 /// Computes STTR and MATTR in one pass. Feed it word hashes in text order with [`Extend`]. Memory use is proportional
 /// to the window.
 #[derive(Clone, Debug)]
 pub struct Variety {
     window: u64,
     words: u64,
-    /// The latest position of each recent word.
-    last: Places,
+    recent: Recent,
     /// Distinct words, summed over the windows that start at each word, including those truncated by the end of the text.
     in_all: u64,
     /// Distinct words, summed over complete, consecutive blocks.
     in_blocks: u64,
     in_block: u64,
+    /// The number of words in the current block.
+    place: u64,
 }
 
 impl Variety {
     /// Starts an empty text.
     pub fn new(window: Window) -> Variety {
-        let last = Places::default();
-        Variety { window: window.words(), words: 0, last, in_all: 0, in_blocks: 0, in_block: 0 }
-    }
-
-    fn read(&mut self, word: u64) {
-        let at = self.words;
-        self.words += 1;
-        let since = self.last.insert(word, at).map_or(self.words, |before| at - before);
-        // The word is new in every window that contains it and starts after its previous occurrence.
-        self.in_all += since.min(self.window);
-        let place = at % self.window;
-        self.in_block += u64::from(since > place);
-        if place + 1 == self.window {
-            self.in_blocks += std::mem::take(&mut self.in_block);
-        }
-        if self.last.len() as u64 > 4 * self.window {
-            self.last.retain(|_, place| at - *place < self.window);
-        }
+        let (window, recent) = (window.words(), Recent::new());
+        Variety { window, words: 0, recent, in_all: 0, in_blocks: 0, in_block: 0, place: 0 }
     }
 
     /// Returns the mean type-token ratio of complete, consecutive blocks (STTR), or `None` if the text is shorter than one.
@@ -98,32 +82,31 @@ impl Variety {
     fn windows(&self) -> Option<(u64, u64)> {
         // Windows that start here or later are truncated.
         let end = (self.words + 1).checked_sub(self.window).filter(|windows| *windows > 0)?;
-        let cut: u64 = self.last.values().map(|place| (place + 1).saturating_sub(end)).sum();
+        let cut: u64 = (end..self.words).filter(|at| self.recent.is_latest(*at, self.words)).map(|at| at + 1 - end).sum();
         Some((self.in_all - cut, end))
     }
 }
 
 impl Extend<u64> for Variety {
     fn extend<I: IntoIterator<Item = u64>>(&mut self, words: I) {
-        words.into_iter().for_each(|word| self.read(word));
-    }
-}
-
-/// An identity hasher, since the keys are already hashes.
-#[derive(Clone, Copy, Debug, Default)]
-struct Hashed(u64);
-
-impl Hasher for Hashed {
-    fn write(&mut self, bytes: &[u8]) {
-        bytes.iter().for_each(|byte| self.0 = self.0.rotate_left(8) ^ u64::from(*byte));
-    }
-
-    fn write_u64(&mut self, hash: u64) {
-        self.0 = hash;
-    }
-
-    fn finish(&self) -> u64 {
-        self.0
+        let Variety { window, words: mut at, mut in_all, mut in_block, mut place, .. } = *self;
+        let mut words = words.into_iter().peekable();
+        while words.peek().is_some() {
+            let room = self.recent.make_room(at, window, words.size_hint().0);
+            for word in words.by_ref().take(room) {
+                let since = self.recent.add(word, at);
+                at += 1;
+                // The word is new in every window that contains it and starts after its previous occurrence.
+                in_all += since.min(window).min(at);
+                in_block += u64::from(since > place);
+                place += 1;
+                if place == window {
+                    self.in_blocks += std::mem::take(&mut in_block);
+                    place = 0;
+                }
+            }
+        }
+        (self.words, self.in_all, self.in_block, self.place) = (at, in_all, in_block, place);
     }
 }
 

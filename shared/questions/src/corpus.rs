@@ -8,6 +8,7 @@ use base::limits;
 use parking_lot::Mutex;
 use search::{Pool, Query, Segment, Sizes, Span};
 use std::collections::BTreeMap;
+use std::io::{Read, Seek, Write};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
@@ -53,6 +54,11 @@ pub trait Corpus: Sync {
         Ok(None)
     }
 
+    /// Room for data that grows with the size of the texts.
+    fn spool(&self) -> Box<dyn Spool> {
+        Box::new(std::io::Cursor::new(Vec::new()))
+    }
+
     /// The number of words in a text, if it is cached.
     fn cached_size(&self, _text: usize) -> Option<u64> {
         None
@@ -61,6 +67,11 @@ pub trait Corpus: Sync {
     /// Offers that number to the cache.
     fn cache_size(&self, _text: usize, _words: u64) {}
 }
+
+/// A temporary file, or memory.
+pub trait Spool: Read + Write + Seek + Send {}
+
+impl<T: Read + Write + Seek + Send> Spool for T {}
 
 /// One text of a corpus.
 #[derive(Clone, Debug, Default)]

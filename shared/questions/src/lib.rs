@@ -21,7 +21,7 @@ mod testing;
 pub mod variety;
 pub mod word_list;
 
-pub use corpus::{Corpus, Count, MergedCounts, Scan, Text};
+pub use corpus::{Corpus, Count, MergedCounts, Scan, Spool, Text};
 pub use hidden::Hidden;
 
 use base::ids::JobId;

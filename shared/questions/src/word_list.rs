@@ -6,21 +6,21 @@
 mod all;
 mod collated;
 mod selection;
+mod spread;
 
 pub use collated::is_collated;
 pub use selection::{Rank, Selected, Selection, Selector};
 
-use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Count, Error, Options, Paging, Question, Scan, invalid_cursor};
+use crate::{Answer, Corpus, Count, Error, Options, Paging, Question, invalid_cursor};
 use base::ids::JobId;
 use base::limits;
-use measures::{DispersionAccumulator, Part, per_million};
+use measures::{Part, per_million};
 use parking_lot::Mutex;
-use search::Counter;
 use serde::{Deserialize, Serialize};
+use spread::{Kept, Spread, count_each};
 use tables::Sheet;
-use words::{Mode, ReportWord, SINGLE_THREAD, Table, WordMap, prefix_as_counted};
+use words::{Mode, ReportWord, prefix_as_counted};
 
 /// List words with their frequency, range and dispersion
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -119,29 +119,23 @@ impl Question for WordList {
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<FrequencyList, C::Error> {
         let Some(count) = corpus.finished_count()? else {
-            // Standard input can be read only once, so the table of each text is kept.
-            let tables = count_each(corpus, corpus.mode(), Counter::into_table)?;
-            let mut page = self.select(&Table::merge(corpus.mode(), &tables), options)?;
-            for table in &tables {
-                let mut entries = table.entries();
-                page.texts += u64::from(table.totals().total > 0);
-                while let Some(entry) = entries.next_entry() {
-                    page.look_up(entry.word, Part { words: table.totals().total, hits: entry.count });
-                }
+            let (table, kept) = Kept::count(corpus)?;
+            let mut page = self.select(&table, options)?;
+            match kept {
+                Some(kept) => kept.add_to(&mut page.spread)?,
+                None => page.spread.add_only_text(page.total),
             }
             return Ok(page.finish());
         };
         let mut page = self.select(&count, options)?;
         if let Some([] | [_]) = corpus.texts() {
-            page.texts = 1;
-            page.words.iter_mut().for_each(|(_, word)| word.add(word.all()));
+            page.spread.add_only_text(1);
         } else {
-            let page = Mutex::new(&mut page);
-            count_each(corpus, count.mode(), |counter| {
-                let text = counter.into_words();
-                let (words, mut page) = (text.totals(SINGLE_THREAD).total, page.lock());
-                page.texts += u64::from(words > 0);
-                text.for_each(|word, hits| page.look_up(word, Part { words, hits }));
+            let spread = Mutex::new(&mut page.spread);
+            count_each(corpus, count.mode(), |counts, words| {
+                let counts = counts.unsorted();
+                spread.lock().add_text(words, &counts);
+                Ok(())
             })?;
         }
         Ok(page.finish())
@@ -154,12 +148,8 @@ impl Question for WordList {
         take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
     ) -> Result<T, C::Error> {
         let selection = self.selection(corpus.mode(), options, None);
-        let all = all::AllWords::of(
-            corpus.mode(),
-            &count_each(corpus, corpus.mode(), Counter::into_table)?,
-            &selection,
-        );
-        Ok(all.pages(take))
+        let (table, kept) = Kept::count(corpus)?;
+        Ok(all::AllWords::of(table, kept, &selection)?.pages(take))
     }
 
     fn report<'a>(&self, list: &'a FrequencyList) -> Result<Vec<Block<'a>>, Error> {
@@ -175,20 +165,6 @@ impl Question for WordList {
         );
         Ok(vec![table, Block::Gap, Block::Note(format!("of {words} in {texts}   {legend}"))])
     }
-}
-
-fn count_each<C: Corpus, T: Send>(
-    corpus: &C,
-    mode: Mode,
-    end: impl Fn(Counter) -> T + Sync,
-) -> Result<Vec<T>, C::Error> {
-    let texts = corpus.scan(
-        &Scan::all_words(mode),
-        |_| Counter::new(mode),
-        |counter, segment| check_memory::<C>(counter.add(segment)?),
-        |counter| Ok(end(counter)),
-    )?;
-    Ok(texts.into_iter().map(|(_, result)| result).collect())
 }
 
 fn parse_cursor(cursor: &str) -> Result<(JobId, Rank), Error> {
@@ -220,12 +196,9 @@ impl WordList {
             select(&selection)?
         };
         let cursor = count.job().zip(last).map(|(job, last)| format!("{job}-{last}"));
-        let mut page = Page { mode, total, texts: 0, cursor, words: Vec::new(), rows: WordMap::default() };
-        for (row, (word, rank)) in (1..).zip(words) {
-            page.rows.add(&word, row);
-            page.words.push((word, DispersionAccumulator::of(Part { words: total, hits: rank.count })));
-        }
-        Ok(page)
+        let mut spread = Spread::default();
+        words.iter().for_each(|(word, rank)| spread.push(word, Part { words: total, hits: rank.count }));
+        Ok(Page { mode, total, cursor, words: words.into_iter().map(|(word, _)| word).collect(), spread })
     }
 }
 
@@ -233,24 +206,16 @@ impl WordList {
 struct Page {
     mode: Mode,
     total: u64,
-    texts: u64,
     cursor: Option<String>,
-    words: Vec<(Vec<u8>, DispersionAccumulator)>,
-    /// The row of each word, from 1.
-    rows: WordMap,
+    words: Vec<Vec<u8>>,
+    spread: Spread,
 }
 
 impl Page {
-    fn look_up(&mut self, word: &[u8], in_text: Part) {
-        if let Some(row) = self.rows.count(word).checked_sub(1) {
-            self.words[row as usize].1.add(in_text);
-        }
-    }
-
     fn finish(self) -> FrequencyList {
-        let list = FrequencyList::new(self.mode, self.total, self.texts);
-        let words =
-            self.words.iter().map(|(word, it)| list.view(word, it.all().hits, it.parts(), it.dp())).collect();
+        let list = FrequencyList::new(self.mode, self.total, self.spread.texts);
+        let words = self.words.iter().zip(&self.spread.words);
+        let words = words.map(|(word, it)| list.view(word, it.all().hits, it.parts(), it.dp())).collect();
         FrequencyList { words, cursor: self.cursor, ..list }
     }
 }

@@ -4,8 +4,7 @@ use crate::counter::CounterPool;
 use crate::segment::Segment;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hasher as _};
-use words::{CountError, EdgeMerger, Mode, SINGLE_THREAD, WordCounts, for_each_token};
+use words::{CountError, EdgeMerger, Mode, SINGLE_THREAD, Tokenizer, WordCounts};
 
 /// Feeds the hash of each word to a listener, in text order. A word hyphenated at a line end counts as two.
 #[derive(Debug)]
@@ -38,12 +37,7 @@ impl<V: Extend<u64>> Reader<V> {
 
     /// Adds a segment, in any order. Returns the approximate memory use of the word list in bytes.
     pub fn add(&self, segment: &Segment) -> Result<usize, CountError> {
-        let mut words = Vec::new();
-        for_each_token(self.mode, segment.own(), |word, _| {
-            let mut hasher = DefaultHasher::new();
-            hasher.write(word);
-            words.push(hasher.finish());
-        });
+        let words = Tokenizer::new(self.mode).hashes(segment.own());
         let mut order = self.order.lock();
         let Order { next, waiting, listener } = &mut *order;
         waiting.insert(segment.number(), words);

@@ -39,7 +39,7 @@ impl Reader<'_> {
 
     /// Reads a zip file as a document if it has the parts of a known format, and otherwise as an archive.
     pub(crate) fn zip(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
-        let mut package = Package::open_all(load(file, &mut self.permit)?, self.budget.clone())?;
+        let mut package = Package::open_all(self.seekable(file)?, self.budget.clone())?;
         let encoding = &Cell::new(None);
         type Parts = fn(&mut Package, &mut TextWriter<'_>) -> Result<(), Refusal>;
         let (kind, parts): (Kind, Parts) = if package.has("word/document.xml") {

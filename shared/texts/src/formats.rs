@@ -35,6 +35,8 @@ impl Reader<'_> {
         let mut text = Decoded::new(file, request.encoding, declared).reporting_to(encoding);
         match kind {
             Kind::Plain => plain(output, head, text.keeping_utf_8()),
+            // The parser of records replaces invalid bytes itself.
+            Kind::Json if output.wants_records() && records::is_table(name) => json(output, text.keeping_utf_8()),
             Kind::Json => json(output, text),
             Kind::Xml => markup::read(output, text),
             Kind::WebPage | Kind::WebTable => web_page(output, text),
@@ -137,8 +139,8 @@ fn pdf(_: FileTexts<'_, '_>, _: &mut dyn Read) -> Result<(), Refusal> {
 
 #[cfg(feature = "columnar")]
 fn columnar(mut output: FileTexts<'_, '_>, file: &mut dyn Read) -> Result<(), Refusal> {
-    let (file, budget) = (output.load(file)?, output.budget());
-    crate::columnar::read(output, file, &budget)
+    let file = output.seekable(file)?;
+    crate::columnar::read_file(output, file)
 }
 
 #[cfg(not(feature = "columnar"))]

@@ -3,6 +3,7 @@
 //! Both accept what exports contain and `serde_json` rejects: `NaN`, and half of a surrogate pair where a message was shortened.
 
 mod data_frames;
+mod flat;
 mod parser;
 mod whole;
 
@@ -11,7 +12,7 @@ pub use whole::read;
 
 /// Facebook and Instagram write each byte of UTF-8 as a character: `caf\u00c3\u00a9`. Returns whether `text` was such a string.
 fn repair(text: &mut String) -> bool {
-    if text.is_ascii() {
+    if !may_be_garbled(text) {
         return false;
     }
     let bytes: Option<Vec<u8>> = text.chars().map(|letter| u8::try_from(letter).ok()).collect();
@@ -20,6 +21,12 @@ fn repair(text: &mut String) -> bool {
     let repaired =
         bytes.filter(|bytes| bytes.iter().any(is_evidence)).and_then(|bytes| String::from_utf8(bytes).ok());
     repaired.map(|repaired| *text = repaired).is_some()
+}
+
+/// Whether its first characters beyond ASCII look like the first two bytes of one.
+fn may_be_garbled(text: &str) -> bool {
+    let rest = &text[encoding_rs::Encoding::ascii_valid_up_to(text.as_bytes())..];
+    matches!(rest.as_bytes(), [0xC3, 0x82..=0xB4, 0xC2, ..])
 }
 
 /// The length of `window.YTD.tweets.part0 =`, with which the files of an X archive begin, or 0.

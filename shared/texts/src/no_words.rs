@@ -3,6 +3,11 @@
 use crate::{Kind, Metadata, Note, Refusal, TextSink};
 use std::io;
 
+pub fn has_words(text: &[u8]) -> bool {
+    text.iter().take_while(|byte| byte.is_ascii()).any(u8::is_ascii_alphanumeric)
+        || text.utf8_chunks().any(|chunk| chunk.valid().contains(char::is_alphanumeric))
+}
+
 pub struct WordCheck<'a> {
     pub texts: &'a mut dyn TextSink,
     pub has_words: bool,
@@ -17,8 +22,7 @@ impl TextSink for WordCheck<'_> {
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
-        self.has_words =
-            self.has_words || piece.utf8_chunks().any(|chunk| chunk.valid().contains(char::is_alphanumeric));
+        self.has_words = self.has_words || has_words(piece);
         self.texts.text(piece)
     }
 

@@ -51,7 +51,7 @@ pub fn read(
     }
     output.whole_with(true, |out, permit| {
         let mut nowhere = ();
-        let mut records = Records::new(None, sheet, &mut nowhere, permit);
+        let mut records = Records::new(None, sheet, &mut nowhere, Some(permit));
         Table::fill(Some(out), &mut records, budget, read)?;
         let findings = records.into_findings();
         findings.check(None, sheet)?;

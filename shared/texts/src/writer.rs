@@ -27,10 +27,11 @@ pub struct TextWriter<'a> {
     /// Whether the text is held back in case it is a transcript.
     is_holding: bool,
     piece: String,
-    /// The text since the last call to `end_line`.
+    /// The text since the last call to `end_line`, without the spaces of collapsed text.
     line_bytes: usize,
     /// Whether there is text since the last record boundary.
     has_record: bool,
+    scratch: Vec<u8>,
 }
 
 /// Passes on the tables of the document that `read` writes.
@@ -55,7 +56,7 @@ impl<'a> TextWriter<'a> {
     }
 
     fn to(target: Target<'a>) -> TextWriter<'a> {
-        TextWriter { target, is_holding: false, piece: String::new(), line_bytes: 0, has_record: false }
+        TextWriter { target, is_holding: false, piece: String::new(), line_bytes: 0, has_record: false, scratch: Vec::new() }
     }
 
     /// Passes on what `read` writes, but returns a transcript instead, which still has its names and times.
@@ -79,7 +80,7 @@ impl<'a> TextWriter<'a> {
             self.has_record = true;
         }
         // In a source document, a vertical tab is only a line break.
-        if text.as_bytes().contains(&base::RECORD_BOUNDARY) {
+        if memchr::memchr(base::RECORD_BOUNDARY, text.as_bytes()).is_some() {
             self.piece.push_str(&text.replace(char::from(base::RECORD_BOUNDARY), "\n"));
         } else {
             self.piece.push_str(text);
@@ -92,16 +93,28 @@ impl<'a> TextWriter<'a> {
     }
 
     /// Appends text, collapsing whitespace as HTML does.
-    pub fn push_collapsed(&mut self, text: &str) -> io::Result<()> {
-        for (at, word) in text.split(|letter: char| letter.is_ascii_whitespace()).enumerate() {
-            if at > 0 && self.line_bytes > LINE_BYTES {
+    pub fn push_collapsed(&mut self, mut text: &str) -> io::Result<()> {
+        let mut scratch = std::mem::take(&mut self.scratch);
+        loop {
+            let rest = text.trim_ascii_start();
+            if rest.len() < text.len() && self.line_bytes > LINE_BYTES {
                 self.end_line()?;
-            } else if at > 0 && self.line_bytes > 0 && !self.piece.ends_with(' ') {
+            } else if rest.len() < text.len() && self.line_bytes > 0 && !self.piece.ends_with(' ') {
                 self.piece.push(' ');
             }
-            self.push(word)?;
+            if rest.is_empty() {
+                self.scratch = scratch;
+                return Ok(());
+            }
+            // The words that cannot fill the line are taken together.
+            let room = LINE_BYTES.saturating_sub(self.line_bytes).min(rest.len());
+            let end = rest.as_bytes()[room..].iter().position(u8::is_ascii_whitespace);
+            let words = rest[..end.map_or(rest.len(), |end| room + end)].trim_ascii_end();
+            text = &rest[words.len()..];
+            let spaces = collapse(words.as_bytes(), &mut scratch);
+            self.push(if spaces == 0 { words.into() } else { crate::lossy(&scratch) }.as_ref())?;
+            self.line_bytes -= spaces;
         }
-        Ok(())
     }
 
     /// Ends the current line, unless it is empty.
@@ -145,6 +158,23 @@ impl<'a> TextWriter<'a> {
         self.piece.clear();
         Ok(())
     }
+}
+
+/// Returns how many runs of whitespace `words` has. If any, `collapsed` gets the words with a space for each.
+fn collapse(words: &[u8], collapsed: &mut Vec<u8>) -> usize {
+    // No loop has a branch, so that the compiler can vectorise them.
+    let is_space = |byte: u8| (byte == b' ') | (byte.wrapping_sub(b'\t') < 2) | (byte | 1 == b'\r');
+    let spaces = kind::count_if(words, is_space);
+    if spaces == 0 {
+        return 0;
+    }
+    collapsed.clear();
+    collapsed.extend(words.iter().map(|byte| if is_space(*byte) { b' ' } else { *byte }));
+    let pairs = collapsed.iter().zip(&collapsed[1..]);
+    if pairs.fold(false, |found, (one, next)| found | (*one == b' ') & (*next == b' ')) {
+        collapsed.dedup_by(|one, next| (*one, *next) == (b' ', b' '));
+    }
+    spaces - (words.len() - collapsed.len())
 }
 
 impl Layout for TextWriter<'_> {

@@ -1,9 +1,10 @@
-//! The whole word list of tables in memory. It is kept in a compact form, and expanded one page at a time.
+//! The whole word list. It is kept in a compact form, and expanded one page at a time.
 
+use super::spread::{Kept, Spread};
 use super::{FrequencyList, Order, Selection};
-use measures::{DispersionAccumulator, Part};
-use std::convert::Infallible;
-use words::{ByCount, Cursor, Entry, Merge, Mode, Stream, Table};
+use crate::Error;
+use measures::Part;
+use words::{ByCount, Entry, Table};
 
 /// Small, so that the allocator reuses a page's memory instead of returning it to the system each time.
 const PAGE_WORDS: usize = if cfg!(test) { 2 } else { 200 };
@@ -19,43 +20,39 @@ pub(super) struct AllWords {
 }
 
 impl AllWords {
-    /// Merges the tables of the texts. `selection` must be of a first page.
-    pub fn of(mode: Mode, tables: &[Table], selection: &Selection) -> AllWords {
-        let text = |table| Text { entries: Table::entries(table), words: table.totals().total };
-        let mut texts: Vec<Text<'_>> = tables.iter().map(text).collect();
-        texts.retain_mut(|text| text.entries.advance());
-        let outline = FrequencyList::new(mode, texts.iter().map(|text| text.words).sum(), texts.len() as u64);
-        let (mut merge, mut rows, mut parts, mut row) =
-            (Merge::new(texts), ByCount::new(), Vec::new(), Vec::new());
-        let mut unique = 0;
-        let advance = |text: &mut Text<'_>| Ok::<_, Infallible>(text.entries.advance());
-        while let Ok(Some((word, count))) =
-            merge.next(advance, |text| parts.push(Part { words: text.words, hits: text.count() }))
-        {
-            unique += 1;
-            let mut dispersion = DispersionAccumulator::of(Part { words: outline.total, hits: count });
-            parts.drain(..).for_each(|part| dispersion.add(part));
-            if !word.starts_with(&selection.prefix) || !selection.shows(&Entry { word, count, offset: 0 }) {
-                continue;
+    /// `selection` must be of a first page.
+    pub fn of(table: Table, kept: Option<Kept>, selection: &Selection) -> Result<AllWords, Error> {
+        let for_each_shown = |each: &mut dyn FnMut(&[u8], u64)| {
+            let mut entries = table.entries();
+            while let Some(entry) = entries.next_entry() {
+                if entry.word.starts_with(&selection.prefix) && selection.shows(&entry) {
+                    each(entry.word, entry.count);
+                }
             }
+        };
+        let (totals, mut spread) = (table.totals(), Spread::default());
+        match kept {
+            Some(kept) => {
+                for_each_shown(&mut |word, hits| spread.push(word, Part { words: totals.total, hits }));
+                kept.add_to(&mut spread)?;
+            }
+            None => spread.add_only_text(totals.total),
+        }
+        let (mut rows, mut row, mut dispersions) = (ByCount::new(), Vec::new(), spread.words.iter());
+        for_each_shown(&mut |word, count| {
             row.clear();
             row.extend(word);
             if selection.order != Order::Count {
                 row.extend(count.to_le_bytes());
             }
-            if outline.texts > 1 {
-                row.extend(
-                    [dispersion.parts(), dispersion.dp().to_bits()].iter().flat_map(|it| it.to_le_bytes()),
-                );
+            if let Some(it) = dispersions.next() {
+                row.extend([it.parts(), it.dp().to_bits()].iter().flat_map(|it| it.to_le_bytes()));
             }
             // Equal counts keep their order.
-            rows.add(Entry {
-                word: &row,
-                count: if selection.order == Order::Count { count } else { 1 },
-                offset: 0,
-            });
-        }
-        AllWords { outline, order: selection.order, unique, rows }
+            rows.add(Entry { word: &row, count: if selection.order == Order::Count { count } else { 1 }, offset: 0 });
+        });
+        let outline = FrequencyList::new(table.mode(), totals.total, spread.texts);
+        Ok(AllWords { outline, order: selection.order, unique: totals.unique, rows })
     }
 
     /// Calls `take` with the first page, which may be empty, and the others.
@@ -87,21 +84,6 @@ impl AllWords {
         let mut page =
             || FrequencyList { words: words.by_ref().take(PAGE_WORDS).collect(), ..self.outline.clone() };
         take(page(), &mut std::iter::repeat_with(page).take_while(|page| !page.words.is_empty()))
-    }
-}
-
-struct Text<'a> {
-    entries: Cursor<'a>,
-    words: u64,
-}
-
-impl Stream for Text<'_> {
-    fn word(&self) -> &[u8] {
-        Stream::word(&self.entries)
-    }
-
-    fn count(&self) -> u64 {
-        Stream::count(&self.entries)
     }
 }
 

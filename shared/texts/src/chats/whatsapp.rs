@@ -102,6 +102,9 @@ fn stamped(line: &str) -> Option<(Stamp<'_>, &str)> {
 
 /// Whether a text begins with a message, and has a sender in one.
 pub fn is_chat(sample: &str) -> bool {
+    if !sample.contains(':') {
+        return false;
+    }
     let mut lines = sample.split(['\n', '\r']).filter(|line| !line.trim().is_empty());
     lines.clone().take(3).any(|line| stamped(line).is_some())
         && lines.by_ref().take(50).filter_map(stamped).any(|(_, rest)| rest.contains(": "))

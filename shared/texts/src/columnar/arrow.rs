@@ -1,20 +1,23 @@
 //! Reads Arrow's file format (Feather), and its stream format, in which Hugging Face saves data sets.
 
-use super::{Meter, Visit, bytes_as_text};
+use super::{Columnar, Meter, OVERHEAD_BYTES, Visit, bytes_as_text, position};
 use crate::Refusal;
-use crate::records::Value;
+use crate::records::{Name, Records, Value};
+use crate::source::Seekable;
 use crate::sheets::unix_day;
-use crate::unpack::check_size;
+use crate::unpack::{Budget, check_size};
 use arrow_array::cast::AsArray as _;
 use arrow_array::types::{
     Date32Type, Date64Type, Float32Type, Float64Type, TimestampMicrosecondType, TimestampMillisecondType,
     TimestampNanosecondType, TimestampSecondType,
 };
 use arrow_array::{Array, ArrayRef, RecordBatch, downcast_dictionary_array, downcast_integer_array};
-use arrow_ipc::reader::{FileReader, StreamReader};
-use arrow_schema::{ArrowError, DataType, Fields, TimeUnit};
+use arrow_buffer::Buffer;
+use arrow_ipc::Block;
+use arrow_ipc::convert::try_fb_to_schema;
+use arrow_ipc::reader::{FileDecoder, StreamDecoder, read_footer_length};
+use arrow_schema::{DataType, Fields, TimeUnit};
 use base::limits;
-use std::io::Cursor;
 
 const MAGIC: &[u8] = b"ARROW1\0\0";
 
@@ -22,49 +25,123 @@ fn damaged(error: impl ToString) -> Refusal {
     Refusal::damaged("Arrow file", error)
 }
 
-pub fn read(file: &[u8], mut meter: Meter<'_>, visit: Visit<'_>) -> Result<(), Refusal> {
-    check_sizes(file.strip_prefix(MAGIC).unwrap_or(file), &meter)?;
-    let batches: Box<dyn Iterator<Item = Result<RecordBatch, ArrowError>>> = match file.starts_with(MAGIC) {
-        true => Box::new(FileReader::try_new(Cursor::new(file), None).map_err(damaged)?),
-        false => Box::new(StreamReader::try_new(file, None).map_err(damaged)?),
-    };
-    for batch in batches {
-        let batch = batch.map_err(damaged)?;
-        for row in 0..batch.num_rows() {
-            meter.row_bytes = 0;
-            meter.budget.charge(1)?;
-            visit(object(batch.schema_ref().fields(), batch.columns(), row, &mut meter)?)?;
+/// Only one batch of a file is in memory at a time.
+pub enum Batches<'a> {
+    File(Seekable),
+    Memory(&'a [RecordBatch]),
+}
+
+/// Returns whether to go on.
+type Take<'a> = &'a mut dyn FnMut(&RecordBatch) -> Result<bool, Refusal>;
+
+impl Batches<'_> {
+    fn for_each(&self, budget: &Budget, take: Take<'_>) -> Result<(), Refusal> {
+        match self {
+            Batches::File(file) if file.range(0, MAGIC.len()).is_ok_and(|head| head == MAGIC) => read_file(file, budget, take),
+            Batches::File(file) => read_stream(file, budget, take),
+            Batches::Memory(batches) => batches.iter().map(take).find(|goes_on| !matches!(goes_on, Ok(true))).transpose().map(drop),
+        }
+    }
+}
+
+impl Columnar for Batches<'_> {
+    fn rows(&self, _: Option<&Name>, mut meter: Meter<'_>, visit: Visit<'_>) -> Result<(), Refusal> {
+        self.for_each(meter.budget, &mut |batch| {
+            for row in 0..batch.num_rows() {
+                meter.row_bytes = 0;
+                meter.budget.charge(1)?;
+                visit(object(batch.schema_ref().fields(), batch.columns(), row, &mut meter)?)?;
+            }
+            Ok(true)
+        })
+    }
+
+    fn strings(&self, name: &Name, budget: &Budget, records: &mut Records<'_>) -> Result<bool, Refusal> {
+        let mut is_found = false;
+        self.for_each(budget, &mut |batch| {
+            let fields = batch.schema_ref().fields();
+            let Some(at) = position(name, fields.iter().map(|field| field.name().as_str())) else { return Ok(false) };
+            let column = batch.column(at);
+            let cells: Box<dyn Iterator<Item = Option<&str>>> = match column.data_type() {
+                DataType::Utf8 => Box::new(column.as_string::<i32>().iter()),
+                DataType::LargeUtf8 => Box::new(column.as_string::<i64>().iter()),
+                DataType::Utf8View => Box::new(column.as_string_view().iter()),
+                _ => return Ok(false),
+            };
+            is_found = is_found || records.columns(&[fields[at].name()], &[]);
+            for cell in cells.flatten() {
+                budget.charge(cell.len() + OVERHEAD_BYTES)?;
+                records.text(cell)?;
+            }
+            Ok(true)
+        })?;
+        Ok(is_found)
+    }
+}
+
+fn range(file: &Seekable, start: u64, bytes: usize) -> Result<Vec<u8>, Refusal> {
+    check_size("batch of rows", bytes, limits::FILE_BYTES_MAX)?;
+    file.range(start, bytes).map_err(damaged)
+}
+
+/// The footer has the schema, and the position of each batch.
+fn read_file(file: &Seekable, budget: &Budget, take: Take<'_>) -> Result<(), Refusal> {
+    let (end, malformed) = (file.size().saturating_sub(10), || damaged("its footer is malformed"));
+    let bytes = read_footer_length(range(file, end, 10)?.try_into().map_err(|_| malformed())?).map_err(damaged)?;
+    let footer = range(file, end.checked_sub(bytes as u64).ok_or_else(malformed)?, bytes)?;
+    let footer = arrow_ipc::root_as_footer(&footer).map_err(|_| malformed())?;
+    let schema = try_fb_to_schema(footer.schema().ok_or_else(malformed)?).map_err(damaged)?;
+    let mut decoder = FileDecoder::new(schema.into(), footer.version());
+    let read = |block: &Block| message(file, block.offset() as u64, budget)?.ok_or_else(malformed);
+    for block in footer.dictionaries().iter().flatten() {
+        decoder.read_dictionary(block, &read(block)?).map_err(damaged)?;
+    }
+    for block in footer.recordBatches().iter().flatten() {
+        let batch = decoder.read_record_batch(block, &read(block)?).map_err(damaged)?;
+        if !batch.as_ref().map_or(Ok(true), &mut *take)? {
+            break;
         }
     }
     Ok(())
 }
 
-/// The library allocates the size that a message states, and a failed allocation ends the process.
-fn check_sizes(mut rest: &[u8], meter: &Meter<'_>) -> Result<(), Refusal> {
-    let truncated = || damaged("a part of it is truncated");
-    while let Some([0xFF, 0xFF, 0xFF, 0xFF, length @ ..]) =
-        rest.first_chunk::<8>().filter(|head| head[4..] != [0; 4])
-    {
-        let (message, body) =
-            rest[8..].split_at_checked(u32::from_le_bytes(*length) as usize).ok_or_else(truncated)?;
-        let message = arrow_ipc::root_as_message(message).map_err(|_| damaged("a header is malformed"))?;
-        let body = usize::try_from(message.bodyLength()).ok().and_then(|bytes| body.split_at_checked(bytes));
-        let (body, after) = body.ok_or_else(truncated)?;
-        let batch = message.header_as_record_batch().or_else(|| message.header_as_dictionary_batch()?.data());
-        let buffers = batch.filter(|batch| batch.compression().is_some()).and_then(|batch| batch.buffers());
-        // A compressed buffer begins with its unpacked size, or with -1.
-        let sizes = buffers.iter().flatten().filter(|buffer| buffer.length() > 0).filter_map(|buffer| {
-            usize::try_from(i64::from_le_bytes(
-                *body.get(usize::try_from(buffer.offset()).ok()?..)?.first_chunk()?,
-            ))
-            .ok()
-        });
-        let bytes = sizes.fold(0, usize::saturating_add);
-        check_size("unpacked batch of rows", bytes, limits::FILE_BYTES_MAX)?;
-        meter.budget.charge(bytes / 2)?;
-        rest = after;
+fn read_stream(file: &Seekable, budget: &Budget, take: Take<'_>) -> Result<(), Refusal> {
+    let (mut decoder, mut position) = (StreamDecoder::new(), 0);
+    while position < file.size() && let Some(mut message) = message(file, position, budget)? {
+        position += message.len() as u64;
+        while !message.is_empty() {
+            if !decoder.decode(&mut message).map_err(damaged)?.as_ref().map_or(Ok(true), &mut *take)? {
+                return Ok(());
+            }
+        }
     }
     Ok(())
+}
+
+/// The message at `start` with its body, or `None` at the end of a stream.
+///
+/// The library allocates the sizes that a message states, and a failed allocation ends the process, so they are checked here.
+fn message(file: &Seekable, start: u64, budget: &Budget) -> Result<Option<Buffer>, Refusal> {
+    let malformed = || damaged("a header is malformed");
+    let [0xFF, 0xFF, 0xFF, 0xFF, a, b, c, d] = range(file, start, 8)?[..] else { return Err(malformed()) };
+    let header = range(file, start + 8, u32::from_le_bytes([a, b, c, d]) as usize)?;
+    if header.is_empty() {
+        return Ok(None);
+    }
+    let message = arrow_ipc::root_as_message(&header).map_err(|_| malformed())?;
+    let body_bytes = usize::try_from(message.bodyLength()).map_err(|_| malformed())?;
+    let whole = range(file, start, body_bytes.saturating_add(8 + header.len()))?;
+    let body = &whole[8 + header.len()..];
+    let batch = message.header_as_record_batch().or_else(|| message.header_as_dictionary_batch()?.data());
+    let buffers = batch.filter(|batch| batch.compression().is_some()).and_then(|batch| batch.buffers());
+    // A compressed buffer begins with its unpacked size, or with -1.
+    let sizes = buffers.iter().flatten().filter(|buffer| buffer.length() > 0).filter_map(|buffer| {
+        usize::try_from(i64::from_le_bytes(*body.get(usize::try_from(buffer.offset()).ok()?..)?.first_chunk()?)).ok()
+    });
+    let bytes = sizes.fold(0, usize::saturating_add);
+    check_size("unpacked batch of rows", bytes, limits::FILE_BYTES_MAX)?;
+    budget.charge(bytes.max(whole.len()) / 2)?;
+    Ok(Some(whole.into()))
 }
 
 fn object(

@@ -147,20 +147,34 @@ impl Dialect {
     }
 
     fn unescaped(self, cell: &[u8], is_quoted: bool) -> Cow<'_, str> {
-        let quote = char::from(self.quote);
         let text = normalize_newlines(cell);
-        if !(is_quoted && text.contains(quote) || self.has_escapes && text.contains('\\')) {
-            return text;
+        let escapes = |at: usize| match text.as_bytes()[at..] {
+            [b'\\', next, ..] => self.has_escapes && [b'\\', self.quote, self.delimiter].contains(&next),
+            [_, next, ..] => is_quoted && next == self.quote,
+            _ => false,
+        };
+        let (mut plain, mut copied, mut from) = (String::new(), 0, 0);
+        for at in memchr::memchr2_iter(self.quote, b'\\', text.as_bytes()) {
+            if at >= from && escapes(at) {
+                plain.reserve(text.len() - copied);
+                plain.push_str(&text[copied..at]);
+                (copied, from) = (at + 1, at + 2);
+            }
         }
-        let (mut plain, mut letters) = (String::with_capacity(text.len()), text.chars().peekable());
-        while let Some(letter) = letters.next() {
-            let escapes = |next: &char| match letter {
-                '\\' => self.has_escapes && ['\\', quote, char::from(self.delimiter)].contains(next),
-                _ => is_quoted && letter == quote && *next == quote,
-            };
-            plain.push(letters.next_if(escapes).unwrap_or(letter));
-        }
-        plain.into()
+        if copied == 0 { text } else { (plain + &text[copied..]).into() }
+    }
+
+    /// The end of the last line that is outside quotes, if they come in pairs. Otherwise that of the last line.
+    pub fn likely_end(self, text: &[u8]) -> Option<usize> {
+        let quotes = |text: &[u8]| memchr::memchr_iter(self.quote, text).count();
+        let mut ends = memchr::memrchr2_iter(b'\n', b'\r', text).peekable();
+        let last = *ends.peek()?;
+        let (mut before, mut next) = (quotes(text), text.len());
+        let end = ends.find(|end| {
+            before -= quotes(&text[*end..std::mem::replace(&mut next, *end)]);
+            before % 2 == 0
+        });
+        Some(end.unwrap_or(last) + 1)
     }
 
     /// The complete rows of a text, without blank lines.

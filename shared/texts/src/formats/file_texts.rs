@@ -73,6 +73,11 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         crate::load(file, &mut self.reader.permit)
     }
 
+    #[cfg(feature = "columnar")]
+    pub fn seekable(&mut self, file: &mut dyn Read) -> Result<crate::source::Seekable, Refusal> {
+        self.reader.seekable(file)
+    }
+
     /// Reads the records of a sample, which may be cut off, only to learn about them.
     pub fn probe(&mut self, read: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>) -> Findings {
         self.probe_into(None, &mut (), read)
@@ -84,7 +89,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         out: &mut dyn Output,
         read: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>,
     ) -> Findings {
-        let mut records = Records::new(column, None, out, &mut self.reader.permit);
+        let mut records = Records::new(column, None, out, Some(&mut self.reader.permit));
         let _may_be_cut_off = read(&mut records);
         records.into_findings()
     }
@@ -197,10 +202,11 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         read: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>,
     ) -> Result<Option<Vec<Note>>, Refusal> {
         let Reader { request, texts, permit, .. } = &mut *self.reader;
-        let (Request { sheet, by_row, preview, .. }, encoding, others) =
+        let (Request { sheet, by_row, preview, workers, .. }, encoding, others) =
             (*request, self.encoding, &mut self.others);
         let run = |out: &mut dyn Output| {
-            let mut records = Records::new(column, sheet.as_ref(), out, permit);
+            let mut records = Records::new(column, sheet.as_ref(), out, Some(permit));
+            records.workers = *workers;
             read(&mut records)?;
             let mut findings = records.into_findings();
             others.clone_from(&findings.columns);

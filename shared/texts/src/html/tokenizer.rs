@@ -22,7 +22,7 @@ pub fn lay_out(text: &mut Decoded<'_, impl Read>, out: &mut dyn Layout) -> Resul
     let (queue, mut page, mut long_tag) = (BufferQueue::default(), Page::default(), LongTag::default());
     let mut bytes = 0usize;
     while let Some(piece) = text.next()? {
-        let mut rest = &*String::from_utf8_lossy(piece);
+        let mut rest = &*crate::lossy(piece);
         while !rest.is_empty() {
             let slice;
             (slice, rest) = rest.split_at(rest.floor_char_boundary(SLICE_BYTES));

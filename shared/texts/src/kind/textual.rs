@@ -3,7 +3,9 @@
 //! The page runs this without loading the readers, so it calls no parser.
 
 use super::transcripts::is_transcript;
-use super::{Kind, has, has_extension, strip_bom};
+use super::{Kind, count_if, has, has_extension, strip_bom};
+use std::borrow::Cow;
+use std::sync::LazyLock;
 
 /// Formats whose extension is enough.
 const EXTENSIONS: [(&str, Kind); 9] = [
@@ -40,9 +42,19 @@ const OTHER_MARKUP: [(&str, &str, &str); 18] = [
     ("SGML or XML", "sgml sgm smi xml", "<doc>|<doc |<text>|<text |<!doctype |<p>"),
 ];
 
+/// The first two bytes of those starts, which rule out nearly every line.
+static FIRST_BYTES: LazyLock<Vec<[u8; 2]>> = LazyLock::new(|| {
+    let starts = OTHER_MARKUP.iter().flat_map(|(.., starts)| starts.split('|'));
+    starts.filter_map(|start| start.as_bytes().first_chunk().copied()).collect()
+});
+
 /// Drops the byte order mark and the zero bytes of UTF-16, so that ASCII can be compared in any encoding.
-pub fn narrowed(head: &[u8]) -> Vec<u8> {
-    strip_bom(head).iter().copied().filter(|byte| !matches!(byte, 0 | 0xFE | 0xFF)).collect()
+fn narrowed(head: &[u8]) -> Cow<'_, [u8]> {
+    let text = strip_bom(head);
+    if memchr::memchr3(0, 0xFE, 0xFF, text).is_none() {
+        return text.into();
+    }
+    text.iter().copied().filter(|byte| !matches!(byte, 0 | 0xFE | 0xFF)).collect()
 }
 
 pub fn detect(name: &str, head: &[u8]) -> Kind {
@@ -85,7 +97,7 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
         Kind::Latex
     } else if is("pot") && has_line("msgid ") {
         Kind::Translations
-    } else if is_transcript(&String::from_utf8_lossy(text)) {
+    } else if is_transcript(&crate::lossy(text)) {
         Kind::Subtitles
     } else {
         Kind::Plain
@@ -98,7 +110,8 @@ pub fn other_markup(name: &str, head: &[u8]) -> Option<&'static str> {
     let by_name = OTHER_MARKUP.iter().find(|(_, extensions, _)| has_extension(name, extensions));
     let by_content = || {
         let mut marked = lines(&text)
-            .filter(|line| !matches!(line, [_, b'a'..=b'z', ..] if line[0].is_ascii_alphabetic()));
+            .filter(|line| !matches!(line, [_, b'a'..=b'z', ..] if line[0].is_ascii_alphabetic()))
+            .filter(|line| line.first_chunk().is_some_and(|start: &[u8; 2]| FIRST_BYTES.contains(&start.map(|byte| byte.to_ascii_lowercase()))));
         marked.find_map(|line| OTHER_MARKUP.iter().find(|(.., starts)| begins(line, starts)))
     };
     // `［＃`, in UTF-8 and in Shift JIS.
@@ -122,7 +135,10 @@ fn is_tagged(text: &[u8]) -> bool {
                 && !word[at + 2..].contains(&b'.')
         })
     };
-    text.contains(&b' ') && words().count() > 5 && words().filter(has_tag).count() * 10 > words().count() * 9
+    // Counting the signs first rules out prose.
+    let gaps = || text.iter().zip(&text[1..]).filter(|(byte, next)| (**byte == b' ') & (**next > b' ')).take(1000).count();
+    let signs = count_if(text, |byte| (byte == b'_') | (byte == b'/'));
+    signs > 5 && signs * 10 > gaps() * 8 && text.contains(&b' ') && words().count() > 5 && words().filter(has_tag).count() * 10 > words().count() * 9
 }
 
 /// Whether the text of a Word document is a transcript, as Teams and Otter write them.
@@ -159,8 +175,8 @@ fn opens(text: &[u8], names: &str) -> bool {
 
 /// The byte that ends the lines of a file: LF, or CR as in classic Mac OS.
 pub fn line_end(head: &[u8]) -> u8 {
-    let first = head.split(|byte| *byte == b'\n').next().unwrap_or_default();
-    if super::count(first.trim_ascii().iter(), b'\r') > 1 { b'\r' } else { b'\n' }
+    let first = &head[..memchr::memchr(b'\n', head).unwrap_or(head.len())];
+    if memchr::memchr_iter(b'\r', first.trim_ascii()).count() > 1 { b'\r' } else { b'\n' }
 }
 
 /// The rest of a line that starts like an mbox separator. Editors may turn its space into a no-break space.
@@ -172,8 +188,9 @@ pub fn after_from(line: &[u8]) -> Option<&[u8]> {
 }
 
 fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-    let end = line_end(text);
-    text.split(move |byte| *byte == end).map(<[u8]>::trim_ascii_end)
+    let mut start = 0;
+    let ends = memchr::memchr_iter(line_end(text), text).chain([text.len()]);
+    ends.map(move |end| text[std::mem::replace(&mut start, end + 1)..end].trim_ascii_end())
 }
 
 /// Skips comments and processing instructions.
@@ -222,7 +239,7 @@ fn is_vertical(text: &[u8]) -> bool {
     let is_token =
         |line: &[u8]| line[0] != b'\t' && line.iter().find(|byte| b" \t<".contains(byte)) == Some(&b'\t');
     let tokens = || lines(text).filter(|line| !line.is_empty() && line[0] != b'<');
-    tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
+    text.contains(&b'\t') && tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
         && (has(text, b"</s>") || tokens().filter(|line| line.contains(&b' ')).count() * 2 < tokens().count())
         && lines(text).filter(|line| begins(line, "<s>|<s |</s>|.\t")).count() > 1
 }

@@ -36,6 +36,11 @@ pub fn stamp(line: &str) -> Option<(&str, &str)> {
 
 /// Times of day, as in a diary or a log, rarely begin at zero.
 pub fn is_transcript(head: &str) -> bool {
+    let bytes = head.as_bytes();
+    let has_time = memchr::memchr_iter(b':', bytes).any(|at| bytes.get(at + 1).is_some_and(u8::is_ascii_digit));
+    if !has_time && !super::has(bytes, b"->") {
+        return false;
+    }
     let lines: Vec<&str> = head.split(['\n', '\r']).filter(|line| !line.trim().is_empty()).collect();
     let is_early = |time: &str| {
         matches!(time.trim_start_matches('0').as_bytes(), [b':', ..] | [b'1' | b'2', b':', _, _])

@@ -18,6 +18,7 @@ pub fn is_delimited(file: &str) -> bool {
 }
 
 /// A name, or a number from 1. Case, line breaks and the form of accents do not matter.
+#[derive(Clone)]
 pub struct Name {
     typed: String,
     key: String,

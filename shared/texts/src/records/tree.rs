@@ -86,7 +86,7 @@ pub struct Tree<'a, 'b> {
     pub bytes: usize,
     /// The key that a column's number stands for.
     numbered: Option<Name>,
-    count: usize,
+    pub count: usize,
     /// Whether the current table's records are lists.
     has_rows: bool,
 }
@@ -96,8 +96,9 @@ impl<'a, 'b> Tree<'a, 'b> {
         Tree { records, bytes: 0, numbered: None, count: 0, has_rows: false }
     }
 
-    pub fn count(&self) -> usize {
-        self.count
+    /// Whether the next record means the same without those before it.
+    pub fn is_independent(&self) -> bool {
+        !self.has_rows && self.records.wanted.is_some_and(|wanted| wanted.index().is_none())
     }
 
     /// Accounts for a value with this much text.

@@ -134,7 +134,7 @@ fn has_alphanumeric(word: &[u8]) -> bool {
     std::str::from_utf8(word).is_ok_and(|word| word.chars().any(is_alphanumeric))
 }
 
-/// Allocates zeroed memory, which costs nothing until it is touched. Most tallies see little text.
+/// Allocates zeroed memory, which costs nothing until it is touched.
 pub fn zeros<T: Copy + Default, const N: usize>() -> Box<[T; N]> {
     let zeros = vec![T::default(); N].into_boxed_slice();
     zeros.try_into().unwrap_or_else(|_| unreachable!("it has N items"))

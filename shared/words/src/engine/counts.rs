@@ -27,7 +27,7 @@ pub struct WordCounts {
     pub(super) lists: Vec<WordMap>,
     pub(super) sums: Sums,
     /// Whether each word is known to be counted in only one map.
-    is_disjoint: bool,
+    pub(super) is_disjoint: bool,
 }
 
 impl WordCounts {
@@ -113,7 +113,11 @@ impl WordCounts {
         let add = |(total, unique): &mut (u64, u64), _: &[u8], count| {
             (*total, *unique) = (total.saturating_add(count), *unique + 1);
         };
-        for (total, unique) in self.fold(pool, || (0, 0), add) {
+        let shares = match self.is_disjoint {
+            true => self.lists.iter().map(WordMap::totals).collect(),
+            false => self.fold(pool, || (0, 0), add),
+        };
+        for (total, unique) in shares {
             totals += Totals { total, unique, bytes: 0, lines: 0 };
         }
         totals
@@ -207,6 +211,9 @@ fn make_disjoint(mut lists: &mut [WordMap], pool: Pool<'_>) {
 
 /// Rejoins hyphenated words that also occur unhyphenated.
 fn settle(lists: &mut [WordMap]) {
+    if lists.iter().all(|list| list.pairs.len() == 0) {
+        return;
+    }
     let mut cut = HyphenatedWords::default();
     for list in &mut *lists {
         let pairs = std::mem::replace(&mut list.pairs, Vocabulary::new());

@@ -3,7 +3,7 @@
 
 use super::batch::ones;
 use super::counts::Part;
-use super::simd::Simd;
+use super::simd::{InstructionSet, Job, Simd};
 use std::collections::BTreeMap;
 
 /// A zero-padded word packed into an integer. Words that contain NUL cannot be keys.
@@ -124,6 +124,14 @@ impl<K: Key> Keys<K> {
             shift: 64 - slots.trailing_zeros(),
             factor,
             overflow: BTreeMap::new(),
+        }
+    }
+
+    /// Makes room in an empty table. Growing step by step would take longer than counting a short text.
+    pub fn reserve(&mut self, words: usize) {
+        let slots = (2 * words).next_power_of_two();
+        if self.len() == 0 && slots > self.slots.len() {
+            *self = Keys::with(slots, self.factor);
         }
     }
 
@@ -339,7 +347,7 @@ impl<K: Key> Keys<K> {
 
     fn move_to(&mut self, other: Keys<K>) {
         let all = std::mem::replace(self, other);
-        all.into_counts().for_each(|(key, count)| self.add(key, count));
+        all.into_counts().into_iter().for_each(|(key, count)| self.add(key, count));
     }
 
     pub fn absorb(&mut self, other: Keys<K>) {
@@ -347,20 +355,34 @@ impl<K: Key> Keys<K> {
         while is_too_full(self.taken + other.taken, self.slots.len()) {
             self.grow();
         }
-        other.into_counts().for_each(|(key, count)| self.add(key, count));
+        InstructionSet::best().run(AddCounts { table: self, counts: &other.into_counts() });
     }
 
     /// Takes over the counts of the words that both tables have.
     pub fn take_shared(&mut self, other: &mut Keys<K>) {
-        for (key, count) in other.counts_mut() {
+        for (key, count) in other.slots_mut().filter(|(_, count)| **count > 0) {
             if let Some(own) = self.count_mut(key) {
                 *own += std::mem::take(count);
             }
         }
     }
 
-    pub fn into_counts(self) -> impl Iterator<Item = (K, u64)> {
-        self.slots.into_iter().chain(self.overflow).filter(|(_, count)| *count > 0)
+    /// Reuses the table's memory.
+    fn into_counts(self) -> Vec<(K, u64)> {
+        let (mut counts, mut kept) = (self.slots, 0);
+        // Whether a slot is taken cannot be predicted, so the loop has no branch.
+        for at in 0..counts.len() {
+            counts[kept] = counts[at];
+            kept += usize::from(counts[at].1 > 0);
+        }
+        counts.truncate(kept);
+        counts.extend(self.overflow.into_iter().filter(|(_, count)| *count > 0));
+        counts
+    }
+
+    /// Includes empty slots, which have the count 0, for loops without a branch.
+    pub fn slots(&self) -> impl Iterator<Item = (K, u64)> {
+        self.slots.iter().copied().chain(self.overflow.iter().map(|(key, count)| (*key, *count)))
     }
 
     pub fn counts_in(&self, part: Part) -> impl Iterator<Item = (K, u64)> {
@@ -370,20 +392,35 @@ impl<K: Key> Keys<K> {
         slots.chain(overflow).filter(|(_, count)| *count > 0)
     }
 
-    /// Iterates over the words with mutable counts. Setting a count to 0 removes the word.
-    pub fn counts_mut(&mut self) -> impl Iterator<Item = (K, &mut u64)> {
+    /// Like [`Keys::slots`]. Setting a count to 0 removes the word.
+    pub fn slots_mut(&mut self) -> impl Iterator<Item = (K, &mut u64)> {
         let slots = self.slots.iter_mut().map(|(key, count)| (*key, count));
         let overflow = self.overflow.iter_mut().map(|(key, count)| (*key, count));
-        slots.chain(overflow).filter(|(_, count)| **count > 0)
+        slots.chain(overflow)
     }
 
     /// Returns the words as sorted [big-endian keys](Key::in_order), reusing the table's memory.
     pub fn sorted(self) -> Vec<(K, u64)> {
-        let mut words = self.slots;
-        words.extend(self.overflow);
-        words.retain(|(_, count)| *count > 0);
+        let mut words = self.into_counts();
         words.iter_mut().for_each(|(key, _)| *key = key.in_order());
         words.sort_unstable_by_key(|(key, _)| *key);
         words
+    }
+}
+
+struct AddCounts<'a, K> {
+    table: &'a mut Keys<K>,
+    counts: &'a [(K, u64)],
+}
+
+impl<K: Key> Job for AddCounts<'_, K> {
+    type Output = ();
+
+    #[inline(always)]
+    fn run<S: Simd>(self, simd: S) {
+        for counts in self.counts.chunks(AHEAD) {
+            counts.iter().for_each(|(key, _)| self.table.prefetch(simd, *key));
+            counts.iter().for_each(|(key, count)| _ = self.table.add_and_find(*key, *count));
+        }
     }
 }

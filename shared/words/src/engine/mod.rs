@@ -8,6 +8,7 @@
 //! `docs/decisions/0008-words-by-bit-masks.md` has the measurements behind this design.
 
 mod batch;
+mod buffers;
 mod characters;
 mod counts;
 mod hidden;
@@ -24,6 +25,7 @@ mod segments;
 mod simd;
 mod sorted;
 mod tokenizer;
+mod unsorted;
 mod vocabulary;
 mod word_map;
 
@@ -34,6 +36,7 @@ use super::normalise::may_change_number;
 use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
 use batch::{Batch, Front, SumAscii};
+use buffers::{Buffers, with_buffers};
 pub(super) use batch::{count_lines, zeros};
 pub use characters::CharacterCounts;
 pub(super) use characters::scan;
@@ -42,11 +45,12 @@ pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
 pub(super) use keys::{AHEAD, Keys};
 pub(super) use kinds::{Class, Kind};
-use lists::Lists;
 pub use simd::InstructionSet;
 pub(super) use simd::{Job, Simd};
 use std::borrow::Cow;
+pub(super) use tokenizer::KeySink;
 pub use tokenizer::Tokenizer;
+pub use unsorted::Unsorted;
 pub(super) use vocabulary::{Vocabulary, fold, hash};
 pub use word_map::WordMap;
 
@@ -58,8 +62,6 @@ pub(super) struct Tally {
     sums: Sums,
     /// `None` if only totals are kept.
     words: Option<WordMap>,
-    /// Allocated on first use, since many tallies stay empty.
-    buffers: Option<Box<Buffers>>,
     scratch: Vec<u8>,
 }
 
@@ -86,13 +88,6 @@ impl std::ops::AddAssign for Sums {
         self.by_space += other.by_space;
         self.characters = self.characters + other.characters;
     }
-}
-
-/// Reusable buffers for one batch.
-#[derive(Debug)]
-struct Buffers {
-    batch: Batch,
-    lists: Lists,
 }
 
 /// Counts a complete text with a specific instruction set.
@@ -124,7 +119,7 @@ impl Tally {
     }
 
     fn empty(instructions: InstructionSet, mode: Mode) -> Tally {
-        Tally { mode, instructions, sums: Sums::default(), words: None, buffers: None, scratch: Vec::new() }
+        Tally { mode, instructions, sums: Sums::default(), words: None, scratch: Vec::new() }
     }
 
     /// Counts a closed text.
@@ -143,15 +138,21 @@ impl Tally {
         if self.mode.is_scalar() {
             return self.count_scalar(text);
         }
-        let mode = self.mode.without_options();
-        let respelled = options.map(|options| options.text(text));
-        let (original, characters_before) = (text, self.sums.characters);
-        let mut text = respelled.as_deref().unwrap_or(text);
-        let normalises = mode.is_words() && self.words.is_some();
+        let (respelled, characters_before) = (options.map(|options| options.text(text)), self.sums.characters);
+        self.words.iter_mut().for_each(|words| words.expect_text(text.len()));
+        let normalises = self.mode.is_words() && self.words.is_some();
+        with_buffers(normalises, |buffers| self.count_batches(respelled.as_deref().unwrap_or(text), buffers));
+        if let Some(Cow::Owned(_)) = respelled {
+            // Respelling can merge a letter with a combining mark.
+            self.sums.characters = characters_before + scan(self.instructions, text).1;
+        }
+    }
+
+    fn count_batches(&mut self, mut text: &[u8], buffers: &mut Buffers) {
+        let (mode, normalises) = (self.mode.without_options(), buffers.batch.kinds.in_runs);
         let (whole, mut cut_lines) = (text, Vec::new());
         while !text.is_empty() {
             let start = whole.len() - text.len();
-            let buffers = self.buffers.get_or_insert_with(|| Buffers::new(normalises));
             buffers.batch.is_for_sums = self.words.is_none();
             let taken = match buffers.batch.fill(self.instructions, mode, text) {
                 Front::Batch(taken) => {
@@ -189,10 +190,6 @@ impl Tally {
                 }
             };
             text = &text[taken..];
-        }
-        if let Some(Cow::Owned(_)) = respelled {
-            // Respelling can merge a letter with a combining mark.
-            self.sums.characters = characters_before + scan(self.instructions, original).1;
         }
         if let Some(words) = &mut self.words {
             for_each_pair(mode, whole, cut_lines, |pair| words.pairs.add(pair, 1));
@@ -242,11 +239,6 @@ impl Tally {
 }
 
 impl Buffers {
-    /// If `in_runs` is set, ideographs stay in runs until they are segmented at the end.
-    fn new(in_runs: bool) -> Box<Buffers> {
-        Box::new(Buffers { batch: Batch::new(in_runs), lists: Lists::new() })
-    }
-
     /// Returns the number of words in the batch, which must have been filled from `text`.
     fn number(&mut self, instructions: InstructionSet, mode: Mode, text: &[u8]) -> u64 {
         let batch = &mut self.batch;

@@ -1,7 +1,12 @@
 //! Uses the SIMD engine to yield words in text order, for n-grams and searches.
 
 use super::batch::{Batch, Front};
+use super::buffers::with_buffers;
+use super::lists::{FIRST_BYTES, eight};
 use super::simd::InstructionSet;
+use super::word_map::is_plain;
+use super::{fold, key_of};
+use crate::codec::load_le;
 use crate::mode::Mode;
 use crate::normalise::{for_each_normalised_at, is_normalised, trimmed};
 use crate::offsets::for_each_token;
@@ -13,15 +18,67 @@ use std::ops::Range;
 pub struct Tokenizer {
     mode: Mode,
     instructions: InstructionSet,
-    /// Allocated on first use.
-    batch: Option<Batch>,
     scratch: Vec<u8>,
+    keys: Vec<[u64; 2]>,
+}
+
+/// Receives words as [keys](key_of), many at a time.
+pub trait KeySink {
+    /// Returns a number for a word that has no key. `[0, number]` then stands for it.
+    fn number(&mut self, word: &[u8]) -> u64;
+    fn take(&mut self, keys: &[[u64; 2]]);
+}
+
+/// A batch that starts at this offset, or a range that needs the scalar tokenizer.
+enum Part<'a> {
+    Batch(usize, &'a Batch),
+    Scalar(Range<usize>),
 }
 
 impl Tokenizer {
     /// Creates a tokenizer without allocating.
     pub fn new(mode: Mode) -> Tokenizer {
-        Tokenizer { mode, instructions: InstructionSet::best(), batch: None, scratch: Vec::new() }
+        Tokenizer { mode, instructions: InstructionSet::best(), scratch: Vec::new(), keys: Vec::new() }
+    }
+
+    /// Returns a hash of each word of a text that is complete or cut at safe cuts.
+    pub fn hashes(&mut self, text: &[u8]) -> Vec<u64> {
+        let mut hashes = Hashes(Vec::with_capacity(text.len() / 5));
+        self.keys(text, &mut hashes);
+        hashes.0
+    }
+
+    /// Like [`Tokenizer::for_each`], but no branch depends on the length of a plain word.
+    pub(crate) fn keys(&mut self, text: &[u8], sink: &mut dyn KeySink) {
+        let mut keys = std::mem::take(&mut self.keys);
+        let add = |keys: &mut Vec<_>, sink: &mut dyn KeySink, word: &[u8]| {
+            keys.push(key_of(word).unwrap_or_else(|| [0, sink.number(word)]));
+            if keys.len() >= super::lists::WORDS_MAX {
+                sink.take(keys);
+                keys.clear();
+            }
+        };
+        let (mode, instructions) = (self.mode, self.instructions);
+        if mode.options().is_some() {
+            self.for_each(text, |word| add(&mut keys, sink, word));
+        } else {
+            for_each_part(mode, instructions, text, &mut |part| match part {
+                Part::Scalar(range) => for_each_token(mode, &text[range], |word, _| add(&mut keys, sink, word)),
+                Part::Batch(_, batch) => {
+                    let mut words = batch.words();
+                    while let [[start, end], rest @ ..] = &words[plain_keys(batch, words, &mut keys)..] {
+                        let word = &batch.lower()[usize::from(*start)..usize::from(*end)];
+                        normalise(mode, word, &mut self.scratch, |word, _| add(&mut keys, sink, word));
+                        words = rest;
+                    }
+                    sink.take(&keys);
+                    keys.clear();
+                }
+            });
+        }
+        sink.take(&keys);
+        keys.clear();
+        self.keys = keys;
     }
 
     /// Calls `each` with every normalised word of a text that is complete or cut at safe cuts.
@@ -52,44 +109,78 @@ impl Tokenizer {
 
     /// Tokenizes, ignoring the mode's options.
     fn for_each_plain(&mut self, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
-        let Tokenizer { mode, instructions, batch, scratch } = self;
-        let mode = mode.without_options();
-        let mut from = 0;
-        while from < text.len() {
-            let (rest, batch) = (&text[from..], batch.get_or_insert_with(|| Batch::new(mode.is_words())));
-            let taken = match batch.fill(*instructions, mode, rest) {
-                Front::Scalar(taken) => {
-                    for_each_token(mode, &rest[..taken], |word, at| {
-                        each(word, from + at.start..from + at.end)
+        let mode = self.mode.without_options();
+        for_each_part(mode, self.instructions, text, &mut |part| match part {
+            Part::Scalar(Range { start, end }) => {
+                for_each_token(mode, &text[start..end], |word, at| each(word, start + at.start..start + at.end));
+            }
+            Part::Batch(from, batch) => {
+                for edges in batch.words() {
+                    let [start, end] = edges.map(usize::from);
+                    normalise(mode, &batch.lower()[start..end], &mut self.scratch, |word, at| {
+                        each(word, from + start + at.start..from + start + at.end)
                     });
+                }
+            }
+        });
+    }
+}
+
+fn for_each_part(mode: Mode, instructions: InstructionSet, text: &[u8], each: &mut dyn FnMut(Part<'_>)) {
+    with_buffers(mode.is_words(), |buffers| {
+        let (batch, mut from) = (&mut buffers.batch, 0);
+        while from < text.len() {
+            from += match batch.fill(instructions, mode, &text[from..]) {
+                Front::Scalar(taken) => {
+                    each(Part::Scalar(from..from + taken));
                     taken
                 }
                 Front::Batch(taken) => {
                     if !batch.doubtful.is_empty() {
                         batch.drop_non_words();
                     }
-                    for edges in batch.words() {
-                        let [start, end] = edges.map(usize::from);
-                        let (word, at) = (&batch.lower()[start..end], from + start..from + end);
-                        if mode == Mode::Ascii || word.is_ascii() || mode.is_words() && is_normalised(word) {
-                            each(trimmed(mode, word), at);
-                            continue;
-                        }
-                        match (mode, str::from_utf8(word)) {
-                            (_, Err(_)) => each(word, at),
-                            (Mode::Words | Mode::WordsWith(_), Ok(word)) => {
-                                for_each_normalised_at(mode, word, scratch, |seen, part| {
-                                    each(seen, at.start + part.start..at.start + part.end);
-                                })
-                            }
-                            (_, Ok(word)) => each(lowercase(word, scratch), at),
-                        }
-                    }
+                    each(Part::Batch(from, batch));
                     taken
                 }
             };
-            from += taken;
         }
+    });
+}
+
+/// Calls `each` with the words that a run of a batch becomes, and their ranges in it.
+#[inline(always)]
+fn normalise(mode: Mode, word: &[u8], scratch: &mut Vec<u8>, mut each: impl FnMut(&[u8], Range<usize>)) {
+    if mode == Mode::Ascii || word.is_ascii() || mode.is_words() && is_normalised(word) {
+        return each(trimmed(mode, word), 0..word.len());
+    }
+    match str::from_utf8(word) {
+        Err(_) => each(word, 0..word.len()),
+        Ok(word) if mode.is_words() => for_each_normalised_at(mode, word, scratch, each),
+        Ok(word) => each(lowercase(word, scratch), 0..word.len()),
+    }
+}
+
+/// Appends the keys of the first words that need no normalising, and returns their number.
+fn plain_keys(batch: &Batch, words: &[[u16; 2]], keys: &mut Vec<[u64; 2]>) -> usize {
+    let (lower, before) = (batch.lower(), keys.len());
+    keys.extend(words.iter().take_while(|_| !batch.has_zeros).map_while(|&[start, end]| {
+        let (start, length) = (usize::from(start), usize::from(end - start));
+        let low = eight(lower, start) & FIRST_BYTES[length.min(8)];
+        let high = eight(lower, start + 8) & FIRST_BYTES[length.saturating_sub(8) % 16];
+        ((length <= 16) & is_plain(low) & is_plain(high)).then_some([low, high])
+    }));
+    keys.len() - before
+}
+
+struct Hashes(Vec<u64>);
+
+impl KeySink for Hashes {
+    fn number(&mut self, word: &[u8]) -> u64 {
+        word.chunks(8).fold(word.len() as u64, |hash, bytes| fold(hash, load_le(bytes) as u64))
+    }
+
+    fn take(&mut self, keys: &[[u64; 2]]) {
+        self.0.extend(keys.iter().map(|[low, high]| fold(fold(u64::MAX, *low), *high)));
     }
 }
 
@@ -109,6 +200,12 @@ mod tests {
                 let (mut found, mut expected) = (Vec::new(), Vec::new());
                 reader.for_each_token(&text, |word, at| found.push((word.to_vec(), at)));
                 for_each_token(mode, &text, |word, at| expected.push((word.to_vec(), at)));
+                let mut hashes = Hashes(Vec::new());
+                for (word, _) in &expected {
+                    let key = key_of(word).unwrap_or_else(|| [0, hashes.number(word)]);
+                    hashes.take(&[key]);
+                }
+                prop_assert_eq!(reader.hashes(&text), hashes.0);
                 prop_assert_eq!(found, expected);
             }
         }

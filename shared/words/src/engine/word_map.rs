@@ -33,6 +33,19 @@ impl WordMap {
         WordMap { short, middle, other: Vocabulary::new(), pairs: Vocabulary::new() }
     }
 
+    /// Sizes an empty map for the words of a typical text, or of the beginning of a long one.
+    pub(super) fn expect_text(&mut self, bytes: usize) {
+        self.short.reserve((bytes / 12).min(2 << 10));
+        self.middle.reserve((bytes / 40).min(1 << 10));
+    }
+
+    /// Returns the numbers of words and of distinct words.
+    pub(super) fn totals(&self) -> (u64, u64) {
+        let keys = self.short.slots().map(|slot| slot.1).chain(self.middle.slots().map(|slot| slot.1));
+        let counts = keys.chain(self.other.iter(0..self.other.len()).map(|word| word.1));
+        counts.fold((0, 0), |(total, unique), count| (count.saturating_add(total), unique + u64::from(count > 0)))
+    }
+
     /// Adds `count` occurrences of a non-empty word.
     pub fn add(&mut self, word: &[u8], count: u64) {
         match key_of(word) {
@@ -168,13 +181,13 @@ impl WordMap {
             }
         };
         let mut change_key = |low: u64, high: u64, count: &mut u64| {
-            if is_asked(is_plain(low) & is_plain(high)) {
+            if is_asked(is_plain(low) & is_plain(high)) && *count > 0 {
                 let number = u128::from(high) << 64 | u128::from(low);
                 change(bytes(&number.to_le_bytes()), count);
             }
         };
-        self.short.counts_mut().for_each(|(key, count)| change_key(key, 0, count));
-        self.middle.counts_mut().for_each(|([low, high], count)| change_key(low, high, count));
+        self.short.slots_mut().for_each(|(key, count)| change_key(key, 0, count));
+        self.middle.slots_mut().for_each(|([low, high], count)| change_key(low, high, count));
         self.other.counts_mut(change);
         self.absorb(changed);
     }
@@ -182,7 +195,7 @@ impl WordMap {
 
 /// Whether these eight bytes of a word are ASCII, and none is an underscore.
 #[inline(always)]
-fn is_plain(bytes: u64) -> bool {
+pub(super) fn is_plain(bytes: u64) -> bool {
     const ONES: u64 = u64::MAX / 0xff;
     (bytes | (bytes ^ (ONES * u64::from(b'_'))).wrapping_sub(ONES)) & (ONES << 7) == 0
 }

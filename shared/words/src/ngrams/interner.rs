@@ -1,6 +1,6 @@
 //! Interns words as dense integer ids, so that n-grams have a fixed size.
 
-use crate::engine::{AHEAD, InstructionSet, Job, Keys, Simd, Vocabulary, bytes, key_of};
+use crate::engine::{AHEAD, InstructionSet, Job, Keys, Simd, Vocabulary, bytes};
 use std::cmp::Ordering;
 
 #[derive(Debug)]
@@ -14,20 +14,15 @@ pub struct Interner {
     ends: Vec<usize>,
 }
 
-/// A pending lookup: the key of a short word, or `[0, id + 1]` for a long one.
-#[derive(Clone, Copy, Debug)]
-pub struct Pending([u64; 2]);
-
 impl Interner {
     pub fn new() -> Interner {
         let (short, long) = (Keys::new(), Vocabulary::new());
         Interner { short, long, long_numbers: Vec::new(), arena: Vec::new(), ends: Vec::new() }
     }
 
-    /// Starts a lookup. Short words are resolved later, in batches, so that their slots can be prefetched.
-    #[inline(always)]
-    pub fn prepare(&mut self, word: &[u8]) -> Pending {
-        Pending(key_of(word).unwrap_or_else(|| [0, u64::from(self.of_long(word)) + 1]))
+    /// Returns the number that stands for a word without a key: its id plus one.
+    pub fn number(&mut self, word: &[u8]) -> u64 {
+        u64::from(self.of_long(word)) + 1
     }
 
     /// Returns the id plus one.
@@ -57,8 +52,8 @@ impl Interner {
         self.ends.len() as u32 - 1
     }
 
-    /// Resolves pending lookups and appends their ids.
-    pub fn resolve(&mut self, words: &[Pending], numbers: &mut Vec<u32>) {
+    /// Appends the ids of the words.
+    pub fn resolve(&mut self, words: &[[u64; 2]], numbers: &mut Vec<u32>) {
         InstructionSet::best().run(Resolve { words, known: self, numbers });
     }
 
@@ -84,7 +79,7 @@ impl Interner {
 }
 
 struct Resolve<'a> {
-    words: &'a [Pending],
+    words: &'a [[u64; 2]],
     known: &'a mut Interner,
     numbers: &'a mut Vec<u32>,
 }
@@ -96,8 +91,8 @@ impl Job for Resolve<'_> {
     fn run<S: Simd>(self, simd: S) {
         let Resolve { words, known, numbers } = self;
         for words in words.chunks(AHEAD) {
-            words.iter().for_each(|word| known.short.prefetch(simd, word.0));
-            for &Pending(key) in words {
+            words.iter().for_each(|word| known.short.prefetch(simd, *word));
+            for &key in words {
                 let next = match key {
                     [0, next] => next,
                     key => known.of_short(key),

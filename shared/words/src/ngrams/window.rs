@@ -1,17 +1,14 @@
 //! Slides a window of word ids over a text. Both n-gram counters are built on this.
 
-use super::interner::{Interner, Pending};
+use super::interner::Interner;
 use super::{Border, NgramLength};
 use crate::edges::CountError;
-use crate::engine::{Tokenizer, count_lines};
+use crate::engine::{KeySink, Tokenizer, count_lines, key_of};
 use crate::mode::Mode;
 use base::{RECORD_BOUNDARY, limits};
 
 /// The longest n-gram of words of this size, with its spaces, still fits in a table entry.
 const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / NgramLength::MAX as usize - 1;
-
-/// The batch size for lookups.
-const AT_ONCE: usize = 1024;
 
 /// The last five word ids.
 #[derive(Debug, Default)]
@@ -60,7 +57,8 @@ pub struct Scanner<L> {
     pub length: usize,
     reader: Tokenizer,
     pub words: Interner,
-    waiting: Vec<Pending>,
+    /// The ids of the first words since the window was reset.
+    first: Vec<u32>,
     numbers: Vec<u32>,
     window: Window,
     pub has_long_word: bool,
@@ -76,7 +74,7 @@ impl<L: Listener> Scanner<L> {
             length: length.get().into(),
             reader: Tokenizer::new(mode),
             words: Interner::new(),
-            waiting: Vec::new(),
+            first: Vec::new(),
             numbers: Vec::new(),
             window: Window::default(),
             has_long_word: false,
@@ -95,38 +93,37 @@ impl<L: Listener> Scanner<L> {
     pub fn count(&mut self, text: &[u8]) -> Border {
         self.bytes += text.len() as u64;
         self.lines += count_lines(text);
-        if !self.mode.has_records() || !text.contains(&RECORD_BOUNDARY) {
-            return self.count_record(text);
+        let (has_records, mut start) = (self.mode.has_records(), 0);
+        let mut first = None;
+        for end in memchr::memchr_iter(RECORD_BOUNDARY, if has_records { text } else { &[] }) {
+            self.count_record(&text[std::mem::replace(&mut start, end + 1)..end]);
+            first.get_or_insert_with(|| self.texts(self.first.iter().copied()));
         }
-        let mut records = text.split(|byte| *byte == RECORD_BOUNDARY);
-        let first = self.count_record(records.next().unwrap_or_default()).first;
-        let last = self.count_record(records.next_back().unwrap_or_default()).last;
-        records.for_each(|record| _ = self.count_record(record));
-        Border { first, last, has_boundary: true }
+        self.count_record(&text[start..]);
+        let last = (0..self.window.words.min(self.length - 1)).rev().map(|back| self.window.number(back));
+        let has_boundary = first.is_some();
+        let first = first.unwrap_or_else(|| self.texts(self.first.iter().copied()));
+        Border { first, last: self.texts(last), has_boundary }
     }
 
-    fn count_record(&mut self, text: &[u8]) -> Border {
+    fn count_record(&mut self, text: &[u8]) {
         self.window.words = 0;
-        let mut first = Vec::new();
+        self.first.clear();
         let mut reader = std::mem::replace(&mut self.reader, Tokenizer::new(self.mode));
-        reader.for_each(text, |word| {
-            if first.len() + 1 < self.length {
-                first.push(word.to_vec());
-            }
-            self.push(word);
-        });
+        reader.keys(text, self);
         self.reader = reader;
-        self.flush();
-        let last = (0..self.window.words.min(self.length - 1)).rev();
-        let last = last.map(|back| self.words.word(self.window.number(back)).to_vec()).collect();
-        Border { first, last, has_boundary: false }
+    }
+
+    fn texts(&self, numbers: impl Iterator<Item = u32>) -> Vec<Vec<u8>> {
+        numbers.map(|number| self.words.word(number).to_vec()).collect()
     }
 
     /// Scans the n-grams that span two neighbouring pieces.
     pub fn link(&mut self, mut left: Border, right: Border) -> Border {
         self.window.words = 0;
-        left.last.iter().chain(&right.first).for_each(|word| self.push(word));
-        self.flush();
+        let words = left.last.iter().chain(&right.first);
+        let keys: Vec<_> = words.map(|word| key_of(word).unwrap_or_else(|| [0, self.number(word)])).collect();
+        self.take(&keys);
         let max = self.length - 1;
         if !left.has_boundary {
             left.first.extend(right.first);
@@ -140,18 +137,17 @@ impl<L: Listener> Scanner<L> {
         left.last.drain(..left.last.len().saturating_sub(max));
         left
     }
+}
 
-    fn push(&mut self, word: &[u8]) {
+impl<L: Listener> KeySink for Scanner<L> {
+    fn number(&mut self, word: &[u8]) -> u64 {
         self.has_long_word |= word.len() > WORD_BYTES_MAX;
-        self.waiting.push(self.words.prepare(word));
-        if self.waiting.len() == AT_ONCE {
-            self.flush();
-        }
+        self.words.number(word)
     }
 
-    fn flush(&mut self) {
-        self.words.resolve(&self.waiting, &mut self.numbers);
-        self.waiting.clear();
+    fn take(&mut self, keys: &[[u64; 2]]) {
+        self.words.resolve(keys, &mut self.numbers);
+        self.first.extend(self.numbers.iter().take((self.length - 1).saturating_sub(self.first.len())));
         // A local variable can stay in registers.
         let mut window = std::mem::take(&mut self.window);
         for number in self.numbers.drain(..) {

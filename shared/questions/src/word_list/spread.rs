@@ -1,0 +1,113 @@
+//! The range and dispersion of words. They need each text's counts, and the totals of all texts before those.
+
+use crate::corpus::{Spool, check_memory};
+use crate::{Corpus, Error, ErrorKind, MergedCounts, Scan};
+use measures::{DispersionAccumulator, Part};
+use parking_lot::Mutex;
+use search::Counter;
+use std::io::{self, BufReader, BufWriter, Read as _, Seek as _, Write as _};
+use words::{Mode, SINGLE_THREAD, Table, Unsorted, WordCounts, WordMap};
+
+const BUFFER_BYTES: usize = 256 << 10;
+
+/// Some words, which are looked up in each text.
+#[derive(Default)]
+pub struct Spread {
+    /// The number of texts that have words.
+    pub texts: u64,
+    pub words: Vec<DispersionAccumulator>,
+    /// The index of each word, from 1.
+    rows: WordMap,
+}
+
+impl Spread {
+    /// `all` has the figures of all texts together.
+    pub fn push(&mut self, word: &[u8], all: Part) {
+        self.words.push(DispersionAccumulator::of(all));
+        self.rows.add(word, self.words.len() as u64);
+    }
+
+    pub fn add_text(&mut self, words: u64, counts: &Unsorted) {
+        self.texts += u64::from(words > 0);
+        counts.look_up(&self.rows, |row, hits| self.words[row as usize - 1].add(Part { words, hits }));
+    }
+
+    pub fn add_only_text(&mut self, words: u64) {
+        self.texts = u64::from(words > 0);
+        self.words.iter_mut().for_each(|word| word.add(word.all()));
+    }
+}
+
+/// Calls `end` with the counts of each text, and its number of words.
+pub fn count_each<C: Corpus>(
+    corpus: &C,
+    mode: Mode,
+    end: impl Fn(WordCounts, u64) -> Result<(), Error> + Sync,
+) -> Result<(), C::Error> {
+    let add = |counter: &Counter, segment: &_| check_memory::<C>(counter.add(segment)?);
+    let end = |counter: Counter| {
+        let counts = counter.into_words();
+        let words = counts.totals(SINGLE_THREAD).total;
+        end(counts, words)
+    };
+    corpus.scan(&Scan::all_words(mode), |_| Counter::new(mode), add, end).map(drop)
+}
+
+/// The counts of each text, kept in the corpus's spool. Standard input can be read only once, and documents take long to read.
+pub struct Kept {
+    spool: BufWriter<Box<dyn Spool>>,
+    /// The numbers of words and of spooled bytes.
+    texts: Vec<(u64, usize)>,
+}
+
+impl Kept {
+    /// Counts the texts. Unless several have words, the table says all about them, and nothing is kept.
+    pub fn count<C: Corpus>(corpus: &C) -> Result<(Table, Option<Kept>), C::Error> {
+        let (merged, first) = (MergedCounts::new(corpus.mode()), Mutex::new(None));
+        let kept = Mutex::new(Kept { spool: BufWriter::with_capacity(BUFFER_BYTES, corpus.spool()), texts: Vec::new() });
+        let keep = |counts: WordCounts, words| {
+            let Unsorted(bytes) = counts.unsorted();
+            check_memory::<C>(merged.add(counts))?;
+            let mut kept = kept.lock();
+            kept.texts.push((words, bytes.len()));
+            kept.spool.write_all(&bytes).map_err(spool_failure)
+        };
+        count_each(corpus, corpus.mode(), |counts, words| {
+            let mut first = first.lock();
+            match *first {
+                _ if words == 0 => Ok(()),
+                None => {
+                    *first = Some((counts, words));
+                    Ok(())
+                }
+                Some(_) => {
+                    drop(first);
+                    keep(counts, words)
+                }
+            }
+        })?;
+        let (counts, words) = first.into_inner().unwrap_or_else(|| (WordCounts::empty(corpus.mode()), 0));
+        if kept.lock().texts.is_empty() {
+            return Ok((counts.into_table(SINGLE_THREAD), None));
+        }
+        keep(counts, words)?;
+        Ok((merged.take().into_table(SINGLE_THREAD), Some(kept.into_inner())))
+    }
+
+    pub fn add_to(self, spread: &mut Spread) -> Result<(), Error> {
+        let mut spool = self.spool.into_inner().map_err(|error| spool_failure(error.into_error()))?;
+        spool.rewind().map_err(spool_failure)?;
+        let (mut spool, mut counts) = (BufReader::with_capacity(BUFFER_BYTES, spool), Unsorted::default());
+        for (words, bytes) in self.texts {
+            counts.0.resize(bytes, 0);
+            spool.read_exact(&mut counts.0).map_err(spool_failure)?;
+            spread.add_text(words, &counts);
+        }
+        Ok(())
+    }
+}
+
+fn spool_failure(error: io::Error) -> Error {
+    let hint = "a word list needs up to twice the size of the texts. Set TMPDIR to use another folder";
+    ErrorKind::TooLarge.error(format!("a temporary file failed: {error}"), hint)
+}
