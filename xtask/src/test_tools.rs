@@ -186,13 +186,16 @@ pub fn maturin(workspace: &Workspace) -> anyhow::Result<()> {
 
 /// Installs what checks and tests the Python package, and runs its notebook. These need Python 3.11.
 pub fn python_tools(workspace: &Workspace) -> anyhow::Result<()> {
-    const PACKAGES: [&str; 8] = [
+    const PACKAGES: [&str; 11] = [
+        "dask==2026.11.0",
+        "distributed==2026.11.0",
         "ipykernel==7.4.0",
         "matplotlib==3.11.2",
         "mypy==2.5.0",
         "nbclient==0.11.0",
         "pandas==3.1.2",
         "polars==2.1.0",
+        "pyarrow==27.0.0",
         "pytest==9.2.0",
         "ruff==0.17.8",
     ];

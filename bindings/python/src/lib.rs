@@ -4,6 +4,8 @@
 #![cfg(not(test))]
 
 mod cluster;
+mod frame;
+mod partial;
 mod task;
 mod transport;
 
@@ -25,7 +27,7 @@ const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 #[pymodule]
 mod _native {
     #[pymodule_export]
-    use super::{address, cluster::Client, on_files};
+    use super::{Frame, address, cluster::Client, expand, frame_of, on_files, partial::Partial};
 
     #[pymodule_export]
     const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -35,7 +37,26 @@ mod _native {
 enum PySource {
     Text(String, String),
     Bytes(String, PyBackedBytes),
+    Frame(String, Frame),
     Path(PathBuf),
+}
+
+#[pyclass(frozen, from_py_object)]
+#[derive(Clone)]
+struct Frame(texts::Frame);
+
+#[pyfunction]
+fn frame_of(table: &Bound<'_, PyAny>, column: Option<String>) -> PyResult<Frame> {
+    Ok(Frame(frame::frame(table)?.with_column(column)))
+}
+
+/// The files in folders and patterns, and warnings.
+#[pyfunction]
+fn expand(py: Python<'_>, paths: Vec<PathBuf>) -> PyResult<(Vec<std::ffi::OsString>, Vec<String>)> {
+    let (files, notes) = py
+        .detach(|| local::expand(paths, &Disk))
+        .map_err(|error| exception(py, bindings::file_error(error)))?;
+    Ok((files.into_iter().map(Into::into).collect(), notes.iter().map(ToString::to_string).collect()))
 }
 
 /// A `wordraft.Table`, and warnings.
@@ -65,6 +86,7 @@ fn inputs(sources: Vec<PySource>) -> Result<(Vec<Input>, Vec<String>), Error> {
     let sources = sources.into_iter().map(|source| match source {
         PySource::Text(name, text) => Source::Memory(Input::text(name, text)),
         PySource::Bytes(name, bytes) => Source::Memory(Input::bytes(name, bytes.to_vec())),
+        PySource::Frame(name, Frame(frame)) => Source::Memory(Input::frame(name, frame)),
         PySource::Path(path) => Source::Path(path),
     });
     let open = |path| {
@@ -75,7 +97,7 @@ fn inputs(sources: Vec<PySource>) -> Result<(Vec<Input>, Vec<String>), Error> {
         sources.collect(),
         &Disk,
         open,
-        "wordraft.Text(\"...\"), or for a pandas column, column.to_dict()",
+        "wordraft.Text(\"...\"), or wordraft.Text(column) for a column of texts",
     )
 }
 

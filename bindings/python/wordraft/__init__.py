@@ -7,8 +7,8 @@ sea       2
 the       2
 
 Every function takes its texts first: a file, a folder, a pattern such as ``"novels/*.docx"``, a `Text`, an open binary
-file, a dict of names and contents, a list of these, or a `Cluster`. It returns a `Table`, which ``pandas.DataFrame``
-takes directly.
+file, a dict of names and contents, a data frame with `column`, a list of these, or a `Cluster`. It returns a `Table`,
+which ``pandas.DataFrame`` takes directly. `wordraft.dask` counts on a Dask cluster.
 
 The functions also accept these options:
 
@@ -26,9 +26,11 @@ threads
     By default, one per core.
 """
 
+from . import dask as dask
 from ._cluster import Cluster, Entry, Event, connect
 from ._lock import Lock
 from ._native import VERSION as __version__
+from ._partial import PartialCount, partial_count
 from ._questions import (
     collocates,
     compare,
@@ -52,6 +54,7 @@ __all__ = [
     "Error",
     "Event",
     "Lock",
+    "PartialCount",
     "ReadWarning",
     "Table",
     "Text",
@@ -64,6 +67,7 @@ __all__ = [
     "find",
     "frequencies",
     "ngrams",
+    "partial_count",
     "preview",
     "read",
     "texts",

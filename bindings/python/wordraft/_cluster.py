@@ -94,7 +94,7 @@ class Cluster(_questions.Stored):
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
         each copy. An edited text does not replace its earlier version: `remove` that.
         """
-        added = self._connection.run(self._connection.client.add(inputs(source), encode(options)))
+        added = self._connection.run(self._connection.client.add(inputs(source, options), encode(options)))
         return table(added, stacklevel=1)
 
     def documents(self) -> Table:

@@ -28,7 +28,7 @@ def _ask(function: str, sides: list[Source | Stored], options: Mapping[str, Any]
     encoded = encode({**options, **own})
     stored = [side for side in sides if isinstance(side, Stored)]
     if not stored:
-        return table(_native.on_files(function, [inputs(side) for side in sides], encoded), stacklevel=2)
+        return table(_native.on_files(function, [inputs(side, options) for side in sides], encoded), stacklevel=2)
     if len(stored) < len(sides) or stored[0]._connection is not stored[-1]._connection:
         raise TypeError("both sides must be files, or both be texts of the same connection")
     connection = stored[0]._connection

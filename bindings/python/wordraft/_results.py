@@ -35,8 +35,7 @@ class ReadWarning(UserWarning):
 
 
 class Table(list[dict[str, Any]]):
-    """A list of rows, each a dict. ``pandas.DataFrame(table)`` and ``polars.DataFrame(table)`` take it as it is,
-    but see `to_polars`.
+    """A list of rows, each a dict. `to_pandas`, `to_polars` and `to_arrow` convert it.
 
     `columns` names the keys, even if there are no rows. `summary` has the rest of the answer, such as totals.
     """
@@ -51,6 +50,14 @@ class Table(list[dict[str, Any]]):
         """Returns a Polars frame. ``polars.DataFrame(table)`` fails if the first 100 cells of a column are None."""
         polars = importlib.import_module("polars")
         return polars.DataFrame(self, schema=self.columns, infer_schema_length=None)
+
+    def to_pandas(self) -> Any:
+        """Returns a pandas frame, which has its columns even without rows."""
+        return importlib.import_module("pandas").DataFrame(self, columns=self.columns)
+
+    def to_arrow(self) -> Any:
+        """Returns a pyarrow table."""
+        return importlib.import_module("pyarrow").table({name: [row.get(name) for row in self] for name in self.columns})
 
     def __repr__(self) -> str:
         columns = []

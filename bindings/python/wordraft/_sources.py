@@ -2,27 +2,43 @@
 
 from __future__ import annotations
 
+import importlib
 import io
 import json
 import operator
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import IO, TYPE_CHECKING, Any, TypeAlias, TypedDict
+from typing import IO, TYPE_CHECKING, Any, Protocol, TypeAlias, TypedDict
+
+from . import _native
 
 if TYPE_CHECKING:
     from ._native import Input
 
 
+class ArrowStream(Protocol):
+    """A table or a column of pyarrow, pandas, Polars or DuckDB."""
+
+    def __arrow_c_stream__(self, requested_schema: Any = None) -> object: ...
+
+
+class ArrowArray(Protocol):
+    def __arrow_c_array__(self, requested_schema: Any = None) -> object: ...
+
+
+Content: TypeAlias = "str | bytes | _native.Frame"
+
+
 @dataclass(frozen=True)
 class Text:
-    """A string to use as a text. A bare string would be taken for a path."""
+    """A string, or a column of pandas, Polars or pyarrow, to use as one text. Bare strings would be taken for paths."""
 
-    text: str
+    text: str | ArrowStream | ArrowArray
     name: str | None = None
 
 
-OneSource: TypeAlias = str | os.PathLike[str] | Text | IO[bytes] | Mapping[Any, str | bytes]
+OneSource: TypeAlias = str | os.PathLike[str] | Text | IO[bytes] | Mapping[Any, str | bytes] | ArrowStream
 Source: TypeAlias = OneSource | Iterable[OneSource]
 
 
@@ -38,15 +54,15 @@ class Options(TypedDict, total=False):
     threads: int
 
 
-def inputs(source: object) -> list[Input]:
+def inputs(source: object, options: Mapping[str, Any]) -> list[Input]:
     """Flattens a source into paths, and pairs of name and content."""
     return [
         item if isinstance(item, str) else (f"text {number}" if item[0] is None else item[0], item[1])
-        for number, item in enumerate(_flattened(source), 1)
+        for number, item in enumerate(_flattened(source, options), 1)
     ]
 
 
-def _flattened(source: object) -> Iterator[str | tuple[str | None, str | bytes]]:
+def _flattened(source: object, options: Mapping[str, Any]) -> Iterator[str | tuple[str | None, Content]]:
     if isinstance(source, (str, os.PathLike)):
         yield os.path.expanduser(os.fsdecode(source))
     elif isinstance(source, Text):
@@ -58,14 +74,44 @@ def _flattened(source: object) -> Iterator[str | tuple[str | None, str | bytes]]
     elif isinstance(source, io.IOBase) or hasattr(source, "read"):
         name = getattr(source, "name", None)
         yield _content(name if isinstance(name, str) else None, source.read())
+    elif _is_table(source, options.get("column")):
+        yield None, _table(source, options)
     elif isinstance(source, Iterable):
         for item in source:
-            yield from _flattened(item)
+            yield from _flattened(item, options)
     else:
         raise TypeError(f"texts must be paths, wordraft.Text, files or dicts, not {type(source).__name__}")
 
 
-def _content(name: str | None, content: object) -> tuple[str | None, str | bytes]:
+def _is_column(value: Any) -> bool:
+    return hasattr(type(value), "to_frame") or (_library(value) == "pyarrow" and hasattr(value, "type"))
+
+
+def _library(value: object) -> str:
+    return type(value).__module__.partition(".")[0]
+
+
+def _is_table(value: Any, column: object) -> bool:
+    """A series lists paths, and so does a Polars frame of one column, unless that is the wanted one."""
+    if not hasattr(type(value), "__arrow_c_stream__") or _is_column(value):
+        return False
+    if _library(value) == "polars" and hasattr(value, "width"):
+        return column is not None and (value.width > 1 or column in value.columns)
+    return column is not None or _library(value) != "pandas"
+
+
+def _table(table: Any, options: Mapping[str, Any]) -> _native.Frame:
+    if _library(table) in ("pandas", "polars") and not options.get("rows") and options["column"] in list(table.columns):
+        # Converting the other columns could fail, or copy them.
+        return _native.frame_of(table[[options["column"]]], None)
+    return _native.frame_of(table, None)
+
+
+def _content(name: str | None, content: Any) -> tuple[str | None, Content]:
+    if _is_column(content):
+        if _library(content) == "pyarrow":
+            return name, _native.frame_of(importlib.import_module("pyarrow").table({"text": content}), "text")
+        return name, _native.frame_of(content.to_frame("text"), "text")
     if isinstance(content, str):
         # Lone surrogates, which a wrong decoding leaves behind, cannot be converted to UTF-8.
         return name, content if content.isascii() else content.encode(errors="replace").decode()

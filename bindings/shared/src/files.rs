@@ -93,7 +93,7 @@ impl Call {
         Ok(table)
     }
 
-    fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
+    pub(crate) fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
         self.options.check(&inputs)?;
         let cancelled = cancelled.clone();
         Ok(Files::new(inputs, self.options.settings()?).with_sheet(self.options.sheet.clone()).with_progress(
@@ -160,26 +160,26 @@ impl Call {
 
     fn count(&self, files: &Files) -> Result<Table, Error> {
         let (Count { min, .. }, options) = (self.own()?, self.question_options()?);
-        let mut words = ByCount::new();
-        let mut add = |entry: Entry| {
+        let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) else {
+            return self.listing(&files.count().map_err(file_error)?.table);
+        };
+        // This does not sort the other words.
+        let (CountReport { top, total, unique, .. }, mut words) =
+            (files.report(limit).map_err(file_error)?, ByCount::new());
+        let top = top.iter().filter(|top| top.count >= min);
+        top.for_each(|top| words.add(Entry { word: top.word.as_bytes(), count: top.count, offset: 0 }));
+        Ok(self.counts(words, limit, [total, unique]))
+    }
+
+    pub(crate) fn listing(&self, table: &words::Table) -> Result<Table, Error> {
+        let (Count { min, .. }, options) = (self.own()?, self.question_options()?);
+        let (mut words, mut entries) = (ByCount::new(), table.entries());
+        while let Some(entry) = entries.next_entry() {
             if entry.count >= min && !options.hidden.hides(entry.word) {
                 words.add(entry);
             }
-        };
-        let totals = if let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) {
-            // This does not sort the other words.
-            let CountReport { top, total, unique, .. } = files.report(limit).map_err(file_error)?;
-            top.iter().for_each(|top| add(Entry { word: top.word.as_bytes(), count: top.count, offset: 0 }));
-            [total, unique]
-        } else {
-            let table = files.count().map_err(file_error)?.table;
-            let mut entries = table.entries();
-            while let Some(entry) = entries.next_entry() {
-                add(entry);
-            }
-            [table.totals().total, table.totals().unique]
-        };
-        Ok(self.counts(words, options.limit, totals))
+        }
+        Ok(self.counts(words, options.limit, [table.totals().total, table.totals().unique]))
     }
 
     fn ngrams(&self, files: &Files) -> Result<Table, Error> {
@@ -208,12 +208,12 @@ fn take_warnings(files: &Files) -> Result<Vec<String>, Error> {
     if let Some(Refused { name, message, hint }) = refused.first().filter(|_| files.texts_read() == 0) {
         return Err(Error::new(code::UNREADABLE_FILE, format!("{name} cannot be read: {message}"), hint));
     }
-    let notes = files.take_notes();
-    Ok(notes
-        .iter()
-        .map(ToString::to_string)
-        .chain(refused.iter().map(|it| left_out(&it.name, &it.message, &it.hint)))
-        .collect())
+    Ok(warnings(files, &refused))
+}
+
+pub(crate) fn warnings(files: &Files, refused: &[Refused]) -> Vec<String> {
+    let refused = refused.iter().map(|it| left_out(&it.name, &it.message, &it.hint));
+    files.take_notes().iter().map(ToString::to_string).chain(refused).collect()
 }
 
 pub(crate) fn left_out(name: &str, why: &str, hint: &str) -> String {

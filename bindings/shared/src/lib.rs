@@ -8,6 +8,7 @@ mod call;
 mod cluster;
 mod files;
 mod host;
+mod partial;
 mod table;
 mod upload;
 
@@ -15,6 +16,7 @@ pub use api::Error;
 pub use call::Call;
 pub use files::{Source, inputs};
 pub use host::{Address, HostRequest, broken, header_map, header_pairs, lease, seconds};
+pub use partial::PartialCount;
 pub use table::{Counts, Rows, Table};
 
 use api::code;

@@ -47,7 +47,7 @@ fn read_table(name: &str, file: &[u8]) {
     read(name, file);
     let previewed = Extraction::default().preview(name, file, 2);
     assert!(!previewed.is_err_and(|why| why.to_string().contains("cannot be parsed")), "a panic");
-    for (column, by_row) in [("2", false), ("speech", true), ("message", true)] {
+    for (column, by_row) in [("2", false), ("speech", false), ("speech", true), ("message", true)] {
         read_with(
             name,
             file,
@@ -270,6 +270,7 @@ pub fn json_seeds() -> Vec<Vec<u8>> {
         br#"{"messages": [{"type": "message", "date": "1", "from": "A", "text": ["a", {"text": "b"}]}, {"type": "message", "ts": "1", "text": "<@U|a> <b|c>"}]}"#,
         br#"[{"sender_name": "\u00c3\u00a9", "timestamp_ms": 1000, "content": "a"}, {"author": {"isBot": false}, "timestamp": "1", "content": "<:a:1>"}]"#,
         br#"{"id": {"0": NaN, "1": 2}, "speech": {"0": "a", "1": null}}"#,
+        b"{\"speech\": \"a\\nb \\ud83d\\ude00\", \"c\": [1, {\"d\": null}]}\n{\"speech\": \"e\"}\n{\"speech\": \"f\"}\n",
         br#"{"columns": ["id", "speech"], "data": [[1, "a"]]}"#,
         br#"{"speech": "a b", "parts": [{"speech": "a"}], "1": {"a": {"speech": [{"type": "text"}]}}} [["speech"], [1]]"#,
     ])

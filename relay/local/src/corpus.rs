@@ -1,11 +1,13 @@
 //! Files as the corpus of a question.
 
-use crate::pieces::{Buffer, Pieces};
+use crate::pieces::{Claim, Pieces};
 use crate::{Error, ErrorKind, Fields, Files, Input, on_threads};
 use parking_lot::Mutex;
 use questions::{Corpus, Scan, Spool, Text};
 use search::collation::name_key;
 use search::{Segment, Segmenter};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use unicode_normalization::UnicodeNormalization as _;
 use words::{Mode, Table};
@@ -63,7 +65,7 @@ pub fn value_of<'a>(fields: &'a Fields, name: &str) -> Option<&'a String> {
     fields.iter().find(|(known, _)| folded(known) == name).map(|(_, value)| value)
 }
 
-/// The threads read the text in turn, and call `add` in parallel.
+/// The threads read and search in parallel. Only cutting the pieces into segments needs their order.
 fn for_each_segment(
     files: &Files,
     input: &Input,
@@ -72,25 +74,26 @@ fn for_each_segment(
     threads: usize,
     add: &(dyn Fn(&Segment) -> Result<(), questions::Error> + Sync),
 ) -> Result<(), Error> {
-    // The segmenter is `None` once the text has ended.
-    let source = Mutex::new((Some(Segmenter::new(&scan.query, scan.span)), Buffer::default()));
-    let next = || -> Result<Option<Segment>, Error> {
-        let (unfinished, buffer) = &mut *source.lock();
-        while let Some(segmenter) = unfinished {
-            let piece = pieces.next(buffer).map_err(|error| Error::input(input.name(), &error))?;
-            let Some((_, bytes)) = piece else { return Ok(unfinished.take().map(Segmenter::finish)) };
-            files.advance(bytes)?;
-            if let Some(segment) = segmenter.push(bytes).map_err(|error| unsearchable(input, &error))? {
-                return Ok(Some(segment));
-            }
+    let order = Mutex::new((Segmenter::new(&scan.query, scan.span), 0, BTreeMap::new()));
+    let search = |segment: &Segment| add(segment).map_err(|error| unsearchable(input, &error));
+    let cut = |index, bytes: &[u8]| {
+        let ((segmenter, next, early), mut segments) = (&mut *order.lock(), Vec::new());
+        early.extend((index != *next).then(|| (index, bytes.to_vec())));
+        let mut piece = (index == *next).then_some(Cow::Borrowed(bytes));
+        while let Some(bytes) = piece {
+            segments.extend(segmenter.push(&bytes).map_err(|error| unsearchable(input, &error))?);
+            *next += 1;
+            piece = early.remove(next).map(Cow::Owned);
         }
-        Ok(None)
+        Ok::<_, Error>(segments)
     };
-    let work = |_| loop {
-        let Some(segment) = next()? else { return Ok(()) };
-        add(&segment).inspect_err(|_| pieces.end()).map_err(|error| unsearchable(input, &error))?;
+    let work = |_| {
+        files.for_each_piece(input, pieces, Claim::SINGLE, |index, bytes| {
+            cut(index, bytes)?.iter().try_for_each(search)
+        })
     };
-    on_threads(0..threads, work).into_iter().collect()
+    on_threads(0..threads, work).into_iter().collect::<Result<(), _>>()?;
+    search(&order.into_inner().0.finish())
 }
 
 fn unsearchable(input: &Input, error: &impl std::fmt::Display) -> Error {

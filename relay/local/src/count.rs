@@ -5,8 +5,8 @@ use crate::{Error, Files, Input, Text, on_threads};
 use parking_lot::Mutex;
 use questions::{Hidden, MergedCounts};
 use words::{
-    CountReport, CountedWord, EdgeMerger, Mode, Overview, ReportDocument, Sums, Table, Task, ThreadCounter,
-    Top, Totals, WordCounts,
+    CountReport, CountedWord, EdgeMerger, Mode, Overview, Pool, ReportDocument, Sums, Table, Task,
+    ThreadCounter, Top, Totals, WordCounts,
 };
 
 /// The words of all texts together. A word never spans two texts.
@@ -51,13 +51,18 @@ impl Counts {
 impl Files {
     /// Counts every word.
     pub fn count(&self) -> Result<Counts, Error> {
-        let (words, texts) = self.count_words()?;
+        let (words, texts) = self.count_words(EdgeMerger::find)?;
         Ok(Counts { table: words.into_table(&at_once), texts })
+    }
+
+    /// Counts the texts as parts of one. Merge the tables of all parts, then call [`Table::rejoin_hyphenated`].
+    pub fn count_parts(&self) -> Result<Table, Error> {
+        Ok(self.count_words(EdgeMerger::find_part)?.0.into_table(&at_once))
     }
 
     /// The same as [`Counts::report`], but faster, because it does not sort all words.
     pub fn report(&self, top: usize) -> Result<CountReport, Error> {
-        let (words, texts) = self.count_words()?;
+        let (words, texts) = self.count_words(EdgeMerger::find)?;
         Ok(word_report(self.settings.mode, &words.overview(top, &at_once), &texts))
     }
 
@@ -71,13 +76,19 @@ impl Files {
         self.for_each_text(count, |sums| sums)
     }
 
-    fn count_words(&self) -> Result<(WordCounts, Vec<Text<Counted>>), Error> {
+    fn count_words(
+        &self,
+        find: fn(EdgeMerger, Pool<'_>, Vec<ThreadCounter>) -> WordCounts,
+    ) -> Result<(WordCounts, Vec<Text<Counted>>), Error> {
         let mode = self.settings.mode;
         let whole = MergedCounts::new(mode);
         let count = |input: &Input, pieces: &Pieces, threads| {
             let mut counters: Vec<_> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
-            Ok(count_text(EdgeMerger::new(mode), input, pieces, &mut counters, self)?
-                .find(&at_once, counters))
+            Ok(find(
+                count_text(EdgeMerger::new(mode), input, pieces, &mut counters, self)?,
+                &at_once,
+                counters,
+            ))
         };
         let texts = self.for_each_text(count, |words| {
             let counted = Counted { totals: words.totals(&at_once), sums: words.sums() };

@@ -43,7 +43,12 @@ pub enum End {
 }
 
 impl Events {
-    pub fn start(input: &Input, size: Option<u64>, extraction: Extraction, threads: usize) -> Result<Events, Error> {
+    pub fn start(
+        input: &Input,
+        size: Option<u64>,
+        extraction: Extraction,
+        threads: usize,
+    ) -> Result<Events, Error> {
         let (name, source, mut events) = (input.name().to_owned(), input.source(size)?, Events::default());
         if !HAS_THREADS || size.is_some_and(|bytes| bytes <= AT_ONCE_BYTES_MAX) {
             extraction.read_source(&name, source, Workers::NONE, &mut |event| {
@@ -72,7 +77,8 @@ impl Events {
 
     /// Whether the input has been read, and has a single text at most.
     pub fn is_simple(&self) -> bool {
-        self.messages.is_none() && self.ready.iter().filter(|it| matches!(it, ReadEvent::Begin { .. })).count() < 2
+        self.messages.is_none()
+            && self.ready.iter().filter(|it| matches!(it, ReadEvent::Begin { .. })).count() < 2
     }
 
     fn receive(&mut self) -> Option<Result<ReadEvent, Task>> {
@@ -108,5 +114,7 @@ impl Events {
 }
 
 pub fn out_of_order() -> Refusal {
-    Refusal::Io(std::io::Error::other("it was not read in order. This is a bug in wordraft: please report it"))
+    Refusal::Io(std::io::Error::other(
+        "it was not read in order. This is a bug in wordraft: please report it",
+    ))
 }

@@ -125,7 +125,9 @@ fn for_each_input<T: Send>(
     threads: usize,
     work: impl Fn(&Input, Option<u64>, usize) -> Result<T, Error> + Sync,
 ) -> Result<Vec<T>, Error> {
-    let shares = on_threads(inputs.chunks(inputs.len().div_ceil(threads).max(100)), |share| share.iter().map(Input::size).collect::<Vec<_>>());
+    let shares = on_threads(inputs.chunks(inputs.len().div_ceil(threads).max(100)), |share| {
+        share.iter().map(Input::size).collect::<Vec<_>>()
+    });
     let sizes = shares.concat();
     // Among many, a large file is small too. That lets compressed files be unpacked side by side.
     let small_bytes = SMALL_BYTES.max(sizes.iter().flatten().sum::<u64>() / (4 * threads as u64));
@@ -178,7 +180,9 @@ fn extract<M, T: Send>(
     let (helpers, queue) = (if events.is_simple() { 1 } else { threads }, Mutex::new((events, 0)));
     let work = |_| {
         let outcomes = std::iter::from_fn(|| next_text(input, &queue, threads, &make).transpose());
-        let ended = outcomes.map(|next| next.map(|(at, text)| (at, text.map(|(name, about, made)| (name, about, end(made))))));
+        let ended = outcomes.map(|next| {
+            next.map(|(at, text)| (at, text.map(|(name, about, made)| (name, about, end(made)))))
+        });
         ended.collect::<Result<Vec<_>, Error>>().inspect_err(|_| queue.lock().0 = Events::default())
     };
     let (mut outcomes, mut texts) = (Vec::new(), InputResults { made: Vec::new(), refused: Vec::new() });
@@ -220,18 +224,17 @@ fn next_text<M>(
         Some(ReadEvent::Failed(why)) => return refused(input.name(), why),
         Some(ReadEvent::Text(_) | ReadEvent::End(_)) => return refused(input.name(), out_of_order()),
     };
-    let (mut text, mut bytes) = (Extracted::default(), 0);
-    while text.end.is_none() && bytes <= SHORT_BYTES {
+    let (mut head, mut end) = (Vec::new(), None);
+    while end.is_none() && head.len() <= SHORT_BYTES {
         match events.within_text() {
             Next::Task(task) => task(),
-            Next::End(end) => text.end = Some(end),
-            Next::Piece(piece) => {
-                bytes += piece.len();
-                text.ready.push_back(piece);
-            }
+            Next::End(how) => end = Some(how),
+            Next::Piece(piece) if head.is_empty() => head = piece.into(),
+            Next::Piece(piece) => head.extend_from_slice(&piece),
         }
     }
-    let (made, end) = match text.end.take() {
+    let text = Extracted { ready: head.into(), ..Extracted::default() };
+    let (made, end) = match end {
         Some(End::Refused(name, why)) => return refused(&name, why),
         Some(End::Failed(why)) => return refused(input.name(), why),
         end @ Some(End::Whole(_)) => {
@@ -239,7 +242,8 @@ fn next_text<M>(
             (make(&Pieces::Extracted(Mutex::new(text)), 1), end)
         }
         None => {
-            let pieces = Pieces::Extracted(Mutex::new(Extracted { events: Some(std::mem::take(events)), ..text }));
+            let pieces =
+                Pieces::Extracted(Mutex::new(Extracted { events: Some(std::mem::take(events)), ..text }));
             let made = make(&pieces, threads);
             let Pieces::Extracted(text) = pieces else { unreachable!("it was made above") };
             let Extracted { events: rest, end, .. } = text.into_inner();
@@ -253,5 +257,63 @@ fn next_text<M>(
         Some(End::Failed(why)) => refused(input.name(), why),
         // It was not read to its end.
         None => made.and_then(|_| refused(input.name(), out_of_order())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{ErrorKind, Files, Input, Settings};
+    use std::ops::ControlFlow;
+    use texts::{Options, TextColumn};
+
+    fn files(name: &str, content: &str, by_row: bool, threads: usize) -> Files {
+        let reading =
+            Some(Options { encoding: None, column: Some(TextColumn { name: "text".to_owned(), by_row }) });
+        let settings = Settings { reading, threads: threads.try_into().ok(), ..Settings::default() };
+        Files::new(vec![Input::bytes(name, content.to_owned())], settings)
+    }
+
+    /// Mostly short ones, and a few that need all threads.
+    fn cells() -> Vec<String> {
+        (0..3000)
+            .map(|number| format!("w{number} and\n").repeat(if number % 1000 == 500 { 150_000 } else { 40 }))
+            .collect()
+    }
+
+    fn tables() -> [(&'static str, String); 2] {
+        let lines = cells().into_iter().map(|cell| format!("{{\"text\": {cell:?}}}\n")).collect();
+        let rows: String = cells().into_iter().map(|cell| format!("1,\"{cell}\"\n")).collect();
+        [("a.jsonl", lines), ("a.csv", format!("n,text\n{rows}"))]
+    }
+
+    #[test]
+    fn texts_and_their_order_do_not_depend_on_the_number_of_threads() {
+        for (name, content) in tables() {
+            for threads in [1, 4] {
+                let read = |by_row| {
+                    files(name, &content, by_row, threads).read().unwrap().into_iter().map(|text| text.value)
+                };
+                assert!(read(true).eq(cells()), "the rows of {name} on {threads}");
+                assert!(read(false).eq([cells().join("\x0B\n") + "\x0B\n"]), "{name} on {threads}");
+                let totals = files(name, &content, false, threads).count().unwrap().table.totals();
+                assert_eq!((totals.total, totals.unique), (2 * (2997 * 40 + 3 * 150_000), 3001));
+            }
+        }
+    }
+
+    #[test]
+    fn a_late_fault_refuses_the_whole_text_and_names_its_record() {
+        let [(name, lines), _] = tables();
+        let files = files(name, &[&lines, "{\"text\": oops}\n", &lines].concat(), false, 3);
+        assert!(files.count().unwrap().is_empty());
+        assert!(files.take_refused()[0].message.contains("record 3001 is malformed"));
+    }
+
+    #[test]
+    fn cancelling_stops_the_reader_and_all_threads() {
+        for (by_row, (name, content)) in [false, true].into_iter().zip(tables()) {
+            let files = files(name, &content, by_row, 4).with_progress(|_| ControlFlow::Break(()));
+            assert_eq!(files.count().map(drop).unwrap_err().kind, ErrorKind::Cancelled);
+        }
     }
 }

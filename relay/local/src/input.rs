@@ -81,7 +81,11 @@ impl Input {
             (None, Source::Bytes(bytes) | Source::Text(bytes)) => Box::new(io::Cursor::new(bytes.clone())),
             (None, Source::Frame(_)) => {
                 let message = format!("{} is a table in memory, not a file", self.name);
-                return Err(Error::new(crate::ErrorKind::Invalid, message, "save it as Parquet or CSV first"));
+                return Err(Error::new(
+                    crate::ErrorKind::Invalid,
+                    message,
+                    "save it as Parquet or CSV first",
+                ));
             }
             (None, Source::File | Source::StandardInput) => Box::new(io::stdin()),
         })
@@ -159,9 +163,11 @@ impl texts::ReadAt for OnDisk {
     }
 
     fn read_at(&self, buffer: &mut [u8], position: u64) -> io::Result<()> {
-        std::os::unix::fs::FileExt::read_exact_at(&self.file, buffer, position).map_err(|error| match error.kind() {
-            io::ErrorKind::UnexpectedEof => io::Error::other("it was shortened while it was read"),
-            _ => error,
+        std::os::unix::fs::FileExt::read_exact_at(&self.file, buffer, position).map_err(|error| {
+            match error.kind() {
+                io::ErrorKind::UnexpectedEof => io::Error::other("it was shortened while it was read"),
+                _ => error,
+            }
         })
     }
 }

@@ -6,18 +6,19 @@ use crate::{Error, ErrorKind, Files, Input, Text, count, on_threads};
 use parking_lot::Mutex;
 use questions::Hidden;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use tempfile::SpooledTempFile;
 use words::{
     Blocks, CountReport, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter,
-    Overview, Totals,
+    Overview, Table, Totals,
 };
 
 /// Bytes of text per partition, so that its distinct n-grams fit in the CPU cache.
 const PART_BYTES: u64 = 256 << 10;
 const PARTS_MAX: u64 = 1024;
 
-const BLOCK_BYTES: usize = 8 << 10;
+const BLOCK_BYTES: usize = 6 << 10;
 
 /// The partitioned n-grams of all texts.
 pub struct Ngrams {
@@ -50,9 +51,7 @@ impl Files {
         let texts = self.for_each_text(collect, |text| text)?;
         let mut counters = counters.into_inner().idle;
         counters.sort_unstable_by_key(|(number, _)| *number);
-        counters.iter_mut().try_for_each(|(number, counter)| {
-            counter.take_blocks(0, |part, bytes| spill.put(part, *number, bytes))
-        })?;
+        counters.iter_mut().try_for_each(|counter| spill.put(counter, 0))?;
         let (numbers, count): (Vec<u32>, _) = (texts.iter().map(|text| text.value).collect(), counters.len());
         let found = NgramPartitions::of(counters.into_iter().map(|(_, counter)| counter).collect(), &numbers);
         Ok(Ngrams { found, spill, parts, counters: count, threads: self.threads, mode, length, texts })
@@ -92,6 +91,11 @@ impl Ngrams {
         Ok(self.found.by_count(self.count_partitions(0, min)?))
     }
 
+    /// All n-grams in byte order. Unlike a report, tables can be merged.
+    pub fn table(&self) -> Result<Table, Error> {
+        Ok(self.found.table(self.count_partitions(0, 1)?, self.mode))
+    }
+
     fn count_partitions(&self, top: usize, all_from: u64) -> Result<NgramStats, Error> {
         let parts = Mutex::new(0..self.parts);
         let count_partitions = |_| {
@@ -106,7 +110,7 @@ impl Ngrams {
         let mut shares = on_threads(0..self.threads.min(self.parts), count_partitions).into_iter();
         let mut seen = shares.next().expect("there is a thread, and a partition");
         shares.for_each(|share| seen.absorb(share));
-        match self.spill.0.lock().unreadable.take() {
+        match self.spill.unreadable.lock().take() {
             Some(error) => Err(spill_failure(error)),
             None => Ok(seen),
         }
@@ -149,11 +153,11 @@ fn collect_text(
 ) -> Result<(), Error> {
     let merger = Mutex::new(NgramEdgeMerger::default());
     let uncountable = |error| Error::uncountable(input.name(), error);
-    let count = |(number, counter): &mut (usize, NgramThreadCounter)| {
+    let count = |counter: &mut (usize, NgramThreadCounter)| {
         files.for_each_piece(input, pieces, Claim::SINGLE, |index, bytes| {
-            let edges = counter.count(bytes).map_err(uncountable)?;
-            merger.lock().add(index, edges, counter).map_err(uncountable)?;
-            counter.take_blocks(BLOCK_BYTES, |part, bytes| spill.put(part, *number, bytes))
+            let edges = counter.1.count(bytes).map_err(uncountable)?;
+            merger.lock().add(index, edges, &mut counter.1).map_err(uncountable)?;
+            spill.put(counter, BLOCK_BYTES)
         })
     };
     on_threads(&mut *counters, count).into_iter().collect::<Result<(), _>>()?;
@@ -165,37 +169,50 @@ fn collect_text(
 }
 
 /// An append-only temporary file with the blocks of all partitions.
-struct SpillFile(Mutex<Spilled>);
+struct SpillFile {
+    spilled: Mutex<Spilled>,
+    /// Why a block could not be read again.
+    unreadable: Mutex<Option<io::Error>>,
+}
 
 struct Spilled {
     file: SpooledTempFile,
     end: u64,
     /// Offset and length of each block, by partition and counter.
     extents: BTreeMap<(usize, usize), Vec<(u64, usize)>>,
-    /// Why a block could not be read again.
-    unreadable: Option<io::Error>,
 }
 
 impl Default for SpillFile {
     fn default() -> SpillFile {
-        let file = crate::spool();
-        SpillFile(Mutex::new(Spilled { file, end: 0, extents: BTreeMap::new(), unreadable: None }))
+        let spilled = Mutex::new(Spilled { file: crate::spool(), end: 0, extents: BTreeMap::new() });
+        SpillFile { spilled, unreadable: Mutex::default() }
     }
 }
 
 impl SpillFile {
-    fn put(&self, part: usize, counter: usize, bytes: &[u8]) -> Result<(), Error> {
-        let mut spilled = self.0.lock();
-        let Spilled { file, end, extents, .. } = &mut *spilled;
-        file.write_all(bytes).map_err(spill_failure)?;
-        extents.entry((part, counter)).or_default().push((*end, bytes.len()));
-        *end += bytes.len() as u64;
-        Ok(())
+    /// Takes a counter's blocks of at least this size, with one write.
+    fn put(
+        &self,
+        (number, counter): &mut (usize, NgramThreadCounter),
+        bytes_min: usize,
+    ) -> Result<(), Error> {
+        let (mut bytes, mut blocks) = (Vec::new(), Vec::new());
+        let Ok(()) = counter.take_blocks(bytes_min, |part, block| {
+            blocks.push((part, block.len()));
+            bytes.extend_from_slice(block);
+            Ok::<_, Infallible>(())
+        });
+        let Spilled { file, end, extents } = &mut *self.spilled.lock();
+        for (part, bytes) in blocks {
+            extents.entry((part, *number)).or_default().push((*end, bytes));
+            *end += bytes as u64;
+        }
+        file.write_all(&bytes).map_err(spill_failure)
     }
 
     /// The blocks of one partition, for each counter.
     fn blocks(&self, part: usize, counters: usize) -> Vec<Blocks<'_>> {
-        let spilled = self.0.lock();
+        let spilled = self.spilled.lock();
         let of_counter = |counter| -> Blocks<'_> {
             let mut extents = spilled.extents.get(&(part, counter)).cloned().unwrap_or_default().into_iter();
             Box::new(move |block| extents.next().is_some_and(|extent| self.read(extent, block)))
@@ -205,9 +222,9 @@ impl SpillFile {
 
     fn read(&self, (start, bytes): (u64, usize), block: &mut Vec<u8>) -> bool {
         block.resize(bytes, 0);
-        let Spilled { file, unreadable, .. } = &mut *self.0.lock();
+        let file = &mut self.spilled.lock().file;
         let read = file.seek(SeekFrom::Start(start)).and_then(|_| file.read_exact(block));
-        read.map_err(|error| *unreadable = Some(error)).is_ok()
+        read.map_err(|error| *self.unreadable.lock() = Some(error)).is_ok()
     }
 }
 
@@ -219,7 +236,7 @@ fn spill_failure(error: io::Error) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use words::{ByCount, NgramCounter, Table};
+    use words::{ByCount, NgramCounter};
 
     fn collect(inputs: Vec<Input>, length: NgramLength, threads: usize) -> Ngrams {
         let settings = crate::Settings { threads: threads.try_into().ok(), ..Default::default() };
@@ -251,6 +268,7 @@ mod tests {
         for threads in [1, 3] {
             let phrases = collect(inputs.clone(), length, threads);
             let (overview, documents) = phrases.overview(5, &Hidden::default()).unwrap();
+            assert_eq!(phrases.table().unwrap(), expected);
             assert_eq!(overview, Overview::of(&expected, 5));
             assert_eq!(documents, tables.each_ref().map(Table::totals));
             let mut hidden = Hidden::default();

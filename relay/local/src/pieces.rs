@@ -7,7 +7,6 @@ use crate::{Error, Files, Input};
 use base::read_buffer::{READ_BYTES, ReadBuffer};
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
-use std::collections::VecDeque;
 #[cfg(unix)]
 use std::fs::File;
 use std::io::{self, Read};
@@ -39,7 +38,7 @@ pub enum Pieces {
 /// A text in memory, or one that a reader is still passing on.
 #[derive(Default)]
 pub struct Extracted {
-    pub ready: VecDeque<Bytes>,
+    pub ready: Bytes,
     pub events: Option<Events>,
     pub end: Option<End>,
     pub next: u64,
@@ -128,7 +127,11 @@ impl Pieces {
             }
             let mut head = [0; HEAD_BYTES];
             file.read_exact_at(&mut head, 0).map_err(failure)?;
-            let pieces = Pieces::File { file: OnDisk { file, bytes }, next: AtomicU64::new(0), utf_8: Utf8::new(true) };
+            let pieces = Pieces::File {
+                file: OnDisk { file, bytes },
+                next: AtomicU64::new(0),
+                utf_8: Utf8::new(true),
+            };
             return Ok(notes_if_plain(input.name(), &head).map(|notes| (pieces, notes)));
         }
         Ok(None)
@@ -149,15 +152,21 @@ impl Pieces {
             let bytes =
                 file.metadata().map_or(0, |metadata| if metadata.is_file() { metadata.len() } else { 0 });
             if bytes > READ_BYTES as u64 {
-                return Ok(Pieces::File { file: OnDisk { file, bytes }, next: AtomicU64::new(0), utf_8: Utf8::new(false) });
+                return Ok(Pieces::File {
+                    file: OnDisk { file, bytes },
+                    next: AtomicU64::new(0),
+                    utf_8: Utf8::new(false),
+                });
             }
             return Ok(Pieces::stream(Box::new(file)));
         }
-        input.in_memory().map_or_else(|| input.open().map(Pieces::stream), |bytes| Ok(Pieces::of_bytes(bytes.clone())))
+        input
+            .in_memory()
+            .map_or_else(|| input.open().map(Pieces::stream), |bytes| Ok(Pieces::of_bytes(bytes.clone())))
     }
 
     fn of_bytes(text: Bytes) -> Pieces {
-        Pieces::Extracted(Mutex::new(Extracted { ready: [text].into(), ..Extracted::default() }))
+        Pieces::Extracted(Mutex::new(Extracted { ready: text, ..Extracted::default() }))
     }
 
     fn stream(source: Box<dyn Read + Send>) -> Pieces {
@@ -296,14 +305,16 @@ impl Extracted {
     fn next(mut text: MutexGuard<'_, Extracted>) -> Option<(u64, Bytes)> {
         while !text.is_stopped {
             let Extracted { ready, events, end, next, .. } = &mut *text;
-            match ready.front_mut() {
-                Some(first) if first.is_empty() => drop(ready.pop_front()),
-                Some(first) => return Some((std::mem::replace(next, *next + 1), first.split_to(first.len().min(PIECE_BYTES_MAX)))),
-                None => match events.as_mut().filter(|_| end.is_none())?.within_text() {
-                    Next::Piece(piece) => ready.push_back(piece),
-                    Next::End(how) => *end = Some(how),
-                    Next::Task(task) => MutexGuard::unlocked(&mut text, task),
-                },
+            if !ready.is_empty() {
+                return Some((
+                    std::mem::replace(next, *next + 1),
+                    ready.split_to(ready.len().min(PIECE_BYTES_MAX)),
+                ));
+            }
+            match events.as_mut().filter(|_| end.is_none())?.within_text() {
+                Next::Piece(piece) => *ready = piece,
+                Next::End(how) => *end = Some(how),
+                Next::Task(task) => MutexGuard::unlocked(&mut text, task),
             }
         }
         None
@@ -336,7 +347,9 @@ mod tests {
         let is_utf_8 = |text: &[u8]| {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), text).unwrap();
-            let Some((pieces, _)) = Pieces::of_utf_8(&Input::file(file.path().to_owned()), Some(text.len() as u64)).unwrap() else {
+            let Some((pieces, _)) =
+                Pieces::of_utf_8(&Input::file(file.path().to_owned()), Some(text.len() as u64)).unwrap()
+            else {
                 return false;
             };
             let (mut buffer, mut bytes) = (Buffer::default(), 0);

@@ -14,8 +14,13 @@ const POINTS_MAX: u32 = 200;
 impl Spectrum {
     /// Computes the spectrum of a word list.
     pub fn of(words: &WordCounts) -> Spectrum {
-        let mut spectrum = Spectrum::default();
-        words.for_each(|_, count| spectrum.add(count));
+        // Nearly all words are rare, and an array is faster for those.
+        let (mut spectrum, mut rare) = (Spectrum::default(), [0; 64]);
+        words.for_each(|_, count| match rare.get_mut(count.min(64) as usize) {
+            Some(words) => *words += 1,
+            None => spectrum.add(count),
+        });
+        spectrum.0.extend((0..).zip(rare).filter(|(_, words)| *words > 0));
         spectrum
     }
 

@@ -82,7 +82,10 @@ impl Variety {
     fn windows(&self) -> Option<(u64, u64)> {
         // Windows that start here or later are truncated.
         let end = (self.words + 1).checked_sub(self.window).filter(|windows| *windows > 0)?;
-        let cut: u64 = (end..self.words).filter(|at| self.recent.is_latest(*at, self.words)).map(|at| at + 1 - end).sum();
+        let cut: u64 = (end..self.words)
+            .filter(|at| self.recent.is_latest(*at, self.words))
+            .map(|at| at + 1 - end)
+            .sum();
         Some((self.in_all - cut, end))
     }
 }

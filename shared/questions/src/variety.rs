@@ -128,7 +128,7 @@ impl Question for Variety {
                 if let (Some(merged), Some(words)) = (&merged, words) {
                     check_memory::<C>(merged.add(words))?;
                 }
-                Ok((spectrum, variety))
+                Ok((spectrum, variety.standardised_ttr(), variety.moving_ttr(), variety.explain()))
             },
         )?;
         let mut all = merged.map(|merged| Spectrum::of(&merged.take())).unwrap_or_default();
@@ -138,7 +138,7 @@ impl Question for Variety {
                 ControlFlow::Continue(())
             })?;
         }
-        let texts = texts.into_iter().map(|(text, (spectrum, variety))| {
+        let texts = texts.into_iter().map(|(text, (spectrum, standardised_ttr, moving_ttr, formulas))| {
             let spectrum = spectrum.as_ref().unwrap_or(&all);
             VarietyView {
                 document: text.id,
@@ -147,9 +147,9 @@ impl Question for Variety {
                 different: spectrum.different(),
                 once: spectrum.once(),
                 ttr: spectrum.ttr(),
-                standardised_ttr: variety.standardised_ttr(),
-                moving_ttr: variety.moving_ttr(),
-                formulas: [spectrum.explain(), variety.explain()].concat(),
+                standardised_ttr,
+                moving_ttr,
+                formulas: [spectrum.explain(), formulas].concat(),
             }
         });
         let together =

@@ -13,7 +13,8 @@ const EXTRAS: [&str; 7] =
     ["text_entities", "blocks", "reactions", "embeds", "attachments", "files", "mentions"];
 
 /// Each adapter needs one of these keys, in the message or in its author.
-pub const MARKS: [&str; 8] = ["from", "actor", "ts", "discriminator", "isBot", "Timestamp", "sender_name", "senderName"];
+pub const MARKS: [&str; 8] =
+    ["from", "actor", "ts", "discriminator", "isBot", "Timestamp", "sender_name", "senderName"];
 
 /// A message in JSON, as an adapter has understood it.
 pub struct Message {

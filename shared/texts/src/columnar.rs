@@ -55,7 +55,7 @@ impl Frame {
     pub fn new(batches: Vec<RecordBatch>) -> Frame {
         let columns = batches.iter().flat_map(RecordBatch::columns);
         let bytes = columns.map(|column| column.get_buffer_memory_size() as u64).sum();
-        Frame { batches, bytes }
+        Frame { batches, bytes, column: None }
     }
 }
 

@@ -36,7 +36,9 @@ impl Reader<'_> {
         match kind {
             Kind::Plain => plain(output, head, text.keeping_utf_8()),
             // The parser of records replaces invalid bytes itself.
-            Kind::Json if output.wants_records() && records::is_table(name) => json(output, text.keeping_utf_8()),
+            Kind::Json if output.wants_records() && records::is_table(name) => {
+                json(output, text.keeping_utf_8())
+            }
             Kind::Json => json(output, text),
             Kind::Xml => markup::read(output, text),
             Kind::WebPage | Kind::WebTable => web_page(output, text),

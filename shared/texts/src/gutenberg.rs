@@ -131,6 +131,10 @@ impl TextSink for WithoutLicence<'_> {
         book.pass_on(false, self.texts)
     }
 
+    fn owned_text(&mut self, piece: bytes::Bytes) -> io::Result<()> {
+        if self.book.is_some() { self.text(&piece) } else { self.texts.owned_text(piece) }
+    }
+
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
         if let Some(mut book) = self.book.take() {
             book.pass_on(true, self.texts)?;

@@ -10,6 +10,45 @@ mod whole;
 pub use parser::read_records;
 pub use whole::read;
 
+/// Decodes the escapes of one string.
+#[derive(Default)]
+struct Escapes {
+    previous_unit: u16,
+    /// Whether any could be a byte of UTF-8.
+    has_bytes: bool,
+}
+
+impl Escapes {
+    #[inline(always)]
+    fn byte(sign: u8) -> u8 {
+        match sign {
+            b'n' => b'\n',
+            b't' => b'\t',
+            b'r' => b'\r',
+            b'b' | b'f' => b' ',
+            other => other,
+        }
+    }
+
+    /// Half of a surrogate pair yields nothing.
+    fn unit(&mut self, unit: u16) -> Option<char> {
+        self.has_bytes |= (0x80..0x100).contains(&unit);
+        let pair = [std::mem::replace(&mut self.previous_unit, unit), unit];
+        char::from_u32(unit.into()).or_else(|| char::decode_utf16(pair).last()?.ok())
+    }
+}
+
+fn is_in_literal(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || b"+-.".contains(&byte)
+}
+
+const LITERAL_BYTES_MAX: usize = 1000;
+
+fn is_literal(text: &str) -> bool {
+    text.len() <= LITERAL_BYTES_MAX
+        && (matches!(text, "null" | "true" | "false") || text.parse::<f64>().is_ok())
+}
+
 /// Facebook and Instagram write each byte of UTF-8 as a character: `caf\u00c3\u00a9`. Returns whether `text` was such a string.
 fn repair(text: &mut String) -> bool {
     if !may_be_garbled(text) {

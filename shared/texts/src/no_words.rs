@@ -26,6 +26,11 @@ impl TextSink for WordCheck<'_> {
         self.texts.text(piece)
     }
 
+    fn owned_text(&mut self, piece: bytes::Bytes) -> io::Result<()> {
+        self.has_words = self.has_words || has_words(&piece);
+        self.texts.owned_text(piece)
+    }
+
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
         metadata.notes.extend((!self.has_words && !self.are_rows).then_some(Note::NoWords));
         self.texts.end(metadata)

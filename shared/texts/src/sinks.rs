@@ -117,7 +117,11 @@ impl TextSink for Events<'_> {
     }
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
-        self.send(ReadEvent::Text(Bytes::copy_from_slice(piece)))
+        self.owned_text(Bytes::copy_from_slice(piece))
+    }
+
+    fn owned_text(&mut self, piece: Bytes) -> io::Result<()> {
+        self.send(ReadEvent::Text(piece))
     }
 
     fn end(&mut self, about: Metadata) -> io::Result<()> {

@@ -24,12 +24,18 @@ pub struct Frame {
     #[cfg(feature = "columnar")]
     pub(crate) batches: Vec<arrow_array::RecordBatch>,
     pub(crate) bytes: u64,
+    pub(crate) column: Option<String>,
 }
 
 // Only floating-point cells keep Arrow from promising this.
 impl Eq for Frame {}
 
 impl Frame {
+    /// Names the column to read if the options name none.
+    pub fn with_column(self, column: Option<String>) -> Frame {
+        Frame { column, ..self }
+    }
+
     /// The memory that its columns take.
     pub fn bytes(&self) -> u64 {
         self.bytes
@@ -101,11 +107,14 @@ impl Read for Seekable {
         let left = usize::try_from(self.size().saturating_sub(self.position)).unwrap_or(usize::MAX);
         let room_bytes = room.len().min(left);
         let room = &mut room[..room_bytes];
-        let offset = self.position.checked_sub(self.buffered_from).filter(|at| *at < self.buffer.len() as u64);
+        let offset =
+            self.position.checked_sub(self.buffered_from).filter(|at| *at < self.buffer.len() as u64);
         let bytes = match offset {
             _ if room.is_empty() => 0,
             Some(offset) => (&self.buffer[offset as usize..]).read(room)?,
-            None if room.len() >= BUFFER_BYTES => self.file.read_at(room, self.position).map(|()| room.len())?,
+            None if room.len() >= BUFFER_BYTES => {
+                self.file.read_at(room, self.position).map(|()| room.len())?
+            }
             None => {
                 self.buffer.resize(left.min(BUFFER_BYTES), 0);
                 self.buffered_from = self.position;

@@ -56,7 +56,14 @@ impl<'a> TextWriter<'a> {
     }
 
     fn to(target: Target<'a>) -> TextWriter<'a> {
-        TextWriter { target, is_holding: false, piece: String::new(), line_bytes: 0, has_record: false, scratch: Vec::new() }
+        TextWriter {
+            target,
+            is_holding: false,
+            piece: String::new(),
+            line_bytes: 0,
+            has_record: false,
+            scratch: Vec::new(),
+        }
     }
 
     /// Passes on what `read` writes, but returns a transcript instead, which still has its names and times.
@@ -193,6 +200,22 @@ impl Layout for TextWriter<'_> {
     fn skip(&mut self, count: usize) {
         if let Target::Tables(cells) = &mut self.target {
             cells.skip(count);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::text_of;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn collapsing_does_not_depend_on_the_size_of_the_pieces(parts in prop::collection::vec(("[aé \t\n\r\x0B\x0C]{0,6}", 1..1500usize), 0..12)) {
+            let text: String = parts.iter().map(|(part, times)| part.repeat(*times)).collect();
+            let by_letter = text_of(|out| Ok(text.split_inclusive(|_| true).try_for_each(|letter| out.push_collapsed(letter))?)).unwrap();
+            let whole = text_of(|out| Ok(out.push_collapsed(&text)?)).unwrap();
+            prop_assert!(whole == by_letter && !whole.contains(['\t', '\r', '\x0C']) && !whole.contains("  "));
         }
     }
 }

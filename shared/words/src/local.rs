@@ -93,9 +93,14 @@ impl EdgeMerger {
     }
 
     /// Like [`Self::finish`] for one part of a text: [hyphenated words](super::HyphenatedWords) stay unresolved.
-    pub fn finish_part(mut self, counters: Vec<ThreadCounter>) -> Table {
+    pub fn finish_part(self, counters: Vec<ThreadCounter>) -> Table {
+        self.find_part(SINGLE_THREAD, counters).into_table(SINGLE_THREAD)
+    }
+
+    /// Like [`Self::find`] for one part of a text. See [`Table::rejoin_hyphenated`].
+    pub fn find_part(mut self, pool: Pool<'_>, counters: Vec<ThreadCounter>) -> WordCounts {
         self.close();
-        self.into_counts(counters, false, SINGLE_THREAD).into_table(SINGLE_THREAD)
+        self.into_counts(counters, false, pool)
     }
 
     /// Ends the text and returns its totals.

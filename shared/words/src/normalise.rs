@@ -64,6 +64,10 @@ fn for_each_part(
     scratch: &mut Vec<u8>,
     mut word: impl FnMut(&[u8], Range<usize>),
 ) {
+    // It has no other letters, but must not ask for the dictionary.
+    if segment.is_empty() {
+        return;
+    }
     if segment.chars().all(is_plain_ideograph) {
         return split_ideographs(segment, |part| word(part.as_bytes(), within(segment, part)));
     }
@@ -208,9 +212,10 @@ pub(super) fn may_change_number(text: &[u8]) -> bool {
     // The loop has no early exit, so that the compiler can vectorise it.
     let has_one = |start| {
         let part: &[u8] = &text[start..text.len().min(start + PART_BYTES + 1)];
-        part.windows(2).fold(false, |found, pair| found | is_one(pair))
+        !part.is_ascii()
+            && (part.windows(2).fold(false, |found, pair| found | is_one(pair)) || may_be_unspaced(part))
     };
-    (0..text.len()).step_by(PART_BYTES).any(has_one) || may_be_unspaced(text)
+    (0..text.len()).step_by(PART_BYTES).any(has_one)
 }
 
 struct Plain {

@@ -138,6 +138,11 @@ impl Table {
         Ok(Table { rules, totals, encoded: bytes.to_vec() })
     }
 
+    /// Completes the merged tables of all [parts](crate::EdgeMerger::finish_part) of a text.
+    pub fn rejoin_hyphenated(self) -> Table {
+        crate::hyphens::settle(self)
+    }
+
     /// Merges tables by adding their counts.
     ///
     /// # Panics

@@ -71,6 +71,7 @@ pub(super) fn split_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
 
 /// Like [`split_run`], for a text of plain ideographs only.
 pub(super) fn split_ideographs<'a>(text: &'a str, mut word: impl FnMut(&'a str)) {
+    debug_assert!(!text.is_empty(), "a tab loads the dictionaries only for texts that need them");
     dictionaries().ideographs.split(text, &mut word);
 }
 

@@ -99,7 +99,12 @@ pub static SUITES: [Suite; 16] = [
     },
     Suite {
         name: "columnar",
-        inputs: &["shared/texts/src/columnar", "shared/texts/src/columnar.rs", "shared/texts/src/records"],
+        inputs: &[
+            "shared/texts/src/columnar",
+            "shared/texts/src/columnar.rs",
+            "shared/texts/src/libzstd.rs",
+            "shared/texts/src/records",
+        ],
         minutes: 5,
         install: &[],
         steps: Steps::Other(columnar),
@@ -340,7 +345,7 @@ fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
         ])
     };
     let mut tests = cargo("test");
-    tests.arg("columnar");
+    tests.args(["--", "columnar", "packed_text"]);
     tally.tests("Parquet and Arrow", "their readers, which the first tier leaves out", [tests]);
     tally.check("Clippy", "on those readers", || check(cargo("clippy").args(["--", "--deny", "warnings"])));
     Ok(())

@@ -49,7 +49,8 @@ impl Recent {
             since = at.wrapping_sub(self.find(word, before, at));
         }
         // A repeated word replaces itself in its chain, or frequent words would make long ones.
-        self.ring[(at & (words - 1)) as usize] = (word, std::hint::select_unpredictable(is_same & (since < words), before, head));
+        self.ring[(at & (words - 1)) as usize] =
+            (word, std::hint::select_unpredictable(is_same & (since < words), before, head));
         since
     }
 
@@ -59,6 +60,7 @@ impl Recent {
         self.find(word, self.heads[self.chain(word)], end) == at
     }
 
+    #[inline(always)]
     fn chain(&self, word: u64) -> usize {
         (word.wrapping_mul(self.factor) >> (u64::BITS - self.heads.len().trailing_zeros())) as usize
     }

@@ -40,7 +40,7 @@ impl Plan {
     pub fn pack(&self, mode: Mode) -> Pack {
         match self.0 {
             JobKind::Words => Pack::Words(mode, WordCounts::empty(mode)),
-            JobKind::Sequences(length) => Pack::Ngrams(mode, length, Vec::new()),
+            JobKind::Sequences(length) => Pack::Ngrams(NgramRun::new(mode, length).ngrams.into()),
         }
     }
 
@@ -52,11 +52,10 @@ impl Plan {
     }
 }
 
-/// The counts of several small texts. They share many words, so a hash table adds them fastest. They share few n-grams, so
-/// those tables are merged.
+/// The counts of several small texts.
 pub(crate) enum Pack {
     Words(Mode, WordCounts),
-    Ngrams(Mode, NgramLength, Vec<Table>),
+    Ngrams(Box<NgramCounter>),
 }
 
 impl Pack {
@@ -69,21 +68,14 @@ impl Pack {
                 all.absorb(counts);
                 Ok(totals)
             }
-            Pack::Ngrams(mode, length, tables) => {
-                let mut ngrams = NgramRun::new(*mode, *length).ngrams;
-                ngrams.count(text)?;
-                let table = ngrams.close()?;
-                let totals = table.totals();
-                tables.push(table);
-                Ok(totals)
-            }
+            Pack::Ngrams(ngrams) => ngrams.add_text(text),
         }
     }
 
     pub fn into_table(self) -> Table {
         match self {
             Pack::Words(_, all) => all.into_table(SINGLE_THREAD),
-            Pack::Ngrams(mode, _, tables) => Table::merge(mode, &tables),
+            Pack::Ngrams(ngrams) => ngrams.finish().0,
         }
     }
 }

@@ -49,7 +49,11 @@ impl AllWords {
                 row.extend([it.parts(), it.dp().to_bits()].iter().flat_map(|it| it.to_le_bytes()));
             }
             // Equal counts keep their order.
-            rows.add(Entry { word: &row, count: if selection.order == Order::Count { count } else { 1 }, offset: 0 });
+            rows.add(Entry {
+                word: &row,
+                count: if selection.order == Order::Count { count } else { 1 },
+                offset: 0,
+            });
         });
         let outline = FrequencyList::new(table.mode(), totals.total, spread.texts);
         Ok(AllWords { outline, order: selection.order, unique: totals.unique, rows })

@@ -64,7 +64,10 @@ impl Kept {
     /// Counts the texts. Unless several have words, the table says all about them, and nothing is kept.
     pub fn count<C: Corpus>(corpus: &C) -> Result<(Table, Option<Kept>), C::Error> {
         let (merged, first) = (MergedCounts::new(corpus.mode()), Mutex::new(None));
-        let kept = Mutex::new(Kept { spool: BufWriter::with_capacity(BUFFER_BYTES, corpus.spool()), texts: Vec::new() });
+        let kept = Mutex::new(Kept {
+            spool: BufWriter::with_capacity(BUFFER_BYTES, corpus.spool()),
+            texts: Vec::new(),
+        });
         let keep = |counts: WordCounts, words| {
             let Unsorted(bytes) = counts.unsorted();
             check_memory::<C>(merged.add(counts))?;

@@ -61,6 +61,7 @@ fn digit(letter: char) -> Option<u32> {
 fn stamped(line: &str) -> Option<(Stamp<'_>, &str)> {
     let line = line.trim_start_matches(is_mark);
     let start = &line[..line.floor_char_boundary(STAMP_BYTES_MAX)];
+    start.matches(char::is_numeric).nth(4)?;
     let (stamp, end) = match start.strip_prefix('[') {
         Some(inside) => inside.split_once(']').map(|(stamp, _)| (stamp, stamp.len() + 2))?,
         None => {

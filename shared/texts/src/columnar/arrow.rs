@@ -3,8 +3,8 @@
 use super::{Columnar, Meter, OVERHEAD_BYTES, Visit, bytes_as_text, position};
 use crate::Refusal;
 use crate::records::{Name, Records, Value};
-use crate::source::Seekable;
 use crate::sheets::unix_day;
+use crate::source::Seekable;
 use crate::unpack::{Budget, check_size};
 use arrow_array::cast::AsArray as _;
 use arrow_array::types::{
@@ -37,9 +37,13 @@ type Take<'a> = &'a mut dyn FnMut(&RecordBatch) -> Result<bool, Refusal>;
 impl Batches<'_> {
     fn for_each(&self, budget: &Budget, take: Take<'_>) -> Result<(), Refusal> {
         match self {
-            Batches::File(file) if file.range(0, MAGIC.len()).is_ok_and(|head| head == MAGIC) => read_file(file, budget, take),
+            Batches::File(file) if file.range(0, MAGIC.len()).is_ok_and(|head| head == MAGIC) => {
+                read_file(file, budget, take)
+            }
             Batches::File(file) => read_stream(file, budget, take),
-            Batches::Memory(batches) => batches.iter().map(take).find(|goes_on| !matches!(goes_on, Ok(true))).transpose().map(drop),
+            Batches::Memory(batches) => {
+                batches.iter().map(take).find(|goes_on| !matches!(goes_on, Ok(true))).transpose().map(drop)
+            }
         }
     }
 }
@@ -60,7 +64,9 @@ impl Columnar for Batches<'_> {
         let mut is_found = false;
         self.for_each(budget, &mut |batch| {
             let fields = batch.schema_ref().fields();
-            let Some(at) = position(name, fields.iter().map(|field| field.name().as_str())) else { return Ok(false) };
+            let Some(at) = position(name, fields.iter().map(|field| field.name().as_str())) else {
+                return Ok(false);
+            };
             let column = batch.column(at);
             let cells: Box<dyn Iterator<Item = Option<&str>>> = match column.data_type() {
                 DataType::Utf8 => Box::new(column.as_string::<i32>().iter()),
@@ -87,7 +93,8 @@ fn range(file: &Seekable, start: u64, bytes: usize) -> Result<Vec<u8>, Refusal> 
 /// The footer has the schema, and the position of each batch.
 fn read_file(file: &Seekable, budget: &Budget, take: Take<'_>) -> Result<(), Refusal> {
     let (end, malformed) = (file.size().saturating_sub(10), || damaged("its footer is malformed"));
-    let bytes = read_footer_length(range(file, end, 10)?.try_into().map_err(|_| malformed())?).map_err(damaged)?;
+    let bytes =
+        read_footer_length(range(file, end, 10)?.try_into().map_err(|_| malformed())?).map_err(damaged)?;
     let footer = range(file, end.checked_sub(bytes as u64).ok_or_else(malformed)?, bytes)?;
     let footer = arrow_ipc::root_as_footer(&footer).map_err(|_| malformed())?;
     let schema = try_fb_to_schema(footer.schema().ok_or_else(malformed)?).map_err(damaged)?;
@@ -107,7 +114,9 @@ fn read_file(file: &Seekable, budget: &Budget, take: Take<'_>) -> Result<(), Ref
 
 fn read_stream(file: &Seekable, budget: &Budget, take: Take<'_>) -> Result<(), Refusal> {
     let (mut decoder, mut position) = (StreamDecoder::new(), 0);
-    while position < file.size() && let Some(mut message) = message(file, position, budget)? {
+    while position < file.size()
+        && let Some(mut message) = message(file, position, budget)?
+    {
         position += message.len() as u64;
         while !message.is_empty() {
             if !decoder.decode(&mut message).map_err(damaged)?.as_ref().map_or(Ok(true), &mut *take)? {
@@ -136,7 +145,10 @@ fn message(file: &Seekable, start: u64, budget: &Budget) -> Result<Option<Buffer
     let buffers = batch.filter(|batch| batch.compression().is_some()).and_then(|batch| batch.buffers());
     // A compressed buffer begins with its unpacked size, or with -1.
     let sizes = buffers.iter().flatten().filter(|buffer| buffer.length() > 0).filter_map(|buffer| {
-        usize::try_from(i64::from_le_bytes(*body.get(usize::try_from(buffer.offset()).ok()?..)?.first_chunk()?)).ok()
+        usize::try_from(i64::from_le_bytes(
+            *body.get(usize::try_from(buffer.offset()).ok()?..)?.first_chunk()?,
+        ))
+        .ok()
     });
     let bytes = sizes.fold(0, usize::saturating_add);
     check_size("unpacked batch of rows", bytes, limits::FILE_BYTES_MAX)?;

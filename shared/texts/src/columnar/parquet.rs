@@ -49,11 +49,13 @@ pub struct File(Arc<SerializedFileReader<Seekable>>);
 
 impl File {
     pub fn open(file: Seekable) -> Result<File, Refusal> {
-        let unpacked_max = file.size().saturating_mul(limits::UNPACKED_RATIO_MAX).max(limits::UNPACKED_BYTES_MIN);
+        let unpacked_max =
+            file.size().saturating_mul(limits::UNPACKED_RATIO_MAX).max(limits::UNPACKED_BYTES_MIN);
         let reader = SerializedFileReader::new(file).map_err(damaged)?;
         // The library unpacks a page, and assembles a row's lists, before we see them.
         let chunks = reader.metadata().row_groups().iter().flat_map(|group| group.columns());
-        let sizes = chunks.map(|chunk| chunk.uncompressed_size().unsigned_abs().max(chunk.num_values().unsigned_abs()));
+        let sizes = chunks
+            .map(|chunk| chunk.uncompressed_size().unsigned_abs().max(chunk.num_values().unsigned_abs()));
         if sizes.fold(0, u64::saturating_add) > unpacked_max {
             let max = format!("{} times its size when unpacked", limits::UNPACKED_RATIO_MAX);
             return Err(Refusal::TooLarge { what: "Parquet file", max });
@@ -71,7 +73,8 @@ impl File {
         let (mut levels, mut values) = (Vec::new(), Vec::new());
         loop {
             levels.clear();
-            let (rows, ..) = reader.read_records(ROWS_AT_ONCE, Some(&mut levels), None, &mut values).map_err(damaged)?;
+            let (rows, ..) =
+                reader.read_records(ROWS_AT_ONCE, Some(&mut levels), None, &mut values).map_err(damaged)?;
             if rows == 0 {
                 return Ok(());
             }
@@ -85,7 +88,8 @@ impl File {
 impl Columnar for File {
     fn rows(&self, only: Option<&Name>, mut meter: Meter<'_>, visit: Visit<'_>) -> Result<(), Refusal> {
         let schema = self.0.metadata().file_metadata().schema();
-        let fields = schema.get_fields().iter().filter(|field| only.is_some_and(|only| only.is(field.name())));
+        let fields =
+            schema.get_fields().iter().filter(|field| only.is_some_and(|only| only.is(field.name())));
         let fields: Vec<_> = fields.cloned().collect();
         let projection =
             (!fields.is_empty()).then(|| Type::group_type_builder(schema.name()).with_fields(fields).build());
@@ -103,7 +107,8 @@ impl Columnar for File {
         let roots = (0..schema.num_columns()).map(|at| schema.get_column_root(at).name());
         let is_strings = |at: &usize| {
             let column = schema.column(*at);
-            (column.physical_type(), column.converted_type()) == (PhysicalType::BYTE_ARRAY, ConvertedType::UTF8)
+            (column.physical_type(), column.converted_type())
+                == (PhysicalType::BYTE_ARRAY, ConvertedType::UTF8)
                 && (column.path().parts().len(), column.max_rep_level()) == (1, 0)
         };
         let Some(column) = position(name, roots).filter(is_strings) else { return Ok(false) };
@@ -111,7 +116,9 @@ impl Columnar for File {
         let Some(columns) = records.for_parts().map(Arc::new) else { return Ok(false) };
         let (mut pending, mut waiting) = (Pending::new(records.workers), 0..groups);
         for group in 0..groups {
-            while pending.has_room() && let Some(group) = waiting.next() {
+            while pending.has_room()
+                && let Some(group) = waiting.next()
+            {
                 let bytes = usize::try_from(metadata.row_group(group).column(column).uncompressed_size());
                 let (file, columns) = (self.clone(), columns.clone());
                 pending.start(move || {
@@ -119,14 +126,20 @@ impl Columnar for File {
                         let mut cost = 0;
                         let read = file.for_each_string((group, column), |text| {
                             cost += text.len() + OVERHEAD_BYTES;
-                            if cost <= PART_BYTES_MAX { records.text(text) } else { Err(Refusal::EmptyColumn) }
+                            if cost <= PART_BYTES_MAX {
+                                records.text(text)
+                            } else {
+                                Err(Refusal::EmptyColumn)
+                            }
                         });
                         read.ok().map(|()| cost)
                     })
                 });
             }
             match pending.next() {
-                Some((cost, part)) => budget.charge(cost).map_err(Refusal::Io).and_then(|()| records.append(part))?,
+                Some((cost, part)) => {
+                    budget.charge(cost).map_err(Refusal::Io).and_then(|()| records.append(part))?
+                }
                 None => self.for_each_string((group, column), |text| {
                     budget.charge(text.len() + OVERHEAD_BYTES)?;
                     records.text(text)

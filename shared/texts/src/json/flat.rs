@@ -1,12 +1,13 @@
-//! The fast path for JSON Lines: takes one string from a line without building its values.
+//! The fast path for JSON Lines: takes one string from an object without building its values.
 //!
-//! It gives up on every line in which the general parser could find anything else.
+//! It gives up on every object in which the general parser could find anything else, or any fault.
 
-use super::may_be_garbled;
+use super::{Escapes, is_literal, may_be_garbled};
 use crate::chats;
 use crate::records::{Name, Records};
-use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
-use std::fmt;
+
+const DEPTH_MAX: usize = 16;
+const NEAR_BYTES: usize = 96;
 
 /// The top-level key that has held the text so far.
 pub fn key(records: &Records<'_>) -> Option<String> {
@@ -14,115 +15,124 @@ pub fn key(records: &Records<'_>) -> Option<String> {
     records.columns_read().iter().find(is_plain).cloned()
 }
 
-/// Replaces `text` with the string of the member `key`.
-pub fn read(line: &[u8], key: &str, wanted: &Name, text: &mut String) -> Option<()> {
-    let mut parser = serde_json::Deserializer::from_str(simdutf8::basic::from_utf8(line).ok()?);
-    let mut search = Search { key, wanted, text, is_found: false };
-    Value { search: &mut search, place: Place::Top }.deserialize(&mut parser).and_then(|()| parser.end()).ok()?;
-    // The general parser turns `\b` and `\f` into spaces.
-    let is_changed = || memchr::memchr2(0x08, 0x0C, search.text.as_bytes()).is_some() || may_be_garbled(search.text);
-    (search.is_found && !is_changed()).then_some(())
+/// Replaces `text` with the string of the member `key` of the object at the start of `json`. Returns the rest.
+pub fn read<'a>(json: &'a str, key: &str, wanted: &Name, text: &mut String) -> Option<&'a str> {
+    let mut scanner = Scanner { rest: json, key, wanted, text, is_found: false };
+    scanner.skip(b'{').then(|| scanner.members(0))??;
+    scanner.is_found.then_some(scanner.rest)
 }
 
-struct Search<'a> {
-    key: &'a str,
-    wanted: &'a Name,
-    text: &'a mut String,
+struct Scanner<'a, 'b> {
+    rest: &'a str,
+    key: &'b str,
+    wanted: &'b Name,
+    text: &'b mut String,
     is_found: bool,
 }
 
-#[derive(Clone, Copy, PartialEq)]
-enum Place {
-    Top,
-    Text,
-    Member,
-    Item,
-}
-
-fn give_up<T, E: Error>() -> Result<T, E> {
-    Err(E::custom(""))
-}
-
-/// Yields the place of a key's value.
-struct Key<'a, 'b>(&'a Search<'b>, Place);
-
-impl<'de> DeserializeSeed<'de> for Key<'_, '_> {
-    type Value = Place;
-
-    fn deserialize<D: Deserializer<'de>>(self, parser: D) -> Result<Place, D::Error> {
-        parser.deserialize_str(self)
-    }
-}
-
-impl Visitor<'_> for Key<'_, '_> {
-    type Value = Place;
-
-    fn expecting(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Ok(())
+impl<'a> Scanner<'a, '_> {
+    fn skip(&mut self, sign: u8) -> bool {
+        self.rest = self.rest.trim_ascii_start();
+        self.rest.strip_prefix(char::from(sign)).map(|rest| self.rest = rest).is_some()
     }
 
-    fn visit_str<E: Error>(self, key: &str) -> Result<Place, E> {
-        let Key(search, place) = self;
-        match key {
-            _ if chats::MARKS.contains(&key) => give_up(),
-            _ if place == Place::Top && key == search.key && !search.is_found => Ok(Place::Text),
-            _ if search.wanted.ends(key) => give_up(),
-            _ => Ok(Place::Member),
+    /// Reads what is between two brackets.
+    fn list(&mut self, end: u8, mut item: impl FnMut(&mut Self) -> Option<()>) -> Option<()> {
+        while !self.skip(end) {
+            item(self)?;
+            if !self.skip(b',') {
+                return self.skip(end).then_some(());
+            }
+        }
+        Some(())
+    }
+
+    fn members(&mut self, depth: usize) -> Option<()> {
+        self.list(b'}', |scanner| {
+            let key = scanner.skip(b'"').then(|| scanner.up_to_sign())?.filter(|(_, sign)| *sign == b'"')?.0;
+            scanner.skip(b':').then_some(())?;
+            if depth == 0 && key == scanner.key && !std::mem::replace(&mut scanner.is_found, true) {
+                return scanner.skip(b'"').then(|| scanner.text())?;
+            }
+            (!chats::MARKS.contains(&key) && !scanner.wanted.ends(key))
+                .then(|| scanner.value(depth + 1, true))?
+        })
+    }
+
+    /// A list in a list may be a table with a header.
+    fn value(&mut self, depth: usize, may_be_list: bool) -> Option<()> {
+        if self.skip(b'"') {
+            while self.up_to_sign()?.1 == b'\\' {
+                Escapes::default().take(&mut self.rest)?;
+            }
+        } else if depth < DEPTH_MAX && self.skip(b'{') {
+            self.members(depth)?;
+        } else if may_be_list && self.skip(b'[') {
+            self.list(b']', |scanner| scanner.value(depth + 1, false))?;
+        } else {
+            let literal;
+            (literal, self.rest) =
+                self.rest.split_at(self.rest.bytes().position(|byte| !super::is_in_literal(byte))?);
+            is_literal(literal).then_some(())?;
+        }
+        Some(())
+    }
+
+    /// The text before the next quote or backslash, and that sign.
+    #[inline(always)]
+    fn up_to_sign(&mut self) -> Option<(&'a str, u8)> {
+        let (text, rest) = self.rest.split_at(memchr::memchr2(b'"', b'\\', self.rest.as_bytes())?);
+        self.rest = &rest[1..];
+        Some((text, rest.as_bytes()[0]))
+    }
+
+    fn text(&mut self) -> Option<()> {
+        let mut escapes = Escapes::default();
+        self.text.clear();
+        loop {
+            // Escapes are often a line apart. Copying too much and cutting it off has no branch on the distance.
+            let sign = match self
+                .rest
+                .get(..NEAR_BYTES)
+                .and_then(|near| Some((near, first_sign(near.as_bytes().try_into().ok()?)?)))
+            {
+                Some((near, at)) => {
+                    self.text.push_str(near);
+                    self.text.truncate(self.text.len() - NEAR_BYTES + at);
+                    self.rest = &self.rest[at + 1..];
+                    near.as_bytes()[at]
+                }
+                None => self.up_to_sign().inspect(|(plain, _)| self.text.push_str(plain))?.1,
+            };
+            if sign == b'"' {
+                return (!escapes.has_bytes || !may_be_garbled(self.text)).then_some(());
+            }
+            if let Some(letter) = escapes.take(&mut self.rest)? {
+                self.text.push(letter);
+            }
         }
     }
 }
 
-struct Value<'a, 'b> {
-    search: &'a mut Search<'b>,
-    place: Place,
+/// The position of the first quote or backslash. The compiler vectorises this.
+#[inline(always)]
+fn first_sign(near: &[u8; NEAR_BYTES]) -> Option<usize> {
+    let position = |at: usize| if (near[at] == b'"') | (near[at] == b'\\') { at as u8 } else { u8::MAX };
+    Some((0..NEAR_BYTES).map(position).fold(u8::MAX, u8::min).into()).filter(|at| *at < NEAR_BYTES)
 }
 
-impl<'de> DeserializeSeed<'de> for Value<'_, '_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, parser: D) -> Result<(), D::Error> {
-        match self.place {
-            Place::Top => parser.deserialize_map(self),
-            Place::Text => parser.deserialize_str(self),
-            Place::Member | Place::Item => parser.deserialize_any(self),
+impl Escapes {
+    /// Reads what follows a backslash.
+    #[inline(always)]
+    fn take(&mut self, rest: &mut &str) -> Option<Option<char>> {
+        let (sign, after) = rest.split_at_checked(1)?;
+        *rest = after;
+        if sign != "u" {
+            return Some(Some(Escapes::byte(sign.as_bytes()[0]).into()));
         }
-    }
-}
-
-macro_rules! ignore {
-    ($($visit:ident($($kind:ty)?)),*) => { $(fn $visit<E>(self $(, _: $kind)?) -> Result<(), E> { Ok(()) })* };
-}
-
-impl<'de> Visitor<'de> for Value<'_, '_> {
-    type Value = ();
-
-    ignore!(visit_unit(), visit_bool(bool), visit_u64(u64), visit_i64(i64), visit_f64(f64));
-
-    fn expecting(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Ok(())
-    }
-
-    fn visit_str<E>(self, text: &str) -> Result<(), E> {
-        if self.place == Place::Text {
-            text.clone_into(self.search.text);
-            self.search.is_found = true;
-        }
-        Ok(())
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
-        // A list of lists may be a table with a header.
-        if self.place == Place::Item {
-            return give_up();
-        }
-        while items.next_element_seed(Value { search: self.search, place: Place::Item })?.is_some() {}
-        Ok(())
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
-        while let Some(place) = members.next_key_seed(Key(self.search, self.place))? {
-            members.next_value_seed(Value { search: self.search, place })?;
-        }
-        Ok(())
+        let digits;
+        (digits, *rest) = after.split_at_checked(4)?;
+        let unit = digits.chars().try_fold(0, |unit, digit| Some(unit << 4 | digit.to_digit(16)? as u16))?;
+        Some(self.unit(unit))
     }
 }

@@ -111,7 +111,11 @@ pub fn other_markup(name: &str, head: &[u8]) -> Option<&'static str> {
     let by_content = || {
         let mut marked = lines(&text)
             .filter(|line| !matches!(line, [_, b'a'..=b'z', ..] if line[0].is_ascii_alphabetic()))
-            .filter(|line| line.first_chunk().is_some_and(|start: &[u8; 2]| FIRST_BYTES.contains(&start.map(|byte| byte.to_ascii_lowercase()))));
+            .filter(|line| {
+                line.first_chunk().is_some_and(|start: &[u8; 2]| {
+                    FIRST_BYTES.contains(&start.map(|byte| byte.to_ascii_lowercase()))
+                })
+            });
         marked.find_map(|line| OTHER_MARKUP.iter().find(|(.., starts)| begins(line, starts)))
     };
     // `［＃`, in UTF-8 and in Shift JIS.
@@ -136,9 +140,19 @@ fn is_tagged(text: &[u8]) -> bool {
         })
     };
     // Counting the signs first rules out prose.
-    let gaps = || text.iter().zip(&text[1..]).filter(|(byte, next)| (**byte == b' ') & (**next > b' ')).take(1000).count();
+    let gaps = || {
+        text.iter()
+            .zip(&text[1..])
+            .filter(|(byte, next)| (**byte == b' ') & (**next > b' '))
+            .take(1000)
+            .count()
+    };
     let signs = count_if(text, |byte| (byte == b'_') | (byte == b'/'));
-    signs > 5 && signs * 10 > gaps() * 8 && text.contains(&b' ') && words().count() > 5 && words().filter(has_tag).count() * 10 > words().count() * 9
+    signs > 5
+        && signs * 10 > gaps() * 8
+        && text.contains(&b' ')
+        && words().count() > 5
+        && words().filter(has_tag).count() * 10 > words().count() * 9
 }
 
 /// Whether the text of a Word document is a transcript, as Teams and Otter write them.
@@ -239,7 +253,8 @@ fn is_vertical(text: &[u8]) -> bool {
     let is_token =
         |line: &[u8]| line[0] != b'\t' && line.iter().find(|byte| b" \t<".contains(byte)) == Some(&b'\t');
     let tokens = || lines(text).filter(|line| !line.is_empty() && line[0] != b'<');
-    text.contains(&b'\t') && tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
+    text.contains(&b'\t')
+        && tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
         && (has(text, b"</s>") || tokens().filter(|line| line.contains(&b' ')).count() * 2 < tokens().count())
         && lines(text).filter(|line| begins(line, "<s>|<s |</s>|.\t")).count() > 1
 }

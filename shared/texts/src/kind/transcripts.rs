@@ -37,7 +37,8 @@ pub fn stamp(line: &str) -> Option<(&str, &str)> {
 /// Times of day, as in a diary or a log, rarely begin at zero.
 pub fn is_transcript(head: &str) -> bool {
     let bytes = head.as_bytes();
-    let has_time = memchr::memchr_iter(b':', bytes).any(|at| bytes.get(at + 1).is_some_and(u8::is_ascii_digit));
+    let has_time =
+        memchr::memchr_iter(b':', bytes).any(|at| bytes.get(at + 1).is_some_and(u8::is_ascii_digit));
     if !has_time && !super::has(bytes, b"->") {
         return false;
     }

@@ -13,6 +13,9 @@ pub trait Key: Copy + Eq + Ord {
     /// Equality without a branch, which `==` on arrays does not guarantee.
     fn is(self, other: Self) -> bool;
 
+    /// Sets the bits of `other` if `is_wanted`, without a branch.
+    fn or(self, other: Self, is_wanted: bool) -> Self;
+
     /// A multiplicative hash. The high bits depend on the whole word and on the odd `factor`.
     fn hash(self, factor: u64) -> u64;
 
@@ -38,6 +41,11 @@ impl Key for u64 {
     }
 
     #[inline(always)]
+    fn or(self, other: u64, is_wanted: bool) -> u64 {
+        std::hint::select_unpredictable(is_wanted, self | other, self)
+    }
+
+    #[inline(always)]
     fn hash(self, factor: u64) -> u64 {
         self.wrapping_mul(factor)
     }
@@ -59,6 +67,11 @@ impl Key for [u64; 2] {
     #[inline(always)]
     fn is(self, other: [u64; 2]) -> bool {
         (self[0] ^ other[0]) | (self[1] ^ other[1]) == 0
+    }
+
+    #[inline(always)]
+    fn or(self, other: [u64; 2], is_wanted: bool) -> [u64; 2] {
+        [self[0].or(other[0], is_wanted), self[1].or(other[1], is_wanted)]
     }
 
     #[inline(always)]
@@ -108,6 +121,9 @@ fn take<K: Key>(slot: &mut Slot<K>) -> Slot<K> {
 /// A table up to this size stays in a processor's own cache.
 const CACHE_BYTES: usize = 1 << 20;
 
+/// In a table with fewer words, most are still new.
+const YOUNG_WORDS: usize = 2 << 10;
+
 /// How many slots are prefetched at a time.
 pub const AHEAD: usize = 32;
 
@@ -127,17 +143,23 @@ impl<K: Key> Keys<K> {
         }
     }
 
-    /// Makes room in an empty table. Growing step by step would take longer than counting a short text.
-    pub fn reserve(&mut self, words: usize) {
-        let slots = (2 * words).next_power_of_two();
-        if self.len() == 0 && slots > self.slots.len() {
-            *self = Keys::with(slots, self.factor);
-        }
-    }
-
     /// Counts each of the words once.
     #[inline(always)]
     pub fn add_all<S: Simd>(&mut self, simd: S, words: &[K]) {
+        // Growing step by step would take longer than counting a short text.
+        if self.len() == 0 && words.len() > self.slots.len() {
+            *self = Keys::with((words.len() + words.len() / 8).next_power_of_two(), self.factor);
+        }
+        if self.taken < YOUNG_WORDS {
+            for chunk in words.chunks(AHEAD) {
+                if is_too_full(self.taken + chunk.len(), self.slots.len()) {
+                    self.grow();
+                }
+                ones(self.add_or_insert_at_home(chunk))
+                    .for_each(|at| _ = self.add_and_find(chunk[at as usize], 1));
+            }
+            return;
+        }
         let is_large = self.taken * size_of::<Slot<K>>() > CACHE_BYTES / 2;
         let (chunks, rest) = words.as_chunks::<AHEAD>();
         if is_large {
@@ -154,7 +176,7 @@ impl<K: Key> Keys<K> {
                 self.add_at_home(chunk)
             };
             for at in ones(missed) {
-                self.add_by_probing(chunk[at as usize % AHEAD]);
+                self.add_by_probing(chunk[at as usize % AHEAD], 1);
             }
         }
         rest.iter().for_each(|word| self.add(*word, 1));
@@ -184,6 +206,22 @@ impl<K: Key> Keys<K> {
         missed
     }
 
+    /// The same for a table that has room for all words. Whether a word is new cannot be predicted, so no branch depends on it.
+    #[inline(always)]
+    fn add_or_insert_at_home(&mut self, words: &[K]) -> u64 {
+        let (slots, shift, factor) = (self.slots.as_mut_slice(), self.shift, self.factor);
+        let (mut missed, mut new) = (0, 0);
+        for key in words.iter().rev() {
+            let (known, count) = &mut slots[(key.hash(factor) >> shift) as usize];
+            let is_empty = known.is(K::EMPTY);
+            *known = known.or(*key, is_empty);
+            *count += u64::from(known.is(*key));
+            (missed, new) = (missed << 1 | u64::from(!known.is(*key)), new + usize::from(is_empty));
+        }
+        self.taken += new;
+        missed
+    }
+
     /// The same for a table that misses the cache. No branch depends on a slot, so the CPU overlaps the loads.
     #[inline(always)]
     fn add_at_home_prefetching<S: Simd>(&mut self, simd: S, words: &[K; AHEAD], next: &[K; AHEAD]) -> u64 {
@@ -200,9 +238,9 @@ impl<K: Key> Keys<K> {
     }
 
     #[inline(always)]
-    fn add_by_probing(&mut self, key: K) {
+    fn add_by_probing(&mut self, key: K, count: u64) {
         let (home, last) = (self.home(key), self.slots.len() - 1);
-        let Some(at) = self.add_and_find(key, 1) else { return };
+        let Some(at) = self.add_and_find(key, count) else { return };
         self.probed = self.probed.saturating_add(1);
         // Move the more frequent word to its home slot, if the displaced one stays within the probe limit.
         let (other, count) = self.slots[home];
@@ -271,16 +309,20 @@ impl<K: Key> Keys<K> {
     /// Returns a word's value, inserting `new` if it is absent.
     #[inline(always)]
     pub fn get_or_add(&mut self, key: K, new: u64) -> u64 {
-        match self.slots[self.home(key)] {
-            (known, count) if known == key => count,
-            _ => match self.count(key) {
-                0 => {
-                    self.add(key, new);
-                    new
-                }
-                count => count,
-            },
+        match self.count(key) {
+            0 => {
+                self.add(key, new);
+                new
+            }
+            count => count,
         }
+    }
+
+    /// Returns a word's value if it is in its home slot, and otherwise 0.
+    #[inline(always)]
+    pub fn at_home(&self, key: K) -> u64 {
+        let (known, count) = self.slots[self.home(key)];
+        std::hint::select_unpredictable(known.is(key), count, 0)
     }
 
     pub fn count(&self, key: K) -> u64 {
@@ -420,7 +462,16 @@ impl<K: Key> Job for AddCounts<'_, K> {
     fn run<S: Simd>(self, simd: S) {
         for counts in self.counts.chunks(AHEAD) {
             counts.iter().for_each(|(key, _)| self.table.prefetch(simd, *key));
-            counts.iter().for_each(|(key, count)| _ = self.table.add_and_find(*key, *count));
+            let mut missed = 0;
+            for (key, count) in counts.iter().rev() {
+                let home = self.table.home(*key);
+                let (known, sum) = &mut self.table.slots[home];
+                *sum += std::hint::select_unpredictable(known.is(*key), *count, 0);
+                missed = missed << 1 | u64::from(!known.is(*key));
+            }
+            ones(missed)
+                .map(|at| counts[at as usize])
+                .for_each(|(key, count)| self.table.add_by_probing(key, count));
         }
     }
 }

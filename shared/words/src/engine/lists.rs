@@ -79,7 +79,7 @@ impl Lists {
 }
 
 #[inline(always)]
-pub fn eight(lower: &Lower, at: usize) -> u64 {
+fn eight(lower: &Lower, at: usize) -> u64 {
     lower[at % BATCH_BYTES..].first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
 }
 

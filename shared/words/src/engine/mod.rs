@@ -36,8 +36,8 @@ use super::normalise::may_change_number;
 use super::table::Table;
 use super::tokens::{for_each_run, for_each_word};
 use batch::{Batch, Front, SumAscii};
+pub(super) use batch::{count_lines, ones, zeros};
 use buffers::{Buffers, with_buffers};
-pub(super) use batch::{count_lines, zeros};
 pub use characters::CharacterCounts;
 pub(super) use characters::scan;
 pub(super) use counts::bytes;
@@ -138,8 +138,8 @@ impl Tally {
         if self.mode.is_scalar() {
             return self.count_scalar(text);
         }
-        let (respelled, characters_before) = (options.map(|options| options.text(text)), self.sums.characters);
-        self.words.iter_mut().for_each(|words| words.expect_text(text.len()));
+        let (respelled, characters_before) =
+            (options.map(|options| options.text(text)), self.sums.characters);
         let normalises = self.mode.is_words() && self.words.is_some();
         with_buffers(normalises, |buffers| self.count_batches(respelled.as_deref().unwrap_or(text), buffers));
         if let Some(Cow::Owned(_)) = respelled {

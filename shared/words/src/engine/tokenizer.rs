@@ -1,8 +1,7 @@
 //! Uses the SIMD engine to yield words in text order, for n-grams and searches.
 
-use super::batch::{Batch, Front};
+use super::batch::{BATCH_BYTES, Batch, Front};
 use super::buffers::with_buffers;
-use super::lists::{FIRST_BYTES, eight};
 use super::simd::InstructionSet;
 use super::word_map::is_plain;
 use super::{fold, key_of};
@@ -53,7 +52,7 @@ impl Tokenizer {
         let mut keys = std::mem::take(&mut self.keys);
         let add = |keys: &mut Vec<_>, sink: &mut dyn KeySink, word: &[u8]| {
             keys.push(key_of(word).unwrap_or_else(|| [0, sink.number(word)]));
-            if keys.len() >= super::lists::WORDS_MAX {
+            if keys.len() >= BATCH_BYTES {
                 sink.take(keys);
                 keys.clear();
             }
@@ -63,7 +62,9 @@ impl Tokenizer {
             self.for_each(text, |word| add(&mut keys, sink, word));
         } else {
             for_each_part(mode, instructions, text, &mut |part| match part {
-                Part::Scalar(range) => for_each_token(mode, &text[range], |word, _| add(&mut keys, sink, word)),
+                Part::Scalar(range) => {
+                    for_each_token(mode, &text[range], |word, _| add(&mut keys, sink, word))
+                }
                 Part::Batch(_, batch) => {
                     let mut words = batch.words();
                     while let [[start, end], rest @ ..] = &words[plain_keys(batch, words, &mut keys)..] {
@@ -112,7 +113,9 @@ impl Tokenizer {
         let mode = self.mode.without_options();
         for_each_part(mode, self.instructions, text, &mut |part| match part {
             Part::Scalar(Range { start, end }) => {
-                for_each_token(mode, &text[start..end], |word, at| each(word, start + at.start..start + at.end));
+                for_each_token(mode, &text[start..end], |word, at| {
+                    each(word, start + at.start..start + at.end)
+                });
             }
             Part::Batch(from, batch) => {
                 for edges in batch.words() {
@@ -162,15 +165,40 @@ fn normalise(mode: Mode, word: &[u8], scratch: &mut Vec<u8>, mut each: impl FnMu
 
 /// Appends the keys of the first words that need no normalising, and returns their number.
 fn plain_keys(batch: &Batch, words: &[[u16; 2]], keys: &mut Vec<[u64; 2]>) -> usize {
-    let (lower, before) = (batch.lower(), keys.len());
-    keys.extend(words.iter().take_while(|_| !batch.has_zeros).map_while(|&[start, end]| {
-        let (start, length) = (usize::from(start), usize::from(end - start));
-        let low = eight(lower, start) & FIRST_BYTES[length.min(8)];
-        let high = eight(lower, start + 8) & FIRST_BYTES[length.saturating_sub(8) % 16];
-        ((length <= 16) & is_plain(low) & is_plain(high)).then_some([low, high])
-    }));
-    keys.len() - before
+    let (lower, mut taken) = (batch.lower(), 0);
+    let mut some = [[0; 2]; 32];
+    for words in words.chunks(some.len()).take_while(|_| !batch.has_zeros) {
+        let mut plain = 0;
+        for (key, &[start, end]) in some.iter_mut().zip(words) {
+            let length = usize::from(end - start);
+            let bytes = lower[usize::from(start) % BATCH_BYTES..]
+                .first_chunk()
+                .map_or(0, |bytes| u128::from_le_bytes(*bytes));
+            let bytes = bytes & FIRST_BYTES[length.min(17)];
+            *key = [bytes as u64, (bytes >> 64) as u64];
+            if !(is_plain(key[0]) & is_plain(key[1]) & (length <= 16)) {
+                break;
+            }
+            plain += 1;
+        }
+        keys.extend_from_slice(&some[..plain]);
+        taken += plain;
+        if plain < words.len() {
+            break;
+        }
+    }
+    taken
 }
+
+/// Masks for the first `n` bytes of a key.
+const FIRST_BYTES: [u128; 18] = {
+    let (mut masks, mut bytes) = ([u128::MAX; 18], 0);
+    while bytes < 16 {
+        masks[bytes] = (1 << (8 * bytes)) - 1;
+        bytes += 1;
+    }
+    masks
+};
 
 struct Hashes(Vec<u64>);
 

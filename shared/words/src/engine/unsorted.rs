@@ -21,7 +21,9 @@ impl WordCounts {
         match &self.lists[..] {
             [list] if self.sums.bytes <= u32::MAX.into() => {
                 put_keys::<_, 12>(&mut out, &list.short, |key| key.into());
-                put_keys::<_, 20>(&mut out, &list.middle, |[low, high]| u128::from(high) << 64 | u128::from(low));
+                put_keys::<_, 20>(&mut out, &list.middle, |[low, high]| {
+                    u128::from(high) << 64 | u128::from(low)
+                });
                 let other = list.other.iter(0..list.other.len()).filter(|(_, count)| *count > 0);
                 other.for_each(|(word, count)| put_word(&mut out, word, count));
             }
@@ -34,7 +36,11 @@ impl WordCounts {
     }
 }
 
-fn put_keys<K: super::keys::Key, const BYTES: usize>(out: &mut Vec<u8>, keys: &Keys<K>, number: impl Fn(K) -> u128) {
+fn put_keys<K: super::keys::Key, const BYTES: usize>(
+    out: &mut Vec<u8>,
+    keys: &Keys<K>,
+    number: impl Fn(K) -> u128,
+) {
     let (start, mut kept) = (out.len() + 8, 0);
     out.resize(start + (keys.len() + 1) * BYTES, 0);
     let entries = out[start..].as_chunks_mut::<BYTES>().0;

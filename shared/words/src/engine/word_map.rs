@@ -33,17 +33,13 @@ impl WordMap {
         WordMap { short, middle, other: Vocabulary::new(), pairs: Vocabulary::new() }
     }
 
-    /// Sizes an empty map for the words of a typical text, or of the beginning of a long one.
-    pub(super) fn expect_text(&mut self, bytes: usize) {
-        self.short.reserve((bytes / 12).min(2 << 10));
-        self.middle.reserve((bytes / 40).min(1 << 10));
-    }
-
     /// Returns the numbers of words and of distinct words.
     pub(super) fn totals(&self) -> (u64, u64) {
         let keys = self.short.slots().map(|slot| slot.1).chain(self.middle.slots().map(|slot| slot.1));
         let counts = keys.chain(self.other.iter(0..self.other.len()).map(|word| word.1));
-        counts.fold((0, 0), |(total, unique), count| (count.saturating_add(total), unique + u64::from(count > 0)))
+        counts.fold((0, 0), |(total, unique), count| {
+            (count.saturating_add(total), unique + u64::from(count > 0))
+        })
     }
 
     /// Adds `count` occurrences of a non-empty word.

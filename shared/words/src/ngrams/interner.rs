@@ -1,6 +1,7 @@
 //! Interns words as dense integer ids, so that n-grams have a fixed size.
 
-use crate::engine::{AHEAD, InstructionSet, Job, Keys, Simd, Vocabulary, bytes};
+use crate::codec::load_le;
+use crate::engine::{AHEAD, InstructionSet, Job, Keys, Simd, Vocabulary, bytes, ones};
 use std::cmp::Ordering;
 
 #[derive(Debug)]
@@ -90,14 +91,23 @@ impl Job for Resolve<'_> {
     #[inline(always)]
     fn run<S: Simd>(self, simd: S) {
         let Resolve { words, known, numbers } = self;
-        for words in words.chunks(AHEAD) {
-            words.iter().for_each(|word| known.short.prefetch(simd, *word));
-            for &key in words {
-                let next = match key {
+        let start = numbers.len();
+        numbers.resize(start + words.len(), 0);
+        words.iter().take(AHEAD).for_each(|key| known.short.prefetch(simd, *key));
+        for (index, numbers) in numbers[start..].chunks_mut(AHEAD).enumerate() {
+            let (words, mut missed) = (&words[index * AHEAD..], 0);
+            // First the words in their home slots, without a branch.
+            for (at, number) in numbers.iter_mut().enumerate() {
+                known.short.prefetch(simd, words[(at + AHEAD).min(words.len() - 1)]);
+                *number = (known.short.at_home(words[at]) as u32).wrapping_sub(1);
+                missed |= u64::from(*number == u32::MAX) << at;
+            }
+            for at in ones(missed).map(|at| at as usize) {
+                let next = match words[at] {
                     [0, next] => next,
                     key => known.of_short(key),
                 };
-                numbers.push(next as u32 - 1);
+                numbers[at] = next as u32 - 1;
             }
         }
     }
@@ -147,27 +157,27 @@ impl RankTable {
     /// `end` is the terminator that is compared when one word is a prefix of another.
     fn of(lists: &[Interner], end: u8, order: impl Fn(&[u8], &[u8]) -> Ordering) -> RankTable {
         let text = |(list, number): (u32, u32)| lists[list as usize].word(number);
-        // Most words differ in their first letters.
+        // Few words are longer than this prefix.
         let beginning = |word: (u32, u32)| {
             let text = text(word);
-            let mut first = [0; 8];
-            first.iter_mut().zip(text).for_each(|(to, byte)| *to = *byte);
-            if let Some(behind) = first.get_mut(text.len()) {
-                *behind = end;
-            }
-            (u64::from_be_bytes(first), word)
+            let prefix = load_le(&text[..text.len().min(16)])
+                | u128::from(end).checked_shl(8 * text.len().min(16) as u32).unwrap_or(0);
+            (prefix.swap_bytes(), word)
         };
         let all =
             (0..).zip(lists).flat_map(|(list, words)| (0..words.len() as u32).map(move |at| (list, at)));
-        let mut sorted: Vec<(u64, (u32, u32))> = all.map(beginning).collect();
-        sorted.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| order(text(a.1), text(b.1))));
+        let mut sorted: Vec<(u128, (u32, u32))> = all.map(beginning).collect();
+        sorted.sort_unstable_by_key(|(prefix, _)| *prefix);
         let mut of: Vec<Vec<u32>> = lists.iter().map(|words| vec![0; words.len()]).collect();
         let mut words: Vec<(u32, u32)> = Vec::with_capacity(sorted.len());
-        for (_, word) in sorted {
-            if words.last().is_none_or(|last| text(*last) != text(word)) {
-                words.push(word);
+        for same in sorted.chunk_by_mut(|one, other| one.0 == other.0) {
+            same.sort_unstable_by(|one, other| order(text(one.1), text(other.1)));
+            for equal in same.chunk_by(|one, other| text(one.1) == text(other.1)) {
+                equal.iter().for_each(|(_, (list, number))| {
+                    of[*list as usize][*number as usize] = words.len() as u32
+                });
+                words.push(equal[0].1);
             }
-            of[word.0 as usize][word.1 as usize] = words.len() as u32 - 1;
         }
         RankTable { words, of }
     }

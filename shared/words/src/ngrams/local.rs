@@ -5,10 +5,10 @@
 //! can spill to disk.
 
 use super::interner::Interner;
-use super::window::{Listener, Scanner, WINDOW_BYTES, Window};
+use super::window::{Listener, Scanner};
 use super::{NgramEdges, NgramLength};
 use crate::edges::CountError;
-use crate::engine::hash;
+use crate::engine::{InstructionSet, Job, Simd, hash};
 use crate::mode::Mode;
 use crate::table::Totals;
 use std::collections::BTreeMap;
@@ -17,13 +17,8 @@ use std::collections::BTreeMap;
 pub(super) const TEXT: u32 = u32::MAX;
 
 /// One multiplier per position, so that the hash depends on word order.
-const FACTORS: [u64; NgramLength::MAX as usize] = [
-    0x9e37_79b9_7f4a_7c15,
-    0xbf58_476d_1ce4_e5b9,
-    0x94d0_49bb_1331_11eb,
-    0xd6e8_feb8_6659_fd93,
-    0xff51_afd7_ed55_8ccd,
-];
+const FACTORS: [u32; NgramLength::MAX as usize] =
+    [0x9e37_79b9, 0xbf58_476d, 0x94d0_49bb, 0xd6e8_feb9, 0xff51_afd7];
 
 /// Distributes one thread's n-grams over hash partitions, for [`NgramPartitions`](super::NgramPartitions) to count.
 #[derive(Debug)]
@@ -39,6 +34,8 @@ pub(super) struct Partitioner {
     text: u32,
     /// The hash of each word, by id. Unlike ids, hashes are the same in all threads.
     hashes: Vec<u32>,
+    /// The same for the current words.
+    current: Vec<u32>,
     /// The right shift that turns a hash into a partition index.
     shift: u32,
     parts: Vec<Partition>,
@@ -48,7 +45,7 @@ pub(super) struct Partitioner {
 struct Partition {
     /// The text of the last n-gram.
     text: u32,
-    ngrams: Vec<u8>,
+    ngrams: Vec<[u8; 4]>,
 }
 
 impl NgramThreadCounter {
@@ -58,6 +55,7 @@ impl NgramThreadCounter {
             length: length.get().into(),
             text: TEXT,
             hashes: Vec::new(),
+            current: Vec::new(),
             shift: u32::BITS - parts.ilog2(),
             parts: vec![Partition { text: TEXT, ngrams: Vec::new() }; parts],
         };
@@ -90,8 +88,8 @@ impl NgramThreadCounter {
         mut take: impl FnMut(usize, &[u8]) -> Result<(), E>,
     ) -> Result<(), E> {
         let parts = self.scanner.listener.parts.iter_mut().enumerate();
-        for (number, part) in parts.filter(|(_, part)| part.ngrams.len() >= bytes_min.max(1)) {
-            take(number, &part.ngrams)?;
+        for (number, part) in parts.filter(|(_, part)| 4 * part.ngrams.len() >= bytes_min.max(1)) {
+            take(number, part.ngrams.as_flattened())?;
             part.ngrams.clear();
         }
         Ok(())
@@ -99,36 +97,42 @@ impl NgramThreadCounter {
 }
 
 impl Listener for Partitioner {
-    #[inline(always)]
-    fn on_word(&mut self, window: &Window, words: &Interner) {
-        if window.number(0) as usize >= self.hashes.len() {
-            let new = self.hashes.len() as u32..words.len() as u32;
-            self.hashes.extend(new.map(|number| hash(words.word(number), 0)));
+    fn on_words(&mut self, numbers: &[u32], _: usize, words: &Interner) {
+        let new = self.hashes.len() as u32..words.len() as u32;
+        self.hashes.extend(new.map(|number| hash(words.word(number), 0)));
+        self.current.clear();
+        self.current.extend(numbers.iter().map(|number| self.hashes[*number as usize]));
+        match self.length {
+            2 => InstructionSet::best().run(Distribute::<2>(self, numbers)),
+            3 => InstructionSet::best().run(Distribute::<3>(self, numbers)),
+            4 => InstructionSet::best().run(Distribute::<4>(self, numbers)),
+            _ => InstructionSet::best().run(Distribute::<5>(self, numbers)),
         }
-        if window.words < self.length {
-            return;
-        }
-        let hash = FACTORS[..self.length].iter().enumerate().fold(0u64, |hash, (back, factor)| {
-            hash ^ u64::from(self.hashes[window.number(back) as usize]).wrapping_mul(*factor)
-        });
-        let part = &mut self.parts[((hash >> u32::BITS) >> self.shift) as usize];
-        if part.text != self.text {
-            part.text = self.text;
-            let mut mark = [0; WINDOW_BYTES];
-            mark[..4].copy_from_slice(&TEXT.to_le_bytes());
-            mark[4..8].copy_from_slice(&self.text.to_le_bytes());
-            put(&mut part.ngrams, mark, self.length);
-        }
-        put(&mut part.ngrams, window.bytes(), self.length);
     }
 }
 
-/// Appends the first `count` ids. A fixed-size copy and a truncation avoid a loop.
-#[inline(always)]
-fn put(out: &mut Vec<u8>, numbers: [u8; WINDOW_BYTES], count: usize) {
-    let end = out.len() + count * size_of::<u32>();
-    out.extend_from_slice(&numbers);
-    out.truncate(end);
+struct Distribute<'a, const WORDS: usize>(&'a mut Partitioner, &'a [u32]);
+
+impl<const WORDS: usize> Job for Distribute<'_, WORDS> {
+    type Output = ();
+
+    #[inline(always)]
+    fn run<S: Simd>(self, simd: S) {
+        let Distribute(Partitioner { text, current, shift, parts, .. }, numbers) = self;
+        let (text, shift, parts) = (*text, *shift, parts.as_mut_slice());
+        for (numbers, hashes) in numbers.windows(WORDS).zip(current.windows(WORDS)) {
+            let hash = (0..WORDS).fold(0, |hash, at| hash ^ hashes[at].wrapping_mul(FACTORS[at]));
+            let Partition { text: last, ngrams } = &mut parts[(u64::from(hash) >> shift) as usize];
+            if std::mem::replace(last, text) != text {
+                ngrams.extend_from_slice(&std::array::from_fn::<_, WORDS, _>(|at| {
+                    if at == 0 { TEXT } else { text }.to_le_bytes()
+                }));
+            }
+            // The processor does not follow so many streams by itself.
+            simd.prefetch(ngrams, ngrams.len() + 16);
+            ngrams.extend_from_slice(&std::array::from_fn::<_, WORDS, _>(|at| numbers[at].to_le_bytes()));
+        }
+    }
 }
 
 /// Joins the edges of a text's pieces. Pieces are numbered from 0 in text order, and may arrive in any order.

@@ -9,6 +9,7 @@
 mod interner;
 mod local;
 mod partitions;
+mod slots;
 mod tally;
 mod window;
 
@@ -16,7 +17,7 @@ use crate::codec::{self, DecodeError, Decoder};
 use crate::cut::is_ascii_space;
 use crate::edges::{CountError, Edges};
 use crate::mode::Mode;
-use crate::table::Table;
+use crate::table::{Table, Totals};
 use base::limits;
 use serde::{Deserialize, Serialize};
 use tally::Tally;
@@ -182,6 +183,12 @@ impl NgramCounter {
     pub fn count(&mut self, piece: &[u8]) -> Result<(), CountError> {
         let next = NgramEdges::of(piece, &mut self.tally.scanner)?;
         self.join(next)
+    }
+
+    /// Counts a complete text apart from all else, and returns its own totals. For short texts, that is faster than merging tables.
+    pub fn add_text(&mut self, text: &[u8]) -> Result<Totals, CountError> {
+        let totals = self.tally.add_text(text);
+        self.tally.check().map(|()| totals)
     }
 
     /// Appends a piece that was counted elsewhere, counting only the n-grams that span the joint.

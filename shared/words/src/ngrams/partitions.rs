@@ -1,21 +1,19 @@
 //! The second phase of a local n-gram count. Each hash partition is counted separately, so only one partition's hash
 //! table per thread has to fit in memory.
 
-use super::NgramLength;
 use super::interner::{Interner, Order};
 use super::local::{NgramThreadCounter, TEXT};
-use crate::engine::{AHEAD, InstructionSet, Job, Simd, fold};
+use super::slots::{Key, Ranks, Slot, Slots};
 use crate::letters::{Letters, key_of};
+use crate::mode::Mode;
 use crate::overview::Overview;
-use crate::table::Totals;
+use crate::table::{Table, TableWriter, Totals};
 use crate::top::CountedWord;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-const WORDS_MAX: usize = NgramLength::MAX as usize;
-
-/// The ranks of an n-gram's words, zero-padded. These arrays sort in the byte order of the n-grams.
-type Ranks = [u32; WORDS_MAX];
+/// The n-grams of short texts are counted together, so that their slots can be prefetched.
+const WAITING_MIN: usize = 256;
 
 /// The merged vocabularies of all threads, with which the partitions that they wrote are counted.
 #[derive(Debug)]
@@ -68,11 +66,13 @@ impl NgramPartitions {
         parts: &mut dyn FnMut() -> Option<Vec<Blocks<'a>>>,
         stats: &mut NgramStats,
     ) {
-        match self.length {
-            2 => self.count::<2>(parts, stats),
-            3 => self.count::<3>(parts, stats),
-            4 => self.count::<4>(parts, stats),
-            _ => self.count::<5>(parts, stats),
+        let fits = self.order.len() <= 1 << (u64::BITS / self.length as u32).min(31);
+        match (self.length, fits) {
+            (2, _) => self.count::<2, u64>(parts, stats),
+            (3, true) => self.count::<3, u64>(parts, stats),
+            (3, false) => self.count::<3, Ranks>(parts, stats),
+            (4, _) => self.count::<4, Ranks>(parts, stats),
+            _ => self.count::<5, Ranks>(parts, stats),
         }
     }
 
@@ -81,62 +81,47 @@ impl NgramPartitions {
         self.count_partitions(parts, stats)
     }
 
-    fn count<'a, const WORDS: usize>(
+    fn count<'a, const WORDS: usize, K: Key>(
         &self,
         parts: &mut dyn FnMut() -> Option<Vec<Blocks<'a>>>,
         stats: &mut NgramStats,
     ) {
         stats.documents.resize(self.documents.len(), Totals::default());
-        let mut slots = Slots::<WORDS>::new(self.seed);
+        let (mut slots, mut waiting) = (Slots::<K>::new(self.seed), Vec::new());
         while let Some(counters) = parts() {
             let streams = counters.into_iter().enumerate();
-            let mut streams: Vec<_> = streams.map(|(counter, blocks)| Stream::new(counter, blocks)).collect();
+            let mut streams: Vec<_> =
+                streams.map(|(counter, blocks)| Stream::new::<WORDS>(counter, blocks)).collect();
             // Process one text at a time, so that the distinct n-grams of each can be counted.
-            while let Some(text) = streams.iter().filter_map(Stream::text::<WORDS>).min() {
-                let document = self.texts.get(text as usize).copied().flatten();
-                for stream in streams.iter_mut().filter(|stream| stream.text::<WORDS>() == Some(text)) {
-                    self.count_text(stream, document, &mut slots, stats);
+            while let Some(stream) =
+                streams.iter_mut().min_by_key(|stream| stream.text).filter(|it| it.text != TEXT)
+            {
+                self.read::<WORDS, K>(stream, &mut waiting);
+                if waiting.len() >= WAITING_MIN {
+                    slots.add_all(&mut waiting, &mut stats.documents);
                 }
             }
-            slots.drain(|words, count| stats.add(&self.letters, words, count));
+            slots.add_all(&mut waiting, &mut stats.documents);
+            stats.add_all::<WORDS, K>(&self.letters, slots.drain());
         }
     }
 
-    fn count_text<const WORDS: usize>(
-        &self,
-        stream: &mut Stream<'_>,
-        document: Option<u32>,
-        slots: &mut Slots<WORDS>,
-        stats: &mut NgramStats,
-    ) {
-        let [inner, last] = self.order.ranks(stream.counter);
-        let (mut total, mut unique, mut waiting) = (0, 0, Vec::new());
-        stream.at += WORDS * size_of::<u32>();
-        loop {
-            let ngrams = stream.block[stream.at..].as_chunks::<4>().0.as_chunks::<WORDS>().0;
-            let mut ngrams = ngrams.iter().map(|numbers| numbers.map(u32::from_le_bytes));
-            let of_text = ngrams.by_ref().take_while(|numbers| numbers[0] != TEXT);
-            // Word ids are stored last word first.
-            waiting.extend(of_text.map(|numbers| {
-                std::array::from_fn::<_, WORDS, _>(|at| {
-                    let ranks = if at + 1 == WORDS { last } else { inner };
-                    ranks[numbers[WORDS - 1 - at] as usize]
-                })
-            }));
-            stream.at += waiting.len() * WORDS * size_of::<u32>();
-            let is_over = stream.at < stream.block.len();
-            if let Some(document) = document {
-                total += waiting.len() as u64;
-                unique += InstructionSet::best().run(AddNgrams { slots, ngrams: &waiting, document });
-            }
-            waiting.clear();
-            if is_over || !stream.next_block() {
-                break;
-            }
+    /// Takes the n-grams up to the end of the stream's text or block.
+    #[inline(always)]
+    fn read<const WORDS: usize, K: Key>(&self, stream: &mut Stream<'_>, waiting: &mut Vec<(K, u32)>) {
+        let ([inner, last], before) = (self.order.ranks(stream.counter), waiting.len());
+        let document = self.texts.get(stream.text as usize).copied().flatten();
+        let ngrams = stream.block[stream.at..].as_chunks::<4>().0.as_chunks::<WORDS>().0;
+        let ngrams = &ngrams
+            [..ngrams.iter().position(|numbers| numbers[0] == TEXT.to_le_bytes()).unwrap_or(ngrams.len())];
+        waiting.extend(ngrams.iter().map(|numbers| {
+            let rank = |at: usize| if at + 1 == WORDS { last } else { inner }[u32::from_le_bytes(numbers[at]) as usize];
+            (K::of(std::array::from_fn::<_, WORDS, _>(rank)), document.unwrap_or(0))
+        }));
+        if document.is_none() {
+            waiting.truncate(before);
         }
-        if let Some(document) = document {
-            stats.documents[document as usize] += Totals { total, unique, ..Totals::default() };
-        }
+        stream.advance(size_of_val(ngrams), size_of::<[u32; WORDS]>());
     }
 
     /// Returns an overview with the `top` most frequent n-grams, and the totals of each text.
@@ -160,6 +145,15 @@ impl NgramPartitions {
         let mut all = stats.all;
         all.sort_unstable_by_key(|(count, ranks)| (Reverse(*count), *ranks));
         all.into_iter().map(|(count, ranks)| (self.text(&ranks), count))
+    }
+
+    /// Returns the n-grams that reached the minimum count as a table.
+    pub fn table(&self, stats: NgramStats, mode: Mode) -> Table {
+        let (mut all, mut writer, mut totals) = (stats.all, TableWriter::new(mode), Totals::default());
+        all.sort_unstable_by_key(|(_, ranks)| *ranks);
+        all.iter().for_each(|(count, ranks)| _ = writer.push(&self.text(ranks), *count));
+        self.documents.iter().for_each(|document| totals += *document);
+        writer.into_table(totals.bytes, totals.lines)
     }
 
     fn text(&self, ranks: &Ranks) -> Vec<u8> {
@@ -201,22 +195,25 @@ impl NgramStats {
         }
     }
 
-    #[inline(always)]
-    fn add<const WORDS: usize>(&mut self, letters: &[u8], words: [u32; WORDS], count: u64) {
-        let mut ranks = [0; WORDS_MAX];
-        ranks[..WORDS].copy_from_slice(&words);
-        self.unique += 1;
-        self.letters.add_under(letters[words[0] as usize].into(), count);
-        if self.least.is_none_or(|least| (count, ranks) < least) {
-            self.least = Some((count, ranks));
+    fn add_all<const WORDS: usize, K: Key>(&mut self, letters: &[u8], ngrams: &[Slot<K>]) {
+        self.unique += ngrams.len() as u64;
+        let mut least = (u64::MAX, K::default());
+        for &Slot { key, count, .. } in ngrams {
+            self.letters.add_under(letters[key.ranks::<WORDS>()[0] as usize].into(), count);
+            if (count < least.0) | (count == least.0) & (key < least.1) {
+                least = (count, key);
+            }
+            if count >= self.all_from {
+                self.all.push((count, key.ranks::<WORDS>()));
+            }
+            if count >= self.kept_from {
+                self.keep(count, key.ranks::<WORDS>());
+            }
         }
-        if count >= self.all_from {
-            self.all.push((count, ranks));
-        }
-        self.keep(count, ranks);
+        let least = ngrams.first().map(|_| (least.0, least.1.ranks::<WORDS>()));
+        self.least = self.least.into_iter().chain(least).min();
     }
 
-    #[inline(always)]
     fn keep(&mut self, count: u64, ranks: Ranks) {
         if count < self.kept_from {
             return;
@@ -246,130 +243,32 @@ struct Stream<'a> {
     blocks: Blocks<'a>,
     block: Vec<u8>,
     at: usize,
+    /// The text of the next n-gram, or [`TEXT`] at the end.
+    text: u32,
 }
 
 impl<'a> Stream<'a> {
-    fn new(counter: usize, blocks: Blocks<'a>) -> Stream<'a> {
-        let mut stream = Stream { counter, blocks, block: Vec::new(), at: 0 };
-        stream.next_block();
+    fn new<const WORDS: usize>(counter: usize, blocks: Blocks<'a>) -> Stream<'a> {
+        let mut stream = Stream { counter, blocks, block: Vec::new(), at: 0, text: TEXT };
+        stream.advance(0, size_of::<[u32; WORDS]>());
         stream
     }
 
-    /// Loads the next block. Returns false at the end.
-    fn next_block(&mut self) -> bool {
-        self.at = 0;
-        self.block.clear();
-        (self.blocks)(&mut self.block)
-    }
-
-    /// Returns the id of the next text. The stream must be at a text marker or at its end.
-    fn text<const WORDS: usize>(&self) -> Option<u32> {
-        let [_, text] = self.block.get(self.at..)?.as_chunks::<4>().0.first_chunk::<2>()?;
-        Some(u32::from_le_bytes(*text))
-    }
-}
-
-/// A hash table with open addressing; at most half of the slots are taken.
-struct Slots<const WORDS: usize> {
-    slots: Vec<Slot<WORDS>>,
-    taken: usize,
-    seed: u64,
-}
-
-#[derive(Clone, Copy)]
-struct Slot<const WORDS: usize> {
-    words: [u32; WORDS],
-    /// The last document in which the n-gram occurred.
-    document: u32,
-    /// 0 marks an empty slot.
-    count: u64,
-}
-
-const INITIAL_SLOTS: usize = 1 << 12;
-
-impl<const WORDS: usize> Slots<WORDS> {
-    const EMPTY: Slot<WORDS> = Slot { words: [0; WORDS], document: 0, count: 0 };
-
-    fn new(seed: u64) -> Slots<WORDS> {
-        Slots { slots: vec![Slots::EMPTY; INITIAL_SLOTS], taken: 0, seed }
-    }
-
-    /// Counts an n-gram, and returns whether it is new in the document.
+    /// Moves on to the next block, and past the marker of a text, if one of them follows.
     #[inline(always)]
-    fn add(&mut self, words: [u32; WORDS], hash: u64, document: u32) -> bool {
-        let slot = self.find(&words, hash);
-        let is_new = slot.count == 0;
-        let is_new_there = is_new | (slot.document != document);
-        *slot = Slot { words, document, count: slot.count + 1 };
-        self.taken += usize::from(is_new);
-        if 2 * self.taken > self.slots.len() {
-            self.grow();
-        }
-        is_new_there
-    }
-
-    #[inline(always)]
-    fn hash(&self, words: &[u32; WORDS]) -> u64 {
-        let (pairs, rest) = words.as_chunks();
-        let pairs = pairs.iter().map(|[one, other]| u64::from(*one) << 32 | u64::from(*other));
-        pairs.chain(rest.iter().map(|word| u64::from(*word))).fold(self.seed, fold)
-    }
-
-    /// Returns the n-gram's slot, or the empty slot where it belongs.
-    #[inline(always)]
-    fn find(&mut self, words: &[u32; WORDS], hash: u64) -> &mut Slot<WORDS> {
-        let last = self.slots.len() - 1;
-        let mut at = hash as usize & last;
-        // One branch instead of two, because which condition holds is unpredictable.
-        while !((self.slots[at].count == 0) | (self.slots[at].words == *words)) {
-            at = (at + 1) & last;
-        }
-        &mut self.slots[at]
-    }
-
-    #[cold]
-    fn grow(&mut self) {
-        let larger = vec![Slots::EMPTY; 2 * self.slots.len()];
-        for slot in std::mem::replace(&mut self.slots, larger).into_iter().filter(|slot| slot.count > 0) {
-            let hash = self.hash(&slot.words);
-            *self.find(&slot.words, hash) = slot;
-        }
-    }
-
-    /// Empties the table into `take`.
-    fn drain(&mut self, mut take: impl FnMut([u32; WORDS], u64)) {
-        for slot in self.slots.iter_mut().filter(|slot| slot.count > 0) {
-            take(slot.words, slot.count);
-            *slot = Slots::EMPTY;
-        }
-        self.taken = 0;
-    }
-}
-
-/// Counts n-grams of a document, and returns how many are new in it.
-struct AddNgrams<'a, const WORDS: usize> {
-    slots: &'a mut Slots<WORDS>,
-    ngrams: &'a [[u32; WORDS]],
-    document: u32,
-}
-
-impl<const WORDS: usize> Job for AddNgrams<'_, WORDS> {
-    type Output = u64;
-
-    #[inline(always)]
-    fn run<S: Simd>(self, simd: S) -> u64 {
-        let AddNgrams { slots, ngrams, document } = self;
-        let (mut hashes, mut unique) = ([0; AHEAD], 0);
-        for ngrams in ngrams.chunks(AHEAD) {
-            let last = slots.slots.len() - 1;
-            for (hash, words) in hashes.iter_mut().zip(ngrams) {
-                *hash = slots.hash(words);
-                simd.prefetch(&slots.slots, *hash as usize & last);
-            }
-            for (hash, words) in hashes.iter().zip(ngrams) {
-                unique += u64::from(slots.add(*words, *hash, document));
+    fn advance(&mut self, bytes: usize, ngram_bytes: usize) {
+        self.at += bytes;
+        if self.at == self.block.len() {
+            self.at = 0;
+            if !(self.blocks)(&mut self.block) {
+                self.text = TEXT;
+                return;
             }
         }
-        unique
+        if let [first, text, ..] = self.block[self.at..].as_chunks().0
+            && *first == TEXT.to_le_bytes()
+        {
+            (self.text, self.at) = (u32::from_le_bytes(*text), self.at + ngram_bytes);
+        }
     }
 }

@@ -3,10 +3,10 @@
 
 use super::NgramLength;
 use super::interner::{Interner, Order};
-use super::window::{Listener, Scanner, Window};
+use super::window::{Listener, Scanner};
 use crate::edges::CountError;
 use crate::mode::Mode;
-use crate::table::{Table, TableWriter};
+use crate::table::{Table, TableWriter, Totals};
 
 /// A reserved id that starts each run of consecutive words.
 const BEGIN: u32 = u32::MAX;
@@ -27,18 +27,36 @@ pub struct Tally {
 pub struct Stream(Vec<u32>);
 
 impl Listener for Stream {
-    #[inline(always)]
-    fn on_word(&mut self, window: &Window, _: &Interner) {
-        if window.words == 1 {
-            self.0.push(BEGIN);
-        }
-        self.0.push(window.number(0));
+    fn on_words(&mut self, numbers: &[u32], known: usize, _: &Interner) {
+        self.0.extend((known == 0 && !numbers.is_empty()).then_some(BEGIN));
+        self.0.extend_from_slice(&numbers[known..]);
     }
 }
 
 impl Tally {
     pub fn new(mode: Mode, length: NgramLength, bytes_max: usize) -> Tally {
         Tally { scanner: Scanner::new(mode, length, Stream::default()), bytes_max, tables: Vec::new() }
+    }
+
+    pub fn add_text(&mut self, text: &[u8]) -> Totals {
+        let Scanner { length, bytes, lines, .. } = self.scanner;
+        let start = self.scanner.listener.0.len();
+        self.scanner.count(text);
+        // As in a table's keys, all ids fit.
+        let key = |numbers: &[u32]| {
+            numbers.iter().fold(0, |key, number| key << (u128::BITS as usize / length) | u128::from(*number))
+        };
+        let runs = self.scanner.listener.0[start..].split(|number| *number == BEGIN);
+        let mut keys: Vec<u128> = runs.flat_map(|run| run.windows(length)).map(key).collect();
+        let total = keys.len() as u64;
+        keys.sort_unstable();
+        keys.dedup();
+        Totals {
+            total,
+            unique: keys.len() as u64,
+            bytes: self.scanner.bytes - bytes,
+            lines: self.scanner.lines - lines,
+        }
     }
 
     /// Checks for errors, and flushes to a table if over the memory limit. Call this between pieces.

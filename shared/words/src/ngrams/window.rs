@@ -1,4 +1,4 @@
-//! Slides a window of word ids over a text. Both n-gram counters are built on this.
+//! Turns a text into runs of word ids. Both n-gram counters are built on this.
 
 use super::interner::Interner;
 use super::{Border, NgramLength};
@@ -10,45 +10,9 @@ use base::{RECORD_BOUNDARY, limits};
 /// The longest n-gram of words of this size, with its spaces, still fits in a table entry.
 const WORD_BYTES_MAX: usize = limits::WORD_BYTES_MAX / NgramLength::MAX as usize - 1;
 
-/// The last five word ids.
-#[derive(Debug, Default)]
-pub struct Window {
-    /// Four ids, with the newest in the low bits. Packed like this, they stay in registers.
-    last: u128,
-    fifth: u32,
-    /// The number of words pushed since the last reset.
-    pub words: usize,
-}
-
-impl Window {
-    #[inline(always)]
-    fn push(&mut self, number: u32) {
-        self.fifth = (self.last >> 96) as u32;
-        self.last = self.last << 32 | u128::from(number);
-        self.words += 1;
-    }
-
-    /// Returns the id `back` words before the newest.
-    #[inline(always)]
-    pub fn number(&self, back: usize) -> u32 {
-        if back < 4 { (self.last >> (32 * back)) as u32 } else { self.fifth }
-    }
-
-    /// Encodes the ids, newest first.
-    #[inline(always)]
-    pub fn bytes(&self) -> [u8; WINDOW_BYTES] {
-        let mut bytes = [0; WINDOW_BYTES];
-        bytes[..16].copy_from_slice(&self.last.to_le_bytes());
-        bytes[16..].copy_from_slice(&self.fifth.to_le_bytes());
-        bytes
-    }
-}
-
-pub const WINDOW_BYTES: usize = NgramLength::MAX as usize * size_of::<u32>();
-
-/// Receives the window after each word.
 pub trait Listener {
-    fn on_word(&mut self, window: &Window, words: &Interner);
+    /// Receives the ids of consecutive words. The first `known` are the last of the previous call: up to n − 1, or none after a break.
+    fn on_words(&mut self, numbers: &[u32], known: usize, words: &Interner);
 }
 
 #[derive(Debug)]
@@ -57,10 +21,10 @@ pub struct Scanner<L> {
     pub length: usize,
     reader: Tokenizer,
     pub words: Interner,
-    /// The ids of the first words since the window was reset.
+    /// The ids of the first words of the current record.
     first: Vec<u32>,
-    numbers: Vec<u32>,
-    window: Window,
+    /// Those of its last words.
+    last: Vec<u32>,
     pub has_long_word: bool,
     pub bytes: u64,
     pub lines: u64,
@@ -75,8 +39,7 @@ impl<L: Listener> Scanner<L> {
             reader: Tokenizer::new(mode),
             words: Interner::new(),
             first: Vec::new(),
-            numbers: Vec::new(),
-            window: Window::default(),
+            last: Vec::new(),
             has_long_word: false,
             bytes: 0,
             lines: 0,
@@ -97,30 +60,29 @@ impl<L: Listener> Scanner<L> {
         let mut first = None;
         for end in memchr::memchr_iter(RECORD_BOUNDARY, if has_records { text } else { &[] }) {
             self.count_record(&text[std::mem::replace(&mut start, end + 1)..end]);
-            first.get_or_insert_with(|| self.texts(self.first.iter().copied()));
+            first.get_or_insert_with(|| self.texts(&self.first));
         }
         self.count_record(&text[start..]);
-        let last = (0..self.window.words.min(self.length - 1)).rev().map(|back| self.window.number(back));
         let has_boundary = first.is_some();
-        let first = first.unwrap_or_else(|| self.texts(self.first.iter().copied()));
-        Border { first, last: self.texts(last), has_boundary }
+        let first = first.unwrap_or_else(|| self.texts(&self.first));
+        Border { first, last: self.texts(&self.last), has_boundary }
     }
 
     fn count_record(&mut self, text: &[u8]) {
-        self.window.words = 0;
+        self.last.clear();
         self.first.clear();
         let mut reader = std::mem::replace(&mut self.reader, Tokenizer::new(self.mode));
         reader.keys(text, self);
         self.reader = reader;
     }
 
-    fn texts(&self, numbers: impl Iterator<Item = u32>) -> Vec<Vec<u8>> {
-        numbers.map(|number| self.words.word(number).to_vec()).collect()
+    fn texts(&self, numbers: &[u32]) -> Vec<Vec<u8>> {
+        numbers.iter().map(|number| self.words.word(*number).to_vec()).collect()
     }
 
     /// Scans the n-grams that span two neighbouring pieces.
     pub fn link(&mut self, mut left: Border, right: Border) -> Border {
-        self.window.words = 0;
+        self.last.clear();
         let words = left.last.iter().chain(&right.first);
         let keys: Vec<_> = words.map(|word| key_of(word).unwrap_or_else(|| [0, self.number(word)])).collect();
         self.take(&keys);
@@ -146,14 +108,10 @@ impl<L: Listener> KeySink for Scanner<L> {
     }
 
     fn take(&mut self, keys: &[[u64; 2]]) {
-        self.words.resolve(keys, &mut self.numbers);
-        self.first.extend(self.numbers.iter().take((self.length - 1).saturating_sub(self.first.len())));
-        // A local variable can stay in registers.
-        let mut window = std::mem::take(&mut self.window);
-        for number in self.numbers.drain(..) {
-            window.push(number);
-            self.listener.on_word(&window, &self.words);
-        }
-        self.window = window;
+        let (known, border) = (self.last.len(), self.length - 1);
+        self.words.resolve(keys, &mut self.last);
+        self.first.extend(self.last[known..].iter().take(border - self.first.len()));
+        self.listener.on_words(&self.last, known, &self.words);
+        self.last.drain(..self.last.len().saturating_sub(border));
     }
 }

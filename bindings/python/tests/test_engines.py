@@ -1,0 +1,145 @@
+"""Data frames, partial counts and Dask."""
+
+import contextlib
+import itertools
+import os
+import pickle
+import signal
+
+import dask.dataframe
+import distributed
+import pandas
+import polars
+import pyarrow
+import pyarrow.parquet
+import pytest
+import wordraft
+from wordraft import Text, partial_count
+
+# The hyphenated word is whole only in another row.
+CELLS = ["The repre-\nsentatives met", None, "the sea &amp; the ship", "", "Représentants, or representatives"]
+COLUMNS = {
+    "pandas": pandas.Series,
+    "objects": lambda cells: pandas.Series(cells, dtype=object),
+    "categories": lambda cells: pandas.Series(cells, dtype="category"),
+    "polars": polars.Series,
+    "array": pyarrow.array,
+    "slices": lambda cells: pyarrow.chunked_array([pyarrow.array(["x", *cells])[1:3], pyarrow.array(cells)[2:]]),
+}
+
+pytestmark = pytest.mark.filterwarnings("ignore:.*HTML was converted")
+
+
+@pytest.fixture
+def parquet(tmp_path):
+    path = tmp_path / "answers.parquet"
+    pyarrow.parquet.write_table(pyarrow.table({"year": [1, 1, 2, 2, 2], "text": CELLS}), path, row_group_size=2)
+    return path
+
+
+@pytest.mark.parametrize("column", COLUMNS.values(), ids=COLUMNS)
+def test_a_column_counts_like_its_file(column, parquet, command):
+    expected = command("count", parquet, "--column", "text", "--top", 100)
+    table = wordraft.count(Text(column(CELLS)))
+    assert [(row["word"], row["count"]) for row in table] == [(row["word"], row["count"]) for row in expected["top"]]
+    assert {"word": "representatives", "count": 2} in table
+
+
+@pytest.mark.parametrize("read", [pandas.read_parquet, polars.read_parquet, pyarrow.parquet.read_table])
+@pytest.mark.filterwarnings("ignore:.*no text in this column")
+def test_the_rows_of_a_frame_have_fields(read, parquet):
+    assert wordraft.count(read(parquet), column="text") == wordraft.count(parquet, column="text")
+    groups = wordraft.dispersion(read(parquet), "the", column="text", rows=True, by="year")
+    assert [(row["value"], row["hits"]) for row in groups] == [("1", 1), ("2", 2)]
+    with pytest.raises(wordraft.Error, match="year, text"):
+        wordraft.count(read(parquet), column="answer")
+
+
+def test_a_column_is_not_copied():
+    column = pyarrow.array(["some words"] * 100_000)
+    before = pyarrow.total_allocated_bytes()
+    frame = wordraft._sources.inputs(Text(column), {})
+    assert pyarrow.total_allocated_bytes() - before < 10_000
+    del column
+    assert pyarrow.total_allocated_bytes() >= before, "the frame keeps the column's own buffers"
+    del frame
+    assert pyarrow.total_allocated_bytes() < before - 1_000_000
+
+
+def test_a_series_still_lists_paths(parquet):
+    paths = [str(parquet)]
+    for source in [pandas.Series(paths), polars.Series(paths), polars.DataFrame({"path": paths})]:
+        assert wordraft.count(source, column="text") == wordraft.count(parquet, column="text")
+
+
+def test_tables_convert_with_and_without_rows():
+    for table in [wordraft.count(Text("a b a")), wordraft.count(Text("a"), min=2)]:
+        assert table.to_pandas().to_dict("records") == table.to_arrow().to_pylist() == table.to_polars().to_dicts() == table
+        assert list(table.to_pandas().columns) == table.to_arrow().column_names == ["word", "count"]
+
+
+@pytest.mark.parametrize("length", [1, 2])
+def test_parts_merge_in_any_order(length, letters):
+    sources = [letters / "Ash*", letters / "Birch*", Text(pyarrow.array(CELLS[:3])), Text(pyarrow.array(CELLS[3:]))]
+    parts = [pickle.loads(pickle.dumps(partial_count(source, length))) for source in sources]
+    whole = [letters, Text(pyarrow.array(CELLS))]
+    expected = wordraft.count(whole) if length == 1 else wordraft.ngrams(whole, length)
+    for order in itertools.permutations(parts):
+        assert sum(order) == wordraft.PartialCount.merge(parts)
+        assert (sum(order).table(), sum(order).table().summary) == (expected, expected.summary)
+
+
+def test_parts_with_other_rules_do_not_merge():
+    for other in [partial_count([], 2), partial_count([], mode="ascii")]:
+        with pytest.raises(wordraft.Error, match="different rules"):
+            partial_count([]) + other
+    with pytest.raises(wordraft.Error, match="between 1 and 5"):
+        partial_count([], 6)
+
+
+def test_an_unreadable_part_is_reported_with_the_table():
+    picture = partial_count({"a.png": b"\x89PNG\r\n\x1a\n"})
+    with pytest.warns(wordraft.ReadWarning, match="a.png was left out"):
+        assert (picture + partial_count(Text("sea"))).table() == [{"word": "sea", "count": 1}]
+    with pytest.raises(wordraft.Error, match="a.png"):
+        picture.table()
+
+
+def test_dask_counts_files_and_columns(letters, parquet):
+    assert wordraft.dask.count(letters, partitions=20, stop_words="english") == wordraft.count(letters, stop_words="english")
+    assert wordraft.dask.ngrams(letters, 2, min=3) == wordraft.ngrams(letters, 2, min=3)
+    frame = dask.dataframe.from_pandas(pandas.read_parquet(parquet), npartitions=3)
+    expected = wordraft.count(parquet, column="text")
+    assert wordraft.dask.count(frame["text"]) == wordraft.dask.count(frame, column="text") == expected
+
+
+def test_dask_refuses_mistakes_before_it_starts(letters):
+    frame = dask.dataframe.from_pandas(pandas.DataFrame({"text": ["a"]}), npartitions=1)
+    for source, options, message in [
+        (letters / "none.txt", {}, "cannot be read"),
+        (letters, {"stop_words": "elvish"}, "no stop words"),
+        (letters, {"colum": "text"}, "no option"),
+        (Text("sea"), {}, "Dask counts paths"),
+        (frame, {}, "pass a series"),
+    ]:
+        with pytest.raises(wordraft.Error, match=message):
+            wordraft.dask.count(source, **options)
+
+
+@pytest.mark.filterwarnings("ignore")
+def test_a_killed_worker_changes_no_count(letters, tmp_path):
+    # A local class is pickled whole, so the workers need not import this file.
+    class DieOnce(distributed.WorkerPlugin):
+        """Kills the first worker that has finished a count, whose result is then lost."""
+
+        def transition(self, key, start, finish, **_):
+            if (start, finish) == ("executing", "memory"):
+                with contextlib.suppress(FileExistsError):
+                    (tmp_path / "killed").touch(exist_ok=False)
+                    os.kill(os.getpid(), signal.SIGKILL)
+
+    cluster = distributed.LocalCluster(n_workers=2, threads_per_worker=1, host="127.0.0.1", dashboard_address=None)
+    with cluster, distributed.Client(cluster) as client:
+        client.register_plugin(DieOnce())
+        assert wordraft.dask.count(letters, partitions=12) == wordraft.count(letters)
+    assert (tmp_path / "killed").exists()

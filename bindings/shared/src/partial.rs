@@ -1,0 +1,101 @@
+//! Counts that another engine can move between processes, and merge in any order.
+
+use crate::call::Count;
+use crate::files::warnings;
+use crate::{Call, Error, Table, file_error};
+use local::{Files, Input};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use words::Mode;
+
+/// The words or phrases of some texts.
+#[derive(Clone, PartialEq)]
+pub struct PartialCount {
+    /// The number of words in a phrase, or 1.
+    length: u8,
+    whole_texts: words::Table,
+    /// Tables in memory are parts of one column. A word that is hyphenated in one may occur whole in another.
+    column: words::Table,
+}
+
+impl PartialCount {
+    /// `others` may be empty.
+    pub fn merge(&self, others: &[&PartialCount]) -> Result<PartialCount, Error> {
+        let rules = |it: &PartialCount| (it.length, it.mode(), it.whole_texts.unicode());
+        if let Some(other) = others.iter().find(|other| rules(other) != rules(self)) {
+            let [one, other] = [self, other]
+                .map(rules)
+                .map(|(length, mode, unicode)| format!("length {length}, mode {mode}, Unicode {unicode}"));
+            let hint = "count all parts with the same options and the same version of wordraft";
+            return Err(Error::invalid(
+                format!("counts with different rules cannot be merged: {one}, and {other}"),
+                hint,
+            ));
+        }
+        let merged = |table: fn(&PartialCount) -> &words::Table| {
+            let tables: Vec<_> = [self].iter().chain(others).map(|it| table(it).clone()).collect();
+            words::Table::merge(self.mode(), &tables)
+        };
+        Ok(PartialCount {
+            length: self.length,
+            whole_texts: merged(|it| &it.whole_texts),
+            column: merged(|it| &it.column),
+        })
+    }
+
+    pub fn encode(&self) -> (u8, &[u8], &[u8]) {
+        (self.length, self.whole_texts.as_bytes(), self.column.as_bytes())
+    }
+
+    pub fn decode(length: u8, whole_texts: &[u8], column: &[u8]) -> Result<PartialCount, Error> {
+        let damaged =
+            |why: String| Error::invalid(format!("the partial count is damaged: {why}"), "count again");
+        let [whole_texts, column] =
+            [whole_texts, column].map(|it| words::Table::decode(it).map_err(|why| damaged(why.to_string())));
+        let (whole_texts, column) = (whole_texts?, column?);
+        if (whole_texts.mode(), whole_texts.unicode()) != (column.mode(), column.unicode()) {
+            return Err(damaged("its tables have different rules".to_owned()));
+        }
+        Ok(PartialCount { length, whole_texts, column })
+    }
+
+    fn mode(&self) -> Mode {
+        self.whole_texts.mode()
+    }
+}
+
+impl Call {
+    /// Also returns the number of texts that were read, and warnings. Unreadable files are no error, since other parts may have texts.
+    pub fn partial_count(
+        &self,
+        inputs: Vec<Input>,
+        cancelled: &Arc<AtomicBool>,
+    ) -> Result<(PartialCount, usize, Vec<String>), Error> {
+        let own: Count = self.own()?;
+        questions::check_range("length", own.length, 1..=words::NgramLength::MAX).map_err(file_error)?;
+        let length = own.length().ok();
+        let (parts, texts) =
+            inputs.into_iter().partition(|input| input.is_frame() && length.is_none() && !self.options.rows);
+        let [parts, texts] = [self.files(parts, cancelled)?, self.files(texts, cancelled)?];
+        let whole_texts = match length {
+            Some(length) => texts.ngrams(length).and_then(|ngrams| ngrams.table()),
+            None => texts.count().map(|counts| counts.table),
+        };
+        let (whole_texts, column) =
+            (whole_texts.map_err(file_error)?, parts.count_parts().map_err(file_error)?);
+        let read = [&parts, &texts];
+        let warnings = read.iter().flat_map(|files| warnings(files, &files.take_refused())).collect();
+        Ok((
+            PartialCount { length: own.length, whole_texts, column },
+            read.map(Files::texts_read).iter().sum(),
+            warnings,
+        ))
+    }
+
+    /// The table that `count` or `ngrams` gives for the same texts.
+    pub fn on_partial_count(mut self, count: &PartialCount) -> Result<Table, Error> {
+        self.options.mode = count.mode();
+        let tables = [count.whole_texts.clone(), count.column.clone().rejoin_hyphenated()];
+        self.listing(&words::Table::merge(count.mode(), &tables))
+    }
+}
