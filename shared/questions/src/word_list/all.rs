@@ -97,6 +97,7 @@ mod tests {
     use super::*;
     use crate::testing::Strings;
     use crate::{Answer as _, Options, Question as _};
+    use words::Mode;
 
     #[test]
     fn the_pages_add_up_to_the_answer() {

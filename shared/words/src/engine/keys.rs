@@ -410,7 +410,7 @@ impl<K: Key> Keys<K> {
     }
 
     /// Reuses the table's memory.
-    fn into_counts(self) -> Vec<(K, u64)> {
+    pub fn into_counts(self) -> Vec<(K, u64)> {
         let (mut counts, mut kept) = (self.slots, 0);
         // Whether a slot is taken cannot be predicted, so the loop has no branch.
         for at in 0..counts.len() {

@@ -123,7 +123,7 @@ fn words_that_meet_under_every_factor_are_counted() {
             text.push(b' ');
         }
     }
-    assert_eq!(keys.into_counts().map(|(_, count)| count).sum::<u64>(), text.len() as u64 / 17);
+    assert_eq!(keys.into_counts().into_iter().map(|(_, count)| count).sum::<u64>(), text.len() as u64 / 17);
     let mut tally = Tally::new(Mode::Ascii);
     tally.count(&text.repeat(2));
     assert_eq!(plain(&tally.into_table()), count_plainly(reference::words(Mode::Ascii, &text.repeat(2))));

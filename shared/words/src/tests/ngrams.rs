@@ -63,6 +63,16 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(800))]
 
     #[test]
+    fn texts_counted_together_keep_their_own_totals(texts in prop::collection::vec(text(30), 0..4), mode in mode(), length in length(), bytes_max in 0..20_000usize) {
+        let mut together = NgramCounter::new(mode, length, bytes_max);
+        let tables: Vec<Table> = texts.iter().map(|text| Part::of(mode, length, text).close(mode, length)).collect();
+        for (text, table) in texts.iter().zip(&tables) {
+            prop_assert_eq!(together.add_text(text).unwrap(), table.totals());
+        }
+        prop_assert_eq!(together.finish().0, Table::merge(mode, &tables));
+    }
+
+    #[test]
     fn parts_join_to_the_whole_in_any_grouping(
         text in text(50), mode in mode(), length in length(),
         cuts in prop::collection::vec(any::<u16>(), 0..12), grouping in prop::collection::vec(any::<u16>(), 16),

@@ -35,6 +35,11 @@ fn outer_underscores_are_ignored() {
 }
 
 #[test]
+fn a_dash_at_a_line_end_joins_nothing() {
+    check(Mode::Words, "so -\nfar -\n-\nsofar", "so far sofar");
+}
+
+#[test]
 fn a_formula_is_one_word() {
     check(Mode::Words, "H₂O, CO₂ and C₆H₁₂O₆", "h₂o co₂ and c₆h₁₂o₆");
     check(Mode::Words, "km² 50m³ см² in² 10⁶ 10¹² x²y mc²", "km² 50m³ см² in² 10⁶ 10¹² x²y mc²");
