@@ -260,6 +260,7 @@ impl<'a> Stream<'a> {
         self.at += bytes;
         if self.at == self.block.len() {
             self.at = 0;
+            self.block.clear();
             if !(self.blocks)(&mut self.block) {
                 self.text = TEXT;
                 return;
