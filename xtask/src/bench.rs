@@ -54,7 +54,14 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         "storage" => {
             check(harness(workspace, "storage").args(options).env("TMPDIR", folder(workspace, DATA)?))?
         }
-        "words" => words(workspace, options)?,
+        "words" if begins_with("--forms") => forms(workspace, &options[1..])?,
+        "words" => {
+            // The other options are those of the engine's benchmark.
+            if options.is_empty() || begins_with("--rounds") && options.len() == 2 {
+                forms(workspace, options)?;
+            }
+            words(workspace, options)?;
+        }
         _ => return Ok(false),
     }
     Ok(true)
@@ -73,6 +80,20 @@ fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let chromium = test_tools::chromium(workspace)?;
     let mut command = clusters(workspace)?;
     check(command.arg("tabs").args(options).envs(chromium.variables()))
+}
+
+/// Compares wordraft with ClickHouse, DuckDB and ripgrep, on English in the forms of real corpora.
+fn forms(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+    const PEERS: [&str; 4] = ["chdb==4.6.0", "chdb-core==26.11.1", "duckdb==2.0.1", "pyarrow==27.0.0"];
+    if workspace.which("rg").is_none() {
+        apt::install(workspace, &["ripgrep"], "2 megabytes")
+            .context("this benchmark needs ripgrep: put `rg` on PATH")?;
+    }
+    let text = download(workspace, "english", 80_000_000)?;
+    test_tools::from_pypi(workspace, "forms-peers", &PEERS)?;
+    let mut python = workspace.command(workspace.tools().join("forms-peers/bin/python"));
+    python.arg("benches/python/forms.py").arg(program(workspace)?).arg(text);
+    check(python.arg(workspace.emptied("bench-forms")?).args(options))
 }
 
 fn words(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {

@@ -64,6 +64,8 @@ Outside CI, commands ask before they install a system package. --yes allows it i
                                questions about stored texts, with all members online and with one killed
   bench words [--corpus NAME] [--megabytes N] [--rounds N] [--quick]
                                counting words compared with Polars, DuckDB and others: speed, memory
+  bench words --forms [--rounds N]
+                               only its first part: JSON Lines, CSV, Parquet and small files, compared with ClickHouse
   bench words --equal          check counts of texts in many languages against the reference implementations
   bench python [--rounds N]    counting from Python compared with the command line, scikit-learn, NLTK and Polars
   bench browser [--rounds N]   one counting worker of a tab compared with native code

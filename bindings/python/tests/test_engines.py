@@ -74,7 +74,12 @@ def test_a_series_still_lists_paths(parquet):
 
 def test_tables_convert_with_and_without_rows():
     for table in [wordraft.count(Text("a b a")), wordraft.count(Text("a"), min=2)]:
-        assert table.to_pandas().to_dict("records") == table.to_arrow().to_pylist() == table.to_polars().to_dicts() == table
+        assert (
+            table.to_pandas().to_dict("records")
+            == table.to_arrow().to_pylist()
+            == table.to_polars().to_dicts()
+            == table
+        )
         assert list(table.to_pandas().columns) == table.to_arrow().column_names == ["word", "count"]
 
 
@@ -106,7 +111,9 @@ def test_an_unreadable_part_is_reported_with_the_table():
 
 
 def test_dask_counts_files_and_columns(letters, parquet):
-    assert wordraft.dask.count(letters, partitions=20, stop_words="english") == wordraft.count(letters, stop_words="english")
+    assert wordraft.dask.count(letters, partitions=20, stop_words="english") == wordraft.count(
+        letters, stop_words="english"
+    )
     assert wordraft.dask.ngrams(letters, 2, min=3) == wordraft.ngrams(letters, 2, min=3)
     frame = dask.dataframe.from_pandas(pandas.read_parquet(parquet), npartitions=3)
     expected = wordraft.count(parquet, column="text")

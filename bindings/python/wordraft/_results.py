@@ -57,7 +57,9 @@ class Table(list[dict[str, Any]]):
 
     def to_arrow(self) -> Any:
         """Returns a pyarrow table."""
-        return importlib.import_module("pyarrow").table({name: [row.get(name) for row in self] for name in self.columns})
+        return importlib.import_module("pyarrow").table(
+            {name: [row.get(name) for row in self] for name in self.columns}
+        )
 
     def __repr__(self) -> str:
         columns = []

@@ -61,7 +61,7 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     check(tool("ruff").args(["check", "--no-cache"]))?;
     let mut mypy = tool("mypy");
     mypy.args(["--strict", "--cache-dir"]).arg(workspace.target().join("mypy"));
-    check(mypy.args(["bindings/python/wordraft", "xtask/compatibility"]))
+    check(mypy.args(["bindings/python/wordraft", "xtask/compatibility", "benches/python/forms.py"]))
 }
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
