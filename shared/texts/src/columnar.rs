@@ -1,6 +1,7 @@
 //! Readers for Parquet and Arrow. Each row becomes a nested value, so its columns are named like those of JSON.
 
 mod arrow;
+mod pages;
 mod parquet;
 
 use crate::formats::FileTexts;

@@ -5,7 +5,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::sync::Arc;
 
 /// Smaller reads are served from a buffer of this size, since indexes are read field by field.
-const BUFFER_BYTES: usize = 16 << 10;
+const BUFFER_BYTES: usize = 8 << 10;
 
 /// A file for [`Extraction::read_source`](crate::Extraction::read_source).
 #[non_exhaustive]

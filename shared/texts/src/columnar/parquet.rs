@@ -1,5 +1,6 @@
 //! Reads Parquet page by page, so a file can have any size.
 
+use super::pages::CheckedGroup;
 use super::{Columnar, Meter, OVERHEAD_BYTES, Visit, bytes_as_text, position};
 use crate::records::{Name, Records, Value};
 use crate::sheets::unix_day;
@@ -8,11 +9,10 @@ use crate::unpack::Budget;
 use crate::workers::Pending;
 use crate::{Refusal, lossy};
 use base::limits;
-use bytes::Bytes;
 use parquet::basic::{ConvertedType, Type as PhysicalType};
 use parquet::column::reader::get_typed_column_reader;
 use parquet::data_type::ByteArrayType;
-use parquet::file::reader::{ChunkReader, FileReader as _, Length, SerializedFileReader};
+use parquet::file::reader::{FileReader as _, RowGroupReader as _, SerializedFileReader};
 use parquet::record::{Field, Row};
 use parquet::schema::types::Type;
 use std::sync::Arc;
@@ -24,24 +24,6 @@ const ROWS_AT_ONCE: usize = 64;
 
 fn damaged(error: impl ToString) -> Refusal {
     Refusal::damaged("Parquet file", error)
-}
-
-impl Length for Seekable {
-    fn len(&self) -> u64 {
-        self.size()
-    }
-}
-
-impl ChunkReader for Seekable {
-    type T = Seekable;
-
-    fn get_read(&self, start: u64) -> parquet::errors::Result<Seekable> {
-        Ok(self.at(start))
-    }
-
-    fn get_bytes(&self, start: u64, length: usize) -> parquet::errors::Result<Bytes> {
-        Ok(self.range(start, length)?.into())
-    }
 }
 
 #[derive(Clone)]
@@ -63,12 +45,16 @@ impl File {
         Ok(File(Arc::new(reader)))
     }
 
+    fn group(&self, at: usize) -> Result<CheckedGroup<'_>, Refusal> {
+        self.0.get_row_group(at).map(CheckedGroup).map_err(damaged)
+    }
+
     fn for_each_string(
         &self,
         (group, column): (usize, usize),
         mut take: impl FnMut(&str) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
-        let reader = self.0.get_row_group(group).and_then(|group| group.get_column_reader(column));
+        let reader = self.group(group)?.get_column_reader(column);
         let mut reader = get_typed_column_reader::<ByteArrayType>(reader.map_err(damaged)?);
         let (mut levels, mut values) = (Vec::new(), Vec::new());
         loop {
@@ -93,10 +79,13 @@ impl Columnar for File {
         let fields: Vec<_> = fields.cloned().collect();
         let projection =
             (!fields.is_empty()).then(|| Type::group_type_builder(schema.name()).with_fields(fields).build());
-        for row in self.0.get_row_iter(projection.transpose().map_err(damaged)?).map_err(damaged)? {
-            meter.row_bytes = 0;
-            meter.budget.charge(1)?;
-            visit(object(row.map_err(damaged)?, &mut meter)?)?;
+        let projection = projection.transpose().map_err(damaged)?;
+        for group in 0..self.0.num_row_groups() {
+            for row in self.group(group)?.get_row_iter(projection.clone()).map_err(damaged)? {
+                meter.row_bytes = 0;
+                meter.budget.charge(1)?;
+                visit(object(row.map_err(damaged)?, &mut meter)?)?;
+            }
         }
         Ok(())
     }
