@@ -55,6 +55,25 @@ def test_the_rows_of_a_frame_have_fields(read, parquet):
         wordraft.count(read(parquet), column="answer")
 
 
+def test_odd_frames_are_read():
+    frame = pandas.DataFrame({"text": ["sea", "ship"], "read": [True, False]}, index=[1, "a"])
+    assert len(wordraft.count(frame, column="text")) == len(wordraft.count(Text(frame["text"]))) == 2
+    assert [row["column"] for row in wordraft.preview(frame)] == ["text", "read"]
+    assert list(wordraft.texts(frame, column="text", rows=True)[0]) == ["name", "text", "read"]
+    for column in [frame["text"][:0], polars.Series([None]), pyarrow.chunked_array([], "string")]:
+        with pytest.warns(wordraft.ReadWarning, match="no words"):
+            assert wordraft.count(Text(column)) == []
+
+
+def test_frames_that_cannot_be_read_say_why():
+    with pytest.raises(ValueError, match="UTF"):
+        wordraft.count(Text(pyarrow.array([b"caf\xe9"]).view(pyarrow.string())))
+    with pytest.raises(TypeError, match="collect"):
+        wordraft.count(polars.LazyFrame({"text": ["a"], "n": [1]}), column="text")
+    with pytest.raises(TypeError, match="a label or a position"):
+        wordraft.count(pandas.DataFrame([["x", "y"]]), column=1)
+
+
 def test_a_column_is_not_copied():
     column = pyarrow.array(["some words"] * 100_000)
     before = pyarrow.total_allocated_bytes()
@@ -98,6 +117,8 @@ def test_parts_with_other_rules_do_not_merge():
     for other in [partial_count([], 2), partial_count([], mode="ascii")]:
         with pytest.raises(wordraft.Error, match="different rules"):
             partial_count([]) + other
+    with pytest.raises(wordraft.Error, match="no option"):
+        partial_count([], min=2)
     with pytest.raises(wordraft.Error, match="between 1 and 5"):
         partial_count([], 6)
 

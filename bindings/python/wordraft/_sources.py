@@ -71,11 +71,11 @@ def _flattened(source: object, options: Mapping[str, Any]) -> Iterator[str | tup
         yield from (_content(str(name), content) for name, content in source.items())
     elif isinstance(source, (bytes, bytearray, memoryview)):
         yield None, bytes(source)
+    elif _is_table(source, options.get("column")):
+        yield None, _table(source, options)
     elif isinstance(source, io.IOBase) or hasattr(source, "read"):
         name = getattr(source, "name", None)
         yield _content(name if isinstance(name, str) else None, source.read())
-    elif _is_table(source, options.get("column")):
-        yield None, _table(source, options)
     elif isinstance(source, Iterable):
         for item in source:
             yield from _flattened(item, options)
@@ -93,31 +93,49 @@ def _library(value: object) -> str:
 
 def _is_table(value: Any, column: object) -> bool:
     """A series lists paths, and so does a Polars frame of one column, unless that is the wanted one."""
-    if not hasattr(type(value), "__arrow_c_stream__") or _is_column(value):
+    if _is_column(value):
         return False
-    if _library(value) == "polars" and hasattr(value, "width"):
-        return column is not None and (value.width > 1 or column in value.columns)
-    return column is not None or _library(value) != "pandas"
+    if _library(value) == "polars" and hasattr(value, "height") and value.width == 1:
+        return str(column).lower() == str(value.columns[0]).lower()
+    return hasattr(type(value), "__arrow_c_stream__") or hasattr(type(value), "columns")
 
 
 def _table(table: Any, options: Mapping[str, Any]) -> _native.Frame:
-    if _library(table) in ("pandas", "polars") and not options.get("rows") and options["column"] in list(table.columns):
+    column = options.get("column")
+    if _library(table) == "pandas" and isinstance(column, int) and column in table.columns:
+        raise TypeError(f"column={column} could be a label or a position; pass wordraft.Text(frame[{column}])")
+    if _library(table) in ("pandas", "polars") and hasattr(table, "shape") and not options.get("rows"):
         # Converting the other columns could fail, or copy them.
-        return _native.frame_of(table[[options["column"]]], None)
-    return _native.frame_of(table, None)
+        return _frame(table[[column]], column) if column in list(table.columns) else _frame(table)
+    return _frame(table)
+
+
+def _frame(table: Any, column: str | None = None) -> _native.Frame:
+    if _library(table) == "pandas":
+        # A named index is a field. Any other would become a column too.
+        table = table.reset_index(drop=True) if column or None in table.index.names else table
+    elif _library(table) == "polars" and hasattr(table, "height"):
+        # Polars exports a column of nothing but missing values in a way that Arrow does not allow.
+        table = table.cast({name: str for name, kind in table.schema.items() if str(kind) == "Null"})
+    if not hasattr(type(table), "__arrow_c_stream__"):
+        raise TypeError(f"this {type(table).__name__} is not in memory; collect or compute it, or use wordraft.dask")
+    return _native.frame_of(table, column)
 
 
 def _content(name: str | None, content: Any) -> tuple[str | None, Content]:
     if _is_column(content):
         if _library(content) == "pyarrow":
-            return name, _native.frame_of(importlib.import_module("pyarrow").table({"text": content}), "text")
-        return name, _native.frame_of(content.to_frame("text"), "text")
+            return name, _frame(importlib.import_module("pyarrow").table({"text": content}), "text")
+        column = content.name if isinstance(content.name, str) and content.name else "text"
+        return name, _frame(content.to_frame(column), column)
     if isinstance(content, str):
         # Lone surrogates, which a wrong decoding leaves behind, cannot be converted to UTF-8.
         return name, content if content.isascii() else content.encode(errors="replace").decode()
     if isinstance(content, bytes):
         return name, content
-    raise TypeError(f"the text {name or ''} must be str or bytes, not {content!r:.40}; drop missing values first")
+    raise TypeError(
+        f"the text {name or ''} must be a column, str or bytes, not {content!r:.40}; drop missing values first"
+    )
 
 
 def encode(options: Mapping[str, Any]) -> str:

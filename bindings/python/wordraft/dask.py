@@ -1,4 +1,4 @@
-"""Counts files or a column on a Dask cluster. It needs ``pip install "wordraft[dask]"``.
+"""Counts files or a column on a Dask cluster. It needs the extra ``dask`` of this package.
 
 Dask's current scheduler does the work: that of the latest ``distributed.Client``, or else threads. Every worker needs
 this package, and must find the files under the same paths as this process.
@@ -60,6 +60,8 @@ def ngrams(
     **options: Unpack[Options],
 ) -> Table:
     """Like `wordraft.ngrams`. All different phrases must fit in the memory of one worker."""
+    if length == 1:
+        raise Error("bad_request", "length must be between 2 and 5, not 1", "use count for single words")
     return _table(source, length, partitions, options, limit=limit, min=min, stop_words=stop_words, without=without)
 
 
@@ -92,7 +94,7 @@ def _table(source: Source, length: int, partitions: int | None, options: Options
 
 
 def _partitions(frame: Any, options: Options) -> list[Any]:
-    if hasattr(type(frame), "to_frame") == ("column" in options) or not hasattr(frame, "dtypes"):
+    if hasattr(type(frame), "to_frame") == (options.get("column") is not None) or not hasattr(frame, "dtypes"):
         raise Error("bad_request", "pass a series, or a frame with the option column", 'for example frame["text"]')
     if not options.get("rows") and options.get("column") in list(getattr(frame, "columns", [])):
         # Dask then reads no other column.
@@ -125,7 +127,9 @@ def _shares(source: Source, partitions: int | None) -> list[list[str]]:
 
 
 def _count_part(length: int, options: Options, part: Any) -> PartialCount:
-    return _partial.partial_count(Text(part) if hasattr(type(part), "to_frame") else part, length, **options)
+    # A filter can leave a partition without rows, which is no fault.
+    source = [] if len(part) == 0 else Text(part) if hasattr(type(part), "to_frame") else part
+    return _partial.partial_count(source, length, **options)
 
 
 def _merge(parts: list[PartialCount]) -> PartialCount:

@@ -1,6 +1,5 @@
 //! Counts that another engine can move between processes, and merge in any order.
 
-use crate::call::Count;
 use crate::files::warnings;
 use crate::{Call, Error, Table, file_error};
 use local::{Files, Input};
@@ -64,6 +63,11 @@ impl PartialCount {
     }
 }
 
+#[derive(serde::Serialize, serde::Deserialize)]
+struct Length {
+    length: u8,
+}
+
 impl Call {
     /// Also returns the number of texts that were read, and warnings. Unreadable files are no error, since other parts may have texts.
     pub fn partial_count(
@@ -71,9 +75,9 @@ impl Call {
         inputs: Vec<Input>,
         cancelled: &Arc<AtomicBool>,
     ) -> Result<(PartialCount, usize, Vec<String>), Error> {
-        let own: Count = self.own()?;
+        let own: Length = self.own()?;
         questions::check_range("length", own.length, 1..=words::NgramLength::MAX).map_err(file_error)?;
-        let length = own.length().ok();
+        let length = words::NgramLength::new(own.length);
         let (parts, texts) =
             inputs.into_iter().partition(|input| input.is_frame() && length.is_none() && !self.options.rows);
         let [parts, texts] = [self.files(parts, cancelled)?, self.files(texts, cancelled)?];

@@ -2,12 +2,10 @@
 
 use crate::pieces::{Claim, Pieces};
 use crate::{Error, ErrorKind, Fields, Files, Input, on_threads};
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 use questions::{Corpus, Scan, Spool, Text};
 use search::collation::name_key;
 use search::{Segment, Segmenter};
-use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use unicode_normalization::UnicodeNormalization as _;
 use words::{Mode, Table};
@@ -74,23 +72,26 @@ fn for_each_segment(
     threads: usize,
     add: &(dyn Fn(&Segment) -> Result<(), questions::Error> + Sync),
 ) -> Result<(), Error> {
-    let order = Mutex::new((Segmenter::new(&scan.query, scan.span), 0, BTreeMap::new()));
+    // The next index is `None` once a piece is missing.
+    let (order, turn) = (Mutex::new((Segmenter::new(&scan.query, scan.span), Some(0))), Condvar::new());
     let search = |segment: &Segment| add(segment).map_err(|error| unsearchable(input, &error));
     let cut = |index, bytes: &[u8]| {
-        let ((segmenter, next, early), mut segments) = (&mut *order.lock(), Vec::new());
-        early.extend((index != *next).then(|| (index, bytes.to_vec())));
-        let mut piece = (index == *next).then_some(Cow::Borrowed(bytes));
-        while let Some(bytes) = piece {
-            segments.extend(segmenter.push(&bytes).map_err(|error| unsearchable(input, &error))?);
-            *next += 1;
-            piece = early.remove(next).map(Cow::Owned);
-        }
-        Ok::<_, Error>(segments)
+        let mut order = order.lock();
+        turn.wait_while(&mut order, |(_, next)| next.is_some_and(|next| next != index));
+        let (segmenter, Some(next)) = &mut *order else { return Ok(None) };
+        *next += 1;
+        turn.notify_all();
+        segmenter.push(bytes).map_err(|error| unsearchable(input, &error))
     };
     let work = |_| {
-        files.for_each_piece(input, pieces, Claim::SINGLE, |index, bytes| {
+        let done = files.for_each_piece(input, pieces, Claim::SINGLE, |index, bytes| {
             cut(index, bytes)?.iter().try_for_each(search)
-        })
+        });
+        if done.is_err() || !pieces.were_utf_8() {
+            order.lock().1 = None;
+            turn.notify_all();
+        }
+        done
     };
     on_threads(0..threads, work).into_iter().collect::<Result<(), _>>()?;
     search(&order.into_inner().0.finish())

@@ -16,7 +16,7 @@ use arrow_buffer::Buffer;
 use arrow_ipc::Block;
 use arrow_ipc::convert::try_fb_to_schema;
 use arrow_ipc::reader::{FileDecoder, StreamDecoder, read_footer_length};
-use arrow_schema::{DataType, Fields, TimeUnit};
+use arrow_schema::{DataType, Field, Fields, TimeUnit};
 use base::limits;
 
 const MAGIC: &[u8] = b"ARROW1\0\0";
@@ -67,11 +67,17 @@ impl Columnar for Batches<'_> {
             let Some(at) = position(name, fields.iter().map(|field| field.name().as_str())) else {
                 return Ok(false);
             };
+            if name.index().is_some()
+                || fields.iter().enumerate().any(|(other, it)| other != at && may_have_text(it, name))
+            {
+                return Ok(false);
+            }
             let column = batch.column(at);
             let cells: Box<dyn Iterator<Item = Option<&str>>> = match column.data_type() {
                 DataType::Utf8 => Box::new(column.as_string::<i32>().iter()),
                 DataType::LargeUtf8 => Box::new(column.as_string::<i64>().iter()),
                 DataType::Utf8View => Box::new(column.as_string_view().iter()),
+                DataType::Null => Box::new(std::iter::empty()),
                 _ => return Ok(false),
             };
             is_found = is_found || records.columns(&[fields[at].name()], &[]);
@@ -83,6 +89,18 @@ impl Columnar for Batches<'_> {
         })?;
         Ok(is_found)
     }
+}
+
+/// Whether another column could add to the text or change it, as replies and the marks of a chat do.
+fn may_have_text(field: &Field, name: &Name) -> bool {
+    let inside = match field.data_type() {
+        DataType::Struct(fields) => fields.iter().any(|field| may_have_text(field, name)),
+        DataType::List(item) | DataType::LargeList(item) | DataType::FixedSizeList(item, _) => {
+            item.data_type().is_list() || item.data_type().is_nested() && may_have_text(item, name)
+        }
+        other => other.is_nested(),
+    };
+    inside || name.ends(field.name()) || crate::chats::MARKS.contains(&field.name().as_str())
 }
 
 fn range(file: &Seekable, start: u64, bytes: usize) -> Result<Vec<u8>, Refusal> {

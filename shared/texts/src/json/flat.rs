@@ -17,7 +17,7 @@ pub fn key(records: &Records<'_>) -> Option<String> {
 
 /// Replaces `text` with the string of the member `key` of the object at the start of `json`. Returns the rest.
 pub fn read<'a>(json: &'a str, key: &str, wanted: &Name, text: &mut String) -> Option<&'a str> {
-    let mut scanner = Scanner { rest: json, key, wanted, text, is_found: false };
+    let mut scanner = Scanner { rest: json, key, wanted, text, is_found: false, keys: 0 };
     scanner.skip(b'{').then(|| scanner.members(0))??;
     scanner.is_found.then_some(scanner.rest)
 }
@@ -28,6 +28,7 @@ struct Scanner<'a, 'b> {
     wanted: &'b Name,
     text: &'b mut String,
     is_found: bool,
+    keys: usize,
 }
 
 impl<'a> Scanner<'a, '_> {
@@ -50,7 +51,8 @@ impl<'a> Scanner<'a, '_> {
     fn members(&mut self, depth: usize) -> Option<()> {
         self.list(b'}', |scanner| {
             let key = scanner.skip(b'"').then(|| scanner.up_to_sign())?.filter(|(_, sign)| *sign == b'"')?.0;
-            scanner.skip(b':').then_some(())?;
+            scanner.keys += 1;
+            (scanner.skip(b':') && scanner.keys < base::limits::SHEET_COLUMNS_MAX).then_some(())?;
             if depth == 0 && key == scanner.key && !std::mem::replace(&mut scanner.is_found, true) {
                 return scanner.skip(b'"').then(|| scanner.text())?;
             }
@@ -63,7 +65,10 @@ impl<'a> Scanner<'a, '_> {
     fn value(&mut self, depth: usize, may_be_list: bool) -> Option<()> {
         if self.skip(b'"') {
             while self.up_to_sign()?.1 == b'\\' {
-                Escapes::default().take(&mut self.rest)?;
+                // The general parser reports garbled accents in any string. Their later bytes are in this range.
+                Escapes::default()
+                    .take(&mut self.rest)
+                    .filter(|letter| !matches!(letter, Some('\u{80}'..'\u{C0}')))?;
             }
         } else if depth < DEPTH_MAX && self.skip(b'{') {
             self.members(depth)?;

@@ -4,10 +4,10 @@
 //! did, and if it ends with a complete record. Otherwise the reading thread takes over, and reports any error.
 
 use super::{Findings, Name, Records, remember};
+use crate::Refusal;
 use crate::workers::Pending;
-use crate::{Refusal, unwrapped};
 use std::collections::VecDeque;
-use std::io::Read;
+use std::io::{self, Read};
 use std::sync::Arc;
 
 /// A block and its text fit in a processor's own cache. Tests and fuzzers have short inputs.
@@ -58,14 +58,16 @@ impl Records<'_> {
     /// Reads on in blocks for as long as that works, and leaves the unread bytes in `buffer`, which begins with a record.
     ///
     /// `cut` guesses where the last complete record ends. `parse` reads all of a block or fails, and `take` gets its results in order.
+    /// An error of `text` is returned as a value, since a fault in `buffer` comes before it.
     pub fn read_blocks<T: Send + 'static>(
         &mut self,
         (buffer, text): (&mut Vec<u8>, &mut dyn Read),
         cut: impl Fn(&[u8]) -> Option<usize>,
         parse: impl Fn(&[u8], &mut Records<'_>) -> Option<T> + Send + Sync + 'static,
         mut take: impl FnMut(T),
-    ) -> Result<(), Refusal> {
-        let Some(columns) = self.for_parts() else { return Ok(()) };
+    ) -> Result<Option<io::Error>, Refusal> {
+        let Some(columns) = self.for_parts() else { return Ok(None) };
+        let mut failure = None;
         let (shared, mut pending) = (Arc::new((columns, parse)), Pending::new(self.workers));
         let (mut blocks, mut spare, mut may_go_on) = (VecDeque::<Arc<Vec<u8>>>::new(), Vec::new(), true);
         loop {
@@ -74,7 +76,9 @@ impl Records<'_> {
                 let mut block = std::mem::take(&mut spare);
                 block.resize(buffer.len() + BLOCK_BYTES, 0);
                 block[..buffer.len()].copy_from_slice(buffer);
-                let bytes = fill(text, &mut block[buffer.len()..])?;
+                let bytes = fill(text, &mut block[buffer.len()..])
+                    .map_err(|error| failure = Some(error))
+                    .unwrap_or(0);
                 block.truncate(buffer.len() + bytes);
                 // A longer record needs a permit, which only the reading thread may wait for.
                 may_go_on = bytes == BLOCK_BYTES && block.len() <= 8 * BLOCK_BYTES;
@@ -91,15 +95,15 @@ impl Records<'_> {
             self.append(part)?;
         }
         *buffer = blocks.iter().map(|block| &block[..]).chain([&buffer[..]]).collect::<Vec<_>>().concat();
-        Ok(())
+        Ok(failure)
     }
 }
 
 /// Reads until `room` is full or the text has ended.
-fn fill(text: &mut dyn Read, room: &mut [u8]) -> Result<usize, Refusal> {
+fn fill(text: &mut dyn Read, room: &mut [u8]) -> io::Result<usize> {
     let mut filled = 0;
     while filled < room.len() {
-        match text.read(&mut room[filled..]).map_err(unwrapped)? {
+        match text.read(&mut room[filled..])? {
             0 => break,
             bytes => filled += bytes,
         }
@@ -192,6 +196,7 @@ mod tests {
             r#""meta": {"a": {"b": null}}"#,
             r#""s": "\"\u00e9""#,
             r#""id": true"#,
+            r#""who": "caf\u00c3\u00a9""#,
             r#""TEXT": "x""#,
             r#""text": ["y"]"#,
             r#""te\u0078t": "z""#,

@@ -707,6 +707,18 @@ mod columnar {
     }
 
     #[test]
+    fn a_chat_in_arrow_is_still_a_chat() {
+        let columns = [("type", "message"), ("ts", "1"), ("text", "hi <http://x|there>")];
+        let batch = RecordBatch::try_from_iter(
+            columns.map(|(name, cell)| (name, Arc::new(StringArray::from(vec![cell])) as ArrayRef)),
+        )
+        .unwrap();
+        let mut stream = StreamWriter::try_new(Vec::new(), &batch.schema()).unwrap();
+        stream.write(&batch).unwrap();
+        check("a", stream.into_inner().unwrap(), "text", "hi there");
+    }
+
+    #[test]
     fn repeated_values_count_as_unpacked_data() {
         let long = "a".repeat(1 << 20);
         let [file, _] = arrow(&[long.as_str(); 130]);
