@@ -3,6 +3,7 @@
 //! The reader has its own thread, so that unpacking and counting overlap. Its parsing tasks come through the same queue as the text,
 //! and are done by the threads that wait for that text.
 
+use crate::pieces::PIECE_BYTES_MAX;
 use crate::{Error, HAS_THREADS, Input};
 use bytes::Bytes;
 use std::collections::VecDeque;
@@ -61,7 +62,7 @@ impl Events {
         std::thread::spawn(move || {
             let spawn = |task| drop(sender.send(Message::Task(task)));
             let (mut batch, mut bytes) = (Vec::new(), 0);
-            extraction.read_source(&name, source, Workers { threads, spawn: &spawn }, &mut |event| {
+            let mut send = |event| {
                 bytes += EVENT_BYTES + if let ReadEvent::Text(piece) = &event { piece.len() } else { 0 };
                 batch.push(event);
                 if bytes < BATCH_BYTES {
@@ -69,7 +70,19 @@ impl Events {
                 }
                 bytes = 0;
                 sender.send(Message::Events(std::mem::take(&mut batch))).is_ok()
-            });
+            };
+            extraction.read_source(
+                &name,
+                source,
+                Workers { threads, spawn: &spawn },
+                &mut |event| match event {
+                    // Long pieces are cut, so that the queue's length bounds its memory.
+                    ReadEvent::Text(text) => {
+                        text.chunks(PIECE_BYTES_MAX).all(|piece| send(ReadEvent::Text(text.slice_ref(piece))))
+                    }
+                    event => send(event),
+                },
+            );
             drop(sender.send(Message::Events(batch)));
         });
         Ok(Events { messages: Some(messages), ..events })

@@ -20,7 +20,7 @@ use texts::Note;
 use texts::{HEAD_BYTES, ReadAt as _, WINDOW_BYTES, notes_if_plain};
 
 /// A longer piece of an extracted text is shared between threads.
-const PIECE_BYTES_MAX: usize = 4 * READ_BYTES;
+pub const PIECE_BYTES_MAX: usize = 4 * READ_BYTES;
 
 pub enum Pieces {
     /// A regular file, up to its length when opened. Threads read concurrently, because taking turns costs a third of

@@ -5,6 +5,9 @@ use super::progress;
 use super::reading::print_notes;
 use api::RefusedFile;
 use local::{Disk, Files, Input, Refused, Settings};
+use std::collections::HashSet;
+use std::ffi::OsString;
+use std::io::IsTerminal as _;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
@@ -13,15 +16,20 @@ pub fn one(path: PathBuf) -> Input {
     if path.as_os_str() == "-" { Input::standard_input() } else { Input::file(path) }
 }
 
-/// Expands arguments into inputs. Fails early on unreadable files, or if standard input is given twice.
+/// Expands arguments into inputs. Fails early if a named file is unreadable, or if standard input is given twice.
 pub fn all(paths: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
+    let named: HashSet<OsString> = paths.iter().map(|path| path.clone().into()).collect();
     let (paths, notes) = local::expand(paths, &Disk)?;
     print_notes(notes);
+    // Opening each file of a folder twice would take as long as counting it.
+    paths
+        .iter()
+        .filter(|path| named.contains(path.as_os_str()))
+        .try_for_each(|path| one(path.clone()).check())?;
     let inputs: Vec<Input> = paths.into_iter().map(one).collect();
     if inputs.iter().filter(|input| input.is_standard_input()).count() > 1 {
         return Err(Failure::usage("standard input (-) can be used only once"));
     }
-    inputs.iter().try_for_each(Input::check)?;
     Ok(inputs)
 }
 
@@ -40,7 +48,8 @@ pub fn read<T>(
     (settings, sheet): (Settings, Option<String>),
     work: impl FnOnce(&Files) -> Result<T, local::Error>,
 ) -> Result<(T, Vec<RefusedFile>), Failure> {
-    let bar = progress::bytes(activity, inputs.iter().map(Input::size).sum());
+    let total = std::io::stderr().is_terminal().then(|| inputs.iter().map(Input::size).sum());
+    let bar = progress::bytes(activity, total.flatten());
     let shown = bar.clone();
     let files = Files::new(inputs, settings).with_sheet(sheet).with_progress(move |bytes| {
         shown.inc(bytes);

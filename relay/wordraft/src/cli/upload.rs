@@ -31,6 +31,7 @@ pub async fn all(
     keep: bool,
     mut stored: impl FnMut(&Input, AddedDocument) -> Result<(), Failure>,
 ) -> Result<Vec<RefusedFile>, Failure> {
+    inputs.iter().try_for_each(Input::check)?;
     let bar = progress::bytes("sending", inputs.iter().map(Input::size).sum());
     let failure = OnceCell::new();
     let texts = inputs.iter().zip(names).take_while(|_| failure.get().is_none());
