@@ -38,8 +38,9 @@ def parquet(tmp_path):
 
 
 @pytest.mark.parametrize("column", COLUMNS.values(), ids=COLUMNS)
-def test_a_column_counts_like_its_file(column, parquet, command):
-    expected = command("count", parquet, "--column", "text", "--top", 100)
+def test_a_column_counts_like_its_file(column, tmp_path, command):
+    pandas.DataFrame({"text": CELLS}).to_json(tmp_path / "a.jsonl", orient="records", lines=True)
+    expected = command("count", tmp_path / "a.jsonl", "--column", "text", "--top", 100)
     table = wordraft.count(Text(column(CELLS)))
     assert [(row["word"], row["count"]) for row in table] == [(row["word"], row["count"]) for row in expected["top"]]
     assert {"word": "representatives", "count": 2} in table
@@ -50,7 +51,7 @@ def test_a_column_counts_like_its_file(column, parquet, command):
 def test_the_rows_of_a_frame_have_fields(read, parquet):
     assert wordraft.count(read(parquet), column="text") == wordraft.count(parquet, column="text")
     groups = wordraft.dispersion(read(parquet), "the", column="text", rows=True, by="year")
-    assert [(row["value"], row["hits"]) for row in groups] == [("1", 1), ("2", 2)]
+    assert [(row["year"], row["hits"]) for row in groups] == [("1", 1), ("2", 2)]
     with pytest.raises(wordraft.Error, match="year, text"):
         wordraft.count(read(parquet), column="answer")
 

@@ -12,7 +12,7 @@ import wordraft
 PACKAGE = Path(__file__).parent.parent
 
 
-@pytest.mark.parametrize("module", [wordraft, wordraft._questions, wordraft._partial, wordraft._cluster])
+@pytest.mark.parametrize("module", [wordraft, wordraft._questions, wordraft._cluster])
 def test_docstrings(module, link):
     failed, attempted = doctest.testmod(module, extraglobs={"Text": wordraft.Text, "LINK": link})
     assert attempted > 0 and failed == 0

@@ -284,6 +284,13 @@ mod tests {
     }
 
     #[test]
+    fn no_readable_text_gives_an_empty_table() {
+        let phrases =
+            collect(vec![Input::bytes("a.png", &b"\x89PNG\r\n\x1A\n"[..])], NgramLength::new(3).unwrap(), 2);
+        assert_eq!(phrases.table().unwrap(), Table::empty(Mode::Words));
+    }
+
+    #[test]
     fn a_text_that_turns_out_to_be_no_utf_8_counts_once() {
         let text = ["one two three ".repeat(400_000).as_bytes(), b"caf\xe9 \xe0 la carte"].concat();
         let file = tempfile::NamedTempFile::new().unwrap();

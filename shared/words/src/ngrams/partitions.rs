@@ -38,7 +38,8 @@ impl NgramPartitions {
         let mut numbers = vec![None; texts.iter().max().map_or(0, |last| *last as usize + 1)];
         (0..).zip(texts).for_each(|(document, text)| numbers[*text as usize] = Some(document));
         let mut documents = vec![Totals::default(); texts.len()];
-        let (mut lists, mut length) = (Vec::with_capacity(counters.len()), 0);
+        // Without texts there are no counters, and any length will do.
+        let (mut lists, mut length) = (Vec::with_capacity(counters.len()), 2);
         for mut counter in counters {
             counter.end();
             for (text, totals) in counter.texts {
