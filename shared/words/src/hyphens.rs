@@ -164,7 +164,10 @@ impl HyphenatedWords {
 
     /// Returns the parts of all pairs: the words whose counts may decrease.
     pub fn parts(&self) -> BTreeSet<&[u8]> {
-        self.pairs.values().flatten().flat_map(|pair| [pair.before.as_slice(), &pair.after]).collect()
+        // Collecting a set would add a sorting routine to the page's download.
+        let mut parts = BTreeSet::new();
+        parts.extend(self.pairs.values().flatten().flat_map(|pair| [pair.before.as_slice(), &pair.after]));
+        parts
     }
 
     /// Returns the change in each word's count, given the joined words that occur elsewhere in the text.

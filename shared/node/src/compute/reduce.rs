@@ -108,9 +108,9 @@ impl Dehyphenation {
         for partial in partials {
             partial.find(cut.wholes(), &mut attested, blocks)?;
         }
-        let (wholes, mut entries): (BTreeSet<&[u8]>, _) = (cut.wholes().collect(), boundaries.entries());
+        let (wholes, mut entries): (Vec<&[u8]>, _) = (cut.wholes().collect(), boundaries.entries());
         while let Some(entry) = entries.next_entry() {
-            if wholes.contains(entry.word) {
+            if wholes.binary_search(&entry.word).is_ok() {
                 attested.insert(entry.word.to_vec());
             }
         }

@@ -7,6 +7,7 @@ use crate::hyphens::HyphenatedWords;
 use crate::mode::Mode;
 use crate::overview::{Overview, OverviewBuilder};
 use crate::table::Totals;
+use std::collections::BTreeSet;
 
 /// A unit of work that can run on any thread.
 pub type Task<'a> = Box<dyn FnOnce() + Send + 'a>;
@@ -221,7 +222,9 @@ fn settle(lists: &mut [WordMap]) {
     }
     let mut stands =
         |whole: &&[u8]| lists.iter_mut().any(|list| list.count_mut(whole).is_some_and(|count| *count > 0));
-    let attested = cut.wholes().filter(|whole| stands(whole)).map(<[u8]>::to_vec).collect();
+    // Collecting a set would add a sorting routine to the page's download.
+    let mut attested = BTreeSet::new();
+    attested.extend(cut.wholes().filter(|whole| stands(whole)).map(<[u8]>::to_vec));
     for (word, mut change) in cut.changes(&attested) {
         for count in lists.iter_mut().filter_map(|list| list.count_mut(&word)) {
             let before = *count;

@@ -146,19 +146,8 @@ impl<K: Key> Keys<K> {
     /// Counts each of the words once.
     #[inline(always)]
     pub fn add_all<S: Simd>(&mut self, simd: S, words: &[K]) {
-        // Growing step by step would take longer than counting a short text.
-        if self.len() == 0 && words.len() > self.slots.len() {
-            *self = Keys::with((words.len() + words.len() / 8).next_power_of_two(), self.factor);
-        }
         if self.taken < YOUNG_WORDS {
-            for chunk in words.chunks(AHEAD) {
-                if is_too_full(self.taken + chunk.len(), self.slots.len()) {
-                    self.grow();
-                }
-                ones(self.add_or_insert_at_home(chunk))
-                    .for_each(|at| _ = self.add_and_find(chunk[at as usize], 1));
-            }
-            return;
+            return self.add_all_to_young(words);
         }
         let is_large = self.taken * size_of::<Slot<K>>() > CACHE_BYTES / 2;
         let (chunks, rest) = words.as_chunks::<AHEAD>();
@@ -176,13 +165,27 @@ impl<K: Key> Keys<K> {
                 self.add_at_home(chunk)
             };
             for at in ones(missed) {
-                self.add_by_probing(chunk[at as usize % AHEAD], 1);
+                self.add_by_probing(chunk[at as usize % AHEAD]);
             }
         }
         rest.iter().for_each(|word| self.add(*word, 1));
         // A sparser table displaces fewer words. By now, probing has cost more than growing will.
         if self.probed > self.slots.len() && self.memory_bytes() <= CACHE_BYTES / 2 {
             self.grow();
+        }
+    }
+
+    #[inline(never)]
+    fn add_all_to_young(&mut self, words: &[K]) {
+        // Growing step by step would take longer than counting a short text.
+        if self.len() == 0 && words.len() > self.slots.len() {
+            *self = Keys::with((words.len() + words.len() / 8).next_power_of_two(), self.factor);
+        }
+        for chunk in words.chunks(AHEAD) {
+            if is_too_full(self.taken + chunk.len(), self.slots.len()) {
+                self.grow();
+            }
+            ones(self.add_or_insert_at_home(chunk)).for_each(|at| self.add(chunk[at as usize], 1));
         }
     }
 
@@ -238,9 +241,9 @@ impl<K: Key> Keys<K> {
     }
 
     #[inline(always)]
-    fn add_by_probing(&mut self, key: K, count: u64) {
+    fn add_by_probing(&mut self, key: K) {
         let (home, last) = (self.home(key), self.slots.len() - 1);
-        let Some(at) = self.add_and_find(key, count) else { return };
+        let Some(at) = self.add_and_find(key, 1) else { return };
         self.probed = self.probed.saturating_add(1);
         // Move the more frequent word to its home slot, if the displaced one stays within the probe limit.
         let (other, count) = self.slots[home];
@@ -254,6 +257,7 @@ impl<K: Key> Keys<K> {
         (key.hash(self.factor) >> self.shift) as usize
     }
 
+    #[inline(never)]
     pub fn add(&mut self, key: K, count: u64) {
         self.add_and_find(key, count);
     }
@@ -410,6 +414,7 @@ impl<K: Key> Keys<K> {
     }
 
     /// Reuses the table's memory.
+    #[inline(never)]
     pub fn into_counts(self) -> Vec<(K, u64)> {
         let (mut counts, mut kept) = (self.slots, 0);
         // Whether a slot is taken cannot be predicted, so the loop has no branch.
@@ -469,9 +474,7 @@ impl<K: Key> Job for AddCounts<'_, K> {
                 *sum += std::hint::select_unpredictable(known.is(*key), *count, 0);
                 missed = missed << 1 | u64::from(!known.is(*key));
             }
-            ones(missed)
-                .map(|at| counts[at as usize])
-                .for_each(|(key, count)| self.table.add_by_probing(key, count));
+            ones(missed).map(|at| counts[at as usize]).for_each(|(key, count)| self.table.add(key, count));
         }
     }
 }

@@ -8,7 +8,7 @@ use super::{fold, key_of};
 use crate::codec::load_le;
 use crate::mode::Mode;
 use crate::normalise::{for_each_normalised_at, is_normalised, trimmed};
-use crate::offsets::for_each_token;
+use crate::offsets::{Visitor, for_each_token};
 use crate::tokens::lowercase;
 use std::ops::Range;
 
@@ -50,26 +50,19 @@ impl Tokenizer {
     /// Like [`Tokenizer::for_each`], but no branch depends on the length of a plain word.
     pub(crate) fn keys(&mut self, text: &[u8], sink: &mut dyn KeySink) {
         let mut keys = std::mem::take(&mut self.keys);
-        let add = |keys: &mut Vec<_>, sink: &mut dyn KeySink, word: &[u8]| {
-            keys.push(key_of(word).unwrap_or_else(|| [0, sink.number(word)]));
-            if keys.len() >= BATCH_BYTES {
-                sink.take(keys);
-                keys.clear();
-            }
-        };
         let (mode, instructions) = (self.mode, self.instructions);
         if mode.options().is_some() {
-            self.for_each(text, |word| add(&mut keys, sink, word));
+            self.for_each(text, |word| add_key(&mut keys, sink, word));
         } else {
             for_each_part(mode, instructions, text, &mut |part| match part {
                 Part::Scalar(range) => {
-                    for_each_token(mode, &text[range], |word, _| add(&mut keys, sink, word))
+                    for_each_token(mode, &text[range], |word, _| add_key(&mut keys, sink, word))
                 }
                 Part::Batch(_, batch) => {
                     let mut words = batch.words();
                     while let [[start, end], rest @ ..] = &words[plain_keys(batch, words, &mut keys)..] {
                         let word = &batch.lower()[usize::from(*start)..usize::from(*end)];
-                        normalise(mode, word, &mut self.scratch, |word, _| add(&mut keys, sink, word));
+                        normalise(mode, word, &mut self.scratch, |word, _| add_key(&mut keys, sink, word));
                         words = rest;
                     }
                     sink.take(&keys);
@@ -129,6 +122,7 @@ impl Tokenizer {
     }
 }
 
+#[inline(never)]
 fn for_each_part(mode: Mode, instructions: InstructionSet, text: &[u8], each: &mut dyn FnMut(Part<'_>)) {
     with_buffers(mode.is_words(), |buffers| {
         let (batch, mut from) = (&mut buffers.batch, 0);
@@ -156,6 +150,12 @@ fn normalise(mode: Mode, word: &[u8], scratch: &mut Vec<u8>, mut each: impl FnMu
     if mode == Mode::Ascii || word.is_ascii() || mode.is_words() && is_normalised(word) {
         return each(trimmed(mode, word), 0..word.len());
     }
+    normalise_slowly(mode, word, scratch, &mut each);
+}
+
+/// Not generic, because a copy for each caller would add to the page's download.
+#[inline(never)]
+fn normalise_slowly(mode: Mode, word: &[u8], scratch: &mut Vec<u8>, each: Visitor<'_>) {
     match str::from_utf8(word) {
         Err(_) => each(word, 0..word.len()),
         Ok(word) if mode.is_words() => for_each_normalised_at(mode, word, scratch, each),
@@ -163,7 +163,17 @@ fn normalise(mode: Mode, word: &[u8], scratch: &mut Vec<u8>, mut each: impl FnMu
     }
 }
 
+#[inline(never)]
+fn add_key(keys: &mut Vec<[u64; 2]>, sink: &mut dyn KeySink, word: &[u8]) {
+    keys.push(key_of(word).unwrap_or_else(|| [0, sink.number(word)]));
+    if keys.len() >= BATCH_BYTES {
+        sink.take(keys);
+        keys.clear();
+    }
+}
+
 /// Appends the keys of the first words that need no normalising, and returns their number.
+#[inline(never)]
 fn plain_keys(batch: &Batch, words: &[[u16; 2]], keys: &mut Vec<[u64; 2]>) -> usize {
     let (lower, mut taken) = (batch.lower(), 0);
     let mut some = [[0; 2]; 32];

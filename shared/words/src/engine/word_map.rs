@@ -21,6 +21,9 @@ pub struct WordMap {
     pub(super) pairs: Vocabulary,
 }
 
+/// Passes the words that a word becomes to the last argument. The second is a buffer.
+type Spelling<'a> = &'a dyn Fn(&[u8], &mut Vec<u8>, &mut dyn FnMut(&[u8]));
+
 impl Default for WordMap {
     fn default() -> WordMap {
         WordMap::new()
@@ -115,7 +118,7 @@ impl WordMap {
     pub(super) fn normalise(&mut self, mode: Mode) {
         match mode {
             Mode::Ascii => {}
-            Mode::Unicode | Mode::Whitespace => self.respell(|word, scratch, add| {
+            Mode::Unicode | Mode::Whitespace => self.respell(&|word, scratch, add| {
                 if has_uppercase(word)
                     && let Ok(text) = std::str::from_utf8(word)
                 {
@@ -126,11 +129,12 @@ impl WordMap {
             }),
             _ if mode.is_scalar() => {}
             Mode::Words | Mode::WordsWith(_) => {
-                self.respell(|word, scratch, add| {
-                    match Some(word).filter(|word| !is_normalised(word)).map(std::str::from_utf8) {
-                        Some(Ok(text)) => for_each_normalised(mode, text, scratch, add),
-                        _ => add(trimmed(mode, word)),
-                    }
+                self.respell(&|word, scratch, add| match Some(word)
+                    .filter(|word| !is_normalised(word))
+                    .map(std::str::from_utf8)
+                {
+                    Some(Ok(text)) => for_each_normalised(mode, text, scratch, add),
+                    _ => add(trimmed(mode, word)),
                 });
                 mode.options().into_iter().for_each(|options| self.apply(options));
             }
@@ -139,14 +143,11 @@ impl WordMap {
 
     /// Applies the options to every word and pair.
     fn apply(&mut self, options: WordOptions) {
-        self.respell_if(
-            |_| true,
-            |word, _, add| {
-                if let Some(word) = options.word(word) {
-                    add(&word);
-                }
-            },
-        );
+        self.respell_if(|_| true, &|word, _, add| {
+            if let Some(word) = options.word(word) {
+                add(&word);
+            }
+        });
         let pairs = std::mem::replace(&mut self.pairs, Vocabulary::new());
         pairs.for_each(|pair, count| {
             if let Some(pair) = respell_pair(pair, |part| options.word(part)) {
@@ -156,16 +157,12 @@ impl WordMap {
     }
 
     /// Rewrites the words that are not [plain](is_plain). This is done at the end, so that it runs once per distinct word.
-    fn respell(&mut self, spell: impl Fn(&[u8], &mut Vec<u8>, &mut dyn FnMut(&[u8]))) {
+    fn respell(&mut self, spell: Spelling<'_>) {
         self.respell_if(|is_plain| !is_plain, spell);
     }
 
     /// Replaces words with the output of `spell`. `is_asked` selects them by whether they are plain.
-    fn respell_if(
-        &mut self,
-        is_asked: impl Fn(bool) -> bool,
-        spell: impl Fn(&[u8], &mut Vec<u8>, &mut dyn FnMut(&[u8])),
-    ) {
+    fn respell_if(&mut self, is_asked: impl Fn(bool) -> bool, spell: Spelling<'_>) {
         let (mut changed, mut scratch) = (WordMap::new(), Vec::new());
         let mut change = |word: &[u8], count: &mut u64| {
             if is_asked(word.is_ascii() && !word.starts_with(b"_") && !word.ends_with(b"_")) {

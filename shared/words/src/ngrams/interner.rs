@@ -155,7 +155,7 @@ impl Order {
 
 impl RankTable {
     /// `end` is the terminator that is compared when one word is a prefix of another.
-    fn of(lists: &[Interner], end: u8, order: impl Fn(&[u8], &[u8]) -> Ordering) -> RankTable {
+    fn of(lists: &[Interner], end: u8, order: fn(&[u8], &[u8]) -> Ordering) -> RankTable {
         let text = |(list, number): (u32, u32)| lists[list as usize].word(number);
         // Few words are longer than this prefix.
         let beginning = |word: (u32, u32)| {
@@ -167,17 +167,13 @@ impl RankTable {
         let all =
             (0..).zip(lists).flat_map(|(list, words)| (0..words.len() as u32).map(move |at| (list, at)));
         let mut sorted: Vec<(u128, (u32, u32))> = all.map(beginning).collect();
-        sorted.sort_unstable_by_key(|(prefix, _)| *prefix);
+        sorted.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| order(text(a.1), text(b.1))));
         let mut of: Vec<Vec<u32>> = lists.iter().map(|words| vec![0; words.len()]).collect();
         let mut words: Vec<(u32, u32)> = Vec::with_capacity(sorted.len());
-        for same in sorted.chunk_by_mut(|one, other| one.0 == other.0) {
-            same.sort_unstable_by(|one, other| order(text(one.1), text(other.1)));
-            for equal in same.chunk_by(|one, other| text(one.1) == text(other.1)) {
-                equal.iter().for_each(|(_, (list, number))| {
-                    of[*list as usize][*number as usize] = words.len() as u32
-                });
-                words.push(equal[0].1);
-            }
+        for same in sorted.chunk_by(|a, b| a.0 == b.0 && text(a.1) == text(b.1)) {
+            same.iter()
+                .for_each(|(_, (list, number))| of[*list as usize][*number as usize] = words.len() as u32);
+            words.push(same[0].1);
         }
         RankTable { words, of }
     }
