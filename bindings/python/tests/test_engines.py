@@ -92,6 +92,11 @@ def test_a_series_still_lists_paths(parquet):
         assert wordraft.count(source, column="text") == wordraft.count(parquet, column="text")
 
 
+def test_a_polars_frame_of_strings_still_lists_paths(letters):
+    frame = polars.DataFrame({"one": [str(letters / "Ash*")], "other": [str(letters / "Birch*")]})
+    assert wordraft.count(frame) == wordraft.count(letters)
+
+
 def test_tables_convert_with_and_without_rows():
     for table in [wordraft.count(Text("a b a")), wordraft.count(Text("a"), min=2)]:
         assert (

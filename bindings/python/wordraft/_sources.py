@@ -92,11 +92,11 @@ def _library(value: object) -> str:
 
 
 def _is_table(value: Any, column: object) -> bool:
-    """A series lists paths, and so does a Polars frame of one column, unless that is the wanted one."""
+    """A series lists paths, and so does a Polars frame of nothing but strings, unless it has the wanted column."""
     if _is_column(value):
         return False
-    if _library(value) == "polars" and hasattr(value, "height") and value.width == 1:
-        return str(column).lower() == str(value.columns[0]).lower()
+    if _library(value) == "polars" and hasattr(value, "height") and {str(kind) for kind in value.dtypes} <= {"String"}:
+        return column is not None and str(column).lower() in map(str.lower, value.columns)
     return hasattr(type(value), "__arrow_c_stream__") or hasattr(type(value), "columns")
 
 

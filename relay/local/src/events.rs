@@ -14,7 +14,7 @@ use texts::{Extraction, Metadata, ReadEvent, Refusal, Task, Workers};
 const AT_ONCE_BYTES_MAX: u64 = 256 << 10;
 /// Events are sent together up to this much text, since waking a thread takes longer than counting a short one.
 const BATCH_BYTES: usize = 64 << 10;
-/// What a text adds to a batch, besides its bytes.
+/// The size of an event in a batch, besides its text.
 const EVENT_BYTES: usize = 64;
 
 enum Message {
@@ -29,7 +29,7 @@ pub struct Events {
     ready: VecDeque<ReadEvent>,
 }
 
-/// What comes next within a text.
+/// The next step within a text.
 pub enum Next {
     Piece(Bytes),
     Task(Task),

@@ -133,9 +133,9 @@ impl Files {
 
 const HAS_THREADS: bool = !cfg!(target_family = "wasm");
 
-/// A temporary file that stays in memory while it is small. Wasm has no files.
-fn spool() -> tempfile::SpooledTempFile {
-    tempfile::SpooledTempFile::new(if cfg!(target_family = "wasm") { usize::MAX } else { 16 << 20 })
+/// A temporary file that stays in memory up to this size. Wasm has no files.
+fn spool(memory_bytes: usize) -> tempfile::SpooledTempFile {
+    tempfile::SpooledTempFile::new(if cfg!(target_family = "wasm") { usize::MAX } else { memory_bytes })
 }
 
 /// Works on each item on its own thread, and on the first one on this thread. Returns the results in order.

@@ -14,6 +14,9 @@ use words::{
     Overview, Table, Totals,
 };
 
+/// The spill file stays in memory up to this size.
+const MEMORY_BYTES: usize = 64 << 20;
+
 /// Bytes of text per partition, so that its distinct n-grams fit in the CPU cache.
 const PART_BYTES: u64 = 256 << 10;
 const PARTS_MAX: u64 = 1024;
@@ -184,7 +187,8 @@ struct Spilled {
 
 impl Default for SpillFile {
     fn default() -> SpillFile {
-        let spilled = Mutex::new(Spilled { file: crate::spool(), end: 0, extents: BTreeMap::new() });
+        let spilled =
+            Mutex::new(Spilled { file: crate::spool(MEMORY_BYTES), end: 0, extents: BTreeMap::new() });
         SpillFile { spilled, unreadable: Mutex::default() }
     }
 }

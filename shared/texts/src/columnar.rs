@@ -44,7 +44,7 @@ impl Meter<'_> {
 
 /// A table in either format.
 trait Columnar {
-    /// If a top-level column is named `only`, the others are left out.
+    /// If a top-level column is named `only`, the others may be left out.
     fn rows(&self, only: Option<&Name>, meter: Meter<'_>, visit: Visit<'_>) -> Result<(), Refusal>;
 
     /// Passes on the cells of a top-level column of strings, without building rows. Returns `false` if `name` is no such column.

@@ -31,7 +31,7 @@ pub enum Batches<'a> {
     Memory(&'a [RecordBatch]),
 }
 
-/// Returns whether to go on.
+/// Returns whether to continue.
 type Take<'a> = &'a mut dyn FnMut(&RecordBatch) -> Result<bool, Refusal>;
 
 impl Batches<'_> {

@@ -164,7 +164,7 @@ impl Dialect {
         if copied == 0 { text } else { (plain + &text[copied..]).into() }
     }
 
-    /// The end of the last line that is outside quotes, if they come in pairs. Otherwise that of the last line.
+    /// The end of the last line that is outside quotes, if all are paired. Otherwise that of the last line.
     pub fn likely_end(self, text: &[u8]) -> Option<usize> {
         let quotes = |text: &[u8]| memchr::memchr_iter(self.quote, text).count();
         let mut ends = memchr::memrchr2_iter(b'\n', b'\r', text).peekable();
