@@ -152,12 +152,12 @@ fn read(
         let preview = |rows| extraction.preview(name, BlobFile::new(blob.clone()), rows);
         let preview =
             preview(tables::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS));
+        let has_columns = |table: &texts::Table| table.text_column.is_some() || table.columns.len() > 1;
         let has_choice = |preview: &texts::Preview| {
             preview
                 .texts
                 .iter()
-                .flat_map(|text| &text.tables)
-                .any(|table| table.text_column.is_some() || table.columns.len() > 1)
+                .any(|text| !text.annotations.is_empty() || text.tables.iter().any(has_columns))
         };
         if let Some(json) =
             preview.ok().filter(has_choice).and_then(|preview| serde_json::to_string(&preview).ok())
@@ -266,11 +266,11 @@ impl TextSink for PageSink<'_> {
         let [cells, lines] = text.cells_and_lines;
         let is_table = cells * 3 > lines * 2 || about.notes.iter().any(tables::asks_for_column);
         self.is_table = Some(self.is_table != Some(false) && is_table);
-        // The page has no choice of annotations.
+        // The user has been asked about these.
         let notes = about
             .notes
             .iter()
-            .filter(|note| !matches!(note, Note::Annotations))
+            .filter(|note| !matches!(note, Note::Annotations | Note::SeveralSheets { .. }))
             .map(ToString::to_string)
             .collect();
         let origin = Origin {

@@ -42,10 +42,7 @@ impl Reader<'_> {
             Kind::Json => json(output, text),
             Kind::Xml => markup::read(output, text),
             Kind::WebPage | Kind::WebTable => web_page(output, text),
-            Kind::Conllu | Kind::Vertical => {
-                let column = output.use_column();
-                output.whole(|out| tokens::read(kind, &mut text, column, out))
-            }
+            Kind::Conllu | Kind::Vertical => annotated(output, text),
             Kind::Subtitles => with_lines(output, text, |output, text| {
                 output.either(
                     |records| subtitles::read(text, Turns::as_records(records)).map(drop),
@@ -105,6 +102,13 @@ fn with_lines<'a, 'b>(
 ) -> Result<(), Refusal> {
     let text = output.load(&mut text)?;
     read(output, &normalize_newlines(&text))
+}
+
+fn annotated(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
+    let (kind, column) = (output.kind, output.use_column());
+    output
+        .preview_annotations(|| Ok(tokens::annotations(kind, &text.peek(delimited::SAMPLE_BYTES)?.text)))?;
+    output.whole(|out| tokens::read(kind, text, column, out))
 }
 
 fn web_page(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {

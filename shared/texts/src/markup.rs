@@ -15,7 +15,7 @@ mod workbook;
 
 use crate::decode::Decoded;
 use crate::formats::FileTexts;
-use crate::preview::Tables;
+use crate::preview::{Annotations, Tables};
 use crate::records::{Name, Records};
 use crate::turns::Turns;
 use crate::unpack::Budget;
@@ -47,6 +47,9 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
         |bytes: usize| Document::open(&sample[..bytes.min(sample.len())], &sample, true, budget.clone());
     let in_sample = |records: &mut Records<'_>| start(SAMPLE_BYTES)?.records(records);
     let mut notes = Vec::new();
+    if document.dialect == Dialect::Tei {
+        output.preview_annotations(|| Ok(start(SAMPLE_BYTES)?.annotations()))?;
+    }
     match document.dialect {
         Dialect::Workbook => {
             return sheets::read(output, |table| workbook::read(&mut document.parser, table));
@@ -115,6 +118,16 @@ impl<'a> Document<'a> {
     fn annotates_words(mut self, attribute: &Name) -> bool {
         std::iter::from_fn(|| self.parser.next().ok().flatten())
             .any(|node| matches!(node, Node::Start(word) if prose::annotation(&word, attribute).is_some()))
+    }
+
+    fn annotations(mut self) -> Annotations {
+        let mut found = Annotations::default();
+        while let Ok(Some(node)) = self.parser.next() {
+            if let Node::Start(element) = node {
+                prose::annotations(&element).for_each(|(name, value)| found.add(name, &value));
+            }
+        }
+        found
     }
 
     fn text(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {

@@ -10,6 +10,7 @@ use std::io;
 
 const TABLES_MAX: usize = 50;
 const COLUMNS_MAX: usize = 500;
+const ANNOTATIONS_MAX: usize = 30;
 const EXAMPLES: usize = 3;
 /// The likeliest column is chosen by this many distinct values of each.
 const VALUES_SEEN: usize = 300;
@@ -57,8 +58,37 @@ pub struct PreviewedText {
     pub sheets: Vec<Sheet>,
     /// Its tables, the one that most likely has the texts first.
     pub tables: Vec<Table>,
+    /// In an annotated corpus, the columns that can be counted instead of its words.
+    #[serde(default)]
+    pub annotations: Vec<Annotation>,
     /// Warnings about omitted or doubtful parts.
     pub notes: Vec<String>,
+}
+
+/// An annotation of each word, such as its lemma or its part of speech.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema), schema(as = PreviewedAnnotation))]
+#[non_exhaustive]
+pub struct Annotation {
+    /// The name or number that selects it as a column.
+    pub name: String,
+    /// Its first values, separated by spaces.
+    pub start: String,
+}
+
+/// Collects the annotations of one file.
+#[derive(Default)]
+pub(crate) struct Annotations(pub Vec<Annotation>);
+
+impl Annotations {
+    pub fn add(&mut self, name: &str, value: &str) {
+        let (has_space, value) = (self.0.len() < ANNOTATIONS_MAX, || excerpt(value, CELL_CHARACTERS));
+        match self.0.iter_mut().find(|known| known.name == name) {
+            Some(known) if known.start.len() < CELL_CHARACTERS => known.start.extend([" ", &value()]),
+            None if has_space => self.0.push(Annotation { name: name.to_owned(), start: value() }),
+            _ => {}
+        }
+    }
 }
 
 /// A sheet of a workbook.

@@ -2,6 +2,7 @@
 //!
 //! By default it restores the running text. A selected column yields its values, separated by spaces.
 
+use crate::preview::Annotations;
 use crate::records::Name;
 use crate::writer::TextWriter;
 use crate::{Kind, Note, Refusal, unwrapped};
@@ -25,9 +26,8 @@ pub fn read(
     wanted: Option<&Name>,
     out: &mut TextWriter<'_>,
 ) -> Result<Vec<Note>, Refusal> {
-    let is_conllu = kind == Kind::Conllu;
-    let names = if is_conllu { "id form lemma upos xpos feats head deprel deps misc" } else { "word" };
-    let mut corpus = Corpus { out, names: names.to_owned(), column: None, covered: 0, needs_space: false };
+    let names = default_names(kind).to_owned();
+    let mut corpus = Corpus { out, names, column: None, covered: 0, needs_space: false };
     let (mut text, mut buffer) = (BufReader::new(text), Vec::new());
     while text
         .by_ref()
@@ -43,19 +43,14 @@ pub fn read(
             ));
         }
         for line in String::from_utf8_lossy(buffer.trim_ascii()).split('\r') {
-            let is_comment = line.starts_with('#') && (is_conllu || line.len() > 1 && !line.contains('\t'));
-            if line.is_empty()
-                || is_comment
-                || line.starts_with('<') && line.ends_with('>') && !line.contains('\t')
-            {
+            let Some(cells) = cells(kind, line) else {
                 corpus.structure(line)?;
                 continue;
-            }
-            let cells: Vec<&str> = line.split(if line.contains('\t') { '\t' } else { ' ' }).collect();
+            };
             if let Some(wanted) = wanted.filter(|_| corpus.column.is_none()) {
                 corpus.column = Some(corpus.find(wanted, cells.len())?);
             }
-            if is_conllu {
+            if kind == Kind::Conllu {
                 corpus.conllu(&cells)?;
             } else if let Some(cell) = cells.get(corpus.column.unwrap_or(0)) {
                 corpus.token(&unescape(cell).unwrap_or((*cell).into()))?;
@@ -65,6 +60,41 @@ pub fn read(
     }
     out.end_line()?;
     Ok(Vec::from_iter(wanted.is_none().then_some(Note::Annotations)))
+}
+
+/// The columns of a sample, apart from the words themselves and their positions in the sentence.
+pub fn annotations(kind: Kind, sample: &[u8]) -> Annotations {
+    let (mut found, mut names) = (Annotations::default(), default_names(kind).to_owned());
+    for line in String::from_utf8_lossy(sample).split(['\n', '\r']).map(str::trim_ascii) {
+        let Some(cells) = cells(kind, line) else {
+            names = declared_names(line).unwrap_or(names);
+            continue;
+        };
+        let names = names.split_whitespace().map(Some).chain(std::iter::repeat(None));
+        for ((number, cell), name) in (1..).zip(cells).zip(names).skip(1) {
+            if cell != "_" && !matches!(name, Some("form" | "head" | "deps" | "misc")) {
+                found.add(name.unwrap_or(&number.to_string()), cell);
+            }
+        }
+    }
+    found
+}
+
+fn default_names(kind: Kind) -> &'static str {
+    if kind == Kind::Conllu { "id form lemma upos xpos feats head deprel deps misc" } else { "word" }
+}
+
+fn declared_names(line: &str) -> Option<String> {
+    Some(line.split_once("positional-attributes:")?.1.replace('/', ""))
+}
+
+/// Returns `None` for a blank line, a comment or a tag.
+fn cells(kind: Kind, line: &str) -> Option<Vec<&str>> {
+    let has_tabs = line.contains('\t');
+    let is_comment = line.starts_with('#') && (kind == Kind::Conllu || line.len() > 1 && !has_tabs);
+    let is_tag = line.starts_with('<') && line.ends_with('>') && !has_tabs;
+    (!line.is_empty() && !is_comment && !is_tag)
+        .then(|| line.split(if has_tabs { '\t' } else { ' ' }).collect())
 }
 
 impl Corpus<'_, '_> {
@@ -79,8 +109,8 @@ impl Corpus<'_, '_> {
 
     /// Handles a blank line, a comment or a tag.
     fn structure(&mut self, line: &str) -> io::Result<()> {
-        if let Some((_, names)) = line.split_once("positional-attributes:") {
-            self.names = names.replace('/', "");
+        if let Some(names) = declared_names(line) {
+            self.names = names;
         }
         match line.split(['<', '>', '/', '#', ' ']).find(|name| !name.is_empty()).unwrap_or_default() {
             "g" if self.column.is_none() => self.needs_space = false,

@@ -65,5 +65,5 @@ pub fn rows_to_preview(file_bytes: f64) -> usize {
 
 /// Whether a text with this warning has columns to choose from.
 pub fn asks_for_column(note: &Note) -> bool {
-    matches!(note, Note::Table | Note::Chat | Note::OneColumn { .. })
+    matches!(note, Note::Table | Note::Chat | Note::Annotations | Note::OneColumn { .. })
 }

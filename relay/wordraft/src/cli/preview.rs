@@ -7,7 +7,7 @@ use super::text_table::{self, left, right, word};
 use super::{input, reading};
 use local::Settings;
 use std::path::PathBuf;
-use texts::{Column, Encoding, Options, Preview, PreviewedText, Table, TextColumn};
+use texts::{Annotation, Column, Encoding, Options, Preview, PreviewedText, Table, TextColumn};
 
 /// Fits on a line of a terminal.
 const EXAMPLES_COLUMNS: usize = 70;
@@ -76,6 +76,10 @@ fn write_text(text: &PreviewedText, output: &mut Output) -> Result<(), Failure> 
     }
     if !text.start.is_empty() {
         output.line(format_args!("Begins: {}", first_columns(&printable(&text.start), RECORDS_COLUMNS)))?;
+    }
+    for Annotation { name, start, .. } in &text.annotations {
+        let line = format!("With --column {}: {}", quoted(name), printable(start));
+        output.line(first_columns(&line, RECORDS_COLUMNS))?;
     }
     text.notes.iter().try_for_each(|note| output.line(format_args!("Note: {}", printable(note))))?;
     text.tables.iter().try_for_each(|table| write_table(table, output))?;

@@ -119,6 +119,48 @@ async fn a_sheet_in_another_order_sets_the_fields_of_its_texts_and_can_be_undone
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn lemmas_or_all_sheets_can_be_chosen() {
+    let folder = tempfile::tempdir().unwrap();
+    let (corpus, workbook) = (folder.path().join("corpus.xml"), folder.path().join("survey.xml"));
+    let words = "<w lemma='ferry'>Ferries</w> <w lemma='leave'>left</w>";
+    std::fs::write(&corpus, format!("<TEI><text>{words}</text></TEI>")).unwrap();
+    let row = |cells: [&str; 2]| {
+        format!("<Row>{}</Row>", cells.map(|it| format!("<Cell><Data>{it}</Data></Cell>")).concat())
+    };
+    let sheets = [("May", "rating", "The ferry was far too late"), ("June", "phone", "A calm sea")].map(
+        |(name, field, answer)| {
+            format!(
+                "<Worksheet Name='{name}'><Table>{}{}</Table></Worksheet>",
+                row([field, "answer"]),
+                row(["1", answer])
+            )
+        },
+    );
+    std::fs::write(&workbook, format!("<Workbook>{}</Workbook>", sheets.concat())).unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+
+    tab.drop_files("#drop", &[&corpus]).await;
+    assert_eq!(tab.text("#annotated").await, "Ferries left");
+    tab.choose("#column", "lemma").await;
+    tab.has_no_barriers("table-annotations").await;
+    tab.click("#use-table").await;
+    tab.until("document.querySelector('#job[data-state=done]')?.innerText.includes('leave')", TIMEOUT).await;
+
+    tab.drop_files("#drop", &[&workbook]).await;
+    tab.click("#all-sheets").await;
+    tab.has_no_barriers("table-sheets").await;
+    assert_eq!(tab.text("#use-table").await, "Add 2 texts");
+    tab.click("#use-table").await;
+    // Only the columns that were on show can become fields.
+    see_stored(&relay, "both sheets", |texts| {
+        texts.len() == 3 && texts.iter().all(|text| text["fields"]["phone"].is_null())
+    })
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn several_texts_are_deleted_together() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = open(&browser, &relay).await;

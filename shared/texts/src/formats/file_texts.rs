@@ -1,6 +1,6 @@
 //! Applies the options to one file, and says which of them it cannot apply.
 
-use crate::preview::Tables;
+use crate::preview::{Annotations, Tables};
 use crate::records::{self, Findings, Name, OneText, Output, Records, Rows};
 use crate::unpack::{Budget, LargeFilePermit};
 use crate::writer::{self, TextWriter};
@@ -67,6 +67,17 @@ impl<'a, 'b> FileTexts<'a, 'b> {
     pub fn use_column(&mut self) -> Option<&'b Name> {
         self.is_column_used = true;
         self.column()
+    }
+
+    /// Calls `find` only for a preview.
+    pub fn preview_annotations(
+        &self,
+        find: impl FnOnce() -> Result<Annotations, Refusal>,
+    ) -> Result<(), Refusal> {
+        if let Some((found, _)) = self.reader.request.preview {
+            found.borrow_mut().annotations = find()?.0;
+        }
+        Ok(())
     }
 
     pub fn load(&mut self, file: &mut dyn Read) -> Result<Vec<u8>, Refusal> {

@@ -615,6 +615,22 @@ mod chats {
 }
 
 #[test]
+fn a_preview_lists_the_annotations_of_a_corpus() {
+    let conllu = "1\tFerries\tferry\tNOUN\t_\t_\t2\t_\t_\t_\n2\tleft\tleave\tVERB\t_\t_\t0\t_\t_\t_\n";
+    let tei = "<TEI><text><w xml:id='a' lemma='ferry' pos='NOUN'>Ferries</w> <w n='2' lemma='leave' pos='VERB'>left</w></text></TEI>";
+    for (name, file, columns) in [
+        ("a.conllu", conllu, ["lemma", "upos"]),
+        ("a.vert", "<s>\nFerries\tferry\tNOUN\nleft\tleave\tVERB\n</s>\n", ["2", "3"]),
+        ("a.xml", tei, ["lemma", "pos"]),
+    ] {
+        let text = preview(name, file);
+        let found: Vec<_> = text.annotations.iter().map(|it| (&*it.name, &*it.start)).collect();
+        assert_eq!(found, [(columns[0], "ferry leave"), (columns[1], "NOUN VERB")], "{name}");
+        assert_eq!((&*text.start, text.notes), ("Ferries left", vec![Note::Annotations.to_string()]));
+    }
+}
+
+#[test]
 fn a_preview_finds_the_column_with_the_answers() {
     let likeliest = |name: &str, file: &str| {
         let table = preview(name, file).tables.remove(0);

@@ -1,12 +1,8 @@
 //! Asks which column of a table has the text.
 
-use super::super::controller::use_controller;
 use super::super::format::{count, plural, shorten};
 use super::super::markup::value_of;
-use super::super::model::{Action, Model, PendingTable};
-use super::super::reading::InputFile;
-use super::super::rules::use_mode;
-use super::{Dialog, beginning_with, previewed, sample};
+use super::{Dialog, Props, beginning_with, more_files, sample, use_add, use_alike};
 use crate::files::tables::Choice;
 use base::limits;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
@@ -16,20 +12,13 @@ use yew::prelude::*;
 
 const TITLE_CHARS_MAX: usize = 90;
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    pub model: UseReducerHandle<Model>,
-    pub table: PendingTable,
-    pub text: PreviewedText,
-    pub on_close: Callback<()>,
-}
-
 #[derive(Clone, PartialEq)]
 struct Chosen {
     table: usize,
     column: usize,
     fields: BTreeSet<usize>,
     by_row: bool,
+    has_all_sheets: bool,
 }
 
 impl Chosen {
@@ -43,18 +32,30 @@ impl Chosen {
             column,
             fields: fields.take(FIELDS_MAX).collect(),
             by_row: table.records <= limits::TABLE_TEXTS_MAX,
+            has_all_sheets: false,
         }
     }
 
     fn choice(&self, text: &PreviewedText) -> Choice {
         let table = &text.tables[self.table];
-        let left_out = table.columns.iter().enumerate().filter(|(at, _)| !self.fields.contains(at));
+        let is_ticked = |name: &String| self.fields.iter().any(|at| table.columns[*at].name == *name);
+        let tables = if self.has_all_sheets { &text.tables } else { std::slice::from_ref(table) };
+        let names = tables.iter().flat_map(|table| &table.columns).map(|column| &column.name);
         Choice {
-            sheet: Some(table.name.clone()).filter(|_| !text.sheets.is_empty()),
+            sheet: Some(table.name.clone()).filter(|_| !text.sheets.is_empty() && !self.has_all_sheets),
             column: Some(table.columns[self.column].name.clone()),
             by_row: self.by_row,
-            left_out: left_out.map(|(_, column)| column.name.clone()).collect(),
+            left_out: names.filter(|name| !is_ticked(name)).cloned().collect(),
         }
+    }
+
+    /// The number of texts on each visible sheet that has the column.
+    fn filled_by_sheet(&self, text: &PreviewedText) -> Vec<usize> {
+        let name = text.tables[self.table].columns[self.column].name.to_lowercase();
+        let is_visible =
+            |table: &&Table| text.sheets.iter().any(|sheet| !sheet.is_hidden && sheet.name == table.name);
+        let columns = text.tables.iter().filter(is_visible).flat_map(|table| &table.columns);
+        columns.filter(|column| column.name.to_lowercase() == name).map(|column| column.filled).collect()
     }
 }
 
@@ -80,32 +81,11 @@ fn title(Column { name, label, .. }: &Column) -> String {
 
 #[component]
 pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html {
-    let (controller, mode) = (use_controller(), use_mode());
+    let (add, alike) = (use_add(), use_alike(model, pending, text));
     let state = use_state(|| (!text.tables.is_empty()).then(|| Chosen::new(text, 0, None)));
-    let headers = |text: &PreviewedText| {
-        text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
-    };
-    let alike = use_memo(model.tables.len(), |_| {
-        let is_alike =
-            |other: &&PendingTable| other.key == pending.key || headers(&previewed(other)) == headers(text);
-        model.tables.iter().filter(is_alike).cloned().collect::<Vec<_>>()
-    });
     let Some(chosen) = &*state else { return Html::default() };
     let table = &text.tables[chosen.table];
-    let add = |tables: &[PendingTable], choice: Choice| {
-        let (tables, choice, mode) = (tables.to_vec(), serde_json::to_string(&choice).ok(), *mode);
-        controller.on_click(move |controller| {
-            controller
-                .dispatch(Action::Batch(tables.iter().map(|table| Action::Answered(table.key)).collect()));
-            controller.count(
-                tables
-                    .iter()
-                    .map(|table| InputFile { choice: choice.clone(), ..table.file.clone() })
-                    .collect(),
-                mode,
-            );
-        })
-    };
+    let sheets = chosen.filled_by_sheet(text);
     let change = |change: fn(&PreviewedText, &Chosen, usize) -> Chosen| {
         let (state, text, chosen) = (state.clone(), text.clone(), chosen.clone());
         Callback::from(move |event: Event| {
@@ -137,12 +117,9 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
             plural(table.records as u64, "row", "rows")
         )
     });
-    let (order, filled) = (beginning_with(table, chosen.column), table.columns[chosen.column].filled as u64);
-    let others = if alike.len() > 1 {
-        format!(", and {} with the same columns", plural(alike.len() as u64 - 1, "more file", "more files"))
-    } else {
-        String::new()
-    };
+    let filled =
+        if chosen.has_all_sheets { sheets.iter().sum() } else { table.columns[chosen.column].filled } as u64;
+    let (order, others) = (beginning_with(table, chosen.column), more_files(&alike));
     let label = match chosen.by_row && alike.len() == 1 && text.name == pending.file.name {
         true => format!("Add {}", plural(filled, "text", "texts")),
         false => "Add".to_owned(),
@@ -170,6 +147,13 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                         onchange={change(|_, chosen, _| Chosen { by_row: !chosen.by_row, ..chosen.clone() })} />
                     { "Each row is a text" }
                 </label>
+                if sheets.len() > 1 {
+                    <label class="pair">
+                        <input id="all-sheets" type="checkbox" checked={chosen.has_all_sheets}
+                            onchange={change(|_, chosen, _| Chosen { has_all_sheets: !chosen.has_all_sheets, ..chosen.clone() })} />
+                        { format!("Add all {} sheets with this column", sheets.len()) }
+                    </label>
+                }
             </div>
             { sample(table, &order, order.iter().map(head).collect(), chosen.column) }
             if chosen.by_row && order.len() > 1 {
@@ -179,9 +163,9 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
             }
             { for text.notes.iter().map(|note| html! { <p class="quiet">{ super::super::text::capitalised(note) }{ "." }</p> }) }
             <p class="choices">
-                <button id="use-table" class="primary" disabled={filled == 0} onclick={add(&alike, chosen.choice(text))}>{ label }</button>
+                <button id="use-table" class="primary" disabled={filled == 0} onclick={add.on_click(&alike, chosen.choice(text))}>{ label }</button>
                 <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
-                <button id="all-cells" class="link" onclick={add(&model.tables, Choice::default())}>
+                <button id="all-cells" class="link" onclick={add.on_click(&model.tables, Choice::default())}>
                     { if model.tables.len() > 1 { format!("Count all cells of all {} tables", count(model.tables.len() as u64)) } else { "Count all cells as one text".to_owned() } }
                 </button>
             </p>

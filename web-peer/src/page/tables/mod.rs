@@ -1,13 +1,20 @@
 //! Shows what was understood of a table before anything is stored: either its rows are texts, or they describe the room's texts.
 
+mod annotations;
 mod columns;
 mod metadata;
 
-use super::controller::use_controller;
-use super::model::{Action, ModelProps, PendingTable};
+use super::controller::{Controller, use_controller};
+use super::format::plural;
+use super::model::{Action, Model, ModelProps, PendingTable};
 use super::place;
+use super::reading::InputFile;
+use super::rules::use_mode;
+use crate::files::tables::Choice;
+use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};
 use web_sys::HtmlDialogElement;
+use words::Mode;
 use yew::prelude::*;
 
 /// The rows on show.
@@ -44,9 +51,61 @@ fn Pending(ModelProps { model }: &ModelProps) -> Html {
         Some((identity, matched)) => html! {
             <metadata::Metadata key={identity} model={model.clone()} name={table.file.name.clone()} {matched} {on_close} on_texts={move |()| is_text.set(true)} />
         },
+        None if !text.annotations.is_empty() => {
+            html! { <annotations::Annotations model={model.clone()} table={table.clone()} text={text.clone()} {on_close} /> }
+        }
         None => {
             html! { <columns::Columns model={model.clone()} table={table.clone()} text={text.clone()} {on_close} /> }
         }
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub table: PendingTable,
+    pub text: PreviewedText,
+    pub on_close: Callback<()>,
+}
+
+/// This file, and the waiting ones with the same columns. One answer is enough for them.
+#[hook]
+fn use_alike(model: &Model, pending: &PendingTable, text: &PreviewedText) -> Rc<Vec<PendingTable>> {
+    let names = |text: &PreviewedText| {
+        let headers = text.tables.iter().take(1).flat_map(|table| &table.columns).map(|it| it.name.clone());
+        headers.chain(text.annotations.iter().map(|it| it.name.clone())).collect::<Vec<_>>()
+    };
+    use_memo(model.tables.len(), |_| {
+        let is_alike =
+            |other: &&PendingTable| other.key == pending.key || names(&previewed(other)) == names(text);
+        model.tables.iter().filter(is_alike).cloned().collect()
+    })
+}
+
+fn more_files(alike: &[PendingTable]) -> String {
+    match alike.len() as u64 {
+        ..=1 => String::new(),
+        all => format!(", and {} with the same columns", plural(all - 1, "more file", "more files")),
+    }
+}
+
+/// Adds waiting files to the room.
+struct Add(Controller, Mode);
+
+#[hook]
+fn use_add() -> Add {
+    Add(use_controller(), *use_mode())
+}
+
+impl Add {
+    fn on_click(&self, tables: &[PendingTable], choice: Choice) -> Callback<MouseEvent> {
+        let (tables, choice, mode) = (tables.to_vec(), serde_json::to_string(&choice).ok(), self.1);
+        self.0.on_click(move |controller| {
+            controller
+                .dispatch(Action::Batch(tables.iter().map(|table| Action::Answered(table.key)).collect()));
+            let file = |table: &PendingTable| InputFile { choice: choice.clone(), ..table.file.clone() };
+            controller.count(tables.iter().map(file).collect(), mode);
+        })
     }
 }
 

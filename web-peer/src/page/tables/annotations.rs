@@ -1,0 +1,35 @@
+//! Asks whether to count the words of an annotated corpus, or their lemmas or tags.
+
+use super::super::format::shorten;
+use super::super::markup::value_of;
+use super::{Dialog, Props, more_files, use_add, use_alike};
+use crate::files::tables::Choice;
+use yew::prelude::*;
+
+const START_CHARS_MAX: usize = 200;
+
+#[component]
+pub fn Annotations(Props { model, table, text, on_close }: &Props) -> Html {
+    let (add, alike) = (use_add(), use_alike(model, table, text));
+    let name = use_state(String::new);
+    let chosen = text.annotations.iter().find(|annotation| annotation.name == *name);
+    let choice = Choice { column: chosen.map(|annotation| annotation.name.clone()), ..Choice::default() };
+    let option = |name: &String| html! { <option value={name.clone()}>{ format!("Column {name}") }</option> };
+    html! {
+        <Dialog title="Count the words, or their annotations?" on_close={on_close.clone()}>
+            <p class="quiet"><bdi>{ &text.name }</bdi>{ more_files(&alike) }</p>
+            <label class="pair">
+                { "Count" }
+                <select id="column" onchange={move |event: Event| name.set(value_of(&event))}>
+                    <option value="" selected=true>{ "Words as written" }</option>
+                    { for text.annotations.iter().map(|annotation| option(&annotation.name)) }
+                </select>
+            </label>
+            <p id="annotated" dir="auto">{ shorten(chosen.map_or(&text.start, |annotation| &annotation.start), START_CHARS_MAX) }</p>
+            <p class="choices">
+                <button id="use-table" class="primary" onclick={add.on_click(&alike, choice)}>{ "Add" }</button>
+                <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
+            </p>
+        </Dialog>
+    }
+}
