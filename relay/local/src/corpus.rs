@@ -43,7 +43,7 @@ impl Corpus for Files {
     fn spool(&self) -> Box<dyn Spool> {
         // A word list must also work without a folder for temporary files, as in a read-only container.
         let has_folder = cfg!(not(target_family = "wasm")) && tempfile::tempfile().is_ok();
-        Box::new(crate::spool(if has_folder { 16 << 20 } else { usize::MAX }))
+        Box::new(tempfile::SpooledTempFile::new(if has_folder { 16 << 20 } else { usize::MAX }))
     }
 
     fn field(&self, name: &str) -> Result<Vec<Option<String>>, Error> {

@@ -1,12 +1,12 @@
 //! Counts words on all cores.
 
 use crate::pieces::{Claim, Pieces};
-use crate::{Error, Files, Input, Text, on_threads};
+use crate::{Error, Files, Input, Text, at_once, on_threads};
 use parking_lot::Mutex;
 use questions::{Hidden, MergedCounts};
 use words::{
-    CountReport, CountedWord, EdgeMerger, Mode, Overview, Pool, ReportDocument, Sums, Table, Task,
-    ThreadCounter, Top, Totals, WordCounts,
+    CountReport, CountedWord, EdgeMerger, Mode, Overview, ReportDocument, Sums, Table, ThreadCounter, Top,
+    Totals, WordCounts,
 };
 
 /// The words of all texts together. A word never spans two texts.
@@ -51,18 +51,18 @@ impl Counts {
 impl Files {
     /// Counts every word.
     pub fn count(&self) -> Result<Counts, Error> {
-        let (words, texts) = self.count_words(EdgeMerger::find)?;
+        let (words, texts) = self.count_words(true)?;
         Ok(Counts { table: words.into_table(&at_once), texts })
     }
 
     /// Counts the texts as parts of one. Merge the tables of all parts, then call [`Table::rejoin_hyphenated`].
     pub fn count_parts(&self) -> Result<Table, Error> {
-        Ok(self.count_words(EdgeMerger::find_part)?.0.into_table(&at_once))
+        Ok(self.count_words(false)?.0.into_table(&at_once))
     }
 
     /// The same as [`Counts::report`], but faster, because it does not sort all words.
     pub fn report(&self, top: usize) -> Result<CountReport, Error> {
-        let (words, texts) = self.count_words(EdgeMerger::find)?;
+        let (words, texts) = self.count_words(true)?;
         Ok(word_report(self.settings.mode, &words.overview(top, &at_once), &texts))
     }
 
@@ -76,13 +76,15 @@ impl Files {
         self.for_each_text(count, |sums| sums)
     }
 
-    fn count_words(
-        &self,
-        find: fn(EdgeMerger, Pool<'_>, Vec<ThreadCounter>) -> WordCounts,
-    ) -> Result<(WordCounts, Vec<Text<Counted>>), Error> {
+    fn count_words(&self, are_whole: bool) -> Result<(WordCounts, Vec<Text<Counted>>), Error> {
         let mode = self.settings.mode;
         let whole = MergedCounts::new(mode);
+        let find = if are_whole { EdgeMerger::find } else { EdgeMerger::find_part };
         let count = |input: &Input, pieces: &Pieces, threads| {
+            if are_whole && let Some(text) = pieces.take_if_short() {
+                self.advance(&text)?;
+                return Ok(WordCounts::of_text(mode, &text));
+            }
             let mut counters: Vec<_> = (0..threads).map(|_| ThreadCounter::new(mode)).collect();
             Ok(find(
                 count_text(EdgeMerger::new(mode), input, pieces, &mut counters, self)?,
@@ -119,11 +121,6 @@ fn word_report(mode: Mode, overview: &Overview, texts: &[Text<Counted>]) -> Coun
     let mut report = report(mode, overview, texts, texts.iter().map(|text| text.value.totals));
     report.total_by_space = mode.is_words().then(|| sums().map(|sums| sums.by_space).sum());
     report.with_characters(sums().map(|sums| mode.is_words().then_some(sums.characters)))
-}
-
-/// Runs each task on its own thread.
-fn at_once(tasks: Vec<Task<'_>>) {
-    on_threads(tasks, |task| task());
 }
 
 fn count_text(

@@ -133,9 +133,9 @@ impl Files {
 
 const HAS_THREADS: bool = !cfg!(target_family = "wasm");
 
-/// A temporary file that stays in memory up to this size. Wasm has no files.
-fn spool(memory_bytes: usize) -> tempfile::SpooledTempFile {
-    tempfile::SpooledTempFile::new(if cfg!(target_family = "wasm") { usize::MAX } else { memory_bytes })
+/// Runs each task on its own thread.
+fn at_once(tasks: Vec<words::Task<'_>>) {
+    on_threads(tasks, |task| task());
 }
 
 /// Works on each item on its own thread, and on the first one on this thread. Returns the results in order.

@@ -1,32 +1,31 @@
 //! Counts n-grams locally, in two passes to bound memory. The first partitions the n-grams and spills them to a
 //! temporary file; the second counts one partition at a time per thread.
 
+mod spill;
+
 use crate::pieces::{Claim, Pieces};
-use crate::{Error, ErrorKind, Files, Input, Text, count, on_threads};
+use crate::{Error, Files, Input, Text, at_once, count, on_threads};
 use parking_lot::Mutex;
 use questions::Hidden;
-use std::collections::BTreeMap;
-use std::convert::Infallible;
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
-use tempfile::SpooledTempFile;
+use spill::Spill;
 use words::{
-    Blocks, CountReport, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter,
+    CountReport, Mode, NgramEdgeMerger, NgramLength, NgramPartitions, NgramStats, NgramThreadCounter,
     Overview, Table, Totals,
 };
 
-/// The spill file stays in memory up to this size.
-const MEMORY_BYTES: usize = 64 << 20;
+/// Further blocks go to a temporary file. Wasm has no files.
+const MEMORY_BYTES: usize = if cfg!(target_family = "wasm") { usize::MAX } else { 64 << 20 };
 
 /// Bytes of text per partition, so that its distinct n-grams fit in the CPU cache.
 const PART_BYTES: u64 = 256 << 10;
 const PARTS_MAX: u64 = 1024;
 
-const BLOCK_BYTES: usize = 6 << 10;
+const BLOCK_BYTES: usize = 4 << 10;
 
 /// The partitioned n-grams of all texts.
 pub struct Ngrams {
     found: NgramPartitions,
-    spill: SpillFile,
+    spill: Spill,
     parts: usize,
     counters: usize,
     threads: usize,
@@ -42,8 +41,10 @@ impl Files {
         let bytes: Option<u64> = self.inputs.iter().map(Input::size).sum();
         let parts = bytes.map_or(PARTS_MAX, |bytes| bytes.div_ceil(PART_BYTES).clamp(1, PARTS_MAX));
         let (parts, mode) = (parts.next_power_of_two() as usize, self.settings.mode);
-        let (counters, spill) =
-            (Mutex::new(CounterPool { idle: Vec::new(), made: 0, texts: 0 }), SpillFile::default());
+        let (counters, spill) = (
+            Mutex::new(CounterPool { idle: Vec::new(), made: 0, texts: 0 }),
+            Spill::new(parts, MEMORY_BYTES),
+        );
         let collect = |input: &Input, pieces: &Pieces, threads| {
             let (text, mut taken) =
                 counters.lock().take(threads, || NgramThreadCounter::new(mode, length, parts));
@@ -56,7 +57,8 @@ impl Files {
         counters.sort_unstable_by_key(|(number, _)| *number);
         counters.iter_mut().try_for_each(|counter| spill.put(counter, 0))?;
         let (numbers, count): (Vec<u32>, _) = (texts.iter().map(|text| text.value).collect(), counters.len());
-        let found = NgramPartitions::of(counters.into_iter().map(|(_, counter)| counter).collect(), &numbers);
+        let counters = counters.into_iter().map(|(_, counter)| counter).collect();
+        let found = NgramPartitions::on_pool(counters, &numbers, &at_once);
         Ok(Ngrams { found, spill, parts, counters: count, threads: self.threads, mode, length, texts })
     }
 }
@@ -113,10 +115,7 @@ impl Ngrams {
         let mut shares = on_threads(0..self.threads.min(self.parts), count_partitions).into_iter();
         let mut seen = shares.next().expect("there is a thread, and a partition");
         shares.for_each(|share| seen.absorb(share));
-        match self.spill.unreadable.lock().take() {
-            Some(error) => Err(spill_failure(error)),
-            None => Ok(seen),
-        }
+        self.spill.check().map(|()| seen)
     }
 }
 
@@ -151,7 +150,7 @@ fn collect_text(
     input: &Input,
     pieces: &Pieces,
     counters: &mut [(usize, NgramThreadCounter)],
-    spill: &SpillFile,
+    spill: &Spill,
     files: &Files,
 ) -> Result<(), Error> {
     let merger = Mutex::new(NgramEdgeMerger::default());
@@ -169,72 +168,6 @@ fn collect_text(
         return Ok(());
     }
     merger.into_inner().close(&mut counters[0].1).map_err(uncountable)
-}
-
-/// An append-only temporary file with the blocks of all partitions.
-struct SpillFile {
-    spilled: Mutex<Spilled>,
-    /// Why a block could not be read again.
-    unreadable: Mutex<Option<io::Error>>,
-}
-
-struct Spilled {
-    file: SpooledTempFile,
-    end: u64,
-    /// Offset and length of each block, by partition and counter.
-    extents: BTreeMap<(usize, usize), Vec<(u64, usize)>>,
-}
-
-impl Default for SpillFile {
-    fn default() -> SpillFile {
-        let spilled =
-            Mutex::new(Spilled { file: crate::spool(MEMORY_BYTES), end: 0, extents: BTreeMap::new() });
-        SpillFile { spilled, unreadable: Mutex::default() }
-    }
-}
-
-impl SpillFile {
-    /// Takes a counter's blocks of at least this size, with one write.
-    fn put(
-        &self,
-        (number, counter): &mut (usize, NgramThreadCounter),
-        bytes_min: usize,
-    ) -> Result<(), Error> {
-        let (mut bytes, mut blocks) = (Vec::new(), Vec::new());
-        let Ok(()) = counter.take_blocks(bytes_min, |part, block| {
-            blocks.push((part, block.len()));
-            bytes.extend_from_slice(block);
-            Ok::<_, Infallible>(())
-        });
-        let Spilled { file, end, extents } = &mut *self.spilled.lock();
-        for (part, bytes) in blocks {
-            extents.entry((part, *number)).or_default().push((*end, bytes));
-            *end += bytes as u64;
-        }
-        file.write_all(&bytes).map_err(spill_failure)
-    }
-
-    /// The blocks of one partition, for each counter.
-    fn blocks(&self, part: usize, counters: usize) -> Vec<Blocks<'_>> {
-        let spilled = self.spilled.lock();
-        let of_counter = |counter| -> Blocks<'_> {
-            let mut extents = spilled.extents.get(&(part, counter)).cloned().unwrap_or_default().into_iter();
-            Box::new(move |block| extents.next().is_some_and(|extent| self.read(extent, block)))
-        };
-        (0..counters).map(of_counter).collect()
-    }
-
-    fn read(&self, (start, bytes): (u64, usize), block: &mut Vec<u8>) -> bool {
-        block.resize(bytes, 0);
-        let file = &mut self.spilled.lock().file;
-        let read = file.seek(SeekFrom::Start(start)).and_then(|_| file.read_exact(block));
-        read.map_err(|error| *self.unreadable.lock() = Some(error)).is_ok()
-    }
-}
-
-fn spill_failure(error: io::Error) -> Error {
-    let hint = "phrases need up to four times the size of the texts. Set TMPDIR to use another folder";
-    Error::new(ErrorKind::Failed, format!("a temporary file failed: {error}"), hint)
 }
 
 #[cfg(test)]

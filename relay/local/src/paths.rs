@@ -9,6 +9,9 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use texts::{is_system_file, remove_page_parts};
 
+/// The pattern for a whole folder.
+const ALL: &str = "**/*";
+
 /// What [`expand`] needs of a file system.
 pub trait FileSystem {
     /// Whether the path leads to a folder. `None` if it leads nowhere.
@@ -59,7 +62,7 @@ pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<Path
     for path in paths.into_iter().filter(|path| !(has_others && is_lock(path))) {
         let mut found = match (system.is_folder(&path), split_pattern(&path)) {
             (Some(true), _) => {
-                let all = matching(system, &path, "**/*")?;
+                let all = matching(system, &path, ALL)?;
                 let mut named: Vec<_> = all.into_iter().map(|file| (decoded(&file), file)).collect();
                 notes.extend(remove_page_parts(&mut named, |(name, _)| name).map(Note::PageParts));
                 named.into_iter().map(|(_, file)| file).collect()
@@ -107,7 +110,7 @@ fn matching(system: &impl FileSystem, folder: &Path, pattern: &str) -> Result<Ve
         if is_folder && path.components().count() < depth {
             let entries = sorted(system, folder.iter().chain(&path).collect())?.into_iter().filter(is_wanted);
             pending.extend(entries.rev().map(|entry| (path.join(entry.name), entry.is_folder)));
-        } else if !is_folder && matcher.matches_with(&decoded(&path), options) {
+        } else if !is_folder && (pattern == ALL || matcher.matches_with(&decoded(&path), options)) {
             files.push(folder.join(path));
         }
     }

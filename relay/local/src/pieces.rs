@@ -173,6 +173,13 @@ impl Pieces {
         Pieces::Stream(Mutex::new(Stream { source: Some(source), next: 0 }))
     }
 
+    /// Returns the whole text if it is a single piece, which then has no edges to join.
+    pub fn take_if_short(&self) -> Option<Bytes> {
+        let Pieces::Extracted(text) = self else { return None };
+        let Extracted { ready, events, .. } = &mut *text.lock();
+        (events.is_none() && ready.len() <= PIECE_BYTES_MAX).then(|| std::mem::take(ready))
+    }
+
     /// Reads the next piece, and returns it with its index.
     pub fn next<'a>(&self, buffer: &'a mut Buffer) -> io::Result<Option<(u64, &'a [u8])>> {
         let mut claim = Claim::SINGLE;

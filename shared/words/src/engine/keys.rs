@@ -322,13 +322,6 @@ impl<K: Key> Keys<K> {
         }
     }
 
-    /// Returns a word's value if it is in its home slot, and otherwise 0.
-    #[inline(always)]
-    pub fn at_home(&self, key: K) -> u64 {
-        let (known, count) = self.slots[self.home(key)];
-        std::hint::select_unpredictable(known.is(key), count, 0)
-    }
-
     pub fn count(&self, key: K) -> u64 {
         match self.place(key) {
             Some(at) => self.slots[at].1,
@@ -397,6 +390,9 @@ impl<K: Key> Keys<K> {
     }
 
     pub fn absorb(&mut self, other: Keys<K>) {
+        if other.len() == 0 {
+            return;
+        }
         // Words arrive in slot order and would cluster in a small table, so grow first.
         while is_too_full(self.taken + other.taken, self.slots.len()) {
             self.grow();

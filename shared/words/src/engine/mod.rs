@@ -43,7 +43,7 @@ pub(super) use characters::scan;
 pub(super) use counts::bytes;
 pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
-pub(super) use keys::{AHEAD, Keys};
+pub(super) use keys::{AHEAD, INITIAL_FACTOR, Key, Keys};
 pub(super) use kinds::{Class, Kind};
 pub use simd::InstructionSet;
 pub(super) use simd::{Job, Simd};

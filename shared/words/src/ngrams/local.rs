@@ -13,8 +13,28 @@ use crate::mode::Mode;
 use crate::table::Totals;
 use std::collections::BTreeMap;
 
-/// A reserved word id that marks the start of a text. The text's id follows.
+/// A reserved word id that marks the start of a text. The text's id follows, then n-grams with one number per word.
 pub(super) const TEXT: u32 = u32::MAX;
+/// The same for a text whose trigrams are [packed](pack), which saves a third of the copying.
+pub(super) const PACKED_TEXT: u32 = TEXT - 1;
+
+const PACKED_BITS: u32 = 21;
+/// The largest vocabulary whose ids can be packed. Tests have short texts.
+const PACKED_WORDS_MAX: usize = if cfg!(test) { 8 } else { 1 << PACKED_BITS };
+
+/// The first of the two numbers has 31 bits, so it is never a marker.
+#[inline(always)]
+fn pack(ids: [u32; 3]) -> [[u8; 4]; 2] {
+    let packed = ids.iter().fold(0, |packed, id| packed << PACKED_BITS | u64::from(*id));
+    [((packed >> 32) as u32).to_le_bytes(), (packed as u32).to_le_bytes()]
+}
+
+/// Returns the id of the word at a position.
+#[inline(always)]
+pub(super) fn unpack(&[high, low]: &[[u8; 4]; 2], at: usize) -> u32 {
+    let packed = u64::from(u32::from_le_bytes(high)) << 32 | u64::from(u32::from_le_bytes(low));
+    (packed >> (PACKED_BITS * (2 - at as u32))) as u32 % (1 << PACKED_BITS)
+}
 
 /// One multiplier per position, so that the hash depends on word order.
 const FACTORS: [u32; NgramLength::MAX as usize] =
@@ -43,8 +63,8 @@ pub(super) struct Partitioner {
 
 #[derive(Clone, Debug)]
 struct Partition {
-    /// The text of the last n-gram.
-    text: u32,
+    /// The marker and the text of the last n-gram.
+    marker: [u32; 2],
     ngrams: Vec<[u8; 4]>,
 }
 
@@ -57,7 +77,7 @@ impl NgramThreadCounter {
             hashes: Vec::new(),
             current: Vec::new(),
             shift: u32::BITS - parts.ilog2(),
-            parts: vec![Partition { text: TEXT, ngrams: Vec::new() }; parts],
+            parts: vec![Partition { marker: [TEXT; 2], ngrams: Vec::new() }; parts],
         };
         NgramThreadCounter { scanner: Scanner::new(mode, length, listener), texts: Vec::new() }
     }
@@ -103,34 +123,40 @@ impl Listener for Partitioner {
         self.current.clear();
         self.current.extend(numbers.iter().map(|number| self.hashes[*number as usize]));
         match self.length {
-            2 => InstructionSet::best().run(Distribute::<2>(self, numbers)),
-            3 => InstructionSet::best().run(Distribute::<3>(self, numbers)),
-            4 => InstructionSet::best().run(Distribute::<4>(self, numbers)),
-            _ => InstructionSet::best().run(Distribute::<5>(self, numbers)),
+            2 => InstructionSet::best().run(Distribute::<2, TEXT>(self, numbers)),
+            3 if words.len() <= PACKED_WORDS_MAX => {
+                InstructionSet::best().run(Distribute::<3, PACKED_TEXT>(self, numbers))
+            }
+            3 => InstructionSet::best().run(Distribute::<3, TEXT>(self, numbers)),
+            4 => InstructionSet::best().run(Distribute::<4, TEXT>(self, numbers)),
+            _ => InstructionSet::best().run(Distribute::<5, TEXT>(self, numbers)),
         }
     }
 }
 
-struct Distribute<'a, const WORDS: usize>(&'a mut Partitioner, &'a [u32]);
+struct Distribute<'a, const WORDS: usize, const MARKER: u32>(&'a mut Partitioner, &'a [u32]);
 
-impl<const WORDS: usize> Job for Distribute<'_, WORDS> {
+impl<const WORDS: usize, const MARKER: u32> Job for Distribute<'_, WORDS, MARKER> {
     type Output = ();
 
     #[inline(always)]
     fn run<S: Simd>(self, simd: S) {
         let Distribute(Partitioner { text, current, shift, parts, .. }, numbers) = self;
-        let (text, shift, parts) = (*text, *shift, parts.as_mut_slice());
+        let (marker, shift, parts) = ([MARKER, *text], *shift, parts.as_mut_slice());
         for (numbers, hashes) in numbers.windows(WORDS).zip(current.windows(WORDS)) {
             let hash = (0..WORDS).fold(0, |hash, at| hash ^ hashes[at].wrapping_mul(FACTORS[at]));
-            let Partition { text: last, ngrams } = &mut parts[(u64::from(hash) >> shift) as usize];
-            if std::mem::replace(last, text) != text {
-                ngrams.extend_from_slice(&std::array::from_fn::<_, WORDS, _>(|at| {
-                    if at == 0 { TEXT } else { text }.to_le_bytes()
-                }));
+            let Partition { marker: last, ngrams } = &mut parts[(u64::from(hash) >> shift) as usize];
+            if *last != marker {
+                *last = marker;
+                ngrams.extend_from_slice(&marker.map(u32::to_le_bytes));
             }
             // The processor does not follow so many streams by itself.
             simd.prefetch(ngrams, ngrams.len() + 16);
-            ngrams.extend_from_slice(&std::array::from_fn::<_, WORDS, _>(|at| numbers[at].to_le_bytes()));
+            if MARKER == PACKED_TEXT {
+                ngrams.extend_from_slice(&pack([numbers[0], numbers[1], numbers[2]]));
+            } else {
+                ngrams.extend_from_slice(&std::array::from_fn::<_, WORDS, _>(|at| numbers[at].to_le_bytes()));
+            }
         }
     }
 }
@@ -171,5 +197,19 @@ impl NgramEdgeMerger {
         assert!(self.waiting.is_empty(), "pieces {:?} wait for an earlier one", self.waiting.keys());
         self.joined.close(&mut counter.scanner);
         counter.scanner.check()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn packed_ids_read_back_and_are_no_marker() {
+        let max = (1 << PACKED_BITS) - 1;
+        for ids in [[max; 3], [max, 0, 1], [2, max, 0], [0, 3, max]] {
+            assert_eq!([0, 1, 2].map(|at| unpack(&pack(ids), at)), ids);
+            assert!(u32::from_le_bytes(pack(ids)[0]) < PACKED_TEXT);
+        }
     }
 }

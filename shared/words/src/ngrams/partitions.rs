@@ -2,8 +2,9 @@
 //! table per thread has to fit in memory.
 
 use super::interner::{Interner, Order};
-use super::local::{NgramThreadCounter, TEXT};
+use super::local::{NgramThreadCounter, PACKED_TEXT, TEXT, unpack};
 use super::slots::{Key, Ranks, Slot, Slots};
+use crate::engine::{Pool, SINGLE_THREAD};
 use crate::letters::{Letters, key_of};
 use crate::mode::Mode;
 use crate::overview::Overview;
@@ -35,6 +36,11 @@ pub type Blocks<'a> = Box<dyn FnMut(&mut Vec<u8>) -> bool + 'a>;
 impl NgramPartitions {
     /// Merges the counters, whose blocks must all have been taken. `texts` lists the ids of the texts to include, in order.
     pub fn of(counters: Vec<NgramThreadCounter>, texts: &[u32]) -> NgramPartitions {
+        NgramPartitions::on_pool(counters, texts, SINGLE_THREAD)
+    }
+
+    /// Like [`Self::of`], but sorts the words on `pool`.
+    pub fn on_pool(counters: Vec<NgramThreadCounter>, texts: &[u32], pool: Pool<'_>) -> NgramPartitions {
         let mut numbers = vec![None; texts.iter().max().map_or(0, |last| *last as usize + 1)];
         (0..).zip(texts).for_each(|(document, text)| numbers[*text as usize] = Some(document));
         let mut documents = vec![Totals::default(); texts.len()];
@@ -50,7 +56,7 @@ impl NgramPartitions {
             length = counter.scanner.length;
             lists.push(counter.scanner.words);
         }
-        let order = Order::of(&lists);
+        let order = Order::on_pool(&lists, pool);
         let letters = (0..order.len() as u32).map(|rank| key_of(order.word(&lists, rank, false)) as u8);
         let letters = letters.collect();
         // The seed depends on the whole vocabulary, to resist hash flooding.
@@ -91,8 +97,7 @@ impl NgramPartitions {
         let (mut slots, mut waiting) = (Slots::<K>::new(self.seed), Vec::new());
         while let Some(counters) = parts() {
             let streams = counters.into_iter().enumerate();
-            let mut streams: Vec<_> =
-                streams.map(|(counter, blocks)| Stream::new::<WORDS>(counter, blocks)).collect();
+            let mut streams: Vec<_> = streams.map(|(counter, blocks)| Stream::new(counter, blocks)).collect();
             // Process one text at a time, so that the distinct n-grams of each can be counted.
             while let Some(stream) =
                 streams.iter_mut().min_by_key(|stream| stream.text).filter(|it| it.text != TEXT)
@@ -110,19 +115,18 @@ impl NgramPartitions {
     /// Takes the n-grams up to the end of the stream's text or block.
     #[inline(always)]
     fn read<const WORDS: usize, K: Key>(&self, stream: &mut Stream<'_>, waiting: &mut Vec<(K, u32)>) {
-        let ([inner, last], before) = (self.order.ranks(stream.counter), waiting.len());
+        let (ranks, before) = (self.order.ranks(stream.counter), waiting.len());
         let document = self.texts.get(stream.text as usize).copied().flatten();
-        let ngrams = stream.block[stream.at..].as_chunks::<4>().0.as_chunks::<WORDS>().0;
-        let ngrams = &ngrams
-            [..ngrams.iter().position(|numbers| numbers[0] == TEXT.to_le_bytes()).unwrap_or(ngrams.len())];
-        waiting.extend(ngrams.iter().map(|numbers| {
-            let rank = |at: usize| if at + 1 == WORDS { last } else { inner }[u32::from_le_bytes(numbers[at]) as usize];
-            (K::of(std::array::from_fn::<_, WORDS, _>(rank)), document.unwrap_or(0))
-        }));
+        let (block, to) = (&stream.block[stream.at..], (&mut *waiting, document.unwrap_or(0)));
+        let bytes = if WORDS == 3 && stream.is_packed {
+            rank_all::<WORDS, 2, K>(block, unpack, ranks, to)
+        } else {
+            rank_all::<WORDS, WORDS, K>(block, |ids, at| u32::from_le_bytes(ids[at]), ranks, to)
+        };
         if document.is_none() {
             waiting.truncate(before);
         }
-        stream.advance(size_of_val(ngrams), size_of::<[u32; WORDS]>());
+        stream.advance(bytes);
     }
 
     /// Returns an overview with the `top` most frequent n-grams, and the totals of each text.
@@ -164,6 +168,24 @@ impl NgramPartitions {
     }
 }
 
+/// Turns one thread's n-grams into keys, up to the next marker. Returns the bytes used.
+#[inline(always)]
+fn rank_all<const WORDS: usize, const NUMBERS: usize, K: Key>(
+    block: &[u8],
+    id: impl Fn(&[[u8; 4]; NUMBERS], usize) -> u32,
+    [inner, last]: [&[u32]; 2],
+    (keys, document): (&mut Vec<(K, u32)>, u32),
+) -> usize {
+    let ngrams = block.as_chunks::<4>().0.as_chunks::<NUMBERS>().0;
+    let end = ngrams.iter().position(|numbers| u32::from_le_bytes(numbers[0]) >= PACKED_TEXT);
+    let ngrams = &ngrams[..end.unwrap_or(ngrams.len())];
+    keys.extend(ngrams.iter().map(move |numbers| {
+        let rank = |at: usize| if at + 1 == WORDS { last } else { inner }[id(numbers, at) as usize];
+        (K::of(std::array::from_fn::<_, WORDS, _>(rank)), document)
+    }));
+    size_of_val(ngrams)
+}
+
 /// Accumulates the results of the partitions counted so far.
 #[derive(Debug)]
 pub struct NgramStats {
@@ -196,12 +218,14 @@ impl NgramStats {
         }
     }
 
+    #[inline(never)]
     fn add_all<const WORDS: usize, K: Key>(&mut self, letters: &[u8], ngrams: &[Slot<K>]) {
         self.unique += ngrams.len() as u64;
         let mut least = (u64::MAX, K::default());
         for &Slot { key, count, .. } in ngrams {
             self.letters.add_under(letters[key.ranks::<WORDS>()[0] as usize].into(), count);
-            if (count < least.0) | (count == least.0) & (key < least.1) {
+            // Most n-grams tie for the lowest count. `black_box` keeps this as one branch, which is rarely taken.
+            if std::hint::black_box((count < least.0) | (count == least.0) & (key < least.1)) {
                 least = (count, key);
             }
             if count >= self.all_from {
@@ -246,18 +270,19 @@ struct Stream<'a> {
     at: usize,
     /// The text of the next n-gram, or [`TEXT`] at the end.
     text: u32,
+    is_packed: bool,
 }
 
 impl<'a> Stream<'a> {
-    fn new<const WORDS: usize>(counter: usize, blocks: Blocks<'a>) -> Stream<'a> {
-        let mut stream = Stream { counter, blocks, block: Vec::new(), at: 0, text: TEXT };
-        stream.advance(0, size_of::<[u32; WORDS]>());
+    fn new(counter: usize, blocks: Blocks<'a>) -> Stream<'a> {
+        let mut stream = Stream { counter, blocks, block: Vec::new(), at: 0, text: TEXT, is_packed: false };
+        stream.advance(0);
         stream
     }
 
     /// Moves on to the next block, and past the marker of a text, if one of them follows.
     #[inline(always)]
-    fn advance(&mut self, bytes: usize, ngram_bytes: usize) {
+    fn advance(&mut self, bytes: usize) {
         self.at += bytes;
         if self.at == self.block.len() {
             self.at = 0;
@@ -268,9 +293,10 @@ impl<'a> Stream<'a> {
             }
         }
         if let [first, text, ..] = self.block[self.at..].as_chunks().0
-            && *first == TEXT.to_le_bytes()
+            && u32::from_le_bytes(*first) >= PACKED_TEXT
         {
-            (self.text, self.at) = (u32::from_le_bytes(*text), self.at + ngram_bytes);
+            (self.text, self.at) = (u32::from_le_bytes(*text), self.at + size_of::<[u32; 2]>());
+            self.is_packed = u32::from_le_bytes(*first) == PACKED_TEXT;
         }
     }
 }

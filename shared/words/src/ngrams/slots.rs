@@ -56,23 +56,25 @@ pub struct Slot<K> {
     pub key: K,
     /// The last document in which the n-gram occurred.
     document: u32,
-    /// 0 marks an empty slot.
     pub count: u64,
 }
 
-const INITIAL_SLOTS: usize = 1 << 12;
+const INITIAL_INDEX: usize = 1 << 12;
 
-/// Open addressing; at most half of the slots are taken.
+/// The slots are in the order of their insertion, which keeps frequent n-grams together in the cache.
 pub struct Slots<K> {
+    /// Open addressing, with the position of a slot or 0. At most a quarter is taken.
+    index: Vec<u32>,
+    /// The first is unused.
     slots: Vec<Slot<K>>,
     taken: usize,
     seed: u64,
-    drained: Vec<Slot<K>>,
 }
 
 impl<K: Key> Slots<K> {
     pub fn new(seed: u64) -> Slots<K> {
-        Slots { slots: vec![Slot::default(); INITIAL_SLOTS], taken: 0, seed, drained: Vec::new() }
+        let slots = vec![Slot::default(); INITIAL_INDEX / 4];
+        Slots { index: vec![0; INITIAL_INDEX], slots, taken: 0, seed }
     }
 
     /// Counts and removes n-grams, each with its document. Those of a document must not be interrupted by others.
@@ -83,35 +85,34 @@ impl<K: Key> Slots<K> {
 
     #[cold]
     fn grow(&mut self) {
-        let larger = vec![Slot::default(); 2 * self.slots.len()];
-        for slot in std::mem::replace(&mut self.slots, larger).into_iter().filter(|slot| slot.count > 0) {
-            *find(&mut self.slots, slot.key, slot.key.hash(self.seed)) = slot;
+        assert!(self.taken < i32::MAX as usize / 2, "a partition has less than a billion different n-grams");
+        self.slots.resize(2 * self.slots.len(), Slot::default());
+        self.index = vec![0; 2 * self.index.len()];
+        for (at, Slot { key, .. }) in self.slots[..=self.taken].iter().enumerate().skip(1) {
+            find(&mut self.index, &self.slots, (*key, key.hash(self.seed)), at);
         }
     }
 
     /// Empties the table.
     pub fn drain(&mut self) -> &[Slot<K>] {
-        self.drained.resize(self.drained.len().max(self.taken + 1), Slot::default());
-        let (drained, mut kept) = (self.drained.as_mut_slice(), 0);
-        // Whether a slot is taken cannot be predicted, so the loop has no branch.
-        for slot in &mut self.slots {
-            drained[kept] = *slot;
-            kept += usize::from(std::mem::take(&mut slot.count) > 0);
-        }
-        &drained[..std::mem::take(&mut self.taken)]
+        self.index.fill(0);
+        &self.slots[1..=std::mem::take(&mut self.taken)]
     }
 }
 
-/// Returns the n-gram's slot, or the empty slot where it belongs.
+/// Returns the position of the n-gram's slot. If it has none, that becomes `new`, which must hold its key already.
 #[inline(always)]
-fn find<K: Key>(slots: &mut [Slot<K>], key: K, hash: u64) -> &mut Slot<K> {
-    let last = slots.len() - 1;
-    let mut at = hash as usize & last;
-    // One branch instead of two, because which condition holds is unpredictable.
-    while std::hint::select_unpredictable(slots[at].key == key, 0, slots[at].count) != 0 {
-        at = (at + 1) & last;
+fn find<K: Key>(index: &mut [u32], slots: &[Slot<K>], (key, hash): (K, u64), new: usize) -> usize {
+    let (last, mut at) = (index.len() - 1, hash as usize);
+    loop {
+        let known = &mut index[at & last];
+        // Whether an n-gram is new cannot be predicted, so no branch depends on it.
+        *known = std::hint::select_unpredictable(*known == 0, new as u32, *known);
+        if slots[*known as usize].key == key {
+            return *known as usize;
+        }
+        at = at.wrapping_add(1);
     }
-    &mut slots[at]
 }
 
 struct AddNgrams<'a, K> {
@@ -125,24 +126,29 @@ impl<K: Key> Job for AddNgrams<'_, K> {
 
     #[inline(always)]
     fn run<S: Simd>(self, simd: S) {
-        let (AddNgrams { slots: table, ngrams, documents }, mut hashes) = (self, [0; AHEAD]);
+        let AddNgrams { slots: table, ngrams, documents } = self;
+        let (mut hashes, mut found) = ([0; AHEAD], [0; AHEAD]);
         for ngrams in ngrams.chunks(AHEAD) {
-            if 2 * (table.taken + AHEAD) > table.slots.len() {
+            if table.taken + AHEAD >= table.slots.len() {
                 table.grow();
             }
-            let (slots, mut taken) = (table.slots.as_mut_slice(), table.taken);
+            let (index, slots, mut new) = (&mut table.index[..], &mut table.slots[..], table.taken + 1);
             for (hash, (key, _)) in hashes.iter_mut().zip(ngrams) {
                 *hash = key.hash(table.seed);
-                simd.prefetch(slots, *hash as usize & (slots.len() - 1));
+                simd.prefetch(index, *hash as usize & (index.len() - 1));
             }
-            for (hash, &(key, document)) in hashes.iter().zip(ngrams) {
-                let (slot, totals) = (find(slots, key, *hash), &mut documents[document as usize]);
-                taken += usize::from(slot.count == 0);
+            for ((at, hash), &(key, _)) in found.iter_mut().zip(&hashes).zip(ngrams) {
+                slots[new] = Slot { key, document: u32::MAX, count: 0 };
+                *at = find(index, slots, (key, *hash), new);
+                new += usize::from(*at == new);
+            }
+            for (at, &(_, document)) in found.iter().zip(ngrams) {
+                let (slot, totals) = (&mut slots[*at], &mut documents[document as usize]);
+                slot.count += 1;
                 totals.total += 1;
-                totals.unique += u64::from((slot.count == 0) | (slot.document != document));
-                *slot = Slot { key, document, count: slot.count + 1 };
+                totals.unique += u64::from(std::mem::replace(&mut slot.document, document) != document);
             }
-            table.taken = taken;
+            table.taken = new - 1;
         }
     }
 }
