@@ -92,24 +92,32 @@ impl Variety {
 
 impl Extend<u64> for Variety {
     fn extend<I: IntoIterator<Item = u64>>(&mut self, words: I) {
-        let Variety { window, words: mut at, mut in_all, mut in_block, mut place, .. } = *self;
-        let mut words = words.into_iter().peekable();
-        while words.peek().is_some() {
-            let room = self.recent.make_room(at, window, words.size_hint().0);
-            for word in words.by_ref().take(room) {
-                let since = self.recent.add(word, at);
-                at += 1;
+        const BATCH: usize = 256;
+        let (mut words, mut batch, mut distances) = (words.into_iter().fuse(), [0; BATCH], [0; BATCH]);
+        loop {
+            // A batch ends with its block.
+            let wanted = (self.window - self.place).min(BATCH as u64) as usize;
+            let mut taken = 0usize;
+            for (slot, word) in batch[..wanted].iter_mut().zip(&mut words) {
+                (*slot, taken) = (word, taken + 1);
+            }
+            if taken == 0 {
+                return;
+            }
+            self.recent.reserve(self.words, taken.saturating_add(words.size_hint().0), self.window);
+            self.recent.add(self.words, &batch[..taken], &mut distances);
+            for &since in &distances[..taken] {
+                self.words += 1;
                 // The word is new in every window that contains it and starts after its previous occurrence.
-                in_all += since.min(window).min(at);
-                in_block += u64::from(since > place);
-                place += 1;
-                if place == window {
-                    self.in_blocks += std::mem::take(&mut in_block);
-                    place = 0;
-                }
+                self.in_all += since.min(self.window).min(self.words);
+                self.in_block += u64::from(since > self.place);
+                self.place += 1;
+            }
+            if self.place == self.window {
+                self.in_blocks += std::mem::take(&mut self.in_block);
+                self.place = 0;
             }
         }
-        (self.words, self.in_all, self.in_block, self.place) = (at, in_all, in_block, place);
     }
 }
 

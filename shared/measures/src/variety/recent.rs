@@ -26,54 +26,63 @@ impl Recent {
         Recent { ring: Vec::new(), heads: Vec::new(), factor }
     }
 
-    /// Grows with the text, up to the window. Returns how many words can be added to the `known` ones before the next call.
-    pub fn make_room(&mut self, known: u64, window: u64, expected: usize) -> usize {
-        let wanted = (known + expected.max(1) as u64).min(window).next_power_of_two() as usize;
+    /// Grows with the text, up to the window.
+    pub fn reserve(&mut self, known: u64, more: usize, window: u64) {
+        let wanted = known.saturating_add(more as u64).min(window).next_power_of_two() as usize;
         if wanted > self.ring.len() {
             let words = std::mem::replace(&mut self.ring, vec![(0, NONE); wanted]);
             self.heads = vec![NONE; wanted * CHAINS_PER_WORD];
-            (0..known).zip(words).for_each(|(at, (word, _))| _ = self.add(word, at));
+            (0..known).zip(words).for_each(|(at, (word, _))| self.add(at, &[word], &mut [0]));
         }
-        if self.ring.len() as u64 >= window { usize::MAX } else { self.ring.len() - known as usize }
     }
 
-    /// Returns the distance to the word's previous occurrence, or more than the ring holds.
-    #[inline(always)]
-    pub fn add(&mut self, word: u64, at: u64) -> u64 {
-        let (chain, words) = (self.chain(word), self.ring.len() as u64);
-        let head = std::mem::replace(&mut self.heads[chain], at);
-        let (known, before) = self.ring[(head & (words - 1)) as usize];
-        let (mut since, is_same) = (at.wrapping_sub(head), known == word);
-        // One branch, which is rarely taken. Whether a word has occurred cannot be predicted.
-        if since | u64::from(is_same).wrapping_neg() < words {
-            since = at.wrapping_sub(self.find(word, before, at));
+    /// Adds the words from position `first`. Writes for each the distance to its previous occurrence, or more than the ring holds.
+    #[inline(never)]
+    pub fn add(&mut self, first: u64, words: &[u64], distances: &mut [u64]) {
+        // A separate loop, so that its cache misses overlap.
+        for ((word, head), at) in words.iter().zip(&mut *distances).zip(first..) {
+            let chain = self.chain(*word);
+            *head = std::mem::replace(&mut self.heads[chain], at);
         }
-        // A repeated word replaces itself in its chain, or frequent words would make long ones.
-        self.ring[(at & (words - 1)) as usize] =
-            (word, std::hint::select_unpredictable(is_same & (since < words), before, head));
-        since
+        let (length, ring) = (self.ring.len() as u64, self.ring.as_mut_slice());
+        for ((&word, distance), at) in words.iter().zip(distances).zip(first..) {
+            let head = *distance;
+            let (known, before) = ring[(head & (length - 1)) as usize];
+            *distance = at.wrapping_sub(head);
+            // Whether a word has occurred cannot be predicted. `black_box` keeps this as one branch, which is rarely taken.
+            let is_collision =
+                std::hint::black_box(u64::from(known != word) & u64::from(*distance < length)) != 0;
+            let next = if is_collision {
+                *distance = at.wrapping_sub(find(ring, word, before, at));
+                head
+            } else {
+                // A repeated word replaces itself in its chain, or frequent words would make long ones.
+                std::hint::select_unpredictable(*distance < length, before, head)
+            };
+            ring[(at & (length - 1)) as usize] = (word, next);
+        }
     }
 
     /// Whether the word at `at` does not occur again before `end`.
     pub fn is_latest(&self, at: u64, end: u64) -> bool {
         let (word, _) = self.ring[at as usize & (self.ring.len() - 1)];
-        self.find(word, self.heads[self.chain(word)], end) == at
+        find(&self.ring, word, self.heads[self.chain(word)], end) == at
     }
 
     #[inline(always)]
     fn chain(&self, word: u64) -> usize {
         (word.wrapping_mul(self.factor) >> (u64::BITS - self.heads.len().trailing_zeros())) as usize
     }
+}
 
-    /// Follows a chain from the position `from`.
-    #[cold]
-    fn find(&self, word: u64, mut from: u64, end: u64) -> u64 {
-        while end.wrapping_sub(from) < self.ring.len() as u64 {
-            match self.ring[from as usize & (self.ring.len() - 1)] {
-                (known, _) if known == word => return from,
-                (_, before) => from = before,
-            }
+/// Follows a chain from the position `from`.
+#[inline(always)]
+fn find(ring: &[(u64, u64)], word: u64, mut from: u64, end: u64) -> u64 {
+    while end.wrapping_sub(from) < ring.len() as u64 {
+        match ring[from as usize & (ring.len() - 1)] {
+            (known, _) if known == word => return from,
+            (_, before) => from = before,
         }
-        NONE
     }
+    NONE
 }

@@ -103,12 +103,10 @@ fn stamped(line: &str) -> Option<(Stamp<'_>, &str)> {
 
 /// Whether a text begins with a message, and has a sender in one.
 pub fn is_chat(sample: &str) -> bool {
-    if !sample.contains(':') {
-        return false;
-    }
-    let mut lines = sample.split(['\n', '\r']).filter(|line| !line.trim().is_empty());
-    lines.clone().take(3).any(|line| stamped(line).is_some())
-        && lines.by_ref().take(50).filter_map(stamped).any(|(_, rest)| rest.contains(": "))
+    let lines = || crate::filled_lines(sample);
+    memchr::memchr(b':', sample.as_bytes()).is_some()
+        && lines().take(3).any(|line| stamped(line).is_some())
+        && lines().take(50).filter_map(stamped).any(|(_, rest)| rest.contains(": "))
 }
 
 /// The positions of the year, the month and the day, if the dates leave no doubt.

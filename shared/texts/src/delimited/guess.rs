@@ -53,15 +53,29 @@ impl Guess {
                 dialects.push(Dialect { delimiter, quote, has_escapes: false });
             }
         }
-        let guesses = dialects.into_iter().map(|dialect| Guess::with(dialect, sample, is_whole, wanted));
         // A declaration is outdated if another program has saved the file since.
         let is_declared =
             |guess: &Guess| declared.is_some_and(|(_, delimiter)| delimiter == guess.dialect.delimiter);
-        let best = guesses.filter(|guess| guess.is_plausible(wanted)).max_by_key(|guess| {
+        let rank = |guess: &Guess| {
             let Guess { has_column, fit, is_prose, quoted_cells, dialect, .. } = *guess;
             let is_common = !matches!(dialect.delimiter, b' ' | b':' | b'^');
             (has_column, fit, is_declared(guess), !is_prose, quoted_cells, is_common, guess.width())
+        };
+        let best = |is_candidate: &dyn Fn(&&Dialect) -> bool| {
+            let guesses = dialects
+                .iter()
+                .filter(is_candidate)
+                .map(|dialect| Guess::with(*dialect, sample, is_whole, wanted));
+            guesses.filter(|guess| guess.is_plausible(wanted)).max_by_key(rank)
+        };
+        // A reading with the named column beats all others, and the first rows rule most out.
+        let named = wanted.filter(|wanted| wanted.index().is_none()).and_then(|name| {
+            best(&|dialect| {
+                let header = Header::find(&first_rows(**dialect, sample, is_whole).0, wanted);
+                header.has(name) || header.at == 1
+            })
         });
+        let best = named.filter(|guess| guess.has_column).or_else(|| best(&|_| true));
         best.unwrap_or_else(|| Guess::with(plain, sample, is_whole, wanted))
     }
 
@@ -86,10 +100,7 @@ impl Guess {
     }
 
     fn with(dialect: Dialect, sample: &[u8], is_whole: bool, wanted: Option<&Name>) -> Guess {
-        // Of a row that is longer than the sample, the beginning must do.
-        let is_whole = is_whole || dialect.rows(sample, false, None).next().is_none();
-        let first: Vec<Vec<Cow<'_, str>>> =
-            dialect.rows(sample, is_whole, None).take(ROWS_SEEN).map(|row| row.cells).collect();
+        let (first, is_whole) = first_rows(dialect, sample, is_whole);
         let mut header = Header::find(&first, wanted);
         let rows = |width| dialect.rows(sample, is_whole, Some(width)).take(ROWS_MAX).collect::<Vec<_>>();
         let mut all = rows(header.names.len());
@@ -146,6 +157,12 @@ impl Guess {
         let quoted_cells = all.iter().filter(is_quoted).map(|row| row.quoted_cells).sum();
         Guess { dialect, header, has_row_names, fit, has_column, is_prose, records: body.len(), quoted_cells }
     }
+}
+
+/// Also returns whether to take the sample as whole: of a row that is longer than it, the beginning must do.
+fn first_rows(dialect: Dialect, sample: &[u8], is_whole: bool) -> (Vec<Vec<Cow<'_, str>>>, bool) {
+    let is_whole = is_whole || dialect.rows(sample, false, None).next().is_none();
+    (dialect.rows(sample, is_whole, None).take(ROWS_SEEN).map(|row| row.cells).collect(), is_whole)
 }
 
 /// Whether a row has as many cells as the header, apart from empty ones at its end.

@@ -42,8 +42,8 @@ const OTHER_MARKUP: [(&str, &str, &str); 18] = [
     ("SGML or XML", "sgml sgm smi xml", "<doc>|<doc |<text>|<text |<!doctype |<p>"),
 ];
 
-/// The first two bytes of those starts, which rule out nearly every line.
-static FIRST_BYTES: LazyLock<Vec<[u8; 2]>> = LazyLock::new(|| {
+/// The first three bytes of those starts, which rule out nearly every line.
+static FIRST_BYTES: LazyLock<Vec<[u8; 3]>> = LazyLock::new(|| {
     let starts = OTHER_MARKUP.iter().flat_map(|(.., starts)| starts.split('|'));
     starts.filter_map(|start| start.as_bytes().first_chunk().copied()).collect()
 });
@@ -57,11 +57,17 @@ fn narrowed(head: &[u8]) -> Cow<'_, [u8]> {
     text.iter().copied().filter(|byte| !matches!(byte, 0 | 0xFE | 0xFF)).collect()
 }
 
+/// Folders have thousands of `.txt` files, and no list here has that extension.
+fn extension_test(name: &str) -> impl Fn(&str) -> bool {
+    let is_txt = name.ends_with(".txt");
+    move |extensions| !is_txt && has_extension(name, extensions)
+}
+
 pub fn detect(name: &str, head: &[u8]) -> Kind {
     let text = narrowed(head);
     let text = text.trim_ascii_start();
     let root = skip_prolog(text);
-    let is = |extensions| has_extension(name, extensions);
+    let is = extension_test(name);
     let has_line = |starts| lines(text).any(|line| begins(line, starts));
     if is("xls") && root.starts_with(b"<") && !has(text, b"<Workbook") && !has(text, b":Workbook ") {
         Kind::WebTable
@@ -107,12 +113,13 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
 /// Names the markup of a file that is read as plain text.
 pub fn other_markup(name: &str, head: &[u8]) -> Option<&'static str> {
     let text = narrowed(head);
-    let by_name = OTHER_MARKUP.iter().find(|(_, extensions, _)| has_extension(name, extensions));
+    let is = extension_test(name);
+    let by_name = OTHER_MARKUP.iter().find(|(_, extensions, _)| is(extensions));
     let by_content = || {
         let mut marked = lines(&text)
             .filter(|line| !matches!(line, [_, b'a'..=b'z', ..] if line[0].is_ascii_alphabetic()))
             .filter(|line| {
-                line.first_chunk().is_some_and(|start: &[u8; 2]| {
+                line.first_chunk().is_some_and(|start: &[u8; 3]| {
                     FIRST_BYTES.contains(&start.map(|byte| byte.to_ascii_lowercase()))
                 })
             });

@@ -42,7 +42,7 @@ pub fn is_transcript(head: &str) -> bool {
     if !has_time && !super::has(bytes, b"->") {
         return false;
     }
-    let lines: Vec<&str> = head.split(['\n', '\r']).filter(|line| !line.trim().is_empty()).collect();
+    let lines: Vec<&str> = crate::filled_lines(head).collect();
     let is_early = |time: &str| {
         matches!(time.trim_start_matches('0').as_bytes(), [b':', ..] | [b'1' | b'2', b':', _, _])
     };
@@ -50,9 +50,9 @@ pub fn is_transcript(head: &str) -> bool {
     if let Some((time, line)) = stamps.first().filter(|_| stamps.len() * 2 > lines.len()) {
         return line.contains("->") || stamps.len() > 2 && is_early(time);
     }
+    let Some(first) = lines.iter().take(8).position(|line| heading(line).is_some()) else { return false };
     let turns =
         lines.windows(2).filter(|pair| heading(pair[0]).is_some() && heading(pair[1]).is_none()).count();
-    let Some(first) = lines.iter().take(8).position(|line| heading(line).is_some()) else { return false };
     let headings: Vec<(&str, &str)> = lines.iter().filter_map(|line| heading(line)).collect();
     let names: BTreeSet<&str> = headings.iter().map(|(name, _)| *name).collect();
     let has_speakers = match headings[0] {
