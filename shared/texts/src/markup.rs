@@ -30,6 +30,8 @@ use std::io::Read;
 const SAMPLE_BYTES: usize = 4 << 20;
 /// Enough to tell records from prose.
 const SHORT_SAMPLE_BYTES: usize = 32 << 10;
+/// Annotations are looked for on this many words.
+const SAMPLE_WORDS: usize = 200;
 
 struct Document<'a> {
     parser: Parser<'a>,
@@ -47,8 +49,10 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
         |bytes: usize| Document::open(&sample[..bytes.min(sample.len())], &sample, true, budget.clone());
     let in_sample = |records: &mut Records<'_>| start(SAMPLE_BYTES)?.records(records);
     let mut notes = Vec::new();
-    if document.dialect == Dialect::Tei {
-        output.preview_annotations(|| Ok(start(SAMPLE_BYTES)?.annotations()))?;
+    if document.dialect == Dialect::Tei && memchr::memmem::find(&sample, b"w>").is_some() {
+        let annotations = start(SAMPLE_BYTES).map(Document::annotations).unwrap_or_default();
+        notes.extend(annotations.0.first().map(|_| Note::Annotations));
+        output.preview_annotations(|| Ok(annotations))?;
     }
     match document.dialect {
         Dialect::Workbook => {
@@ -82,7 +86,7 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
                 let _may_be_cut_off = in_sample(records);
                 Ok(())
             };
-            return output.either(tables, |out| document.text(out));
+            return output.either(tables, |out| Ok([document.text(out)?, notes].concat()));
         }
         Dialect::Tei
         | Dialect::Ttml
@@ -122,10 +126,12 @@ impl<'a> Document<'a> {
 
     fn annotations(mut self) -> Annotations {
         let mut found = Annotations::default();
-        while let Ok(Some(node)) = self.parser.next() {
-            if let Node::Start(element) = node {
-                prose::annotations(&element).for_each(|(name, value)| found.add(name, &value));
-            }
+        let words = std::iter::from_fn(|| self.parser.next().ok().flatten()).filter_map(|node| match node {
+            Node::Start(element) if element.name == "w" => Some(element),
+            _ => None,
+        });
+        for word in words.take(SAMPLE_WORDS) {
+            prose::annotations(&word).for_each(|(name, value)| found.add(name, &value));
         }
         found
     }

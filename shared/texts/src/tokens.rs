@@ -73,7 +73,7 @@ pub fn annotations(kind: Kind, sample: &[u8]) -> Annotations {
         let names = names.split_whitespace().map(Some).chain(std::iter::repeat(None));
         for ((number, cell), name) in (1..).zip(cells).zip(names).skip(1) {
             if cell != "_" && !matches!(name, Some("form" | "head" | "deps" | "misc")) {
-                found.add(name.unwrap_or(&number.to_string()), cell);
+                found.add(name.unwrap_or(&number.to_string()), &unescape(cell).unwrap_or(cell.into()));
             }
         }
     }
@@ -85,7 +85,7 @@ fn default_names(kind: Kind) -> &'static str {
 }
 
 fn declared_names(line: &str) -> Option<String> {
-    Some(line.split_once("positional-attributes:")?.1.replace('/', ""))
+    Some(line.split_once("positional-attributes:")?.1.trim_end_matches("-->").replace('/', ""))
 }
 
 /// Returns `None` for a blank line, a comment or a tag.

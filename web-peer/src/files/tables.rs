@@ -15,6 +15,8 @@ pub struct Choice {
     pub by_row: bool,
     /// The columns that are not wanted as fields.
     pub left_out: Vec<String>,
+    /// If set, no other columns become fields. Further sheets can have columns that the user has not seen.
+    pub only: Option<Vec<String>>,
 }
 
 impl Choice {
@@ -37,7 +39,9 @@ impl Choice {
         };
         let wanted = cells
             .into_iter()
-            .filter(|(name, _)| !is_left_out(name))
+            .filter(|(name, _)| {
+                !is_left_out(name) && self.only.as_ref().is_none_or(|only| only.contains(name))
+            })
             .map(|(name, value)| (field_name(&name), value));
         wanted.filter(|field| check_fields(&[field.clone()].into()).is_ok()).take(FIELDS_MAX).collect()
     }

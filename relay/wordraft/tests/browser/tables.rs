@@ -123,7 +123,7 @@ async fn lemmas_or_all_sheets_can_be_chosen() {
     let folder = tempfile::tempdir().unwrap();
     let (corpus, workbook) = (folder.path().join("corpus.xml"), folder.path().join("survey.xml"));
     let words = "<w lemma='ferry'>Ferries</w> <w lemma='leave'>left</w>";
-    std::fs::write(&corpus, format!("<TEI><text>{words}</text></TEI>")).unwrap();
+    std::fs::write(&corpus, format!("<TEI><text><sp>{words}</sp></text></TEI>")).unwrap();
     let row = |cells: [&str; 2]| {
         format!("<Row>{}</Row>", cells.map(|it| format!("<Cell><Data>{it}</Data></Cell>")).concat())
     };
@@ -154,7 +154,9 @@ async fn lemmas_or_all_sheets_can_be_chosen() {
     tab.click("#use-table").await;
     // Only the columns that were on show can become fields.
     see_stored(&relay, "both sheets", |texts| {
-        texts.len() == 3 && texts.iter().all(|text| text["fields"]["phone"].is_null())
+        texts.len() == 3
+            && texts.iter().any(|text| text["fields"]["rating"] == "1")
+            && texts.iter().all(|text| text["fields"]["phone"].is_null())
     })
     .await;
 }

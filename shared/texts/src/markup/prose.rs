@@ -82,10 +82,9 @@ pub fn annotation(element: &Element, attribute: &Name) -> Option<String> {
 }
 
 /// The attributes of a word that are worth counting, unlike those that identify it or place it on the page.
-pub fn annotations(element: &Element) -> impl Iterator<Item = (&str, Cow<'_, str>)> {
+pub fn annotations(word: &Element) -> impl Iterator<Item = (&str, Cow<'_, str>)> {
     const OTHERS: [&str; 9] = ["id", "n", "join", "facs", "corresp", "rend", "rendition", "part", "xmlns"];
-    let attributes = if element.name == "w" { element.attributes() } else { Vec::new() };
-    attributes.into_iter().filter(|(name, _)| !name.contains(':') && !OTHERS.contains(name))
+    word.attributes().into_iter().filter(|(name, _)| !name.contains(':') && !OTHERS.contains(name))
 }
 
 fn compounds(sample: &[u8]) -> BTreeSet<String> {
@@ -162,9 +161,6 @@ impl Prose<'_> {
                 self.gap = Gap::Joined
             }
             "lb" | "pb" | "cb" => self.gap = self.gap.max(Gap::LineEnd),
-            "w" if is_tei && self.note.is_none() => {
-                self.note = annotations(&element).next().map(|_| Note::Annotations)
-            }
             "sp" | "speech" if is_tei => self.note = Some(Note::Play),
             // ALTO, the output of text recognition, has its words in attributes.
             "string" if has("CONTENT") && element.attribute("SUBS_TYPE").as_deref() != Some("HypPart2") => {

@@ -2,7 +2,7 @@
 
 use super::super::format::shorten;
 use super::super::markup::value_of;
-use super::{Dialog, Props, more_files, use_add, use_alike};
+use super::{Dialog, Props, more_files, use_add, waiting};
 use crate::files::tables::Choice;
 use yew::prelude::*;
 
@@ -10,8 +10,10 @@ const START_CHARS_MAX: usize = 200;
 
 #[component]
 pub fn Annotations(Props { model, table, text, on_close }: &Props) -> Html {
-    let (add, alike) = (use_add(), use_alike(model, table, text));
-    let name = use_state(String::new);
+    let (add, name) = (use_add(), use_state(String::new));
+    let alike = use_memo((model.tables.len(), (*name).clone()), |(_, name)| {
+        waiting(model, &|other| other.annotations.iter().any(|it| name.is_empty() || it.name == *name))
+    });
     let chosen = text.annotations.iter().find(|annotation| annotation.name == *name);
     let choice = Choice { column: chosen.map(|annotation| annotation.name.clone()), ..Choice::default() };
     let option = |name: &String| html! { <option value={name.clone()}>{ format!("Column {name}") }</option> };

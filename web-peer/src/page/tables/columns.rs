@@ -2,7 +2,7 @@
 
 use super::super::format::{count, plural, shorten};
 use super::super::markup::value_of;
-use super::{Dialog, Props, beginning_with, more_files, sample, use_add, use_alike};
+use super::{Dialog, Props, beginning_with, more_files, sample, use_add, waiting};
 use crate::files::tables::Choice;
 use base::limits;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
@@ -38,14 +38,17 @@ impl Chosen {
 
     fn choice(&self, text: &PreviewedText) -> Choice {
         let table = &text.tables[self.table];
-        let is_ticked = |name: &String| self.fields.iter().any(|at| table.columns[*at].name == *name);
-        let tables = if self.has_all_sheets { &text.tables } else { std::slice::from_ref(table) };
-        let names = tables.iter().flat_map(|table| &table.columns).map(|column| &column.name);
+        let names = |is_ticked: bool| {
+            let columns =
+                table.columns.iter().enumerate().filter(|(at, _)| self.fields.contains(at) == is_ticked);
+            columns.map(|(_, column)| column.name.clone()).collect()
+        };
         Choice {
             sheet: Some(table.name.clone()).filter(|_| !text.sheets.is_empty() && !self.has_all_sheets),
             column: Some(table.columns[self.column].name.clone()),
             by_row: self.by_row,
-            left_out: names.filter(|name| !is_ticked(name)).cloned().collect(),
+            left_out: names(false),
+            only: self.has_all_sheets.then(|| names(true)),
         }
     }
 
@@ -81,7 +84,13 @@ fn title(Column { name, label, .. }: &Column) -> String {
 
 #[component]
 pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html {
-    let (add, alike) = (use_add(), use_alike(model, pending, text));
+    let headers = |text: &PreviewedText| {
+        text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
+    };
+    let (add, alike) = (
+        use_add(),
+        use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text))),
+    );
     let state = use_state(|| (!text.tables.is_empty()).then(|| Chosen::new(text, 0, None)));
     let Some(chosen) = &*state else { return Html::default() };
     let table = &text.tables[chosen.table];
@@ -147,11 +156,11 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                         onchange={change(|_, chosen, _| Chosen { by_row: !chosen.by_row, ..chosen.clone() })} />
                     { "Each row is a text" }
                 </label>
-                if sheets.len() > 1 {
+                if sheets.len() > 1 && sheets.iter().sum::<usize>() <= limits::TABLE_TEXTS_MAX {
                     <label class="pair">
                         <input id="all-sheets" type="checkbox" checked={chosen.has_all_sheets}
                             onchange={change(|_, chosen, _| Chosen { has_all_sheets: !chosen.has_all_sheets, ..chosen.clone() })} />
-                        { format!("Add all {} sheets with this column", sheets.len()) }
+                        { "All sheets with this column" }
                     </label>
                 }
             </div>

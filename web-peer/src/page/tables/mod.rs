@@ -11,7 +11,6 @@ use super::place;
 use super::reading::InputFile;
 use super::rules::use_mode;
 use crate::files::tables::Choice;
-use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};
 use web_sys::HtmlDialogElement;
 use words::Mode;
@@ -68,18 +67,9 @@ pub struct Props {
     pub on_close: Callback<()>,
 }
 
-/// This file, and the waiting ones with the same columns. One answer is enough for them.
-#[hook]
-fn use_alike(model: &Model, pending: &PendingTable, text: &PreviewedText) -> Rc<Vec<PendingTable>> {
-    let names = |text: &PreviewedText| {
-        let headers = text.tables.iter().take(1).flat_map(|table| &table.columns).map(|it| it.name.clone());
-        headers.chain(text.annotations.iter().map(|it| it.name.clone())).collect::<Vec<_>>()
-    };
-    use_memo(model.tables.len(), |_| {
-        let is_alike =
-            |other: &&PendingTable| other.key == pending.key || names(&previewed(other)) == names(text);
-        model.tables.iter().filter(is_alike).cloned().collect()
-    })
+/// The files for which one answer is enough.
+fn waiting(model: &Model, is_alike: &dyn Fn(&PreviewedText) -> bool) -> Vec<PendingTable> {
+    model.tables.iter().filter(|table| is_alike(&previewed(table))).cloned().collect()
 }
 
 fn more_files(alike: &[PendingTable]) -> String {
