@@ -9,12 +9,13 @@ import csv
 import html
 import json
 import re
-import statistics
 import subprocess
-import time
+import tempfile
 import zipfile
-from collections.abc import Callable, Mapping
-from functools import partial
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial, reduce
+from operator import getitem
 from pathlib import Path
 from typing import Any
 
@@ -22,14 +23,13 @@ import chdb  # type: ignore
 import duckdb  # type: ignore
 import pyarrow  # type: ignore
 import pyarrow.parquet  # type: ignore
+from race import HEAD, Contender, Timed, race, timed
 
 DOCUMENT_BYTES = 2000
 FILES = 20_000
 THREADS = 2
 RARE_WORD = "zebra"
-
-#: Runs a program, and returns its answer.
-Contender = Callable[[], object]
+MAIL_HEAD = "From ash@example.org Sat Jan  3 01:05:34 2026\nFrom: ash@example.org\nTo: birch@example.org\n\n"
 
 #: For each extension, ClickHouse's format and DuckDB's reader.
 READERS = {
@@ -42,7 +42,7 @@ READERS = {
     "parquet": ("Parquet", "read_parquet('{}')"),
     "files": ("RawBLOB, 'text String'", "(SELECT content AS text FROM read_text('{}'))"),
 }
-FORMS = ["txt", "txt.gz", "txt.zst", "jsonl", "jsonl.gz", "jsonl.zst", "csv", "parquet", "files"]
+FORMS = ["txt", "txt.gz", "txt.zst", "jsonl", "jsonl.gz", "jsonl.zst", "lines.jsonl", "csv", "parquet", "files"]
 
 
 def documents_of(source: Path) -> list[str]:
@@ -61,6 +61,8 @@ def write_forms(documents: list[str], folder: Path) -> None:
     for extension, content in {
         "txt": "".join(documents),
         "jsonl": lines(lambda number, text: json.dumps({"id": number, "source": "dictionary", "text": text})),
+        "lines.jsonl": "".join(json.dumps({"text": line}) + "\n" for text in documents for line in text.splitlines()),
+        "mbox": lines(lambda _, text: MAIL_HEAD + re.sub(r"(?m)^(>|From |--)", r". \1", text)),
         "html": f"<!doctype html><body>{paragraphs}",
         "xml": f'<?xml version="1.0"?><corpus>{paragraphs}</corpus>',
     }.items():
@@ -82,14 +84,17 @@ def write_forms(documents: list[str], folder: Path) -> None:
             archive.writestr(f"{start}.txt", "".join(documents[start : start + 4]))
 
 
+def run(program: str, *arguments: object) -> Any:
+    return json.loads(subprocess.run([program, *map(str, arguments), "--json"], capture_output=True, check=True).stdout)
+
+
 def wordraft(program: str, *arguments: object) -> Any:
-    command = [program, *map(str, arguments), "--local", "--json", f"--threads={THREADS}"]
-    return json.loads(subprocess.run(command, capture_output=True, check=True).stdout)
+    return run(program, *arguments, "--local", f"--threads={THREADS}")
 
 
 def counts(program: str, folder: Path, form: str, length: int) -> dict[str, Contender]:
     """Each returns the number of words or phrases, of different ones, and of the most frequent one."""
-    path, kind = folder / f"corpus.{form}", form.partition(".")[0]
+    path, kind = folder / f"corpus.{form}", next(part for part in form.split(".") if part in READERS)
     pattern = f"{path}/*.txt" if kind == "files" else path
 
     def ours() -> list[int]:
@@ -116,23 +121,32 @@ def counts(program: str, folder: Path, form: str, length: int) -> dict[str, Cont
     return {"wordraft": ours, "ClickHouse": clickhouse, "DuckDB": duck}
 
 
-def race(name: str, contenders: Mapping[str, Contender], rounds: int) -> None:
-    """Prints the median time of the first contender, and how many times as long each other one takes."""
-    seconds: dict[str, list[float]] = {who: [] for who in contenders}
-    for _ in range(rounds):
-        answers = {}
-        for who, run in contenders.items():
-            start = time.perf_counter()
-            answers[who] = run()
-            seconds[who].append(time.perf_counter() - start)
-        if len(set(map(str, answers.values()))) > 1:
-            raise SystemExit(f"the answers for {name} differ: {answers}")
-    (first, own), *others = seconds.items()
-    ratios = [
-        f"{who} {statistics.median(their / our for their, our in zip(times, own, strict=True)):.2f}"
-        for who, times in others
-    ]
-    print(f"| {name} | {first} {statistics.median(own):.3f} | {', '.join(ratios)} |", flush=True)
+@contextmanager
+def cluster(program: str) -> Iterator[str]:
+    """Runs three nodes in one process, and yields the link to their room."""
+    with tempfile.TemporaryDirectory() as data:
+        command = [program, "relay", "--nodes=3", "--listen=127.0.0.1:0", f"--data={data}"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as relay:
+            try:
+                yield next(link[0] for line in relay.stdout or [] if (link := re.search(r"http://\S+", line)))
+            finally:
+                relay.kill()
+
+
+def many_texts(program: str, folder: Path, question: str, keys: list[str]) -> dict[str, Contender]:
+    """The same words in one file, in an archive, and stored in a cluster. `keys` lead to the answer."""
+
+    def local(form: str) -> object:
+        return reduce(getitem, keys, wordraft(program, question, folder / f"corpus.{form}"))
+
+    def stored() -> Timed:
+        # A cluster keeps its results, so each round needs a new one.
+        with cluster(program) as link:
+            run(program, "documents", "add", folder / "corpus.zip", "--fields=number", f"--relay={link}")
+            arguments = [question, "--documents=number>=0", f"--relay={link}"]
+            return timed(lambda: reduce(getitem, keys, run(program, *arguments)))
+
+    return {"txt": partial(local, "txt"), "zip": partial(local, "zip"), "cluster": stored}
 
 
 def main() -> None:
@@ -147,27 +161,24 @@ def main() -> None:
     write_forms(documents, folder)
     chdb.query("SELECT 1")
     print(f"{sum(map(len, documents)) / 1e6:.0f} MB in {len(documents):,} documents; medians of {rounds} rounds\n")
-    print("| | seconds | times as long |\n|---|--:|---|")
+    print(HEAD)
     for form in FORMS:
         race(form, counts(program, folder, form, 1), rounds)
-    race("phrases in jsonl", counts(program, folder, "jsonl", 3), rounds)
+    for form in ("jsonl", "lines.jsonl"):
+        race(f"phrases in {form}", counts(program, folder, form, 3), rounds)
 
     def figure(keys: list[str], *arguments: object, form: str = "txt") -> object:
-        answer = wordraft(program, *arguments, folder / f"corpus.{form}")
-        for key in keys:
-            answer = answer[key]
-        return answer
+        return reduce(getitem, keys, wordraft(program, *arguments, folder / f"corpus.{form}"))
 
     def ripgrep() -> int:
         return int(subprocess.check_output(["rg", "--count-matches", "-iw", RARE_WORD, folder / "corpus.txt"]))
 
     race("a rare word", {"ripgrep": ripgrep, "dispersion": partial(figure, ["hits"], "dispersion", RARE_WORD)}, rounds)
-    plain = {form: partial(figure, ["total"], "count", form=form) for form in ("txt", "html", "xml", "zip")}
+    plain = {form: partial(figure, ["total"], "count", form=form) for form in ("txt", "html", "xml", "zip", "mbox")}
     race("count", {**plain, "variety": partial(figure, ["together", "total"], "variety")}, rounds)
-    race("words", {form: partial(figure, ["total"], "words", form=form) for form in ("txt", "zip")}, rounds)
-    # Phrases end with each text of the archive, so only the most frequent one is the same.
-    phrases = {form: partial(figure, ["max", "word"], "ngrams", form=form) for form in ("txt", "zip")}
-    race("ngrams", phrases, rounds)
+    race("words", many_texts(program, folder, "words", ["total"]), rounds)
+    # Phrases end with each text, so only the most frequent one is the same.
+    race("ngrams", many_texts(program, folder, "ngrams", ["max", "word"]), rounds)
 
 
 if __name__ == "__main__":

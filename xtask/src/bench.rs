@@ -120,17 +120,20 @@ fn download(workspace: &Workspace, corpus: &str, bytes: u64) -> anyhow::Result<P
     Ok(directory.join(corpus).with_extension("txt"))
 }
 
-/// Compares the Python package with the command line and with other packages, on 100 MB of English.
+/// Compares the Python package with the command line and with other packages, in one process and on Dask.
 fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    const PEERS: [&str; 3] = ["nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
+    const PEERS: [&str; 4] =
+        ["distributed==2026.11.0", "nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
     let text = download(workspace, "english", 100_000_000)?;
     test_tools::from_pypi(workspace, "python-peers", &PEERS)?;
     Wheel::Optimised.build(workspace)?;
     let installed = workspace.emptied("bench-wheel")?;
     Wheel::Optimised.install(workspace, &installed)?;
-    let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
-    python.arg("benches/python/count.py").arg(program(workspace)?).arg(text);
-    check(python.args(options).env("PYTHONPATH", installed))
+    let program = program(workspace)?;
+    ["benches/python/count.py", "benches/python/on_dask.py"].into_iter().try_for_each(|script| {
+        let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
+        check(python.arg(script).arg(&program).arg(&text).args(options).env("PYTHONPATH", &installed))
+    })
 }
 
 /// Compares a counting worker of the page with native code, by running a browser test on real corpora.
@@ -170,11 +173,11 @@ fn clusters(workspace: &Workspace) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-/// Builds wordraft with the profile `dist`, since the other programs are fully optimised too.
+/// Builds wordraft as `cargo install` does.
 fn program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    let build = ["build", "--profile", "dist", "--locked", "--package", "wordraft"];
+    let build = ["build", "--release", "--locked", "--package", "wordraft"];
     check(&mut page::cargo_with_page(workspace, &build)?)?;
-    Ok(workspace.target().join("dist/wordraft"))
+    Ok(workspace.target().join("release/wordraft"))
 }
 
 fn size(workspace: &Workspace) -> anyhow::Result<()> {

@@ -61,7 +61,8 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     check(tool("ruff").args(["check", "--no-cache"]))?;
     let mut mypy = tool("mypy");
     mypy.args(["--strict", "--cache-dir"]).arg(workspace.target().join("mypy"));
-    check(mypy.args(["bindings/python/wordraft", "xtask/compatibility", "benches/python/forms.py"]))
+    mypy.args(["bindings/python/wordraft", "xtask/compatibility"]);
+    check(mypy.args(["benches/python/forms.py", "benches/python/on_dask.py"]))
 }
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
