@@ -6,6 +6,8 @@ use testkit::{TestRelay, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+const SENT_BYTES: usize = 240_000;
+
 fn readers(relay: u32) -> Vec<Pid> {
     let threads = std::fs::read_dir(format!("/proc/{relay}/task")).unwrap().flatten();
     let lists: String =
@@ -25,7 +27,7 @@ async fn begin_upload(relay: &mut TestRelay) -> (TcpStream, Pid) {
     until_readers(relay.process().pid(), 0).await;
     let mut connection = TcpStream::connect(("127.0.0.1", relay.port())).await.unwrap();
     let head = "POST /api/v1/rooms/lobby/documents?name=a.html HTTP/1.1\r\nhost: localhost\r\nuser-agent: test\r\ncontent-length: 9000000\r\n\r\n";
-    connection.write_all([head, &"<p>word ".repeat(30_000)].concat().as_bytes()).await.unwrap();
+    connection.write_all([head, &"<p>word ".repeat(SENT_BYTES / 8)].concat().as_bytes()).await.unwrap();
     (connection, until_readers(relay.process().pid(), 1).await[0])
 }
 
@@ -49,6 +51,13 @@ async fn the_death_of_a_reader_fails_only_its_file() {
 async fn a_reader_ends_when_its_client_leaves() {
     let mut relay = TestRelay::start(1).await;
     let (connection, reader) = begin_upload(&mut relay).await;
+    // Behind a full pipe, the server would not see the connection close. Only the limit on processor time ends such a reader.
+    until("the reader to take its input", TIMEOUT, async || {
+        let io = std::fs::read_to_string(format!("/proc/{}/io", reader.as_raw_nonzero())).unwrap();
+        let bytes: usize = io.split_whitespace().nth(1).unwrap().parse().unwrap();
+        if bytes >= SENT_BYTES { Ok(()) } else { Err(bytes) }
+    })
+    .await;
     // Stands for a reader in an endless loop, which would not notice that its input has ended.
     kill_process(reader, Signal::STOP).unwrap();
     drop(connection);
