@@ -67,7 +67,7 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   bench words --forms [--rounds N]
                                only its first part: JSON Lines, CSV, Parquet and small files, compared with ClickHouse
   bench words --equal          check counts of texts in many languages against the reference implementations
-  bench python [--rounds N]    counting from Python compared with the command line, scikit-learn, NLTK and Polars
+  bench python [--rounds N]    counting from Python compared with the command line, scikit-learn, NLTK, Polars and dask.bag
   bench browser [--rounds N]   one counting worker of a tab compared with native code
   install [ARGS]               install the program with its page; ARGS, such as --root DIR, go to cargo install
   dist                         build the release archive and the Debian package in target/package
