@@ -173,11 +173,11 @@ fn clusters(workspace: &Workspace) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-/// Builds wordraft as `cargo install` does.
+/// Builds wordraft with the profile `dist`, since the other programs are fully optimised too.
 fn program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    let build = ["build", "--release", "--locked", "--package", "wordraft"];
+    let build = ["build", "--profile", "dist", "--locked", "--package", "wordraft"];
     check(&mut page::cargo_with_page(workspace, &build)?)?;
-    Ok(workspace.target().join("release/wordraft"))
+    Ok(workspace.target().join("dist/wordraft"))
 }
 
 fn size(workspace: &Workspace) -> anyhow::Result<()> {

@@ -49,7 +49,9 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
         |bytes: usize| Document::open(&sample[..bytes.min(sample.len())], &sample, true, budget.clone());
     let in_sample = |records: &mut Records<'_>| start(SAMPLE_BYTES)?.records(records);
     let mut notes = Vec::new();
-    if document.dialect == Dialect::Tei && memchr::memmem::find(&sample, b"w>").is_some() {
+    // Without an element `w`, the whole sample would be parsed in vain.
+    let has = |bytes: &[u8]| memchr::memmem::find(&sample, bytes).is_some();
+    if document.dialect == Dialect::Tei && (has(b"</w>") || has(b":w>")) {
         let annotations = start(SAMPLE_BYTES).map(Document::annotations).unwrap_or_default();
         notes.extend(annotations.0.first().map(|_| Note::Annotations));
         output.preview_annotations(|| Ok(annotations))?;
