@@ -60,9 +60,7 @@ pub enum WasmTarget {
 impl WasmTarget {
     /// Finds an installed toolchain. The error explains how to install one.
     pub fn find() -> io::Result<WasmTarget> {
-        let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
-        rustc.args(["--print", "target-libdir", "--target", WASM_TARGET]);
-        if printed_path(&mut rustc).is_some_and(|folder| folder.is_dir()) {
+        if library_folder(&["--target", WASM_TARGET]).is_some_and(|folder| folder.is_dir()) {
             return Ok(WasmTarget::Installed);
         }
         WasmTarget::debian().ok_or_else(|| {
@@ -81,7 +79,9 @@ impl WasmTarget {
         let path = env::var_os("PATH")?;
         let which =
             |name| env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file());
-        let linker = LINKERS.iter().find_map(which)?;
+        // Rustup's linker comes first, because the output of Debian 12's cannot be split into parts.
+        let bundled = library_folder(&[]).map(|folder| folder.with_file_name("bin").join("rust-lld"));
+        let linker = bundled.filter(|file| file.is_file()).or_else(|| LINKERS.iter().find_map(which))?;
         (has_source && Path::new(DEBIAN_CARGO).is_file()).then_some(WasmTarget::Debian { linker })
     }
 
@@ -250,6 +250,12 @@ pub fn current_cargo() -> PathBuf {
 fn root() -> PathBuf {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     package.ancestors().nth(2).expect("the package is in the repository").to_owned()
+}
+
+/// Where the current compiler looks for the standard library.
+fn library_folder(target: &[&str]) -> Option<PathBuf> {
+    let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
+    printed_path(rustc.args(["--print", "target-libdir"]).args(target))
 }
 
 fn printed_path(command: &mut Command) -> Option<PathBuf> {
