@@ -10,7 +10,7 @@ use crate::writer::TextWriter;
 use crate::{Kind, Metadata, Note, Reader, Refusal};
 use base::limits;
 use mime::Content;
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead as _, BufReader, Read};
 
 /// Writes the text of a web page that was saved as one file with its pictures (MHTML).
 pub fn web_archive(bytes: &[u8], out: &mut TextWriter<'_>) -> Result<(), Refusal> {
@@ -20,7 +20,7 @@ pub fn web_archive(bytes: &[u8], out: &mut TextWriter<'_>) -> Result<(), Refusal
 impl Reader<'_> {
     pub(crate) fn mail(&mut self, name: &str, head: &[u8], file: &mut dyn Read) -> Result<(), Refusal> {
         let mut mailbox = Mailbox {
-            file: BufReader::new(file),
+            file: BufReader::with_capacity(64 << 10, file),
             next: Vec::new(),
             has_separators: false,
             line_end: line_end(head),
@@ -71,17 +71,29 @@ impl Reader<'_> {
 
 /// Splits an mbox file into messages. Any other file is one message.
 struct Mailbox<R> {
-    file: R,
+    file: BufReader<R>,
     /// The first header line of the next message. Empty at the end of the file.
     next: Vec<u8>,
     has_separators: bool,
     line_end: u8,
 }
 
-impl<R: BufRead> Mailbox<R> {
+impl<R: Read> Mailbox<R> {
+    /// Takes the buffered lines up to the first that may be a separator, or an escaped one.
+    fn copy_ordinary_lines(&mut self, message: &mut Vec<u8>) {
+        let buffered = self.file.buffer();
+        let from = memchr::memchr_iter(b'F', buffered).find(|at| buffered[*at..].starts_with(b"From"));
+        let end = memchr::memrchr(b'\n', &buffered[..from.unwrap_or(buffered.len())]).map_or(0, |at| at + 1);
+        message.extend_from_slice(&buffered[..end]);
+        self.file.consume(end);
+    }
+
     fn next_message(&mut self, permit: &mut Option<LargeFilePermit>) -> Result<Vec<u8>, Refusal> {
         let (mut message, mut separator) = (std::mem::take(&mut self.next), None);
         loop {
+            if self.line_end == b'\n' && separator.is_none() && !message.is_empty() {
+                self.copy_ordinary_lines(&mut message);
+            }
             let start = message.len();
             check_size("e-mail", start, limits::MAIL_BYTES_MAX as u64)?;
             let left = limits::MAIL_BYTES_MAX - start;
@@ -152,6 +164,19 @@ mod tests {
         format!(
             "From: a@b.example\nContent-Type: multipart/{subtype};\n boundary={subtype}\n\nno\n{parts}--{subtype}--\nno"
         )
+    }
+
+    #[test]
+    fn messages_do_not_depend_on_where_the_buffer_ends() {
+        let file =
+            "From a 10:00\nTo: b\n\none\n>From here\nnot From 10:00\n\nFrom b 11:00\nTo: a\n\ntwo\nFro";
+        for capacity in 1..=file.len() {
+            let file = BufReader::with_capacity(capacity, file.as_bytes());
+            let mut mailbox = Mailbox { file, next: Vec::new(), has_separators: false, line_end: b'\n' };
+            for expected in ["To: b\n\none\nFrom here\nnot From 10:00\n\n", "To: a\n\ntwo\nFro", ""] {
+                assert_eq!(mailbox.next_message(&mut None).unwrap(), expected.as_bytes(), "{capacity}");
+            }
+        }
     }
 
     #[test]

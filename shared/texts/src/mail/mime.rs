@@ -147,7 +147,7 @@ impl Body<'_> {
         // Mail also uses encodings that the web does not, such as UTF-7.
         let converted =
             charset_decoder(label).filter(|_| declared.is_none()).map(|decode| decode(&self.bytes));
-        let declared = declared.or_else(|| html::declared_encoding(&self.bytes).filter(|_| self.is_html));
+        let declared = declared.or_else(|| self.is_html.then(|| html::declared_encoding(&self.bytes))?);
         let mut text = match &converted {
             Some(text) => Decoded::new(text.as_bytes(), Some(UTF_8), None),
             None => Decoded::new(
@@ -166,9 +166,8 @@ impl Body<'_> {
             let (words, space) = piece.split_at(piece.trim_ascii_end().len());
             if !words.is_empty() {
                 held.extend_from_slice(words);
-                for line in normalize_newlines(&held).split_inclusive('\n') {
-                    out.push(line.strip_suffix(" \n").filter(|_| self.joins_lines).unwrap_or(line))?;
-                }
+                let lines = normalize_newlines(&held);
+                out.push(&if self.joins_lines { lines.replace(" \n", "").into() } else { lines })?;
                 held.clear();
             }
             held.extend_from_slice(space);
