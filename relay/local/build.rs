@@ -74,5 +74,7 @@ fn main() -> std::io::Result<()> {
     let mut lists =
         [&lists[..], &CLEANED.map(|(language, code)| (language, function_words(code).join("\n")))].concat();
     lists.sort();
+    let lists: Vec<_> =
+        lists.iter().map(|(language, words)| (language, words.lines().count(), words)).collect();
     std::fs::write(out.join("stop_words.rs"), format!("{lists:?}"))
 }

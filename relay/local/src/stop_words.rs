@@ -1,16 +1,16 @@
 //! The built-in lists of stop words. The build script selects them.
 
-/// Each language with its stop words, one per line.
-const STOP_WORDS: &[(&str, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
+/// Each language with the number of its stop words, and these, one per line.
+const STOP_WORDS: &[(&str, usize, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
 
 /// The languages that have a list, with the number of its words.
 pub fn stop_lists() -> impl Iterator<Item = (&'static str, usize)> {
-    STOP_WORDS.iter().map(|(language, words)| (*language, words.lines().count()))
+    STOP_WORDS.iter().map(|(language, number, _)| (*language, *number))
 }
 
 /// The stop words of a language such as `english`, one per line.
 pub fn stop_list(language: &str) -> Option<&'static str> {
-    STOP_WORDS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim())).map(|(_, words)| *words)
+    STOP_WORDS.iter().find(|(name, ..)| name.eq_ignore_ascii_case(language.trim())).map(|(.., words)| *words)
 }
 
 #[cfg(test)]
