@@ -3,6 +3,7 @@
 use super::codec::load_le;
 use super::reader::Cursor;
 use serde::{Deserialize, Serialize};
+use std::hint::select_unpredictable;
 
 /// A half-open range of words in byte order. The default range contains all words.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,8 +33,10 @@ impl WordRange {
     }
 
     /// Whether the word is at or past the upper bound.
+    #[inline]
     pub fn is_behind(&self, word: &[u8]) -> bool {
-        self.to.as_ref().is_some_and(|to| to.as_slice() <= word)
+        // The first byte usually decides, which saves a call.
+        self.to.as_ref().is_some_and(|to| to.first() <= word.first() && to.as_slice() <= word)
     }
 
     /// Whether the range has no lower bound.
@@ -129,45 +132,59 @@ impl<S: Stream> Merge<S> {
 /// Plays a match, and returns the winner (the smaller word) and the loser.
 #[inline(always)]
 fn meet<S: Stream>(streams: &[S], one: Player, other: Player) -> (Player, Player) {
-    let is_first = if one.is_cut() && one.has_prefix_of(other) {
+    let is_first = if one.is_cut() & one.has_prefix_of(other) {
         let place = |player: Player| (streams[player.stream()].word(), player.stream());
         place(one) < place(other)
     } else {
-        one < other
+        one.is_before(other)
     };
-    if is_first { (one, other) } else { (other, one) }
+    let pick = |first: Player, second: Player| Player {
+        high: select_unpredictable(is_first, first.high, second.high),
+        low: select_unpredictable(is_first, first.low, second.low),
+    };
+    (pick(one, other), pick(other, one))
 }
 
 /// Packs a stream's word prefix, word length and index, so that integer order is word order unless two truncated
 /// prefixes tie.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Player(u128);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Player {
+    high: u128,
+    low: u128,
+}
 
 impl Player {
-    const PREFIX_BYTES: usize = 12;
+    /// Enough for nearly all phrases of three words.
+    const PREFIX_BYTES: usize = 28;
     const STREAM_BITS: u32 = 24;
 
     /// An exhausted stream, which sorts last.
-    const EXHAUSTED: Player = Player(u128::MAX);
+    const EXHAUSTED: Player = Player { high: u128::MAX, low: u128::MAX };
 
+    #[inline(always)]
     fn new(word: &[u8], stream: usize) -> Player {
         assert!(stream < 1 << Player::STREAM_BITS, "so many tables are never merged at once");
-        let prefix = load_le(word.first_chunk::<{ Player::PREFIX_BYTES }>().map_or(word, |prefix| prefix));
+        let (high, low) = word[..word.len().min(Player::PREFIX_BYTES)].split_at(word.len().min(16));
         let length = word.len().min(Player::PREFIX_BYTES + 1);
-        Player(prefix.swap_bytes() | (length as u128) << Player::STREAM_BITS | stream as u128)
+        let low = load_le(low).swap_bytes() | (length as u128) << Player::STREAM_BITS | stream as u128;
+        Player { high: load_le(high).swap_bytes(), low }
+    }
+
+    fn is_before(self, other: Player) -> bool {
+        (self.high < other.high) | (self.high == other.high) & (self.low < other.low)
     }
 
     fn stream(self) -> usize {
-        self.0 as usize & ((1 << Player::STREAM_BITS) - 1)
+        self.low as usize & ((1 << Player::STREAM_BITS) - 1)
     }
 
     fn has_prefix_of(self, other: Player) -> bool {
-        (self.0 ^ other.0) >> Player::STREAM_BITS == 0
+        (self.high ^ other.high) | (self.low ^ other.low) >> Player::STREAM_BITS == 0
     }
 
     /// Whether the word is longer than the prefix.
     fn is_cut(self) -> bool {
-        (self.0 >> Player::STREAM_BITS) as u8 as usize == Player::PREFIX_BYTES + 1
+        (self.low >> Player::STREAM_BITS) as u8 as usize == Player::PREFIX_BYTES + 1
     }
 }
 
@@ -177,7 +194,7 @@ mod tests {
 
     #[test]
     fn players_are_in_the_order_of_their_words() {
-        let letters = b"abcdefghijklmnop";
+        let letters = b"abcdefghijklmnopqrstuvwxyz012345";
         let mut words: Vec<Vec<u8>> = Vec::new();
         for length in 0..=letters.len() {
             let word = &letters[..length];
@@ -188,8 +205,8 @@ mod tests {
         words.dedup();
         for two in words.windows(2) {
             let (one, other) = (Player::new(&two[0], 5), Player::new(&two[1], 3));
-            assert!(one < other || one.is_cut() && one.has_prefix_of(other), "{two:?}");
-            assert!(other < Player::EXHAUSTED && other.stream() == 3);
+            assert!(one.is_before(other) || one.is_cut() && one.has_prefix_of(other), "{two:?}");
+            assert!(other.is_before(Player::EXHAUSTED) && other.stream() == 3);
         }
     }
 }

@@ -132,6 +132,10 @@ impl<K: Key> Keys<K> {
         Keys::with(INITIAL_SLOTS, INITIAL_FACTOR)
     }
 
+    pub fn with_capacity(words: usize) -> Keys<K> {
+        Keys::with((2 * words).max(INITIAL_SLOTS).next_power_of_two(), INITIAL_FACTOR)
+    }
+
     fn with(slots: usize, factor: u64) -> Keys<K> {
         Keys {
             slots: vec![(K::EMPTY, 0); slots],
@@ -175,8 +179,9 @@ impl<K: Key> Keys<K> {
         }
     }
 
+    /// The same if most words are new.
     #[inline(never)]
-    fn add_all_to_young(&mut self, words: &[K]) {
+    pub fn add_all_to_young(&mut self, words: &[K]) {
         // Growing step by step would take longer than counting a short text.
         if self.len() == 0 && words.len() > self.slots.len() {
             *self = Keys::with((words.len() + words.len() / 8).next_power_of_two(), self.factor);
@@ -435,8 +440,17 @@ impl<K: Key> Keys<K> {
         slots.chain(overflow).filter(|(_, count)| *count > 0)
     }
 
+    /// Calls `change` for the selected words, which are expected to be few.
+    pub fn change_if(&mut self, is_selected: impl Fn(K) -> bool, change: &mut dyn FnMut(K, &mut u64)) {
+        for (key, count) in self.slots_mut() {
+            if is_selected(key) && *count > 0 {
+                change(key, count);
+            }
+        }
+    }
+
     /// Like [`Keys::slots`]. Setting a count to 0 removes the word.
-    pub fn slots_mut(&mut self) -> impl Iterator<Item = (K, &mut u64)> {
+    fn slots_mut(&mut self) -> impl Iterator<Item = (K, &mut u64)> {
         let slots = self.slots.iter_mut().map(|(key, count)| (*key, count));
         let overflow = self.overflow.iter_mut().map(|(key, count)| (*key, count));
         slots.chain(overflow)

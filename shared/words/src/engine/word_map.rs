@@ -174,13 +174,11 @@ impl WordMap {
             }
         };
         let mut change_key = |low: u64, high: u64, count: &mut u64| {
-            if is_asked(is_plain(low) & is_plain(high)) && *count > 0 {
-                let number = u128::from(high) << 64 | u128::from(low);
-                change(bytes(&number.to_le_bytes()), count);
-            }
+            change(bytes(&(u128::from(high) << 64 | u128::from(low)).to_le_bytes()), count);
         };
-        self.short.slots_mut().for_each(|(key, count)| change_key(key, 0, count));
-        self.middle.slots_mut().for_each(|([low, high], count)| change_key(low, high, count));
+        self.short.change_if(|key| is_asked(is_plain(key)), &mut |key, count| change_key(key, 0, count));
+        let is_middle_asked = |[low, high]: [u64; 2]| is_asked(is_plain(low) & is_plain(high));
+        self.middle.change_if(is_middle_asked, &mut |[low, high], count| change_key(low, high, count));
         self.other.counts_mut(change);
         self.absorb(changed);
     }

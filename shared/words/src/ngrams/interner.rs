@@ -172,6 +172,10 @@ impl Order {
         self.last.words.len()
     }
 
+    pub fn has_inner_ranks(&self) -> bool {
+        self.inner.is_some()
+    }
+
     /// Returns one interner's maps from id to rank: for non-final words, and for final ones.
     pub fn ranks(&self, list: usize) -> [&[u32]; 2] {
         [self.inner.as_ref().unwrap_or(&self.last), &self.last].map(|ranks| ranks.of[list].as_slice())

@@ -5,14 +5,22 @@ use super::NgramLength;
 use super::interner::{Interner, Order};
 use super::window::{Listener, Scanner};
 use crate::edges::CountError;
+use crate::engine::Keys;
 use crate::mode::Mode;
 use crate::table::{Table, TableWriter, Totals};
+use std::ops::Shr;
 
 /// A reserved id that starts each run of consecutive words.
 const BEGIN: u32 = u32::MAX;
 
 /// The memory per word during the sort, which needs two copies of each key.
 const SORTING_BYTES: usize = 2 * size_of::<u128>();
+
+/// Beyond this size, the set of a text's n-grams grows only if they differ.
+const RESERVED_MAX: usize = 1 << 15;
+
+/// How many n-grams are converted to text at a time.
+const BATCH: usize = 64;
 
 #[derive(Debug)]
 pub struct Tally {
@@ -42,21 +50,25 @@ impl Tally {
         let Scanner { length, bytes, lines, .. } = self.scanner;
         let start = self.scanner.listener.0.len();
         self.scanner.count(text);
-        // As in a table's keys, all ids fit.
-        let key = |numbers: &[u32]| {
-            numbers.iter().fold(0, |key, number| key << (u128::BITS as usize / length) | u128::from(*number))
-        };
-        let runs = self.scanner.listener.0[start..].split(|number| *number == BEGIN);
-        let mut keys: Vec<u128> = runs.flat_map(|run| run.windows(length)).map(key).collect();
-        let total = keys.len() as u64;
-        keys.sort_unstable();
-        keys.dedup();
-        Totals {
-            total,
-            unique: keys.len() as u64,
-            bytes: self.scanner.bytes - bytes,
-            lines: self.scanner.lines - lines,
+        let numbers = &self.scanner.listener.0[start..];
+        let (mut all, mut total, mut keys) =
+            (Keys::with_capacity(numbers.len().min(RESERVED_MAX)), 0, Vec::new());
+        // As in a table's keys, all ids fit. The lowest bit is set, because 0 marks an empty slot.
+        let word_bits = (u128::BITS - 1) / length as u32;
+        let mask = u128::MAX >> (u128::BITS - word_bits * length as u32);
+        for run in numbers.split(|number| *number == BEGIN) {
+            let mut key = 0;
+            keys.clear();
+            keys.extend(run.iter().map(|number| {
+                key = (key << word_bits | u128::from(*number)) & mask;
+                [(key as u64) << 1 | 1, (key >> 63) as u64]
+            }));
+            let complete = keys.get(length - 1..).unwrap_or_default();
+            total += complete.len() as u64;
+            all.add_all_to_young(complete);
         }
+        let (bytes, lines) = (self.scanner.bytes - bytes, self.scanner.lines - lines);
+        Totals { total, unique: all.len() as u64, bytes, lines }
     }
 
     /// Checks for errors, and flushes to a table if over the memory limit. Call this between pieces.
@@ -101,7 +113,7 @@ fn bits(numbers: usize) -> u32 {
 }
 
 /// The packed ranks of an n-gram's words, with the first in the high bits.
-trait Key: Copy + Ord + Default {
+trait Key: Copy + Ord + Default + Shr<u32, Output = Self> {
     fn of(number: u128) -> Self;
     fn number(self) -> u128;
 }
@@ -146,27 +158,56 @@ impl Packing<'_> {
         let mut keys = self.keys::<K>(&numbers);
         drop(numbers);
         sort(&mut keys, self.bits());
-        let (mut text, mut starts) = (Vec::new(), [0; NgramLength::MAX as usize]);
-        let mut previous = None;
-        for same in keys.chunk_by(|one, other| one == other) {
-            let key = same[0].number();
-            // Reuse the words shared with the previous n-gram.
-            let common = previous.replace(key).map_or(0, |previous| {
-                let different = u128::BITS - (previous ^ key).leading_zeros();
-                self.length - different.div_ceil(self.word_bits) as usize
-            });
-            text.truncate(starts[common]);
-            let others = (0..(self.length - common) as u32).rev();
-            for (start, back) in starts[common..self.length].iter_mut().zip(others) {
-                *start = text.len();
-                let rank = (key >> (self.word_bits * back)) as u32 & ((1 << self.word_bits) - 1);
-                text.extend_from_slice(self.order.word(self.words, rank, back == 0));
-                if back > 0 {
-                    text.push(b' ');
-                }
+        let mask = (1 << self.word_bits) - 1;
+        let rank = |key: K, back: usize| (key >> (self.word_bits * back as u32)).number() as u32 & mask;
+        let inner = self.spellings(false);
+        let last = self.order.has_inner_ranks().then(|| self.spellings(true));
+        let last = last.as_ref().unwrap_or(&inner);
+        let (mut text, mut batch, mut spellings) = (Vec::new(), Vec::new(), Vec::new());
+        let mut ngrams = keys.chunk_by(|one, other| one == other).peekable();
+        while ngrams.peek().is_some() {
+            batch.extend(ngrams.by_ref().take(BATCH).map(|same| (same[0], same.len(), 0)));
+            // Each step has its own loop, so that cache misses overlap and no text is read while it is being written.
+            for back in (0..self.length).rev() {
+                let words = if back == 0 { last } else { &inner };
+                spellings.extend(batch.iter().map(|(key, ..)| words[rank(*key, back) as usize]));
             }
-            writer.push(&text, same.len() as u64);
+            let stride = batch.len();
+            for (at, (key, _, end)) in batch.iter_mut().enumerate() {
+                for (word, back) in (0..self.length).rev().enumerate() {
+                    match &spellings[word * stride + at] {
+                        [.., 0] => {
+                            text.extend_from_slice(self.order.word(self.words, rank(*key, back), back == 0));
+                            text.push(b' ');
+                        }
+                        spelling @ [.., padding] => {
+                            text.extend_from_slice(spelling);
+                            text.truncate(text.len() - usize::from(*padding));
+                        }
+                    }
+                }
+                *end = text.len();
+            }
+            let mut start = 0;
+            for (_, count, end) in batch.drain(..) {
+                writer.push(&text[std::mem::replace(&mut start, end)..end - 1], count as u64);
+            }
+            text.clear();
+            spellings.clear();
         }
+    }
+
+    /// Each rank's word and a space, padded for a copy of fixed size. The last byte is the padding, or 0 if the word is too long.
+    fn spellings(&self, is_last: bool) -> Vec<[u8; 16]> {
+        let padded = |word: &[u8]| {
+            let mut spelling = [0; 16];
+            if word.len() < 15 {
+                spelling[..word.len()].copy_from_slice(word);
+                (spelling[word.len()], spelling[15]) = (b' ', 15 - word.len() as u8);
+            }
+            spelling
+        };
+        (0..self.order.len() as u32).map(|rank| padded(self.order.word(self.words, rank, is_last))).collect()
     }
 
     fn keys<K: Key>(&self, numbers: &[u32]) -> Vec<K> {
@@ -192,24 +233,24 @@ impl Packing<'_> {
 
 /// An LSD radix sort. Small inputs use a comparison sort, which is faster for them.
 fn sort<K: Key>(keys: &mut Vec<K>, bits: u32) {
-    const DIGIT_BITS: u32 = 11;
+    const DIGIT_BITS: u32 = 12;
     const FEW: usize = 4096;
-    if keys.len() < FEW {
+    if keys.len() < FEW || u32::try_from(keys.len()).is_err() {
         return keys.sort_unstable();
     }
-    let mut sorted = vec![K::default(); keys.len()];
+    let digit = |key: K, shift: u32| (key >> shift).number() as usize & ((1 << DIGIT_BITS) - 1);
+    let (mut sorted, mut counts) = (vec![K::default(); keys.len()], [0u32; 1 << DIGIT_BITS]);
+    keys.iter().for_each(|key| counts[digit(*key, 0)] += 1);
     for shift in (0..bits).step_by(DIGIT_BITS as usize) {
-        let digit = |key: K| (key.number() >> shift) as usize & ((1 << DIGIT_BITS) - 1);
-        let mut places = [0; 1 << DIGIT_BITS];
-        keys.iter().for_each(|key| places[digit(*key)] += 1);
-        let mut end = 0;
+        let (mut places, mut end) = (std::mem::replace(&mut counts, [0; 1 << DIGIT_BITS]), 0);
         for place in &mut places {
             end += std::mem::replace(place, end);
         }
         for &key in keys.iter() {
-            let place = &mut places[digit(key)];
-            sorted[*place] = key;
+            let place = &mut places[digit(key, shift)];
+            sorted[*place as usize] = key;
             *place += 1;
+            counts[digit(key >> DIGIT_BITS, shift)] += 1;
         }
         std::mem::swap(keys, &mut sorted);
     }

@@ -173,3 +173,14 @@ fn words_that_are_too_long_for_a_table_end_the_count() {
 fn the_debug_output_that_job_ids_depend_on_is_pinned() {
     assert_eq!(format!("{:?}", NgramLength::new(3).unwrap()), "SequenceLength(3)");
 }
+
+#[test]
+fn long_words_that_differ_only_at_the_end_are_written_and_merged_in_order() {
+    let word = |at: usize| "w".repeat(11 + at % 19) + ["a ", "b ", "\u{1} ", " "][at / 19 % 4];
+    let text: String = (0..300).map(|at| word(at * at % 83)).collect();
+    for length in lengths() {
+        let parts = text.as_bytes().chunks(700).map(|piece| Part::of(Mode::Ascii, length, piece));
+        let table = Part::join(Mode::Ascii, length, parts).close(Mode::Ascii, length);
+        assert_eq!(plain(&table), expected(Mode::Ascii, length, text.as_bytes()));
+    }
+}
