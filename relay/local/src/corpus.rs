@@ -74,9 +74,14 @@ fn for_each_segment(
     threads: usize,
     add: &(dyn Fn(&Segment) -> Result<(), questions::Error> + Sync),
 ) -> Result<(), Error> {
-    // The next index is `None` once a piece is missing.
-    let (order, turn) = (Mutex::new((Segmenter::new(&scan.query, scan.span), Some(0))), Condvar::new());
     let search = |segment: &Segment| add(segment).map_err(|error| unsearchable(input, &error));
+    let segmenter = Segmenter::new(&scan.query, scan.span);
+    if let Some(text) = pieces.take_if_short() {
+        files.advance(&text)?;
+        return search(&segmenter.finish_with(&text));
+    }
+    // The next index is `None` once a piece is missing.
+    let (order, turn) = (Mutex::new((segmenter, Some(0))), Condvar::new());
     let cut = |index, bytes: &[u8]| {
         let mut order = order.lock();
         turn.wait_while(&mut order, |(_, next)| next.is_some_and(|next| next != index));

@@ -133,8 +133,14 @@ impl Question for WordList {
         } else {
             let spread = Mutex::new(&mut page.spread);
             count_each(corpus, count.mode(), |counts, words| {
-                let counts = counts.unsorted();
-                spread.lock().add_text(words, &counts);
+                // Many tiny texts must not each cost a lookup for every word of a long page.
+                if words > page.words.len() as u64 {
+                    let hits: Vec<u64> = page.words.iter().map(|word| counts.count(word)).collect();
+                    spread.lock().add_hits(words, &hits);
+                } else {
+                    let counts = counts.unsorted();
+                    spread.lock().add_text(words, &counts);
+                }
                 Ok(())
             })?;
         }

@@ -116,6 +116,12 @@ impl Segmenter {
         Ok(Some(segment))
     }
 
+    /// Appends the last piece, and returns all that is left as one segment.
+    pub fn finish_with(mut self, piece: &[u8]) -> Segment {
+        self.text.extend_from_slice(piece);
+        self.finish()
+    }
+
     /// Returns the last segment, whose own text may be empty.
     pub fn finish(self) -> Segment {
         let own = self.done..self.text.len();

@@ -35,7 +35,7 @@ const LOOKUPS_AT_ONCE: usize = 512;
 /// A scan requests small blocks together, up to this size.
 const BATCH_BYTES: u32 = 128 << 10;
 /// Added to the size of each piece, so that all scans together stay well below [`limits::STORE_OPERATIONS_MAX`].
-const PIECE_COST: u32 = 2 << 10;
+const PIECE_COST: u32 = 4 << 10;
 
 /// The number of words in a text, by content and mode.
 static SIZES: LazyLock<Mutex<HashMap<(Hash, Mode), u64>>> = LazyLock::new(Mutex::default);
@@ -176,16 +176,17 @@ impl StoredCorpus {
     fn pieces(&self, (first, at): (usize, u64)) -> BoxStream<'_, Result<Piece<Bytes>>> {
         let mut pieces = Vec::new();
         for (text, document) in self.selected.documents.iter().enumerate().skip(first) {
-            let mut offset = 0;
-            for block in document.blocks.iter().copied().map(Some).chain([None]) {
-                pieces.push(Piece { text, offset, block });
+            let (mut offset, last) = (0, document.blocks.len().saturating_sub(1));
+            for index in 0..=last {
+                let block = document.blocks.get(index).copied();
+                pieces.push(Piece { text, offset, block, is_last: index == last });
                 offset += block.map_or(0, |block| u64::from(block.bytes));
             }
         }
         let begun = pieces.partition_point(|piece| piece.text == first && piece.offset <= at);
-        let read = move |Piece { text, offset, block }: Piece<BlockRef>| async move {
+        let read = move |Piece { text, offset, block, is_last }: Piece<BlockRef>| async move {
             let block = OptionFuture::from(block.map(|block| self.cluster.node.read_block(block))).await;
-            Ok(Piece { text, offset, block: block.transpose()? })
+            Ok(Piece { text, offset, block: block.transpose()?, is_last })
         };
         let batches = batches(&pieces[begun.saturating_sub(2)..]);
         let batches = stream::iter(batches).map(move |batch| join_all(batch.into_iter().map(read)));
@@ -208,8 +209,9 @@ fn batches(pieces: &[Piece<BlockRef>]) -> Vec<Vec<Piece<BlockRef>>> {
 struct Piece<B> {
     text: usize,
     offset: u64,
-    /// `None` marks the end of the text.
+    /// `None` if the text is empty.
     block: Option<B>,
+    is_last: bool,
 }
 
 impl Corpus for StoredCorpus {
@@ -240,13 +242,14 @@ impl Corpus for StoredCorpus {
             while !scan.stop.load(Relaxed)
                 && let Some(piece) = self.cluster.wait(pieces.next())?
             {
-                let Piece { text, offset, block } = piece?;
+                let Piece { text, offset, block, is_last } = piece?;
+                let block = block.unwrap_or_default();
                 let (state, segmenter) = current.get_or_insert_with(|| {
                     (Arc::new(begin(Some(text))), Segmenter::from_position(&scan.query, scan.span, offset))
                 });
-                let Some(block) = block else {
-                    return Ok(current.take().map(|(state, segmenter)| (text, state, segmenter.finish())));
-                };
+                if is_last {
+                    return Ok(current.take().map(|(state, rest)| (text, state, rest.finish_with(&block))));
+                }
                 if let Some(segment) = segmenter.push(&block).map_err(questions::Error::from)? {
                     return Ok(Some((text, state.clone(), segment)));
                 }

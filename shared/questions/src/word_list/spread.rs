@@ -32,6 +32,13 @@ impl Spread {
         counts.look_up(&self.rows, |row, hits| self.words[row as usize - 1].add(Part { words, hits }));
     }
 
+    /// Adds a text, given the frequency of each word in it.
+    pub fn add_hits(&mut self, words: u64, hits: &[u64]) {
+        self.texts += u64::from(words > 0);
+        let found = self.words.iter_mut().zip(hits).filter(|(_, hits)| **hits > 0);
+        found.for_each(|(word, &hits)| word.add(Part { words, hits }));
+    }
+
     pub fn add_only_text(&mut self, words: u64) {
         self.texts = u64::from(words > 0);
         self.words.iter_mut().for_each(|word| word.add(word.all()));

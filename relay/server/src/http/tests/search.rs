@@ -75,6 +75,18 @@ async fn a_word_list_says_in_how_many_texts_and_how_evenly() {
 }
 
 #[tokio::test]
+async fn range_and_dispersion_do_not_depend_on_the_page_size() {
+    let server = Server::start().await;
+    for (name, text) in [("a", "sea hill sea"), ("b", "a deep blue sea"), ("c", "no water")] {
+        server.add(name, text).await;
+    }
+    let one: FrequencyList = ask(&server, "words?limit=1").await;
+    let all: FrequencyList = ask(&server, "words").await;
+    assert_eq!((&*one.words[0].word, one.words[0].texts), ("sea", 2));
+    assert_eq!(one.words[0], all.words[0]);
+}
+
+#[tokio::test]
 async fn collocates_are_the_same_with_a_count_and_without() {
     let server = Server::start().await;
     let text = "the deep sea is deep. a sea of words\n";
