@@ -456,8 +456,8 @@ impl Raft {
         }
         let reached = self.log.membership().reached(matched)?;
         let is_intact = |id: &NodeId| leadership.peers.get(id).is_none_or(|progress| progress.loss.is_none());
-        let is_alone = self.log.membership().all_voters().len() == 1;
-        let required_learner = self.required_learner.filter(|learner| is_alone && is_intact(learner));
+        let is_alone = || self.log.membership().all_voters().len() == 1;
+        let required_learner = self.required_learner.filter(|learner| is_alone() && is_intact(learner));
         Some(required_learner.map_or(reached, |learner| reached.min(matched(learner))))
     }
 
