@@ -49,6 +49,8 @@ def documents_of(source: Path) -> list[str]:
     text = re.sub(r"[^\n!-~]+|_", " ", source.read_text())
     # Unicode's rules keep `can't` and `3.4` together, and ours rejoin a word that a line end has split.
     text = re.sub(r"(?<=\w)[.,:;'](?=\w)|-(?= ?\n)", " ", text)
+    # Only wordraft would remove the HTML tags and entities that a dictionary of computing quotes.
+    text = re.sub(r"[<&](?=[\w/#])", r"\g<0> ", text)
     text = re.sub(r"\s*\n\s*", "\n", re.sub(" +", " ", text))
     return re.findall(rf"(?s).{{{DOCUMENT_BYTES}}}[^\n]*\n", text)
 

@@ -56,7 +56,9 @@ pub async fn report(options: &Options) -> anyhow::Result<()> {
     let browser = Browser::start().await;
     let mut tabs = Vec::new();
     for _ in 0..TABS {
-        tabs.push(browser.open(&relay.link()).await);
+        let tab = browser.open(&relay.link()).await;
+        tab.load_cluster_view().await;
+        tabs.push(tab);
     }
     let leader = leader(&tabs).await;
     println!("| writer | calls under way | puts in each | puts/s | lowest | highest | p50 ms | p99 ms |");
@@ -89,7 +91,7 @@ async fn leader(tabs: &[Tab]) -> usize {
             let seen = "const own = document.querySelector('#members tr.mine')?.dataset;
                 const voters = document.querySelectorAll('#members [data-role=leader], #members [data-role=follower]');
                 return [own?.role ?? null, voters.length, Boolean(window.wordraft),
-                    document.body.textContent.includes(\"this computer's disk\")];";
+                    document.querySelector('#storage')?.textContent.includes('this device')];";
             found.push(tab.run(seen).await);
         }
         let all_are_ready = found.iter().all(|seen| seen[1] == TABS && seen[2] == true && seen[3] == true);
