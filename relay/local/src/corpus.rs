@@ -78,7 +78,7 @@ fn for_each_segment(
     let segmenter = Segmenter::new(&scan.query, scan.span);
     if let Some(text) = pieces.take_if_short() {
         files.advance(&text)?;
-        return search(&segmenter.finish_with(&text));
+        return search(&segmenter.finish_with(&text).map_err(|error| unsearchable(input, &error))?);
     }
     // The next index is `None` once a piece is missing.
     let (order, turn) = (Mutex::new((segmenter, Some(0))), Condvar::new());

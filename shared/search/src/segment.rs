@@ -93,16 +93,10 @@ impl Segmenter {
     /// Appends a piece, and returns a segment if one is complete. Like a count, this fails if the text runs too long
     /// without a safe cut.
     pub fn push(&mut self, piece: &[u8]) -> Result<Option<Segment>, CountError> {
-        self.text.extend_from_slice(piece);
-        // Check the previous end again, since a cut depends on the byte after it.
-        let new = self.looked_at.max(self.done + 1)..=self.text.len();
-        let cut = new.rev().find(|at| is_cut(self.mode, &self.text, *at));
-        (self.cut, self.looked_at) = (cut.unwrap_or(self.cut), self.text.len());
+        let cut = self.append(piece);
         let own_end = cut.and_then(|cut| with_words(self.mode, &self.text, cut, self.right));
         let Some(own_end) = own_end.filter(|end| *end > self.done) else {
-            let max = limits::OPEN_EDGE_BYTES_MAX;
-            let is_open = self.text.len() - self.cut.max(self.done) > max;
-            return if is_open { Err(CountError::Uncut { mode: self.mode, max }) } else { Ok(None) };
+            return self.check_open_end().map(|()| None);
         };
         let next = with_words(self.mode, &self.text, own_end, self.left).unwrap_or(0);
         let mut rest = Vec::with_capacity(self.text.len() - next + piece.len());
@@ -116,10 +110,26 @@ impl Segmenter {
         Ok(Some(segment))
     }
 
-    /// Appends the last piece, and returns all that is left as one segment.
-    pub fn finish_with(mut self, piece: &[u8]) -> Segment {
+    /// Returns the last safe cut that the piece adds.
+    fn append(&mut self, piece: &[u8]) -> Option<usize> {
         self.text.extend_from_slice(piece);
-        self.finish()
+        // Check the previous end again, since a cut depends on the byte after it.
+        let new = self.looked_at.max(self.done + 1)..=self.text.len();
+        let cut = new.rev().find(|at| is_cut(self.mode, &self.text, *at));
+        (self.cut, self.looked_at) = (cut.unwrap_or(self.cut), self.text.len());
+        cut
+    }
+
+    fn check_open_end(&self) -> Result<(), CountError> {
+        let max = limits::OPEN_EDGE_BYTES_MAX;
+        let is_open = self.text.len() - self.cut.max(self.done) > max;
+        if is_open { Err(CountError::Uncut { mode: self.mode, max }) } else { Ok(()) }
+    }
+
+    /// Appends the last piece, and returns all that is left as one segment. Fails like [`Segmenter::push`].
+    pub fn finish_with(mut self, piece: &[u8]) -> Result<Segment, CountError> {
+        self.append(piece);
+        self.check_open_end().map(|()| self.finish())
     }
 
     /// Returns the last segment, whose own text may be empty.

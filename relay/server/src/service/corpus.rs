@@ -248,7 +248,10 @@ impl Corpus for StoredCorpus {
                     (Arc::new(begin(Some(text))), Segmenter::from_position(&scan.query, scan.span, offset))
                 });
                 if is_last {
-                    return Ok(current.take().map(|(state, rest)| (text, state, rest.finish_with(&block))));
+                    let last = current
+                        .take()
+                        .map(|(state, rest)| rest.finish_with(&block).map(|segment| (text, state, segment)));
+                    return Ok(last.transpose().map_err(questions::Error::from)?);
                 }
                 if let Some(segment) = segmenter.push(&block).map_err(questions::Error::from)? {
                     return Ok(Some((text, state.clone(), segment)));

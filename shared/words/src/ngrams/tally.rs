@@ -65,7 +65,7 @@ impl Tally {
             }));
             let complete = keys.get(length - 1..).unwrap_or_default();
             total += complete.len() as u64;
-            all.add_all_to_young(complete);
+            complete.chunks(RESERVED_MAX).for_each(|keys| all.add_all_to_young(keys));
         }
         let (bytes, lines) = (self.scanner.bytes - bytes, self.scanner.lines - lines);
         Totals { total, unique: all.len() as u64, bytes, lines }
