@@ -130,6 +130,13 @@ pub fn faketime(workspace: &Workspace) -> anyhow::Result<()> {
     })
 }
 
+pub fn snowball_data(workspace: &Workspace) -> anyhow::Result<()> {
+    if std::path::Path::new("/usr/share/snowball/data").is_dir() {
+        return Ok(());
+    }
+    apt::install(workspace, &["snowball-data"], "30 megabytes")
+}
+
 /// Programs that set up test networks, and their Debian packages.
 const NETWORK_TOOLS: [(&str, &str); 4] =
     [("ip", "iproute2"), ("nft", "nftables"), ("nsenter", "util-linux"), ("unshare", "util-linux")];

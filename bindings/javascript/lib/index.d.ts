@@ -11,7 +11,10 @@ export type Source =
   | Iterable<Source>;
 
 /** Rows, with the names of their columns and the rest of the answer. */
-export type Table<Row, Summary = object> = Row[] & { readonly columns: string[]; readonly summary: Summary };
+export type Table<Row, Summary = object> = Row[] & {
+  readonly columns: string[];
+  readonly summary: Summary & { forms?: Forms };
+};
 
 /** The fields of a text, such as author and year, as further columns. */
 export type Fields = { [field: string]: unknown };
@@ -46,14 +49,42 @@ export interface ListOptions extends Options {
   without?: string | Iterable<string>;
 }
 
-export interface WordsOptions extends ListOptions {
+/** With these, the summary's `forms` has the members of each group. */
+export interface FormOptions {
+  /** Groups word forms by the stemmer of a language such as `english`. */
+  forms?: string;
+  /** Groups word forms by a file with lines such as `go -> goes, went`. */
+  lemmas?: Source;
+}
+
+export interface SearchOptions extends FormOptions {
+  /** Reads each word of the search as a regular expression. */
+  regex?: boolean;
+}
+
+export interface PartOptions {
+  /** Takes each chapter, or each of so many equal parts, as a text. */
+  parts?: "chapters" | number;
+  /** Begins a part at each line that matches this regular expression. */
+  headings?: string;
+}
+
+/** The forms that each word stands for, most frequent first. */
+export type Forms = { [word: string]: { word: string; count: number }[] };
+
+export interface CompareOptions extends ListOptions, FormOptions {
+  /** Instead of `b`: a file with a word and its frequency in each row. */
+  referenceList?: Source;
+}
+
+export interface WordsOptions extends ListOptions, FormOptions {
   /** Only words that begin with this. */
   prefix?: string;
   /** By frequency, alphabetically, or by the bytes of the words in UTF-8. */
   order?: "count" | "word" | "bytes";
 }
 
-export interface FindOptions extends Options {
+export interface FindOptions extends Options, SearchOptions {
   /** Words of context on each side. By default 8. */
   width?: number;
   sort?: "text" | "left" | "right";
@@ -61,7 +92,7 @@ export interface FindOptions extends Options {
   limit?: number;
 }
 
-export interface CollocatesOptions extends ListOptions {
+export interface CollocatesOptions extends ListOptions, SearchOptions {
   /** Words before a hit. By default 5. */
   left?: number;
   /** Words after a hit. By default 5. */
@@ -69,12 +100,12 @@ export interface CollocatesOptions extends ListOptions {
   sort?: "log_dice" | "mi" | "g2" | "together";
 }
 
-export interface GroupOptions extends Options {
+export interface GroupOptions extends Options, SearchOptions, PartOptions {
   /** Groups the texts by this field, which becomes a column instead of `name`. */
   by?: string;
 }
 
-export interface VarietyOptions extends Options {
+export interface VarietyOptions extends Options, PartOptions {
   /** The number of words that the standardised and the moving ratio look at. By default 1,000. */
   window?: number;
 }
@@ -224,8 +255,33 @@ export function dispersion(
 export function frequencies(
   source: Source | Cluster,
   words: string | Iterable<string>,
-  options?: GroupOptions,
+  options?: GroupOptions & { names?: boolean },
 ): Promise<Table<Frequency & { word: string }>>;
+
+/** Follows words along the field `by`, for each value of `group`. A row can have a name: `war = battle|army`. */
+export function trend(
+  source: Source | Cluster,
+  words: string | Iterable<string>,
+  options?: GroupOptions & { group?: string },
+): Promise<Table<Frequency & { word: string }, { headline: string }>>;
+
+/** Lists the chapters or other parts of texts. `at` is a byte offset. */
+export function parts(
+  source: Source | Cluster,
+  options?: Options & PartOptions,
+): Promise<Table<{ name: string; title: string; at: number; total: number }>>;
+
+/** Returns about `bytes` (8,000) of one text as paragraphs, with the offsets of the hits of `mark`. */
+export function passage(
+  source: Source | Cluster,
+  options?: Options & SearchOptions & { at?: number; bytes?: number; mark?: string },
+): Promise<Table<{ at: number; text: string; hits: number[] }, { next: number | null; hits: number }>>;
+
+/** Finds the `top` (5) keywords of each text, part or value of the field `by`, compared with all the others. */
+export function keywords(
+  source: Source | Cluster,
+  options?: Omit<ListOptions, "limit"> & FormOptions & PartOptions & { by?: string; top?: number },
+): Promise<Table<{ word: string; count: number; elsewhere: number; g2: number; log_ratio: number } & Fields>>;
 
 /** Measures each text's vocabulary. */
 export function variety(
@@ -238,8 +294,8 @@ export function variety(
 /** Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05). */
 export function compare(
   a: Source | Cluster,
-  b: Source | Cluster,
-  options?: ListOptions,
+  b: Source | Cluster | null,
+  options?: CompareOptions,
 ): Promise<Table<Keyword, { texts: { total: number; unique: number }[] }>>;
 
 /**
@@ -271,6 +327,10 @@ export interface Cluster {
   collocates: Method<typeof collocates>;
   dispersion: Method<typeof dispersion>;
   frequencies: Method<typeof frequencies>;
+  trend: Method<typeof trend>;
+  parts: Method<typeof parts>;
+  passage: Method<typeof passage>;
+  keywords: Method<typeof keywords>;
   variety: Method<typeof variety>;
   /** `cluster.where(a).compare(cluster)` compares a selection with all other texts. */
   compare: Method<typeof compare>;

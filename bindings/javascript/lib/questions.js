@@ -6,7 +6,11 @@ import { table } from "./wasm.js";
 /** The key of a cluster's `{connection, selection}`. */
 export const STORED = Symbol("stored texts");
 
-export async function ask(name, sides, options = {}) {
+export async function ask(name, sides, { lemmas, referenceList, ...options } = {}) {
+  options.parts = options.parts?.toString();
+  for (const [option, source] of Object.entries({ lemmas, reference_list: referenceList })) {
+    if (source != null) options[option] = (await ask("list", [source])).summary.list;
+  }
   const stored = sides.map((side) => side?.[STORED]);
   if (stored.some(Boolean)) {
     const connection = stored[0]?.connection;
@@ -32,7 +36,13 @@ export const find = (source, phrase, options) => ask("find", [source], { ...opti
 export const collocates = (source, word, options) => ask("collocates", [source], { ...options, word });
 export const dispersion = (source, phrase, options) => ask("dispersion", [source], { ...options, phrase });
 export const variety = (source, options) => ask("variety", [source], options);
-export const compare = (a, b, options) => ask("compare", [a, b], options);
+export const compare = (a, b, options) => ask("compare", b == null ? [a] : [a, b], options);
+export const keywords = (source, options) => ask("keywords", [source], options);
+export const parts = (source, options) => ask("parts", [source], options);
+export const passage = (source, options) => ask("passage", [source], options);
 
+const joined = (words) => (typeof words === "string" ? words : [...words].join(","));
+
+export const trend = async (source, words, options) => ask("trend", [source], { ...options, words: joined(words) });
 export const frequencies = async (source, words, options) =>
-  ask("frequencies", [source], { ...options, words: typeof words === "string" ? words : [...words].join(",") });
+  ask("frequencies", [source], { ...options, words: joined(words) });

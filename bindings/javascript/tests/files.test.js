@@ -64,3 +64,13 @@ test("errors say what to do", async () => {
   await assert.rejects(wordraft.count(""), /path is empty/);
   await assert.rejects(wordraft.count(7), TypeError);
 });
+
+test("word forms, parts and a reference list", async () => {
+  const log = { text: "Day 1\n".concat("go went ".repeat(9), "\nDay 2\n", "the sea ".repeat(9)) };
+  const { summary } = await wordraft.trend(log, "go", { headings: "^Day", lemmas: { text: "go -> went" } });
+  assert.equal(summary.headline, "“go” is most frequent in Day 1");
+  assert.deepEqual(summary.forms.go[1], { word: "went", count: 9 });
+  assert.equal((await wordraft.parts(log, { parts: 3 })).length, 3);
+  const [first] = await wordraft.compare(log, null, { referenceList: { text: "the 90\ngo 80\nwent 70" } });
+  assert.equal(first.word, "sea");
+});

@@ -24,6 +24,16 @@ sheet
     Reads only this sheet of workbooks. `preview` shows the sheets and columns of a file.
 threads
     By default, one per core.
+
+Most questions also accept these:
+
+forms, lemmas
+    Group word forms by the stemmer of a language such as ``"english"``, or by a file with lines such as
+    ``go -> goes, went``. The summary's `forms` has the members of each group.
+regex
+    Reads each word of a search as a regular expression.
+parts, headings
+    Take each part of a text as a text: ``"chapters"``, a number of equal parts, or a regular expression for headings.
 """
 
 from . import dask as dask
@@ -38,10 +48,14 @@ from ._questions import (
     dispersion,
     find,
     frequencies,
+    keywords,
     ngrams,
+    parts,
+    passage,
     preview,
     read,
     texts,
+    trend,
     variety,
     words,
 )
@@ -66,11 +80,15 @@ __all__ = [
     "dispersion",
     "find",
     "frequencies",
+    "keywords",
     "ngrams",
     "partial_count",
+    "parts",
+    "passage",
     "preview",
     "read",
     "texts",
+    "trend",
     "variety",
     "words",
 ]

@@ -70,9 +70,13 @@ class Cluster(_questions.Stored):
     dispersion = _questions.dispersion
     find = _questions.find
     frequencies = _questions.frequencies
+    keywords = _questions.keywords
     ngrams = _questions.ngrams
+    parts = _questions.parts
+    passage = _questions.passage
     read = _questions.read
     texts = _questions.texts
+    trend = _questions.trend
     variety = _questions.variety
     words = _questions.words
 

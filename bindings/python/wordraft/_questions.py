@@ -8,7 +8,18 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 from . import _native
 from ._connection import Connection
 from ._results import Table, table
-from ._sources import Options, Source, encode, inputs
+from ._sources import (
+    FormOptions,
+    KeywordOptions,
+    OneSource,
+    Options,
+    PartOptions,
+    SearchOptions,
+    Source,
+    TrendOptions,
+    encode,
+    inputs,
+)
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -25,7 +36,11 @@ Words: TypeAlias = str | Iterable[str] | None
 
 
 def _ask(function: str, sides: list[Source | Stored], options: Mapping[str, Any], **own: Any) -> Table:
-    encoded = encode({**options, **own})
+    given = {**options, **own}
+    for name in ("lemmas", "reference_list"):
+        if given.get(name) is not None:
+            given[name] = _ask("list", [given[name]], {}).summary["list"]
+    encoded = encode(given)
     stored = [side for side in sides if isinstance(side, Stored)]
     if not stored:
         return table(_native.on_files(function, [inputs(side, options) for side in sides], encoded), stacklevel=2)
@@ -117,7 +132,7 @@ def words(
     min: int = 1,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[Options],
+    **options: Unpack[FormOptions],
 ) -> Table:
     """Lists words with their frequency, the number of texts that have them, and Gries' DP (0 is even).
 
@@ -137,7 +152,7 @@ def find(
     width: int | None = None,
     sort: Literal["text", "left", "right"] = "text",
     limit: int | None = None,
-    **options: Unpack[Options],
+    **options: Unpack[SearchOptions],
 ) -> Table:
     """Finds a word or phrase, with `width` (8) words of context on each side. `at` is its byte offset.
 
@@ -161,7 +176,7 @@ def collocates(
     limit: int | None = None,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[Options],
+    **options: Unpack[SearchOptions],
 ) -> Table:
     """Finds words that occur at least `min` (3) times within `left` (5) words before and `right` (5) after another.
 
@@ -172,7 +187,9 @@ def collocates(
     return _ask("collocates", [source], options, word=word, left=left, right=right, sort=sort, **own)
 
 
-def dispersion(source: Source | Stored, phrase: str, *, by: str | None = None, **options: Unpack[Options]) -> Table:
+def dispersion(
+    source: Source | Stored, phrase: str, *, by: str | None = None, **options: Unpack[TrendOptions]
+) -> Table:
     """Shows how often a word or phrase occurs in each text, or for each value of the field `by`.
 
     `places` has positions from 0 (the start) to 1. The summary has `dp`, `dp_norm` and `juilland_d`.
@@ -186,21 +203,96 @@ def dispersion(source: Source | Stored, phrase: str, *, by: str | None = None, *
 
 
 def frequencies(
-    source: Source | Stored, words: str | Iterable[str], *, by: str | None = None, **options: Unpack[Options]
+    source: Source | Stored,
+    words: str | Iterable[str],
+    *,
+    by: str | None = None,
+    names: bool = False,
+    **options: Unpack[TrendOptions],
 ) -> Table:
     """Returns a row for each of the words or phrases in each text, or for each value of the field `by`.
 
-    Commas and semicolons always separate words. To search for "1,000", use `dispersion`.
+    Commas and semicolons always separate words. To search for "1,000", use `dispersion`. With `names`, a row can have
+    a name, as for `trend`.
 
     >>> frequencies({"log": "sea sea ship barn"}, ["sea", "s*"])
     word  name  total  hits  per_million
     sea   log       4     2   500000.000
     s*    log       4     3   750000.000
     """
-    return _ask("frequencies", [source], options, words=words if isinstance(words, str) else ",".join(words), by=by)
+    return _ask("frequencies", [source], options, words=_joined(words), by=by, names=names)
 
 
-def variety(source: Source | Stored, *, window: int | None = None, **options: Unpack[Options]) -> Table:
+def _joined(words: str | Iterable[str]) -> str:
+    return words if isinstance(words, str) else ",".join(words)
+
+
+def trend(
+    source: Source | Stored,
+    words: str | Iterable[str],
+    *,
+    by: str | None = None,
+    group: str | None = None,
+    **options: Unpack[TrendOptions],
+) -> Table:
+    """Follows words along the field `by`, for each value of the field `group`.
+
+    The summary's `headline` says what stands out.
+
+    >>> trend(Text("sea bay " * 9 + "hay cow " * 9), "water = sea|bay", parts=2).summary["headline"]
+    '“water” is most frequent in Part 1'
+    """
+    return _ask("trend", [source], options, words=_joined(words), by=by, group=group)
+
+
+def parts(source: Source | Stored, **options: Unpack[PartOptions]) -> Table:
+    """Lists the chapters or other parts of texts. `at` is a byte offset.
+
+    >>> parts({"log": "Day 1\\nCalm sea.\\nDay 2\\nStorm."}, headings="^Day")
+    name  title  at  total
+    log   Day 1   0      4
+    log   Day 2  16      3
+    """
+    return _ask("parts", [source], options)
+
+
+def passage(
+    source: Source | Stored,
+    at: int = 0,
+    *,
+    bytes: int | None = None,
+    mark: str | None = None,
+    **options: Unpack[SearchOptions],
+) -> Table:
+    """Returns about `bytes` (8,000) of one text as paragraphs, with the offsets of the hits of `mark`.
+
+    The summary's `next` is the `at` of the next page.
+
+    >>> passage(Text("Calm.\\n\\nTwo ships."), mark="ship", lemmas=Text("ship -> ships"))[1]
+    {'at': 7, 'text': 'Two ships.', 'hits': [11]}
+    """
+    return _ask("passage", [source], options, at=at, bytes=bytes, mark=mark)
+
+
+def keywords(
+    source: Source | Stored,
+    *,
+    by: str | None = None,
+    top: int | None = None,
+    min: int | None = None,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[KeywordOptions],
+) -> Table:
+    """Finds the `top` (5) keywords of each text, part or value of the field `by`, compared with all the others.
+
+    >>> [(row["name"], row["word"]) for row in keywords({"a": "the sea " * 9, "b": "the barn " * 9})]
+    [('a', 'sea'), ('b', 'barn')]
+    """
+    return _ask("keywords", [source], options, by=by, top=top, min=min, stop_words=stop_words, without=without)
+
+
+def variety(source: Source | Stored, *, window: int | None = None, **options: Unpack[PartOptions]) -> Table:
     """Measures each text's vocabulary. The standardised and moving type-token ratios use `window` (1,000) words.
 
     >>> variety({"log": "sea sea ship barn"}, window=2)
@@ -212,19 +304,24 @@ def variety(source: Source | Stored, *, window: int | None = None, **options: Un
 
 def compare(
     a: Source | Stored,
-    b: Source | Stored,
+    b: Source | Stored | None = None,
     *,
+    reference_list: OneSource | None = None,
     limit: int | None = None,
     min: int | None = None,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[Options],
+    **options: Unpack[FormOptions],
 ) -> Table:
     """Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05).
 
-    `g2` is the evidence and `log_ratio` the effect size. Both are positive for the keywords of `a`.
+    `g2` is the evidence and `log_ratio` the effect size. Both are positive for the keywords of `a`. Instead of `b`, the
+    reference can be a file with a word and its frequency in each row.
 
     >>> [(row["side"], row["word"]) for row in compare(Text("the sea " * 9), Text("the barn " * 9))]
     [('a', 'sea'), ('b', 'barn')]
+    >>> compare(Text("the sea " * 9), reference_list=Text("the 900\\nbarn 899\\nsea 1"))[0]["word"]
+    'sea'
     """
-    return _ask("compare", [a, b], options, limit=limit, min=min, stop_words=stop_words, without=without)
+    own = {"limit": limit, "min": min, "stop_words": stop_words, "without": without}
+    return _ask("compare", [a] if b is None else [a, b], options, reference_list=reference_list, **own)

@@ -54,6 +54,34 @@ class Options(TypedDict, total=False):
     threads: int
 
 
+class FormOptions(Options, total=False):
+    """The options of functions that can group word forms."""
+
+    forms: str
+    lemmas: OneSource
+
+
+class PartOptions(Options, total=False):
+    """The options of functions that can divide texts."""
+
+    parts: str | int
+    headings: str
+
+
+class SearchOptions(FormOptions, total=False):
+    """The options of functions that search."""
+
+    regex: bool
+
+
+class KeywordOptions(FormOptions, PartOptions):
+    """Word forms and parts."""
+
+
+class TrendOptions(SearchOptions, PartOptions):
+    """Searches and parts."""
+
+
 def inputs(source: object, options: Mapping[str, Any]) -> list[Input]:
     """Flattens a source into paths, and pairs of name and content."""
     return [
@@ -144,7 +172,7 @@ def encode(options: Mapping[str, Any]) -> str:
     for name in ("stop_words", "without"):
         if (words := encoded.get(name)) is not None:
             encoded[name] = [words] if isinstance(words, str) else list(words)
-    for name in ("column", "sheet"):
+    for name in ("column", "sheet", "parts"):
         if encoded.get(name) is not None:
             encoded[name] = str(encoded[name])
     return json.dumps(encoded, default=operator.index)

@@ -2,7 +2,8 @@
 
 use crate::{Error, file_error};
 use local::{Input, NamePattern, Settings, stop_list, stop_lists};
-use questions::{Hidden, Question, Registry};
+use questions::keywords::Compare;
+use questions::{Analysed, Analysis, Hidden, Question, Registry};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -14,6 +15,7 @@ use words::{Mode, NgramLength};
 pub struct Call {
     pub(crate) function: String,
     pub(crate) options: Options,
+    pub(crate) analysis: Analysis,
     /// The options that only this function has.
     own: Map<String, Value>,
 }
@@ -26,6 +28,8 @@ pub(crate) struct Options {
     pub limit: Option<usize>,
     pub stop_words: Vec<String>,
     pub without: Vec<String>,
+    /// The content of a frequency list.
+    pub reference_list: Option<String>,
     pub encoding: Option<String>,
     pub column: Option<String>,
     pub sheet: Option<String>,
@@ -89,14 +93,14 @@ pub(crate) fn with_question<W: WithQuestion>(name: &str, work: W) -> Option<W::O
     questions::register(Search(name, work, None)).2
 }
 
-/// Whether a question hides words, and whether it has a limit.
+/// Whether a question hides words, whether it has a limit, and its options of [`Analysis`].
 struct Capabilities;
 
 impl WithQuestion for Capabilities {
-    type Output = (bool, bool);
+    type Output = (bool, bool, &'static [&'static str]);
 
-    fn with<Q: Question>(&self) -> (bool, bool) {
-        (Q::HIDES_WORDS, Q::PAGING.is_some())
+    fn with<Q: Question>(&self) -> Self::Output {
+        (Q::HIDES_WORDS, Q::PAGING.is_some(), Q::ANALYSIS)
     }
 }
 
@@ -107,15 +111,28 @@ impl Call {
             .map_err(|error| Error::invalid(format!("the options are invalid: {error}"), ""))?;
         own.retain(|_, value| !value.is_null());
         let lists_words = matches!(function, "count" | "ngrams" | "compare");
-        let (hides_words, has_limit) =
-            with_question(function, Capabilities).unwrap_or((lists_words, lists_words));
+        let analysed = if function == "compare" { Compare::ANALYSIS } else { &[] };
+        let (hides_words, has_limit, analysed) =
+            with_question(function, Capabilities).unwrap_or((lists_words, lists_words, analysed));
         let is_shared = |name: &str| match name {
             "stop_words" | "without" => hides_words,
             "limit" => has_limit,
+            "reference_list" => function == "compare",
             name => SHARED.contains(&name),
         };
+        let (analysis, own): (Map<_, _>, _) =
+            own.into_iter().partition(|(name, _)| analysed.contains(&&**name));
+        let mut analysis: Analysis = parse(&analysis)?;
+        // The packages pass the list's content.
+        analysis.lemma_list = analysis.lemmas.take();
         let (shared, own) = own.into_iter().partition(|(name, _)| is_shared(name));
-        Ok(Call { function: function.to_owned(), options: parse(&shared)?, own })
+        Ok(Call { function: function.to_owned(), options: parse(&shared)?, analysis, own })
+    }
+
+    pub(crate) fn question<Q: Question>(&self) -> Result<Analysed<Q>, Error> {
+        let question = Analysed { question: self.own()?, analysis: self.analysis.clone() };
+        question.check(self.options.mode).map_err(file_error)?;
+        Ok(question)
     }
 
     /// Parses the function's own options.

@@ -1,7 +1,7 @@
 //! Runs a call on a cluster.
 
 use crate::call::{Count, NoOptions, with_question};
-use crate::{Call, Error, Rows, Table, file_error};
+use crate::{Call, Error, Rows, Table};
 use api::client::{Client, Request, Transport, check_done};
 use api::{DocumentList, DocumentView, Submission, code};
 use base::limits;
@@ -9,7 +9,7 @@ use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt as _, TryStreamExt as _};
 use local::Input;
 use questions::keywords::Compare;
-use questions::{Answer as _, Question};
+use questions::{Analysed, Answer as _, Question};
 use serde_json::{Value, json};
 use std::pin::pin;
 
@@ -58,6 +58,7 @@ impl<T: Transport> Room<'_, T> {
         options.hidden()?;
         let answer = match (function.as_str(), sides) {
             ("compare", [a, b]) => self.compare(a, b).await?,
+            ("compare", [a]) => self.compare(a, &None).await?,
             ("count", [texts]) => self.count(texts, 1).await?,
             ("ngrams", [texts]) => self.count(texts, self.call.own::<Count>()?.length()?.get()).await?,
             ("documents", [texts]) => {
@@ -73,12 +74,12 @@ impl<T: Transport> Room<'_, T> {
     }
 
     async fn question<Q: Question>(&self, texts: &Option<String>) -> Result<Table, Error> {
-        let (question, options) = (self.call.own::<Q>()?, &self.call.options);
-        question.check(options.mode).map_err(file_error)?;
+        let (mut question, options) = (self.call.question::<Q>()?, &self.call.options);
+        self.client.store_lemmas(&mut question.analysis).await?;
         let request = Request::get(Q::NAME).query(&question).query(&[("documents", texts)]);
         let request = request.query(&[("mode", options.mode)]).query(&self.hiding());
         let limit = options.limit()? as u64;
-        let mut pages = pin!(self.client.pages::<Q>(request, limit));
+        let mut pages = pin!(self.client.pages::<Analysed<Q>>(request, limit));
         let (_, mut answer) = pages.try_next().await?.expect("there is a first page");
         while let Some((_, page)) = pages.try_next().await? {
             answer.append(page);
@@ -98,12 +99,19 @@ impl<T: Transport> Room<'_, T> {
     }
 
     async fn compare(&self, a: &Option<String>, b: &Option<String>) -> Result<Value, Error> {
-        if a.is_none() {
+        let (mut analysis, mut a, mut list) = (self.call.analysis.clone(), a.clone(), None);
+        if let Some(content) = &self.call.options.reference_list {
+            list = Some(self.client.store_list("reference", content).await?);
+            a.get_or_insert_with(|| "*".to_owned());
+        } else if a.is_none() {
             return Err(Error::invalid("the first side is all stored texts", "select some of them"));
         }
+        self.client.store_lemmas(&mut analysis).await?;
         let top = self.call.options.limit()?.min(limits::REPORT_TOP_MAX as usize);
-        let request =
-            Request::get("compare").query(&self.call.own::<Compare>()?).query(&[("a", a), ("b", b)]);
+        let request = Request::get("compare")
+            .query(&self.call.own::<Compare>()?)
+            .query(&[("a", &a), ("b", b), ("reference_list", &list)])
+            .query(&analysis);
         let request = request.query(&[("mode", self.call.options.mode)]).query(&[("top", top)]);
         self.client.fetch(request.query(&self.hiding())).await
     }

@@ -5,7 +5,7 @@ use crate::{Call, Counts, Error, Rows, Table, file_error};
 use api::code;
 use base::limits;
 use local::{ErrorKind, FileSystem, Files, Input, Refused, Text};
-use questions::keywords::Compare;
+use questions::keywords::{Compare, Reference};
 use questions::{Answer, Options, Question};
 use serde_json::{Value, json};
 use std::ops::ControlFlow;
@@ -77,10 +77,15 @@ impl WithQuestion for Asking<'_> {
 impl Call {
     /// `sides` has one list of inputs, or two for `compare`. Setting `cancelled` ends the call early.
     pub fn on_files(&self, sides: Vec<Vec<Input>>, cancelled: &Arc<AtomicBool>) -> Result<Table, Error> {
+        if self.function == "list" {
+            let one = <[_; 1]>::try_from(sides.concat());
+            let [input] = one.map_err(|_| Error::invalid("a list cannot have several files", "pass one"))?;
+            return Ok(Table::of("list", json!({ "list": local::read_list(input).map_err(file_error)? })));
+        }
         let sides: Vec<_> =
             sides.into_iter().map(|inputs| self.files(inputs, cancelled)).collect::<Result<_, _>>()?;
         let table = match (self.function.as_str(), &sides[..]) {
-            ("compare", [a, b]) => self.compare([a, b]),
+            ("compare", [a, others @ ..]) => self.compare(a, others.first()),
             (_, [files]) => self.on_one_side(files),
             _ => Err(self.unknown()),
         };
@@ -134,8 +139,7 @@ impl Call {
     }
 
     fn ask<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
-        let (question, options) = (self.own::<Q>()?, self.question_options()?);
-        question.check(self.options.mode).map_err(file_error)?;
+        let (question, options) = (self.question::<Q>()?, self.question_options()?);
         let answer = match self.options.limit {
             Some(_) => question.ask(files, &options),
             None => question.ask_for_all(files, &options, |mut answer, pages| {
@@ -148,14 +152,22 @@ impl Call {
         Ok(Table { warnings, ..Table::of(Q::NAME, json!(answer)) })
     }
 
-    fn compare(&self, sides: [&Files; 2]) -> Result<Table, Error> {
+    fn compare(&self, a: &Files, b: Option<&Files>) -> Result<Table, Error> {
         let (question, mut options) = (self.own::<Compare>()?, self.question_options()?);
         options.limit = options.limit.min(limits::REPORT_TOP_MAX as usize);
-        let sides = [
-            ("a".to_owned(), sides[0].count().map_err(file_error)?.table),
-            ("b".to_owned(), sides[1].count().map_err(file_error)?.table),
-        ];
-        Ok(Table::of("compare", json!(question.ask(sides, &options).map_err(file_error)?)))
+        let reference = match (b, &self.options.reference_list) {
+            (Some(b), None) => Reference::Count(b.count().map_err(file_error)?.table),
+            (None, Some(list)) => Reference::List(list.clone()),
+            _ => {
+                return Err(Error::invalid(
+                    "a comparison needs one reference",
+                    "pass either other texts or a reference list",
+                ));
+            }
+        };
+        let target = ("a".to_owned(), a.count().map_err(file_error)?.table);
+        let compared = question.ask_with(target, ("b".to_owned(), reference), &self.analysis, &options);
+        Ok(Table::of("compare", json!(compared.map_err(file_error)?)))
     }
 
     fn count(&self, files: &Files) -> Result<Table, Error> {

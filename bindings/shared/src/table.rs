@@ -57,7 +57,8 @@ impl Table {
     pub(crate) fn of(function: &str, answer: Value) -> Table {
         let Value::Object(mut summary) = answer else { return Table::default() };
         summary.remove("cursor");
-        let by = summary.get("by").and_then(Value::as_str).map(str::to_owned);
+        let [by, group] =
+            ["by", "group"].map(|name| summary.get(name).and_then(Value::as_str).map(str::to_owned));
         let mut take = |name: &str| list(summary.remove(name).unwrap_or_default());
         let table = match function {
             "count" | "ngrams" => Table::pick(take("words"), "word count"),
@@ -74,6 +75,12 @@ impl Table {
                 Table::pick(take("texts"), "name total different once ttr standardised_ttr moving_ttr")
             }
             "frequencies" => frequencies(&take("columns"), &take("rows")).rename(1, by),
+            "trend" => trend(["rows", "points", "steps", "groups"].map(take)).rename(1, by).rename(2, group),
+            "keywords" => {
+                Table::pick(take("keywords"), "name word count elsewhere g2 log_ratio").rename(0, by)
+            }
+            "parts" => Table::pick(take("parts"), "name title at total"),
+            "passage" => Table::new("at text hits", take("paragraphs").iter().map(paragraph).collect()),
             "compare" => keywords(&summary.remove("typical").unwrap_or_default()),
             "texts" => Table::pick(take("texts"), "name text"),
             "documents" => Table::pick(take("documents"), "id name kind bytes"),
@@ -163,6 +170,27 @@ fn frequencies(groups: &[Value], words: &[Value]) -> Table {
         })
     });
     Table::new("word name total hits per_million", rows.collect())
+}
+
+/// One row for each word at each point.
+fn trend([words, points, steps, groups]: [Vec<Value>; 4]) -> Table {
+    let name = |names: &[Value], at: &Value| names.get(at.as_u64()? as usize).cloned();
+    let mut rows = Vec::new();
+    for word in &words {
+        for (at, point) in points.iter().enumerate() {
+            let (step, group) = (name(&steps, &point["step"]), name(&groups, &point["group"]));
+            let (total, hits) = (&point["total"], &word["hits"][at]);
+            let rate = hits.as_f64().zip(total.as_f64()).map(|(hits, total)| hits * 1e6 / total);
+            rows.push(list(json!([word["word"], step, group, total, hits, rate])));
+        }
+    }
+    Table::new("word name group total hits per_million", rows)
+}
+
+fn paragraph(paragraph: &Value) -> Vec<Value> {
+    let runs = || paragraph["runs"].as_array().into_iter().flatten();
+    let text: String = runs().filter_map(|run| run["text"].as_str()).collect();
+    list(json!([paragraph["at"], text, runs().filter_map(|run| run["hit"].as_u64()).collect::<Vec<_>>()]))
 }
 
 /// The keywords of A, then those of B.

@@ -40,6 +40,13 @@ impl Corpus for Files {
         Ok(texts)
     }
 
+    fn check_rereadable(&self) -> Result<(), Error> {
+        let Some(pipe) = self.inputs.iter().find(|input| input.size().is_none()) else { return Ok(()) };
+        pipe.check()?;
+        let message = format!("word forms need two passes, but {} can be read only once", pipe.name());
+        Err(Error::new(ErrorKind::Invalid, message, "save it as a file first"))
+    }
+
     fn spool(&self) -> Box<dyn Spool> {
         // A word list must also work without a folder for temporary files, as in a read-only container.
         let has_folder = cfg!(not(target_family = "wasm")) && tempfile::tempfile().is_ok();

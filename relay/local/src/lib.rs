@@ -7,6 +7,7 @@ mod error;
 mod events;
 mod extract;
 mod input;
+mod list;
 mod name_fields;
 mod ngrams;
 mod paths;
@@ -18,6 +19,7 @@ pub use count::Counts;
 pub use error::{Error, ErrorKind, Note, Refused};
 pub use extract::Text;
 pub use input::{Input, document_names};
+pub use list::read_list;
 pub use name_fields::NamePattern;
 pub use ngrams::Ngrams;
 pub use paths::{Disk, FileSystem, FolderEntry, expand};
@@ -25,7 +27,7 @@ pub use stop_words::{stop_list, stop_lists};
 pub use {questions, texts, words};
 
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -110,7 +112,10 @@ impl Files {
 
     /// Removes and returns the warnings so far.
     pub fn take_notes(&self) -> Vec<Note> {
-        std::mem::take(&mut self.notes.lock())
+        // A question may read the files twice.
+        let (mut notes, mut seen) = (std::mem::take(&mut *self.notes.lock()), BTreeSet::new());
+        notes.retain(|note| seen.insert(note.to_string()));
+        notes
     }
 
     /// Removes and returns the files that the last call could not read, and left out.

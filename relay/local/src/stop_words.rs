@@ -1,5 +1,8 @@
 //! The built-in lists of stop words. The build script selects them.
 
+use questions::EXTENDED_STOP_WORDS;
+use std::sync::OnceLock;
+
 /// Each language with the number of its stop words, and these, one per line.
 const STOP_WORDS: &[(&str, usize, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
 
@@ -8,8 +11,18 @@ pub fn stop_lists() -> impl Iterator<Item = (&'static str, usize)> {
     STOP_WORDS.iter().map(|(language, number, _)| (*language, *number))
 }
 
-/// The stop words of a language such as `english`, one per line.
+/// The stop words of a language such as `english` or `english-extended`, one per line.
 pub fn stop_list(language: &str) -> Option<&'static str> {
+    static EXTENDED: [OnceLock<String>; EXTENDED_STOP_WORDS.len()] = [const { OnceLock::new() }; _];
+    let mut extended = EXTENDED_STOP_WORDS.iter().zip(&EXTENDED);
+    if let Some(((name, more), list)) =
+        extended.find(|((name, _), _)| name.eq_ignore_ascii_case(language.trim()))
+    {
+        let usual = stop_list(name.split('-').next()?)?;
+        return Some(
+            list.get_or_init(|| usual.lines().chain(more.split(' ')).collect::<Vec<_>>().join("\n")),
+        );
+    }
     STOP_WORDS.iter().find(|(name, ..)| name.eq_ignore_ascii_case(language.trim())).map(|(.., words)| *words)
 }
 

@@ -253,4 +253,7 @@ pub struct StopWordList {
     /// How many of the given words are in the list. Only if words were given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub matches: Option<u64>,
+    /// How many of those are in no list with more matches. This tells a second language from a related one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_matches: Option<u64>,
 }

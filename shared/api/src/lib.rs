@@ -26,3 +26,6 @@ pub use safety::*;
 
 /// The longest path below a room, with its query. A URL has at most 65,534 bytes.
 pub const PATH_BYTES_MAX: usize = 65_200;
+
+/// The start of the name of a stored list of lemmas or frequencies. Questions do not take it for one of the texts.
+pub const WORD_LIST_PREFIX: &str = "[word list] ";

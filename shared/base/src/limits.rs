@@ -606,6 +606,18 @@ pub const VARIETY_WINDOW_MAX: u64 = 100_000;
 /// Memory, across all threads, for counting words during a search when no finished count exists.
 pub const SEARCH_COUNT_BYTES_MAX: usize = 256 << 20;
 
+/// A compiled regular expression for one word or heading.
+pub const REGEX_BYTES_MAX: usize = 2 << 20;
+
+/// Chapters, articles or equal parts of one text.
+pub const TEXT_PARTS_MAX: usize = 10_000;
+
+/// One page of a text, for reading.
+pub const PASSAGE_BYTES_MAX: u64 = 1 << 20;
+
+/// A list of lemmas or of frequencies on a server.
+pub const WORD_LIST_BYTES_MAX: u64 = 32 << 20;
+
 /// Distinct collocates of a search term. With more than this, nearly all co-occur by chance.
 pub const COLLOCATES_MAX: usize = 1_000_000;
 

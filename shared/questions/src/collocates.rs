@@ -4,13 +4,13 @@
 use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
 use crate::{
-    Answer, Corpus, Count as _, Error, ErrorKind, MergedCounts, Options, Paging, Question, Scan, check_range,
-    question_mark_hint,
+    Answer, Corpus, Count as _, Error, ErrorKind, MergedCounts, Options, Paging, Question, Scan, Syntax,
+    check_range, question_mark_hint,
 };
 use base::limits;
 use measures::{Association, Collocation};
 use search::collation::compare_words;
-use search::{Counter, Pool, Query};
+use search::{Counter, Pool};
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 use tables::Sheet;
@@ -123,6 +123,7 @@ impl Question for Collocates {
     type Answer = CollocateList;
     const NAME: &str = "collocates";
     const OPERATION: &str = "show_collocates";
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex"];
     const QUOTES_TEXTS: bool = true;
     const HIDES_WORDS: bool = true;
     const PAGING: Option<Paging> = Some(Paging {
@@ -134,27 +135,34 @@ impl Question for Collocates {
         cursor: None,
     });
 
-    fn check(&self, mode: Mode) -> Result<(), Error> {
-        Query::new(mode, &self.word)?;
+    fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
+        syntax.query(&self.word)?;
         check_range("left", self.left, 0..=limits::WINDOW_WORDS_MAX)?;
         check_range("right", self.right, 0..=limits::WINDOW_WORDS_MAX)
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<CollocateList, C::Error> {
         let (mode, count) = (corpus.mode(), corpus.finished_count()?);
-        let merged = MergedCounts::new(mode);
+        let (merged, groups) = (MergedCounts::new(mode), corpus.syntax().groups);
         let found = self.search(corpus, count.is_none().then_some(&merged))?;
         let (hits, in_windows, merged) = (found.hits, Some(found.in_windows), merged.take());
         let total = count.as_ref().map_or_else(|| merged.totals(SINGLE_THREAD), |count| count.totals()).total;
         let explained = self.explain.as_ref().map(|word| as_counted(mode, word));
+        let (explained, found) = match &groups {
+            Some(groups) => {
+                (explained.map(|word| groups.name(&word).to_vec()), groups.add_up(found.into_words()))
+            }
+            None => (explained, found.into_words()),
+        };
         let is_shown =
             |word: &[u8]| explained.as_ref().map_or(!options.hidden.hides(word), |only| word == only);
         let mut words = Vec::new();
-        for (word, [left, right]) in found.into_words() {
+        for (word, [left, right]) in found {
             let together = left + right;
             if together >= self.min && is_shown(&word) {
                 // Half of a word hyphenated at a line end is in no count.
-                let other = Some(merged.count(&word)).filter(|count| *count > 0).unwrap_or(together);
+                let other = groups.as_ref().map_or_else(|| merged.count(&word), |groups| groups.count(&word));
+                let other = Some(other).filter(|count| *count > 0).unwrap_or(together);
                 words.push((
                     word,
                     left,
@@ -162,7 +170,8 @@ impl Question for Collocates {
                 ));
             }
         }
-        if let (Some(count), Some((first, ..))) = (count, words.first().cloned()) {
+        if let (Some(count), Some((first, ..))) = (count.filter(|_| groups.is_none()), words.first().cloned())
+        {
             let mut rest = words.iter_mut().peekable();
             count.for_each_from(&first, 0, |entry| {
                 while let Some((word, _, figures)) = rest.next_if(|(word, ..)| word.as_slice() <= entry.word)
@@ -237,7 +246,7 @@ impl Collocates {
         corpus: &C,
         merged: Option<&MergedCounts>,
     ) -> Result<search::Collocates, C::Error> {
-        let query = Query::new(corpus.mode(), &self.word).map_err(Error::from)?;
+        let query = corpus.syntax().query(&self.word)?;
         let scan = Scan::new(query, self.left, self.right);
         let join = |all: &mut search::Collocates, parts: Pool<_>| {
             parts.take().into_iter().try_for_each(|part| {

@@ -5,14 +5,14 @@
 
 use crate::report::{Block, counted, row, thousands};
 use crate::{
-    Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Scan, Text, check_range, invalid_cursor,
-    question_mark_hint,
+    Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Scan, Syntax, Text, check_range,
+    invalid_cursor, question_mark_hint,
 };
 use base::ids::DocumentId;
 use base::limits;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
-use search::{Concordance, ConcordanceLine, ConcordanceRequest, Query, Sort, SortKey};
+use search::{Concordance, ConcordanceLine, ConcordanceRequest, Sort, SortKey};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
@@ -100,6 +100,7 @@ impl Question for Find {
     type Answer = LineList;
     const NAME: &str = "find";
     const OPERATION: &str = "find_phrase";
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex"];
     const QUOTES_TEXTS: bool = true;
     const PAGING: Option<Paging> = Some(Paging {
         rows: "hits",
@@ -110,8 +111,8 @@ impl Question for Find {
         cursor: Some("^[a-z2-7]+-[0-9]+-[lr]?[0-9a-f]*$"),
     });
 
-    fn check(&self, mode: Mode) -> Result<(), Error> {
-        Query::new(mode, &self.phrase)?;
+    fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
+        syntax.query(&self.phrase)?;
         check_range("width", self.width, 0..=limits::WINDOW_WORDS_MAX)
     }
 
@@ -130,7 +131,7 @@ impl Question for Find {
             limit: options.limit.saturating_add(1),
             after: after.transpose()?,
         };
-        let mut scan = Scan::new(Query::new(mode, &self.phrase).map_err(Error::from)?, width, width);
+        let mut scan = Scan::new(corpus.syntax().query(&self.phrase)?, width, width);
         if let (Sort::Text, Some(after)) = (sort, &request.after) {
             scan.start = (after.text, after.at);
         }

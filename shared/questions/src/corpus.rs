@@ -2,17 +2,17 @@
 //!
 //! The calls block, and the corpus supplies the threads. Questions can therefore borrow freely, and need no async runtime.
 
-use crate::{Error, ErrorKind};
+use crate::{Error, ErrorKind, Syntax};
 use base::ids::JobId;
 use base::limits;
 use parking_lot::Mutex;
-use search::{Pool, Query, Segment, Sizes, Span};
+use search::{Counter, Pool, Query, Segment, Sizes, Span};
 use std::collections::BTreeMap;
 use std::io::{Read, Seek, Write};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
-use words::{Entry, Mode, Table, Totals, WordCounts};
+use words::{Entry, Mode, SINGLE_THREAD, Table, Totals, WordCounts};
 
 /// Texts, and the word rules to read them with.
 pub trait Corpus: Sync {
@@ -25,6 +25,11 @@ pub trait Corpus: Sync {
 
     /// The word rules.
     fn mode(&self) -> Mode;
+
+    /// How search patterns are read, and which words count as one.
+    fn syntax(&self) -> Syntax {
+        Syntax::plain(self.mode())
+    }
 
     /// The texts in order, if they are known in advance. Those of an archive are known only after a scan.
     fn texts(&self) -> Option<&[Text]> {
@@ -52,6 +57,11 @@ pub trait Corpus: Sync {
     /// A count of exactly these texts, if one has finished.
     fn finished_count(&self) -> Result<Option<Self::Count>, Self::Error> {
         Ok(None)
+    }
+
+    /// Fails if a second scan would miss texts, as with a pipe.
+    fn check_rereadable(&self) -> Result<(), Self::Error> {
+        Ok(())
     }
 
     /// Room for data that grows with the size of the texts.
@@ -207,6 +217,37 @@ impl MergedCounts {
         self.sums.take().into_iter().flatten().for_each(|sum| all.append(sum));
         all
     }
+}
+
+/// Copies a count into memory.
+pub(crate) fn in_memory<C: Count>(count: &C) -> Result<Table, C::Error> {
+    /// What a word costs in a table of word forms.
+    const ENTRY_BYTES: u64 = 128;
+    if count.job().is_some() && count.totals().unique * ENTRY_BYTES > limits::SEARCH_COUNT_BYTES_MAX as u64 {
+        let message = "these texts have too many different words for this question";
+        return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local").into());
+    }
+    let mut words = Vec::new();
+    count.for_each_from(b"", 0, |entry| {
+        words.push((entry.word.to_vec(), entry.count));
+        ControlFlow::Continue(())
+    })?;
+    Ok(Table::of_counts(count.mode(), words))
+}
+
+/// Counts each text, and calls `end` with its counts and its number of words.
+pub(crate) fn count_each<C: Corpus, T: Send>(
+    corpus: &C,
+    mode: Mode,
+    end: impl Fn(WordCounts, u64) -> Result<T, Error> + Sync,
+) -> Result<Vec<(Text, T)>, C::Error> {
+    let add = |counter: &Counter, segment: &_| check_memory::<C>(counter.add(segment)?);
+    let end = |counter: Counter| {
+        let counts = counter.into_words();
+        let words = counts.totals(SINGLE_THREAD).total;
+        end(counts, words)
+    };
+    corpus.scan(&Scan::all_words(mode), |_| Counter::new(mode), add, end)
 }
 
 /// Bounds the words that are counted for one question.

@@ -3,10 +3,12 @@
 use crate::corpus::{Searched, check_field, search};
 use crate::fields::group;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Error, Options, Question, Scan, is_phrase, is_revealing, question_mark_hint};
+use crate::{
+    Answer, Corpus, Error, Options, Question, Scan, Syntax, is_phrase, is_revealing, question_mark_hint,
+};
 use measures::Dispersion::{Dp, DpNorm, JuillandD};
 use measures::{Distribution, Part, per_million};
-use search::{HitPositions, Query};
+use search::HitPositions;
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Sheet};
 use words::Mode;
@@ -97,10 +99,11 @@ impl Question for Dispersion {
     type Answer = SpreadList;
     const NAME: &str = "dispersion";
     const OPERATION: &str = "show_dispersion";
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings"];
     const QUOTES_TEXTS: bool = false;
 
-    fn check(&self, mode: Mode) -> Result<(), Error> {
-        Ok(Query::new(mode, &self.phrase).map(drop)?)
+    fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
+        syntax.query(&self.phrase).map(drop)
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
@@ -110,7 +113,7 @@ impl Question for Dispersion {
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<SpreadList, C::Error> {
         let (Dispersion { phrase, by }, mode) = (self.clone(), corpus.mode());
         check_field(corpus, by.as_deref())?;
-        let scan = Scan::new(Query::new(mode, &phrase).map_err(Error::from)?, 0, 0);
+        let scan = Scan::new(corpus.syntax().query(&phrase)?, 0, 0);
         let texts =
             search(corpus, &scan, |segment| HitPositions::of(&scan.query, segment), HitPositions::join)?;
         let values = by.as_deref().map(|field| corpus.field(field)).transpose()?;

@@ -2,17 +2,20 @@
 //!
 //! Each figure is the one that [`dispersion`](crate::dispersion) gives for that word, but the texts are read only once.
 
-use crate::corpus::{check_field, search};
+use crate::corpus::{Searched, check_field, search};
 use crate::fields::group;
 use crate::list;
 use crate::report::{Block, row};
-use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, is_phrase, is_revealing};
+use crate::{
+    Answer, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing,
+};
 use base::limits;
 use measures::per_million;
 use search::{Query, Segment, Span, for_each_hit};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use tables::{Cell, Sheet};
 use words::{Mode, WordMap, for_each_token};
 
@@ -42,15 +45,15 @@ pub struct Frequencies {
     pub counts: bool,
 }
 
-fn join<S: Serializer>(words: &[String], serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn join<S: Serializer>(words: &[String], serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(&split(words).join(","))
 }
 
-fn single<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+pub(crate) fn single<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     Ok(vec![String::deserialize(deserializer)?])
 }
 
-fn split(lists: &[String]) -> Vec<&str> {
+pub(crate) fn split(lists: &[String]) -> Vec<&str> {
     list::entries(lists.iter().map(String::as_str))
 }
 
@@ -98,6 +101,7 @@ impl Question for Frequencies {
     type Answer = FrequencyTable;
     const NAME: &str = "frequencies";
     const OPERATION: &str = "show_frequencies";
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "names", "parts", "headings"];
     const QUOTES_TEXTS: bool = false;
 
     fn read_files<E>(&mut self, read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
@@ -106,8 +110,8 @@ impl Question for Frequencies {
         Ok(())
     }
 
-    fn check(&self, mode: Mode) -> Result<(), Error> {
-        Matcher::new(mode, &split(&self.words)).map(drop)
+    fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
+        Matcher::new(syntax, &split(&self.words)).map(drop)
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
@@ -115,25 +119,19 @@ impl Question for Frequencies {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<FrequencyTable, C::Error> {
-        let (mode, words, max) = (corpus.mode(), split(&self.words), limits::FREQUENCY_CELLS_MAX);
-        if C::LIMITS_MEMORY && corpus.texts().is_some_and(|texts| texts.len() * words.len() > max) {
-            let message = format!("the number of words times the number of texts exceeds {max}");
-            return Err(ErrorKind::TooLarge.error(message, "ask about fewer words or texts").into());
-        }
+        let (mode, words, syntax) = (corpus.mode(), split(&self.words), corpus.syntax());
         check_field(corpus, self.by.as_deref())?;
-        let matcher = Matcher::new(mode, &words)?;
-        let add = |sums: &mut Vec<u64>, hits: Vec<u64>| {
-            sums.resize(hits.len(), 0);
-            sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
-        };
-        let texts = search(corpus, &matcher.scan, |segment| matcher.count(segment), add)?;
+        let texts = Matcher::new(&syntax, &words)?.search(corpus)?;
         let values = self.by.as_deref().map(|field| corpus.field(field)).transpose()?;
         let groups = match values {
             Some(values) => group(&texts, values),
             None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
         };
-        let row =
-            |word: &&str| FrequencyRow { word: (*word).into(), hits: Vec::new(), per_million: Vec::new() };
+        let row = |word: &&str| FrequencyRow {
+            word: syntax.row(word).0.into(),
+            hits: Vec::new(),
+            per_million: Vec::new(),
+        };
         let (mut columns, mut rows) = (Vec::new(), words.iter().map(row).collect::<Vec<_>>());
         for (name, texts) in groups {
             let total = texts.iter().map(|(_, text)| text.words).sum();
@@ -146,6 +144,11 @@ impl Question for Frequencies {
             columns.push(FrequencyColumn { name, documents, total });
         }
         Ok(FrequencyTable { mode, by: self.by.clone(), counts: self.counts, columns, rows })
+    }
+
+    fn warning(&self, table: &FrequencyTable) -> Option<&'static str> {
+        let has_name = table.rows.iter().any(|row| list::named(&row.word).is_some());
+        has_name.then_some("a row with = was searched as a phrase. To name rows, use the option names")
     }
 
     fn report<'a>(&self, table: &'a FrequencyTable) -> Result<Vec<Block<'a>>, Error> {
@@ -178,22 +181,25 @@ impl Answer for FrequencyTable {
 }
 
 /// Counts the hits of all rows in a segment.
-struct Matcher {
+pub(crate) struct Matcher {
     scan: Scan,
     rows: Vec<Term>,
     /// The words of all [`Term::Word`]s.
     words: WordMap,
 }
 
+pub(crate) type RowHits = (Text, Searched<Vec<u64>>);
+
 enum Term {
     /// Takes a search of its own.
     Pattern(Query),
-    /// All of these are counted in one pass.
-    Word(Vec<u8>),
+    /// The forms of a word. All of these are counted in one pass.
+    Word(Vec<Vec<u8>>),
 }
 
 impl Matcher {
-    fn new(mode: Mode, given: &[&str]) -> Result<Matcher, Error> {
+    pub fn new(syntax: &Syntax, given: &[&str]) -> Result<Matcher, Error> {
+        let mode = syntax.mode;
         let too_many = |what, max| {
             ErrorKind::Invalid.error(format!("a table can have at most {max} {what}"), "split the list")
         };
@@ -203,20 +209,24 @@ impl Matcher {
             _ => return Err(too_many("words", limits::FREQUENCY_WORDS_MAX)),
         }
         let (mut scan, mut rows, mut words) = (Scan::all_words(mode), Vec::new(), WordMap::default());
-        for pattern in given {
-            let query = Query::new(mode, pattern)
-                .map_err(|error| Error { message: format!("\"{pattern:.40}\": {error}"), ..error.into() })?;
+        for pattern in given.iter().map(|row| syntax.row(row).1) {
+            let query = syntax
+                .query(pattern)
+                .map_err(|error| Error { message: format!("\"{pattern:.40}\": {error}"), ..error })?;
             if query.words() > scan.query.words() {
                 scan.query = query.clone();
             }
             let mut tokens = Vec::new();
-            if given.len() > SEARCHED_WORDS_MAX && !pattern.contains(['*', '?', '|', '\\']) {
+            if given.len() > SEARCHED_WORDS_MAX && !syntax.regex && !pattern.contains(['*', '?', '|', '\\']) {
                 for_each_token(mode, pattern.as_bytes(), |word, _| tokens.push(word.to_vec()));
             }
             rows.push(match <[_; 1]>::try_from(tokens) {
                 Ok([word]) => {
-                    words.add(&word, 1);
-                    Term::Word(word)
+                    let forms = syntax.groups.as_ref().and_then(|groups| groups.search(&word));
+                    let forms =
+                        forms.map_or(vec![word], |forms| forms.into_iter().map(String::into_bytes).collect());
+                    forms.iter().for_each(|form| words.add(form, 1));
+                    Term::Word(forms)
                 }
                 Err(_) => Term::Pattern(query),
             });
@@ -226,6 +236,26 @@ impl Matcher {
             return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
         }
         Ok(Matcher { scan, rows, words })
+    }
+
+    /// The hits of each row in each text.
+    pub fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
+        let (max, cells) = (limits::FREQUENCY_CELLS_MAX, AtomicUsize::new(0));
+        let is_over = |cells: usize| C::LIMITS_MEMORY && cells > max;
+        let message = format!("the number of words times the number of texts exceeds {max}");
+        let too_large = ErrorKind::TooLarge.error(message, "ask about fewer words or texts");
+        if corpus.texts().is_some_and(|texts| is_over(texts.len() * self.rows.len())) {
+            return Err(too_large.into());
+        }
+        // The number of parts is not known in advance.
+        let add = |sums: &mut Vec<u64>, hits: Vec<u64>| {
+            if sums.is_empty() && !is_over(cells.fetch_add(hits.len(), Relaxed)) {
+                sums.resize(hits.len(), 0);
+            }
+            sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
+        };
+        let texts = search(corpus, &self.scan, |segment| self.count(segment), add)?;
+        if is_over(cells.into_inner()) { Err(too_large.into()) } else { Ok(texts) }
     }
 
     fn count(&self, segment: &Segment) -> Vec<u64> {
@@ -238,7 +268,7 @@ impl Matcher {
             });
         }
         let count = |row: &Term| match row {
-            Term::Word(word) => found.count(word),
+            Term::Word(forms) => forms.iter().map(|form| found.count(form)).sum(),
             Term::Pattern(query) => {
                 let mut hits = 0;
                 for_each_hit(query, segment, Span { left: 0, right: 0 }, |_| {
@@ -255,7 +285,6 @@ impl Matcher {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Text;
     use crate::dispersion::Dispersion;
     use crate::testing::Strings;
 

@@ -11,6 +11,34 @@ const NEGATIONS: &str = "no not nor never nothing none cannot nicht nichts kein 
     aucun nada nunca ni non niente mai não nem niet geen niets nooit ikke ikkje ingen inte ej aldrig ei nem sem değil yok не нет ни ничего \
     никогда ні nie nē níl nije nikad нема δεν μη μην όχι لا لم لن ليس नहीं ない なく ず 不 没 没有 안 못";
 
+/// Lists such as `english-extended` add these function words to those of their language. They would otherwise lead the word list of any novel.
+pub const EXTENDED_STOP_WORDS: [(&str, &str); 4] = [
+    (
+        "english-extended",
+        "across almost along already also although always among another anything around away can cannot could either else enough even ever every \
+         hath however indeed less let like many may might mr mrs much must neither never none nothing often one ought perhaps quite rather said \
+         say says several shall since something sometimes soon still thee therefore thou though thus thy till toward towards two unto upon us well whether \
+         whose will within without would ye yes yet",
+    ),
+    (
+        "french-extended",
+        "a ainsi alors après assez aussi autre autres avant avoir bien c'est c'était car cela celle celui cependant cet cette ceux chaque chez comme \
+         contre d'un d'une depuis deux devant dit donc dont déjà elles encore enfin entre faire fait ils j'ai jamais leurs là moins n'est n'était ni non \
+         oui où parce pendant peu peut plus puis qu'elle qu'il qu'ils qu'on quand quelque quelques rien s'en s'il sans si sous tant toujours tous tout \
+         toute toutes trop très vers ça être",
+    ),
+    (
+        "german-extended",
+        "ab beim bloß dabei darauf dass daß deren eben eigentlich erst etwa fast ganz gar gerade gleich hast hätte immer ins ja kaum konnte mal mehr \
+         musste muß mußte müssen nein nie oft sagte schon sehr sei seit sogar vielleicht viele warum wer wohl worden wurde wurden wäre zwei",
+    ),
+    (
+        "spanish-extended",
+        "además ahora alguna alguno algún allí aquel aquella aquellos aquí así aun aunque aún bien cada casi cómo cualquier después dijo dos entonces \
+         hacer hacia luego menos mientras misma mismo muchas ninguna puede pues según ser si sido siempre sino solo sólo tal tan toda todas tras vez",
+    ),
+];
+
 /// A set of words to leave out of tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hidden {

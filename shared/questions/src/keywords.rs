@@ -1,14 +1,16 @@
 //! Keywords (keyness): the words that are unusually frequent in one corpus compared with another. Both word lists are
 //! streamed side by side, and only the best words are kept.
 
+use crate::corpus::in_memory;
+use crate::forms::{Groups, WithForms};
 use crate::report::{Block, counted, row};
-use crate::{Count, ErrorKind, Options};
+use crate::{Analysis, Count, ErrorKind, Options, read_frequency_list};
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
 use search::collation::compare_words;
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 use tables::Sheet;
-use words::as_counted;
+use words::{Table, as_counted};
 
 /// Find words that are unusually frequent in one text compared with another (keyness)
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -39,7 +41,50 @@ pub enum Compared {
     Word(ExplainedWord),
 }
 
+/// What the target corpus is compared with.
+pub enum Reference<C> {
+    /// Other texts.
+    Count(C),
+    /// The content of a [frequency list](read_frequency_list).
+    List(String),
+}
+
 impl Compare {
+    /// The options of [`Analysis`] that it takes.
+    pub const ANALYSIS: &[&str] = &["forms", "lemmas"];
+
+    /// Like [`Compare::ask`], with word forms or a frequency list. Both need the word lists in memory.
+    pub fn ask_with<C: Count>(
+        &self,
+        (name, target): (String, C),
+        (other_name, reference): (String, Reference<C>),
+        analysis: &Analysis,
+        options: &Options,
+    ) -> Result<WithForms<Compared>, C::Error> {
+        let (mode, rules) = (target.mode(), analysis.rules(target.mode())?);
+        let (job, reference) = match reference {
+            Reference::Count(count) if rules.is_none() => {
+                return Ok(self.ask([(name, target), (other_name, count)], options)?.into());
+            }
+            Reference::Count(count) => (count.job(), in_memory(&count)?),
+            Reference::List(list) => (None, read_frequency_list(mode, &list)?),
+        };
+        let (mut tables, mut question) = ([in_memory(&target)?, reference], self.clone());
+        let groups = rules.map(|rules| Groups::new(rules, &Table::merge(mode, &tables)));
+        if let Some(groups) = &groups {
+            tables = tables.map(|table| groups.regroup(&table));
+            let name = |word: String| String::from_utf8_lossy(groups.name(&as_counted(mode, &word))).into();
+            question.explain = question.explain.map(name);
+        }
+        let [a, b] = tables;
+        let (mut answer, mut forms) = (question.ask([(name, a), (other_name, b)], options)?, None);
+        if let Compared::Words(report) = &mut answer {
+            (report.texts[0].job, report.texts[1].job) = (target.job(), job);
+            forms = groups.map(|groups| groups.shown_in(&Sheet::from(&*report)));
+        }
+        Ok(WithForms { answer, forms })
+    }
+
     /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.
     pub fn ask<C: Count>(&self, sides: [(String, C); 2], options: &Options) -> Result<Compared, C::Error> {
         if let Some((name, _)) = sides.iter().find(|(_, count)| count.totals().total == 0) {

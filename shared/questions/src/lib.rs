@@ -3,26 +3,39 @@
 //! A question's module has its parameters, its answer, its export table, its report for a terminal, and the computation
 //! over a [`Corpus`]. The command line and the HTTP API are generic over [`Question`], and take their help from the
 //! parameters' documentation, so `--local` and the cluster cannot drift apart. [`keywords`] compares two [`Count`]s
-//! instead of reading one corpus, and has its own command and route.
+//! instead of reading one corpus, and has its own command and route. [`Analysed`] adds word forms, regular expressions and
+//! parts of texts to a question.
 #![warn(missing_docs)]
 
+mod analysis;
 pub mod collocates;
 pub mod concordance;
 mod corpus;
 pub mod dispersion;
+pub mod distinctive;
 pub mod fields;
+pub mod forms;
 pub mod frequencies;
+mod frequency_list;
 mod hidden;
 pub mod keywords;
 mod list;
+pub mod parts;
+pub mod passage;
 pub mod report;
+mod syntax;
 #[cfg(test)]
 mod testing;
+pub mod trend;
 pub mod variety;
 pub mod word_list;
 
+pub use analysis::{Analysed, Analysis};
 pub use corpus::{Corpus, Count, MergedCounts, Scan, Spool, Text};
-pub use hidden::Hidden;
+pub use frequency_list::read_frequency_list;
+pub use hidden::{EXTENDED_STOP_WORDS, Hidden};
+pub use list::{entries as list_entries, named as named_row, sheet_of_list};
+pub use syntax::Syntax;
 
 use base::ids::JobId;
 use report::Block;
@@ -40,10 +53,14 @@ pub fn register<R: Registry>(registry: R) -> R {
     registry
         .add::<word_list::WordList>()
         .add::<frequencies::Frequencies>()
+        .add::<trend::Trend>()
         .add::<concordance::Find>()
+        .add::<passage::Passage>()
+        .add::<parts::Outline>()
         .add::<collocates::Collocates>()
         .add::<dispersion::Dispersion>()
         .add::<variety::Variety>()
+        .add::<distinctive::Distinctive>()
 }
 
 /// An interface that offers all questions, such as the command line.
@@ -73,6 +90,8 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     const NEEDS_COUNT: bool = false;
     /// Set if it takes [`Options::limit`].
     const PAGING: Option<Paging> = None;
+    /// The options of [`Analysis`] that it takes.
+    const ANALYSIS: &[&str] = &[];
 
     /// Computes the answer. The caller has run [`check`](Question::check).
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error>;
@@ -88,7 +107,12 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     }
 
     /// Validates the parameters, before any text is read or uploaded.
-    fn check(&self, _mode: Mode) -> Result<(), Error> {
+    fn check(&self, mode: Mode) -> Result<(), Error> {
+        self.check_with(&Syntax::plain(mode))
+    }
+
+    /// The same for a question that takes search patterns, which implements this instead.
+    fn check_with(&self, _syntax: &Syntax) -> Result<(), Error> {
         Ok(())
     }
 
@@ -126,7 +150,7 @@ pub fn question_mark_hint(phrase: &str) -> Option<&'static str> {
     let is_question = phrase.trim_end().strip_suffix('?').is_some_and(|rest| !rest.ends_with('\\'));
     let is_expression =
         [".*", ".+", ".?", "\\w", "\\b", "\\d", "[", "(?", "^"].iter().any(|sign| phrase.contains(sign));
-    let expression = "* stands for any letters, ? for one, and | separates alternatives. Regular expressions are not supported";
+    let expression = "* stands for any letters, ? for one, and | separates alternatives. Regular expressions need the option regex";
     is_expression
         .then_some(expression)
         .or(is_question.then_some("? stands for one letter. If you meant a question mark, leave it out"))

@@ -17,7 +17,36 @@ pub fn lines(list: &str) -> impl Iterator<Item = &str> {
 /// Splits at commas and their like, and drops repeated entries.
 pub fn entries<'a>(lists: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut seen = BTreeSet::new();
-    let words = lists.flat_map(|list| list.split([',', ';', '\t', '\n', '\r', '\x0B', '，', '、', '،']));
+    let words = lists.flat_map(split);
     let words = words.map(|word| word.trim_matches(|it: char| it.is_whitespace() || it == '"'));
     words.filter(|word| !word.is_empty() && seen.insert(*word)).collect()
+}
+
+/// The comma of a repetition such as `{2,3}` does not separate.
+fn split(list: &str) -> impl Iterator<Item = &str> {
+    let mut end = 0;
+    list.split(move |letter: char| {
+        end += letter.len_utf8();
+        let is_digit = |letter: char| letter.is_ascii_digit();
+        match letter {
+            ',' => {
+                !(list[..end - 1].trim_end_matches(is_digit).ends_with('{')
+                    && list[end..].trim_start_matches(is_digit).starts_with('}'))
+            }
+            _ => [';', '\t', '\n', '\r', '\x0B', '，', '、', '،'].contains(&letter),
+        }
+    })
+}
+
+/// The name and the pattern of a row such as `war = battle|army`.
+pub fn named(row: &str) -> Option<(&str, &str)> {
+    let (name, pattern) = row.split_once('=')?;
+    let is_name = !name.trim().is_empty() && !name.contains(['\\', '[', '?']);
+    (is_name && !pattern.trim().is_empty()).then(|| (name.trim(), pattern.trim()))
+}
+
+/// The sheet to read if a list is a workbook. Further sheets say how it was made.
+pub fn sheet_of_list(file: &str) -> Option<&'static str> {
+    let extension = file.rsplit_once('.')?.1;
+    ["xlsx", "xls", "ods"].iter().any(|known| known.eq_ignore_ascii_case(extension)).then_some("1")
 }

@@ -1,6 +1,8 @@
 //! A corpus in memory, for tests of questions.
 
-use crate::{Corpus, Error, Scan, Text};
+use crate::forms::WithForms;
+use crate::{Analysed, Analysis, Corpus, Error, Options, Question, Scan, Text};
+use proptest::test_runner::{Config, RngSeed};
 use search::{Segment, Segmenter};
 use words::{Mode, Table};
 
@@ -32,4 +34,20 @@ impl Corpus for Strings<'_> {
         };
         self.1.iter().enumerate().map(read).collect()
     }
+}
+
+/// Checks and answers a question, without a limit.
+pub fn ask<Q: Question>(
+    question: Q,
+    analysis: Analysis,
+    texts: &[&str],
+) -> Result<WithForms<Q::Answer>, Error> {
+    let question = Analysed { question, analysis };
+    question.check(Mode::Words)?;
+    question.ask(&Strings(Mode::Words, texts), &Options { limit: 10_000, ..Options::default() })
+}
+
+/// The same cases in every run.
+pub fn seeded(cases: u32) -> Config {
+    Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
 }

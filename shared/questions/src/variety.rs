@@ -99,6 +99,7 @@ impl Question for Variety {
     type Answer = VarietyList;
     const NAME: &str = "variety";
     const OPERATION: &str = "show_variety";
+    const ANALYSIS: &[&str] = &["parts", "headings"];
     const QUOTES_TEXTS: bool = false;
 
     fn check(&self, _: Mode) -> Result<(), Error> {

@@ -11,6 +11,8 @@ mod spread;
 pub use collated::is_collated;
 pub use selection::{Rank, Selected, Selection, Selector};
 
+use crate::corpus::count_each;
+use crate::forms::Groups;
 use crate::report::{Block, counted, row};
 use crate::{Answer, Corpus, Count, Error, Options, Paging, Question, invalid_cursor};
 use base::ids::JobId;
@@ -18,9 +20,9 @@ use base::limits;
 use measures::{Part, per_million};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use spread::{Kept, Spread, count_each};
+use spread::{Kept, Spread};
 use tables::Sheet;
-use words::{Mode, ReportWord, prefix_as_counted};
+use words::{Mode, ReportWord, WordMap, prefix_as_counted};
 
 /// List words with their frequency, range and dispersion
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -98,6 +100,7 @@ impl Question for WordList {
     const OPERATION: &str = "list_words";
     const QUOTES_TEXTS: bool = false;
     const NEEDS_COUNT: bool = true;
+    const ANALYSIS: &[&str] = &["forms", "lemmas"];
     const HIDES_WORDS: bool = true;
     const PAGING: Option<Paging> = Some(Paging {
         rows: "words",
@@ -118,16 +121,19 @@ impl Question for WordList {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<FrequencyList, C::Error> {
+        if let Some(groups) = &corpus.syntax().groups {
+            return self.of_groups(corpus, groups, options);
+        }
         let Some(count) = corpus.finished_count()? else {
             let (table, kept) = Kept::count(corpus)?;
-            let mut page = self.select(&table, options)?;
+            let mut page = self.select(&table, None, options)?;
             match kept {
                 Some(kept) => kept.add_to(&mut page.spread)?,
                 None => page.spread.add_only_text(page.total),
             }
             return Ok(page.finish());
         };
-        let mut page = self.select(&count, options)?;
+        let mut page = self.select(&count, count.job(), options)?;
         if let Some([] | [_]) = corpus.texts() {
             page.spread.add_only_text(1);
         } else {
@@ -179,12 +185,37 @@ fn parse_cursor(cursor: &str) -> Result<(JobId, Rank), Error> {
 }
 
 impl WordList {
+    fn of_groups<C: Corpus>(
+        &self,
+        corpus: &C,
+        groups: &Groups,
+        options: &Options,
+    ) -> Result<FrequencyList, C::Error> {
+        let (table, job) = (groups.table(), corpus.finished_count()?.and_then(|count| count.job()));
+        let limit = options.limit.min(table.totals().unique as usize + 1);
+        let mut page = self.select(&table, job, &Options { limit, ..options.clone() })?;
+        if let Some([] | [_]) = corpus.texts() {
+            page.spread.add_only_text(page.total);
+            return Ok(page.finish());
+        }
+        let (mut rows, spread) = (WordMap::default(), Mutex::new(&mut page.spread));
+        for (name, row) in page.words.iter().zip(1..) {
+            groups.members(name).iter().for_each(|(form, _)| rows.add(form, row));
+        }
+        count_each(corpus, table.mode(), |counts, words| {
+            let counts = counts.unsorted();
+            spread.lock().add_forms(words, &counts, &rows);
+            Ok(())
+        })?;
+        Ok(page.finish())
+    }
+
     fn selection(&self, mode: Mode, options: &Options, after: Option<Rank>) -> Selection {
         let (prefix, hidden) = (prefix_as_counted(mode, &self.prefix), options.hidden.clone());
         Selection { prefix, min: self.min, order: self.order, after, only: None, hidden }
     }
 
-    fn select<C: Count>(&self, count: &C, options: &Options) -> Result<Page, C::Error> {
+    fn select<C: Count>(&self, count: &C, job: Option<JobId>, options: &Options) -> Result<Page, C::Error> {
         let (mode, total) = (count.mode(), count.totals().total);
         let after = options.cursor.as_deref().map(parse_cursor).transpose()?.map(|(_, rank)| rank);
         let selection = self.selection(mode, options, after);
@@ -201,7 +232,7 @@ impl WordList {
         } else {
             select(&selection)?
         };
-        let cursor = count.job().zip(last).map(|(job, last)| format!("{job}-{last}"));
+        let cursor = job.zip(last).map(|(job, last)| format!("{job}-{last}"));
         let mut spread = Spread::default();
         words.iter().for_each(|(word, rank)| spread.push(word, Part { words: total, hits: rank.count }));
         Ok(Page { mode, total, cursor, words: words.into_iter().map(|(word, _)| word).collect(), spread })

@@ -51,6 +51,7 @@ pub use collocates::Collocates;
 pub use concordance::{Concordance, ConcordanceLine, ConcordanceRequest, ParseSortError, Sort, SortKey};
 pub use counter::{Counter, Pool, Sizes};
 pub use hits::{Hit, for_each_hit};
+pub use pattern::WordTest;
 pub use positions::HitPositions;
 pub use query::{Query, QueryError};
 pub use reader::Reader;

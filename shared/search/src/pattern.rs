@@ -1,8 +1,38 @@
 //! Matches single words against patterns with `*` and `?`, byte by byte and without recursion.
 
-/// A glob pattern for one normalised word.
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
+
+/// Decides whether a normalised word matches, where wildcards cannot express it.
+#[derive(Clone)]
+pub struct WordTest(Arc<Predicate>);
+
+type Predicate = dyn Fn(&[u8]) -> bool + Send + Sync + RefUnwindSafe;
+
+impl WordTest {
+    /// Wraps a function.
+    pub fn new(test: impl Fn(&[u8]) -> bool + Send + Sync + RefUnwindSafe + 'static) -> WordTest {
+        WordTest(Arc::new(test))
+    }
+}
+
+impl PartialEq for WordTest {
+    fn eq(&self, other: &WordTest) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for WordTest {}
+
+impl std::fmt::Debug for WordTest {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("WordTest")
+    }
+}
+
+/// A glob pattern for one normalised word, and a test that the word must pass too.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pattern(pub Vec<Part>);
+pub struct Pattern(pub Vec<Part>, pub Option<WordTest>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
@@ -14,6 +44,15 @@ pub enum Part {
 }
 
 impl Pattern {
+    /// Matches any of these words. Their common prefix serves the prefilter.
+    pub fn one_of(words: Vec<String>) -> Pattern {
+        let first = words.first().map_or("", String::as_str);
+        let mut prefixes = (0..=first.len()).filter_map(|end| first.get(..end));
+        let prefix = prefixes.rfind(|prefix| words.iter().all(|word| word.starts_with(prefix)));
+        let parts = prefix.unwrap_or_default().bytes().map(Part::Byte).chain([Part::AnyLetters]).collect();
+        Pattern(parts, Some(WordTest::new(move |word| words.iter().any(|form| form.as_bytes() == word))))
+    }
+
     pub fn has_wildcards(&self) -> bool {
         self.0.iter().any(|part| !matches!(part, Part::Byte(_)))
     }
@@ -54,7 +93,7 @@ impl Pattern {
                     part += 1;
                     continue;
                 }
-                None if at == word.len() => return true,
+                None if at == word.len() => return self.1.as_ref().is_none_or(|test| test.0(word)),
                 _ => {}
             }
             match last_any {

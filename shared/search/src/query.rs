@@ -4,7 +4,7 @@
 //! wildcards through the tokenizer.
 
 use crate::needle::Needle;
-use crate::pattern::{Part, Pattern};
+use crate::pattern::{Part, Pattern, WordTest};
 use base::limits;
 use std::ops::Range;
 use words::{Mode, PLACEHOLDERS, for_each_token};
@@ -46,7 +46,33 @@ impl Query {
         if wanted.len() > max {
             return Err(QueryError::TooLong { max });
         }
-        let mut phrases = parts(wanted).map(|part| phrase(mode, part)).collect::<Result<Vec<_>, _>>()?;
+        Ok(Query::of(mode, parts(wanted).map(|part| phrase(mode, part)).collect::<Result<_, _>>()?))
+    }
+
+    /// Finds any of these phrases, each with a test for every word. It has no prefilter.
+    pub fn of_tests(mode: Mode, phrases: Vec<Vec<WordTest>>) -> Result<Query, QueryError> {
+        if phrases.is_empty() || phrases.iter().any(Vec::is_empty) {
+            return Err(QueryError::NoWord);
+        }
+        let pattern = |test| Pattern(vec![Part::AnyLetters], Some(test));
+        Ok(Query::of(
+            mode,
+            phrases.into_iter().map(|words| words.into_iter().map(pattern).collect()).collect(),
+        ))
+    }
+
+    /// Lets each word without wildcards stand for the words that `forms` returns for it.
+    pub fn with_forms(mut self, forms: impl Fn(&[u8]) -> Option<Vec<String>>) -> Query {
+        for word in self.phrases.iter_mut().flatten().filter(|word| !word.has_wildcards()) {
+            let found = word.literals().next().and_then(|(literal, _)| forms(&literal));
+            if let Some(found) = found {
+                *word = Pattern::one_of(found);
+            }
+        }
+        Query::of(self.mode, self.phrases)
+    }
+
+    fn of(mode: Mode, mut phrases: Vec<Phrase>) -> Query {
         phrases.sort_by_key(|phrase| std::cmp::Reverse(phrase.len()));
         let needles = match phrases.as_slice() {
             [words] => {
@@ -61,12 +87,12 @@ impl Query {
                 needles.collect::<Option<_>>().map(|needles| (0, needles))
             }
         };
-        Ok(Query { mode, phrases, needles })
+        Query { mode, phrases, needles }
     }
 
     /// Finds every word, as `*` alone does.
     pub fn any_word(mode: Mode) -> Query {
-        Query { mode, phrases: vec![vec![Pattern(vec![Part::AnyLetters])]], needles: None }
+        Query { mode, phrases: vec![vec![Pattern(vec![Part::AnyLetters], None)]], needles: None }
     }
 
     /// Whether a table's entry, with single spaces between its words, begins or ends with a hit.
@@ -102,14 +128,14 @@ impl Query {
             b'?' => Part::OneLetter,
             byte => Part::Byte(byte),
         };
-        let pattern = |word: &String| Pattern(word.bytes().map(part).collect());
+        let pattern = |word: &String| Pattern(word.bytes().map(part).collect(), None);
         self.phrases == [words.iter().map(pattern).collect::<Vec<_>>()]
     }
 
     /// Whether the query is exactly this literal word.
     #[cfg(test)]
     pub(crate) fn has_word(&self, word: &[u8]) -> bool {
-        self.phrases == [[Pattern(word.iter().copied().map(Part::Byte).collect())]]
+        self.phrases == [[Pattern(word.iter().copied().map(Part::Byte).collect(), None)]]
     }
 }
 
@@ -183,5 +209,5 @@ fn pattern(mut word: &[u8], [any, one]: [char; 2]) -> Pattern {
         parts.push(part);
         word = &word[bytes..];
     }
-    Pattern(parts)
+    Pattern(parts, None)
 }

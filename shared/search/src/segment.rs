@@ -37,6 +37,11 @@ impl Segment {
         &self.text[self.own.clone()]
     }
 
+    /// Returns the offset of [`own`](Segment::own) in the whole text.
+    pub fn start(&self) -> u64 {
+        self.position(self.own.start)
+    }
+
     pub(crate) fn text(&self) -> &[u8] {
         &self.text
     }

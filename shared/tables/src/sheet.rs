@@ -106,7 +106,17 @@ impl Sheet<'_> {
         more: impl Iterator<Item = Vec<Cell>>,
         out: impl io::Write + Send,
     ) -> io::Result<()> {
-        workbook::write_sheet(self, self.rows_with(more), out).map_err(io::Error::other)
+        self.write_described_workbook(more, &[], out)
+    }
+
+    /// The same, with a last worksheet that says how the table was made: a label and a text in each row.
+    pub fn write_described_workbook(
+        &self,
+        more: impl Iterator<Item = Vec<Cell>>,
+        about: &[[String; 2]],
+        out: impl io::Write + Send,
+    ) -> io::Result<()> {
+        workbook::write_sheet(self, self.rows_with(more), about, out).map_err(io::Error::other)
     }
 
     fn rows_with(&self, mut more: impl Iterator<Item = Vec<Cell>>) -> impl Iterator<Item = Cow<'_, [Cell]>> {

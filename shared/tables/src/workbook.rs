@@ -39,6 +39,7 @@ pub fn write<'a>(
 pub fn write_sheet(
     table: &Sheet<'_>,
     rows: impl Iterator<Item = impl AsRef<[Cell]>>,
+    about: &[[String; 2]],
     out: impl io::Write + Send,
 ) -> Result<(), XlsxError> {
     let mut workbook = Workbook::new();
@@ -57,6 +58,12 @@ pub fn write_sheet(
         }
         Ok(())
     })?;
+    if !about.is_empty() {
+        let sheet = workbook.add_worksheet().set_name("about")?.set_column_width(0, 20)?;
+        for (row, [label, text]) in (0..).zip(about) {
+            write_text(sheet, row, 0, label).and_then(|()| write_text(sheet, row, 1, text))?;
+        }
+    }
     workbook.save_to_writer(out)
 }
 

@@ -82,6 +82,18 @@ impl Table {
         TableWriter::new(mode).into_table(0, 0)
     }
 
+    /// Makes a table of words in any order, and adds up the counts of equal ones. It has no bytes or lines.
+    pub fn of_counts<W: AsRef<[u8]>>(mode: Mode, mut counts: Vec<(W, u64)>) -> Table {
+        counts.retain(|(word, count)| *count > 0 && !word.as_ref().is_empty());
+        counts.sort_unstable_by(|one, other| one.0.as_ref().cmp(other.0.as_ref()));
+        let mut writer = TableWriter::new(mode);
+        for equal in counts.chunk_by(|one, other| one.0.as_ref() == other.0.as_ref()) {
+            writer
+                .push(equal[0].0.as_ref(), equal.iter().fold(0, |sum, (_, count)| count.saturating_add(sum)));
+        }
+        writer.into_table(0, 0)
+    }
+
     /// Returns the mode in which the words were counted.
     pub fn mode(&self) -> Mode {
         self.rules.mode

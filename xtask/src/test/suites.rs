@@ -46,7 +46,7 @@ enum Steps {
     Other(fn(&mut Run) -> anyhow::Result<()>),
 }
 
-pub static SUITES: [Suite; 16] = [
+pub static SUITES: [Suite; 17] = [
     Suite {
         name: "lint",
         inputs: &["benches", "bindings", "ruff.toml", "xtask/compatibility"],
@@ -108,6 +108,13 @@ pub static SUITES: [Suite; 16] = [
         minutes: 5,
         install: &[],
         steps: Steps::Other(columnar),
+    },
+    Suite {
+        name: "stems",
+        inputs: &["Cargo.lock", "shared/questions/src/forms"],
+        minutes: 1,
+        install: &[install::snowball_data],
+        steps: Steps::Tests(Page::None, "stemmers against Snowball's vocabularies"),
     },
     Suite {
         name: "rounds",

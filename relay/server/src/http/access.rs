@@ -123,6 +123,11 @@ impl Access {
         if are_shown && !self.may_count() { Err(view_only(message)) } else { Ok(()) }
     }
 
+    pub fn check_analysis(&self, reveals_order: bool) -> ApiResult<()> {
+        let message = "this view-only link cannot use parts of texts, regular expressions or word lists";
+        if reveals_order && !self.may_count() { Err(view_only(message)) } else { Ok(()) }
+    }
+
     pub fn check_table(&self, job: &Job) -> ApiResult<()> {
         self.check_passages(job.shows_passages())
     }

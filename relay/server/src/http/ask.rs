@@ -13,13 +13,14 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use node::wire::invitation::Permission;
-use questions::keywords::{Compare, Compared};
-use questions::{Hidden, Options, Paging, Question, Registry, check_range};
+use questions::forms::Form;
+use questions::keywords::{Compare, Compared, Reference};
+use questions::{Analysed, Analysis, Hidden, Options, Paging, Question, Registry, check_range};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::collections::BTreeSet;
-use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
-use utoipa::openapi::{Content, ObjectBuilder, Ref, ResponseBuilder, Type};
+use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, ParameterIn, Paths};
+use utoipa::openapi::{ArrayBuilder, Content, ObjectBuilder, Ref, RefOr, ResponseBuilder, Schema, Type};
 use utoipa::{IntoParams, PartialSchema as _, ToSchema};
 use words::Mode;
 
@@ -86,6 +87,19 @@ impl Hiding {
     }
 }
 
+fn analysis_parameters(names: &[&str]) -> Vec<Parameter> {
+    Analysis::into_params(|| None).into_iter().filter(|it| names.contains(&&*it.name)).collect()
+}
+
+/// Loads the list of lemmas.
+async fn load(access: &Access, analysis: &mut Analysis) -> ApiResult<()> {
+    access.check_analysis(analysis.reveals_order())?;
+    if let Some(which) = &analysis.lemmas {
+        analysis.lemma_list = Some(access.node.read_list(which).await?.1);
+    }
+    Ok(())
+}
+
 /// All query parameters of a question's route.
 fn parameters<Q: Question + IntoParams>() -> Vec<Parameter> {
     let mut all = CorpusParameters::into_params(|| None);
@@ -101,6 +115,7 @@ fn parameters<Q: Question + IntoParams>() -> Vec<Parameter> {
         all.push(limit);
         all.extend(pattern.map(|_| cursor));
     }
+    all.extend(analysis_parameters(Q::ANALYSIS));
     all
 }
 
@@ -127,6 +142,14 @@ impl Registry for Described {
             operation = operation.response("409", refusal(why));
         }
         let (mut schemas, mut paths) = (vec![(Q::Answer::name().into(), Q::Answer::schema())], Paths::new());
+        if let (true, RefOr::T(Schema::Object(answer))) = (Q::ANALYSIS.contains(&"forms"), &mut schemas[0].1)
+        {
+            let members = ArrayBuilder::new().items(Ref::from_schema_name(Form::name()));
+            let about = "With `forms` or `lemmas`: the forms that each word stands for, most frequent first.";
+            let forms = ObjectBuilder::new().description(Some(about)).additional_properties(Some(members));
+            answer.properties.insert("forms".into(), forms.into());
+            schemas.push((Form::name().into(), Form::schema()));
+        }
         Q::Answer::schemas(&mut schemas);
         paths.add_path_operation(format!("/{}", Q::NAME), vec![HttpMethod::Get], operation);
         let permission = if Q::QUOTES_TEXTS { Permission::Contribute } else { Permission::View };
@@ -140,7 +163,12 @@ async fn ask<Q: Question>(
     Query(hiding): Query<Hiding>,
     Query(question): Query<Q>,
     Query(PageParameters { limit, cursor }): Query<PageParameters>,
+    Query(analysis): Query<Analysis>,
 ) -> ApiResult<Response> {
+    // A question without these options may have its own of the same names.
+    let mut analysis = if Q::ANALYSIS.is_empty() { Analysis::default() } else { analysis };
+    load(&access, &mut analysis).await?;
+    let question = Analysed { question, analysis };
     question.check(mode)?;
     access.check_passages(question.reveals_order(mode))?;
     let mut options = Options { cursor, view_only: !access.may_count(), ..Options::default() };
@@ -187,16 +215,31 @@ pub struct Sides {
     keep_negations: bool,
 }
 
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct ListedReference {
+    /// Instead of `b`: the id or name of a stored text with a word and its frequency in each row
+    reference_list: Option<String>,
+}
+
+struct ComparedForms;
+
+impl IntoParams for ComparedForms {
+    fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Parameter> {
+        analysis_parameters(Compare::ANALYSIS)
+    }
+}
+
 fn top() -> u32 {
     50
 }
 
 /// Find words that are unusually frequent in some texts compared with others (keyness)
 ///
-/// Texts that have not been counted together are counted first.
+/// Texts that have not been counted together are counted first. With word forms, the answer also has `forms`, as for `words`.
 #[utoipa::path(
     get, path = "/compare", tag = "counts", operation_id = "compare",
-    params(Hiding, Sides, Compare),
+    params(Hiding, Sides, Compare, ListedReference, ComparedForms),
     responses(
         (status = 200, body = Compared),
         (status = 409, description = "`conflict`: a job is still running, or a count is needed and the link is view-only"),
@@ -207,19 +250,37 @@ pub async fn compare(
     Query(hiding): Query<Hiding>,
     Query(sides): Query<Sides>,
     Query(question): Query<Compare>,
+    Query(ListedReference { reference_list }): Query<ListedReference>,
+    Query(mut analysis): Query<Analysis>,
 ) -> Response {
     answer(async move {
         // Report mistakes before anything is counted.
         check_top(sides.top)?;
         hiding.read(sides.mode)?;
         let view_only = !access.may_count();
-        let jobs = access.node.pair(&sides.a, &sides.b, sides.mode, !view_only).await?;
+        access.check_analysis(reference_list.is_some())?;
+        load(&access, &mut analysis).await?;
+        analysis.check(sides.mode)?;
+        let (list, b) = match reference_list {
+            None => (None, &sides.b),
+            Some(which) if sides.b.is_empty() => (Some(access.node.read_list(&which).await?), &sides.a),
+            Some(_) => {
+                return Err(
+                    ApiError::bad_request("there are two references").hint("leave out b or reference_list")
+                );
+            }
+        };
+        let jobs = access.node.pair(&sides.a, b, sides.mode, !view_only).await?;
         jobs.iter().try_for_each(|(_, job)| access.check_table(job))?;
         let hidden = hiding.read_with(jobs[0].1.options.mode, sides.keep_negations)?;
         let options = Options { hidden, limit: sides.top as usize, cursor: None, view_only };
         let ask = move |cluster| {
             let [a, b] = jobs.map(|(name, job)| StoredCount::new(&cluster, job).map(|count| (name, count)));
-            question.ask([a?, b?], &options)
+            let reference = match list {
+                Some((name, list)) => (name, Reference::List(list)),
+                None => b.map(|(name, count)| (name, Reference::Count(count)))?,
+            };
+            question.ask_with(a?, reference, &analysis, &options)
         };
         Ok(Blocking::run(access.node, ask).await?)
     })
@@ -241,12 +302,21 @@ pub struct Sample {
 )]
 pub async fn stop_words(_: Access, Query(sample): Query<Sample>) -> Json<StopWordLists> {
     let given: Option<BTreeSet<&str>> = sample.words.as_ref().map(|words| words.split_whitespace().collect());
-    let list = |(name, words): (&str, usize)| {
-        let list = stop_list(name).unwrap_or_default().lines();
-        let matches = given.as_ref().map(|given| list.filter(|word| given.contains(word)).count() as u64);
-        StopWordList { name: name.to_owned(), words: words as u64, matches }
+    let list = |name: &str| stop_list(name).unwrap_or_default().lines();
+    let described = |(name, words): (&str, usize)| {
+        let matches =
+            given.as_ref().map(|given| list(name).filter(|word| given.contains(word)).count() as u64);
+        StopWordList { name: name.to_owned(), words: words as u64, matches, own_matches: None }
     };
-    Json(StopWordLists { languages: stop_lists().map(list).collect() })
+    let mut languages: Vec<_> = stop_lists().map(described).collect();
+    if let Some(mut left) = given {
+        let mut ranked: Vec<_> = languages.iter_mut().collect();
+        ranked.sort_by_key(|language| std::cmp::Reverse(language.matches));
+        for language in ranked {
+            language.own_matches = Some(list(&language.name).filter(|word| left.remove(word)).count() as u64);
+        }
+    }
+    Json(StopWordLists { languages })
 }
 
 /// Sends the result as JSON, and keeps the connection alive until then.

@@ -5,6 +5,7 @@ use super::names::{Names, some_of, with_copies, without_copies};
 use super::{ServiceResult, request_error, sort_key, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
+use base::limits;
 use futures_util::future::try_join;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Document, TextFields};
@@ -45,6 +46,28 @@ impl NodeHandle {
         let (texts, fields) = try_join(self.documents(), self.fields()).await?;
         list(texts, &fields, which, stored).map(|texts| (texts, fields))
     }
+
+    /// The name and the content of a stored list of lemmas or frequencies.
+    pub async fn read_list(&self, which: &str) -> ServiceResult<(String, String)> {
+        let found = <[_; 1]>::try_from(self.list_texts(which, Stored::Once).await?.0).ok();
+        let Some([Document { name, bytes, blocks, .. }]) = found.filter(|_| !which.trim().is_empty()) else {
+            return Err(refusal(ErrorCode::BadRequest, "a list must be exactly one stored text".to_owned()));
+        };
+        let name = name.trim_start_matches(api::WORD_LIST_PREFIX);
+        if bytes > limits::WORD_LIST_BYTES_MAX {
+            let message = format!("{name} is larger than {} MiB", limits::WORD_LIST_BYTES_MAX >> 20);
+            return Err(request_error(
+                ErrorCode::TooLarge,
+                message,
+                "leave out its rarest words, or use --local",
+            ));
+        }
+        let mut list = Vec::new();
+        for block in blocks {
+            list.extend_from_slice(&self.read_block(block).await?);
+        }
+        Ok((name.to_owned(), String::from_utf8_lossy(&list).into_owned()))
+    }
 }
 
 /// Commas in one name of a list.
@@ -73,7 +96,11 @@ fn list(
             by_id.extend(id);
             let mut named = names.exactly(&part);
             if id.is_none() && named.is_empty() {
-                named = if part == "*" { texts.iter().collect() } else { names.by_end(&part)? };
+                named = if part == "*" {
+                    texts.iter().filter(|text| stored != Stored::Once || !is_word_list(text)).collect()
+                } else {
+                    names.by_end(&part)?
+                };
             }
             if id.is_none() && named.is_empty() {
                 let conditions = Condition::all(&part).ok_or_else(|| unknown(&names, &[&part]))?;
@@ -109,8 +136,13 @@ fn list(
     Ok(texts)
 }
 
-/// Drops texts that were uploaded only for a count or search, unless there are no others.
+fn is_word_list(text: &Document) -> bool {
+    text.name.starts_with(api::WORD_LIST_PREFIX)
+}
+
+/// Drops word lists, and texts that were uploaded only for a count or search, unless there are no others.
 fn kept<T: Borrow<Document>>(mut texts: Vec<T>) -> Vec<T> {
+    texts.retain(|text| !is_word_list(text.borrow()));
     let is_kept = |text: &T| text.borrow().expires_at.is_none();
     if texts.iter().any(is_kept) {
         texts.retain(is_kept);

@@ -8,12 +8,12 @@ use super::output::Output;
 use super::reading::{check_refused, first_text};
 use super::size::thousands;
 use super::table_file::TableFile;
-use super::{Global, answer, progress};
+use super::{Global, analysis, answer, progress};
 use api::client::Request;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use futures_util::StreamExt as _;
 use futures_util::future::LocalBoxFuture;
-use questions::{Answer as _, Options, Paging, Question, Registry};
+use questions::{Analysed, Analysis, Answer as _, Options, Paging, Question, Registry};
 use std::path::PathBuf;
 use std::pin::pin;
 use tokio::runtime::Handle;
@@ -90,7 +90,7 @@ impl FromArgMatches for Arguments {
 
 /// The question's own arguments, followed by those that all questions share.
 fn command<Q: Question + Args>() -> Command {
-    let mut command = Q::augment_args(Command::new(Q::NAME));
+    let mut command = analysis::augment(Q::augment_args(Command::new(Q::NAME)), Q::ANALYSIS);
     let takes_list = command.get_positionals().any(|it| matches!(it.get_action(), ArgAction::Append));
     if Q::HIDES_WORDS {
         command = Hiding::augment_args(command);
@@ -113,39 +113,55 @@ async fn run<Q: Question + Args>(
     matches: &ArgMatches,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let (mut question, texts): (Q, CorpusArguments) = (parsed(matches)?, parsed(matches)?);
+    let (question, texts): (Q, CorpusArguments) = (parsed(matches)?, parsed(matches)?);
+    let mut question =
+        Analysed { question, analysis: analysis::loaded(analysis::parsed(matches, Q::ANALYSIS))? };
     let hiding = if Q::HIDES_WORDS { parsed(matches)? } else { Hiding::default() };
     question.read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
     question.check(texts.mode)?;
     let mut file = matches.get_one::<PathBuf>("output").map(|path| TableFile::create(path)).transpose()?;
+    if let Some(file) = &mut file {
+        file.note("question", &(Q::NAME, &question, &hiding));
+        texts.describe(file);
+    }
     let limit = Q::PAGING.map_or(0, |Paging { shown, max, .. }| {
         matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown })
     });
     // A table of any length goes to the file page by page, unless it is also to be printed.
-    let unlimited = Q::PAGING.filter(|_| limit == u64::MAX && !output.is_json());
-    let streamed = unlimited.and_then(|paging| Some((file.take()?, paging.rows)));
+    let unlimited = Q::PAGING
+        .filter(|_| limit == u64::MAX && !output.is_json() && question.analysis == Analysis::default());
+    let streamed = |file: &mut Option<_>| unlimited.and_then(|paging| Some((file.take()?, paging.rows)));
     let (answer, refused) = if texts.local {
         let limit = limit.try_into().unwrap_or(usize::MAX);
         let options = Options { hidden: hiding.read(texts.mode)?, limit, ..Options::default() };
-        if let Some((file, field)) = streamed {
-            let write =
-                |first, more: &mut dyn Iterator<Item = _>| file.write_pages(field, first, more.map(Ok));
-            let (written, refused) = texts.locally(|files| question.ask_for_all(files, &options, write))?;
+        if let Some((mut file, field)) = streamed(&mut file) {
+            let (written, refused) = texts.locally(|files| {
+                question.ask_for_all(files, &options, |first, more| {
+                    file.note("texts", &files.texts_read());
+                    file.write_pages(field, first, more.map(Ok))
+                })
+            })?;
             return written.and_then(|()| check_refused(&refused));
         }
-        texts.locally(|files| question.ask(files, &options))?
+        let mut note = |texts| file.iter_mut().for_each(|file| file.note("texts", &texts));
+        texts.locally(|files| question.ask(files, &options).inspect(|_| note(files.texts_read())))?
     } else {
         let (client, hiding) = (client::of(&global.relay)?, hiding.parameters()?);
         let (selection, refused) = texts.on_cluster(&client).await?;
+        client.store_lemmas(&mut question.analysis).await?;
+        if let Some(file) = &mut file {
+            let which = selection.iter().find(|(name, _)| *name == "documents");
+            file.note_stored("texts", &client, which.map(|(_, which)| which.as_str())).await?;
+        }
         let request = Request::get(Q::NAME).query(&selection).query(&hiding).query(&question);
         let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
-        let mut pages = pin!(client.pages::<Q>(request, limit).map(move |page| {
+        let mut pages = pin!(client.pages::<Analysed<Q>>(request, limit).map(move |page| {
             let (rows, page) = page?;
             bar.iter().for_each(|bar| bar.set_position(rows));
             Ok::<_, Failure>(page)
         }));
         let mut answer = pages.next().await.expect("there is a first page")?;
-        if let Some((file, field)) = streamed {
+        if let Some((file, field)) = streamed(&mut file) {
             let more = std::iter::from_fn(|| Handle::current().block_on(pages.next()));
             block_in_place(|| file.write_pages(field, answer, more))?;
             return check_refused(&refused);
@@ -155,20 +171,30 @@ async fn run<Q: Question + Args>(
         }
         (answer, refused)
     };
+    write(&question, &answer, file, output)?;
+    check_refused(&refused)
+}
+
+fn write<Q: Question>(
+    question: &Q,
+    answer: &Q::Answer,
+    file: Option<TableFile>,
+    output: &mut Output,
+) -> Result<(), Failure> {
     if let Some(file) = file {
         let sheet = answer.sheet();
         if let Some(Paging { rows, max, .. }) = Q::PAGING.filter(|it| it.max == sheet.rows.len() as u64) {
             print_message!("wordraft: only the first {} {rows} are in the file", thousands(max));
         }
-        file.write_sheet(&sheet, &answer)?;
+        file.write_sheet(&sheet, answer)?;
     } else if !output.is_json() {
-        answer::write(question.report(&answer)?, output)?;
+        answer::write(question.report(answer)?, output)?;
     }
     if output.is_json() {
-        output.json(&question.json(&answer)?)?;
+        output.json(&question.json(answer)?)?;
     }
-    question.warning(&answer).into_iter().for_each(|warning| print_message!("wordraft: {warning}"));
-    check_refused(&refused)
+    question.warning(answer).into_iter().for_each(|warning| print_message!("wordraft: {warning}"));
+    Ok(())
 }
 
 fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> Result<T, Failure> {

@@ -6,6 +6,7 @@ use super::count::ModeParser;
 use super::failure::Failure;
 use super::name_fields;
 use super::reading::Reading;
+use super::table_file::TableFile;
 use super::{fields, input, upload};
 use api::{DescribedText, Options, RefusedFile, Submission};
 use local::{Files, Input, NamePattern};
@@ -43,6 +44,17 @@ const NAMED_MAX: usize = 3_000;
 impl CorpusArguments {
     fn inputs(&self) -> Result<Vec<Input>, Failure> {
         input::all_or_suggest(self.files.clone(), "--documents")
+    }
+
+    /// Notes which texts these are, and how they are read.
+    pub fn describe(&self, file: &mut TableFile) {
+        file.note("word rules", &self.mode);
+        file.note("filter", &self.documents);
+        self.reading.parameters().iter().for_each(|(name, value)| file.note(name, value));
+        file.note(
+            "files",
+            &self.files.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>().join(", "),
+        );
     }
 
     /// Runs `ask` on the files in this process.

@@ -21,6 +21,14 @@ const OTHERS: &[Example] = &[
     ("Count pairs of words", "wordraft ngrams --length 2 --local texts"),
     ("List the stored words that begin with sea", "wordraft words --prefix sea --order word"),
     ("Follow three words through the years", "wordraft frequencies sail steam herring --by year"),
+    ("Group the forms of each word", "wordraft words --forms english"),
+    (
+        "Compare authors over time, with a named row",
+        "wordraft trend 'fish = herring|cod' --by year --group author",
+    ),
+    ("Divide each text into three parts", "wordraft parts --parts 3"),
+    ("Read a text, with a word marked", "wordraft passage --mark light --documents year=1870"),
+    ("Find the keywords of every author", "wordraft keywords --by author"),
     ("Search files, without a cluster", "wordraft find light --local texts"),
     (
         "Search one author's stored texts, with a wildcard",

@@ -10,11 +10,11 @@ use server::service::{stop_list, stop_lists};
 use std::path::PathBuf;
 use words::Mode;
 
-#[derive(Clone, Debug, Default, clap::Args)]
+#[derive(Clone, Debug, Default, clap::Args, serde::Serialize)]
 pub struct Hiding {
-    /// Hide the stop words of these languages, such as english,german. Counts and totals stay the same
+    /// Hide the stop words of these languages, such as english,german or english-extended. Counts and totals stay the same
     #[arg(long, value_name = "LANGUAGES", value_delimiter = ',', hide_possible_values = true, ignore_case = true,
-          value_parser = PossibleValuesParser::new(stop_lists().map(|(language, _)| language)))]
+          value_parser = PossibleValuesParser::new(stop_lists().map(|(language, _)| language).chain(questions::EXTENDED_STOP_WORDS.map(|(name, _)| name))))]
     stop_words: Vec<String>,
     /// Hide the words listed in this file, which may have wildcards, phrases and # comments. Counts and totals stay the same
     #[arg(long, value_name = "FILE")]

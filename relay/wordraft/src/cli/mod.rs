@@ -6,6 +6,7 @@ macro_rules! print_message {
     ($($text:tt)*) => { $crate::cli::output::message(format_args!($($text)*)) };
 }
 
+mod analysis;
 mod answer;
 mod ask;
 mod backup;

@@ -1,10 +1,14 @@
 //! `--output FILE`: exports a table in the format of the file's extension.
 
+use super::client::Client;
 use super::failure::Failure;
 use super::size::counted;
+use api::client::Request;
+use base::ids::JobId;
 use parking_lot::Mutex;
 use questions::Answer;
 use serde::Serialize;
+use serde_json::Value;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 use tables::{Format, Row, Sheet};
@@ -19,6 +23,7 @@ pub struct TableFile {
     path: PathBuf,
     form: Format,
     file: NamedTempFile,
+    about: Vec<[String; 2]>,
 }
 
 impl TableFile {
@@ -38,7 +43,44 @@ impl TableFile {
             .tempfile_in(folder)
             .map_err(|error| Failure::unwritable(path, &error))?;
         *UNFINISHED.lock() = Some(file.path().to_owned());
-        Ok(TableFile { path: path.to_owned(), form, file })
+        Ok(TableFile {
+            path: path.to_owned(),
+            form,
+            file,
+            about: vec![["program".into(), concat!("wordraft ", env!("CARGO_PKG_VERSION")).into()]],
+        })
+    }
+
+    /// Adds an option, or each of a struct of options, to a workbook's sheet about how it was made.
+    pub fn note(&mut self, label: &str, options: &impl Serialize) {
+        match serde_json::to_value(options).unwrap_or_default() {
+            Value::Object(options) => {
+                options.into_iter().for_each(|(label, value)| self.note(&label, &value))
+            }
+            Value::Array(values) => values.iter().for_each(|value| self.note(label, value)),
+            Value::Null | Value::Bool(false) => {}
+            Value::String(text) => self.about.extend((!text.is_empty()).then(|| [label.into(), text])),
+            other => self.about.push([label.into(), other.to_string()]),
+        }
+    }
+
+    /// Notes the number of stored texts that a selection or a job stands for.
+    pub async fn note_stored(
+        &mut self,
+        label: &str,
+        client: &Client,
+        which: Option<&str>,
+    ) -> Result<(), Failure> {
+        if self.form == Format::Workbook {
+            let texts =
+                client.fetch::<Value>(Request::get("documents?copies=false").query(&[("documents", which)]));
+            let texts = match (texts.await, which.and_then(|id| id.parse::<JobId>().ok())) {
+                (Err(_), Some(job)) => client.fetch(Request::get(format!("jobs/{job}"))).await?,
+                (texts, _) => texts?,
+            };
+            self.note(label, &texts["documents"].as_array().map(Vec::len));
+        }
+        Ok(())
     }
 
     /// `rows`: all words, the most frequent first.
@@ -56,9 +98,12 @@ impl TableFile {
 
     /// Writes `sheet`, or `report` if the format is JSON.
     pub fn write_sheet(self, sheet: &Sheet<'_>, report: &impl Serialize) -> Result<(), Failure> {
+        let about = self.about.clone();
         self.write_by(std::iter::empty::<Result<(), _>>(), |form, _, out| {
             let formulas = match form {
-                Format::Workbook => sheet.write_workbook(out).map(|()| 0),
+                Format::Workbook => {
+                    sheet.write_described_workbook(std::iter::empty(), &about, out).map(|()| 0)
+                }
                 Format::Csv => sheet.write_csv(out),
                 Format::Json => serde_json::to_writer(out, report).map(|()| 0).map_err(io::Error::from),
             };
@@ -73,6 +118,7 @@ impl TableFile {
         mut first: A,
         more: impl Iterator<Item = Result<A, Failure>>,
     ) -> Result<(), Failure> {
+        let about = self.about.clone();
         self.write_by(more, |form, more, out| {
             if form == Format::Json {
                 let rows = first.take_rows().into_iter().chain(more.flat_map(|mut page| page.take_rows()));
@@ -82,7 +128,7 @@ impl TableFile {
             let mut written = sheet.rows.len();
             let more = more.flat_map(|page| page.sheet().rows).inspect(|_| written += 1);
             let formulas = match form {
-                Format::Workbook => sheet.write_workbook_with(more, out).map(|()| 0),
+                Format::Workbook => sheet.write_described_workbook(more, &about, out).map(|()| 0),
                 _ => sheet.write_csv_with(more, out),
             };
             Ok((written, formulas?))
@@ -99,7 +145,7 @@ impl TableFile {
             &mut BufWriter<&mut NamedTempFile>,
         ) -> io::Result<(usize, u64)>,
     ) -> Result<(), Failure> {
-        let TableFile { path, form, mut file } = self;
+        let TableFile { path, form, mut file, .. } = self;
         let (mut out, mut complete) = (BufWriter::new(&mut file), Ok(()));
         let mut source = source.map_while(|item| item.map_err(|failure| complete = Err(failure)).ok()).fuse();
         let written = write(form, &mut source, &mut out).and_then(|written| out.flush().map(|()| written));

@@ -1,5 +1,6 @@
 //! What the program does for somebody who types its commands, with and without a cluster.
 
+mod analysis;
 mod command_line;
 mod count_cluster;
 mod count_local;

@@ -65,6 +65,31 @@ enum Stage {
 }
 
 impl<T: Transport> Client<T> {
+    /// Stores a list of lemmas or frequencies for a day, since it would not fit into a URL. Returns its id.
+    pub async fn store_list(&self, name: &str, list: &str) -> Result<String, Error> {
+        let open = || {
+            let pieces = list.as_bytes().chunks(PIECE_BYTES).map(|piece| Ok(Bytes::copy_from_slice(piece)));
+            Ok(stream::iter(Vec::from_iter(pieces)).boxed())
+        };
+        let parameters = vec![
+            ("name", [crate::WORD_LIST_PREFIX, name].concat()),
+            ("keep", "false".into()),
+            ("as", "plain".into()),
+        ];
+        let added = self
+            .upload(Upload { name, parameters, is_rereadable: true, open: &open, waiting: &|_| {} })
+            .await?;
+        Ok(added.first.document.id.to_string())
+    }
+
+    /// Stores the list of lemmas, if there is one, and refers to it.
+    pub async fn store_lemmas(&self, analysis: &mut questions::Analysis) -> Result<(), Error> {
+        if let Some(list) = &analysis.lemma_list {
+            analysis.lemmas = Some(self.store_list("lemmas", list).await?);
+        }
+        Ok(())
+    }
+
     /// Stores a file once, however often it has to be sent.
     pub async fn upload(&self, file: Upload<'_>) -> Result<AddedFile, Error> {
         let transfer = Transfer { client: self, file, key: self.unique_name() };

@@ -1,12 +1,12 @@
 //! The range and dispersion of words. They need each text's counts, and the totals of all texts before those.
 
-use crate::corpus::{Spool, check_memory};
-use crate::{Corpus, Error, ErrorKind, MergedCounts, Scan};
+use crate::corpus::{Spool, check_memory, count_each};
+use crate::{Corpus, Error, ErrorKind, MergedCounts};
 use measures::{DispersionAccumulator, Part};
 use parking_lot::Mutex;
-use search::Counter;
+use std::collections::BTreeMap;
 use std::io::{self, BufReader, BufWriter, Read as _, Seek as _, Write as _};
-use words::{Mode, SINGLE_THREAD, Table, Unsorted, WordCounts, WordMap};
+use words::{SINGLE_THREAD, Table, Unsorted, WordCounts, WordMap};
 
 const BUFFER_BYTES: usize = 256 << 10;
 
@@ -32,6 +32,14 @@ impl Spread {
         counts.look_up(&self.rows, |row, hits| self.words[row as usize - 1].add(Part { words, hits }));
     }
 
+    /// Adds a text. `rows` has the index, from 1, of the word that each form belongs to.
+    pub fn add_forms(&mut self, words: u64, counts: &Unsorted, rows: &WordMap) {
+        self.texts += u64::from(words > 0);
+        let mut sums = BTreeMap::new();
+        counts.look_up(rows, |row, hits| *sums.entry(row as usize - 1).or_default() += hits);
+        sums.into_iter().for_each(|(row, hits)| self.words[row].add(Part { words, hits }));
+    }
+
     /// Adds a text, given the frequency of each word in it.
     pub fn add_hits(&mut self, words: u64, hits: &[u64]) {
         self.texts += u64::from(words > 0);
@@ -43,21 +51,6 @@ impl Spread {
         self.texts = u64::from(words > 0);
         self.words.iter_mut().for_each(|word| word.add(word.all()));
     }
-}
-
-/// Calls `end` with the counts of each text, and its number of words.
-pub fn count_each<C: Corpus>(
-    corpus: &C,
-    mode: Mode,
-    end: impl Fn(WordCounts, u64) -> Result<(), Error> + Sync,
-) -> Result<(), C::Error> {
-    let add = |counter: &Counter, segment: &_| check_memory::<C>(counter.add(segment)?);
-    let end = |counter: Counter| {
-        let counts = counter.into_words();
-        let words = counts.totals(SINGLE_THREAD).total;
-        end(counts, words)
-    };
-    corpus.scan(&Scan::all_words(mode), |_| Counter::new(mode), add, end).map(drop)
 }
 
 /// The counts of each text, kept in the corpus's spool. Standard input can be read only once, and documents take long to read.

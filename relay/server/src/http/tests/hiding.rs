@@ -82,6 +82,13 @@ async fn languages_without_a_list_are_refused_and_the_others_listed() {
         serde_json::from_value(server.json("stop-words?words=und+der+die+meer").await).unwrap();
     let best = matched.languages.iter().max_by_key(|list| list.matches).unwrap();
     assert_eq!((best.name.as_str(), best.matches), ("german", Some(3)));
+    let dutch = matched.languages.iter().find(|list| list.name == "dutch").unwrap();
+    assert!(dutch.matches.unwrap() > 1);
+    assert_eq!(
+        matched.languages.iter().filter_map(|list| list.own_matches).sum::<u64>(),
+        4,
+        "no word counts twice"
+    );
     let lists: StopWordLists = serde_json::from_value(server.json("stop-words").await).unwrap();
     assert!(lists.languages.iter().any(|list| list.name == "english" && list.words > 100), "{lists:?}");
     let job = server.count(&[TEXT], "words").await;

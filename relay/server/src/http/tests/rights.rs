@@ -79,7 +79,7 @@ async fn every_route_requires_its_documented_permission() {
         needed.collect::<Vec<_>>(),
         [
             "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, get collocates, \
-             get documents/{document}/content, get find, get keys/changes, get keys/events, get kv, get kv/{key}, get links, get uploads/{upload}, patch documents, \
+             get documents/{document}/content, get find, get keys/changes, get keys/events, get kv, get kv/{key}, get links, get parts, get passage, get uploads/{upload}, patch documents, \
              post count, post documents, post jobs, post preview, put uploads/{upload}",
             "manage: delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
              delete cluster/relays/{relay}, delete kv/{key}, get backup, get cluster/faults, get lab, post cluster/faults, post cluster/transfer, \
@@ -87,7 +87,7 @@ async fn every_route_requires_its_documented_permission() {
             "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz",
             "view: get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
              get documents, get documents/{document}, get frequencies, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
-             get stop-words, get variety, get words",
+             get keywords, get stop-words, get trend, get variety, get words",
         ]
     );
 }
@@ -106,6 +106,13 @@ async fn a_view_only_link_shows_nothing_from_which_a_text_could_be_put_together(
         ("frequencies?words=one,two", true),
         ("frequencies?words=one,two|one+two", false),
         ("frequencies?words=one&mode=whitespace", false),
+        ("trend?words=a+name=one&forms=english", true),
+        ("trend?words=name=one+two", false),
+        ("trend?words=one&parts=100", false),
+        ("trend?words=one&headings=one", false),
+        ("trend?words=.*+.*&regex=true", false),
+        ("words?lemmas=text", false),
+        ("compare?a=text&reference_list=text", false),
         ("variety", true),
         ("variety?window=5", false),
         ("variety?mode=whitespace", false),

@@ -1,0 +1,184 @@
+//! The keywords of each text, part or group, compared with all the others.
+
+use crate::corpus::{check_field, check_memory, count_each};
+use crate::fields::group;
+use crate::report::{Block, row};
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, check_range};
+use measures::{Keyness, Keyword, Keywords};
+use serde::{Deserialize, Serialize};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use tables::Sheet;
+use words::{Mode, SINGLE_THREAD, Table, WordMap};
+
+const TOP_MAX: usize = 1000;
+/// What a row costs in an answer, for the memory limit.
+const ROW_BYTES: usize = 512;
+
+/// Find the words that set each text, chapter or group apart from the others
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
+#[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
+pub struct Distinctive {
+    /// Compare the values of this field of the texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "author"))]
+    pub by: Option<String>,
+    /// Number of words for each
+    #[cfg_attr(feature = "describe", arg(long, value_name = "N", default_value_t = top()))]
+    #[cfg_attr(feature = "describe", param(minimum = 1, maximum = 1000, default = top))]
+    #[serde(default = "top")]
+    pub top: usize,
+    /// Minimum frequency there
+    #[cfg_attr(feature = "describe", arg(long, value_name = "N", default_value_t = min()), param(default = min))]
+    #[serde(default = "min")]
+    pub min: u64,
+}
+
+fn top() -> usize {
+    5
+}
+
+fn min() -> u64 {
+    3
+}
+
+/// The keywords of each text, part or group.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+pub struct KeywordList {
+    /// The word rules.
+    pub mode: Mode,
+    /// Text by text, the strongest evidence first.
+    pub keywords: Vec<KeywordView>,
+}
+
+/// A word that is more frequent in one text, part or group than in the others (p < 0.05).
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+pub struct KeywordView {
+    /// The name of the text or part, or the value. `null` for the texts without the field.
+    pub name: Option<String>,
+    /// The id of that text or part, or of the group's first.
+    pub document: String,
+    /// The word, as it is counted.
+    pub word: String,
+    /// Its frequency there.
+    pub count: u64,
+    /// Its frequency in the others.
+    pub elsewhere: u64,
+    /// The evidence: log-likelihood.
+    pub g2: f64,
+    /// The effect size: 1 is twice as frequent.
+    pub log_ratio: f64,
+}
+
+impl Question for Distinctive {
+    type Answer = KeywordList;
+    const NAME: &str = "keywords";
+    const OPERATION: &str = "list_keywords";
+    const ANALYSIS: &[&str] = &["forms", "lemmas", "parts", "headings"];
+    const QUOTES_TEXTS: bool = false;
+    const HIDES_WORDS: bool = true;
+
+    fn check(&self, _: Mode) -> Result<(), Error> {
+        check_range("top", self.top, 1..=TOP_MAX)
+    }
+
+    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
+        check_field(corpus, self.by.as_deref())?;
+        let (mode, forms, held) = (corpus.mode(), corpus.syntax().groups, AtomicUsize::new(0));
+        let hold = |bytes| check_memory::<C>(held.fetch_add(bytes, Relaxed) + bytes);
+        let texts = count_each(corpus, mode, |counts, _| {
+            let table = counts.into_table(SINGLE_THREAD);
+            hold(table.as_bytes().len())?;
+            Ok(forms.as_ref().map(|forms| forms.regroup(&table)).unwrap_or(table))
+        })?;
+        let groups = match &self.by {
+            Some(field) => group(&texts, corpus.field(field)?),
+            None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
+        };
+        if groups.len() < 2 {
+            let hint = "select several texts or groups, or divide a text with the option parts";
+            return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
+        }
+        let (mut all, mut keywords) = (WordMap::default(), Vec::new());
+        texts.iter().flat_map(|(_, table)| table.iter()).for_each(|(word, count)| all.add(&word, count));
+        let total: u64 = texts.iter().map(|(_, table)| table.totals().total).sum();
+        for (name, texts) in groups {
+            let table = Table::merge(mode, &texts.iter().map(|(_, table)| table.clone()).collect::<Vec<_>>());
+            let mut best = Keywords::new([table.totals().total, total - table.totals().total], 0, self.top);
+            for (word, count) in
+                table.iter().filter(|(word, count)| *count >= self.min && !options.hidden.hides(word))
+            {
+                best.offer([count, all.count(&word) - count], || String::from_utf8_lossy(&word).into_owned());
+            }
+            let [best, _] = best.finish();
+            hold(best.len() * ROW_BYTES)?;
+            keywords.extend(best.into_iter().map(|Keyword { word, comparison }| {
+                let [g2, log_ratio] =
+                    [Keyness::G2, Keyness::LogRatio].map(|it| comparison.measure(it).unwrap_or_default());
+                let (name, document) = (name.clone(), texts[0].0.id.clone());
+                KeywordView {
+                    name,
+                    document,
+                    word,
+                    count: comparison.here,
+                    elsewhere: comparison.there,
+                    g2,
+                    log_ratio,
+                }
+            }));
+        }
+        Ok(KeywordList { mode, keywords })
+    }
+
+    fn report<'a>(&self, list: &'a KeywordList) -> Result<Vec<Block<'a>>, Error> {
+        let note = "G2: evidence; above 15.13, p < 0.0001   log ratio: 1 is twice as often as elsewhere, 2 four times";
+        Ok(vec![
+            Block::table(list.sheet(), &[0, 0, 0, 0, 2, 2], "no significant words"),
+            Block::Gap,
+            Block::Note(note.into()),
+        ])
+    }
+}
+
+impl Answer for KeywordList {
+    fn sheet(&self) -> Sheet<'_> {
+        let rows = self.keywords.iter().map(|it| {
+            row![
+                it.name.as_deref().unwrap_or("(without)"),
+                &*it.word,
+                it.count,
+                it.elsewhere,
+                it.g2,
+                it.log_ratio
+            ]
+        });
+        Sheet {
+            name: "keywords",
+            head: vec!["keyword of", "word", "count", "elsewhere", "G2", "log ratio"],
+            rows: rows.collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Analysis;
+    use crate::testing::ask;
+
+    #[test]
+    fn each_chapter_is_compared_with_the_rest() {
+        let novel = format!(
+            "Chapter 1\n\n{}\n\nChapter 2\n\nFog. {}",
+            "The fog. ".repeat(40),
+            "The sun. ".repeat(30)
+        );
+        let question = Distinctive { by: None, top: 5, min: 3 };
+        let chapters = Analysis { parts: Some("chapters".into()), ..Analysis::default() };
+        let list = ask(question.clone(), chapters, &[&novel]).unwrap();
+        let rows: Vec<_> = list.sheet().rows.iter().map(|row| row[..4].to_vec()).collect();
+        assert_eq!(rows, [row!["Chapter 1", "fog", 40, 1], row!["Chapter 2", "sun", 30, 0]]);
+        assert!(ask(question, Analysis::default(), &[&novel]).unwrap_err().hint.contains("parts"));
+    }
+}

@@ -1,0 +1,104 @@
+//! Decides which words are forms of each other.
+
+use crate::{Error, ErrorKind};
+use rust_stemmers::{Algorithm, Stemmer};
+use std::collections::BTreeMap;
+use words::{Mode, as_counted};
+
+macro_rules! stemmers {
+    ($($name:literal $algorithm:ident),*) => {
+        const STEMMERS: &[(&str, Algorithm)] = &[$(($name, Algorithm::$algorithm)),*];
+        const CHOICES: &str = concat!("choose ", $($name, ", ",)* "or give a list of lemmas");
+    };
+}
+
+stemmers! {
+    "arabic" Arabic, "danish" Danish, "dutch" Dutch, "english" English, "finnish" Finnish, "french" French,
+    "german" German, "greek" Greek, "hungarian" Hungarian, "italian" Italian, "norwegian" Norwegian,
+    "portuguese" Portuguese, "romanian" Romanian, "russian" Russian, "spanish" Spanish, "swedish" Swedish,
+    "tamil" Tamil, "turkish" Turkish
+}
+
+/// Snowball leaves short words in `-eed` alone, because of `seed` and `feed`.
+const ENGLISH_LEMMAS: &str = "free -> freed\nknee -> kneed\ntree -> treed";
+
+/// The stemmers copy a word at each step, and nothing longer is inflected.
+const STEMMED_BYTES_MAX: usize = 128;
+
+/// The languages that have a stemmer.
+pub fn languages() -> impl Iterator<Item = &'static str> {
+    STEMMERS.iter().map(|(name, _)| *name)
+}
+
+pub struct Rules {
+    stemmer: Option<Stemmer>,
+    /// The lemma of each form.
+    lemmas: BTreeMap<Vec<u8>, Vec<u8>>,
+}
+
+impl Rules {
+    /// With both, the list is applied first, and its lemmas are stemmed.
+    pub fn new(mode: Mode, language: Option<&str>, list: Option<&str>) -> Result<Option<Rules>, Error> {
+        let algorithm = language.map(|language| {
+            let found = STEMMERS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim()));
+            found.map(|(_, algorithm)| *algorithm).ok_or_else(|| {
+                ErrorKind::Invalid.error(format!("there is no stemmer for \"{language:.40}\""), CHOICES)
+            })
+        });
+        let algorithm = algorithm.transpose()?;
+        let mut rules = Rules { stemmer: algorithm.map(Stemmer::create), lemmas: BTreeMap::new() };
+        let built_in = (algorithm == Some(Algorithm::English)).then_some(ENGLISH_LEMMAS);
+        list.into_iter().chain(built_in).try_for_each(|list| rules.read(mode, list))?;
+        Ok(language.or(list).map(|_| rules))
+    }
+
+    /// Reads AntConc's `lemma -> form, form`, or rows whose first cell is the lemma. A form belongs to the first line that lists it.
+    fn read(&mut self, mode: Mode, list: &str) -> Result<(), Error> {
+        const CELL_ENDS: [char; 4] = ['\t', '\x0B', ',', ';'];
+        let invalid = |message: String| {
+            ErrorKind::Invalid.error(message, "write one lemma per line, as in: go -> goes, went, gone")
+        };
+        let (has_arrows, mut has_forms) = (list.contains("->") || list.contains('→'), false);
+        for line in list.split(['\n', '\r']).map(|line| line.trim_start_matches('\u{FEFF}').trim()) {
+            if !line.contains(char::is_alphanumeric)
+                || line.starts_with([';', '#', '['])
+                || line.starts_with("sep=")
+            {
+                continue;
+            }
+            let sides = match has_arrows {
+                true => line.split_once("->").or_else(|| line.split_once('→')),
+                false => line.split_once(CELL_ENDS),
+            };
+            let Some((lemma, forms)) = sides.or((!line.contains([' ', ','])).then_some((line, ""))) else {
+                return Err(invalid(format!("a line in the list of lemmas has no \"->\": {line:.40}")));
+            };
+            let lemma = as_counted(mode, lemma.trim().trim_matches(CELL_ENDS));
+            for form in forms.split(CELL_ENDS).flat_map(str::split_whitespace).filter(|_| !lemma.is_empty()) {
+                has_forms |= form.contains(char::is_alphabetic);
+                // Without its apostrophe, a clitic such as `'s` would claim the letter.
+                let counted =
+                    Some(as_counted(mode, form)).filter(|it| *it != lemma && !form.starts_with(['\'', '’']));
+                counted
+                    .into_iter()
+                    .for_each(|form| _ = self.lemmas.entry(form).or_insert_with(|| lemma.clone()));
+            }
+        }
+        if has_forms { Ok(()) } else { Err(invalid("the list of lemmas has no word forms".into())) }
+    }
+
+    /// What all forms of a word or phrase have in common.
+    pub fn key(&self, entry: &[u8]) -> Vec<u8> {
+        let keys = entry
+            .split(|byte| *byte == b' ')
+            .map(|word| self.stem(self.lemmas.get(word).map_or(word, Vec::as_slice)));
+        keys.collect::<Vec<_>>().join(&b' ')
+    }
+
+    pub(super) fn stem(&self, word: &[u8]) -> Vec<u8> {
+        let text = str::from_utf8(word).ok().filter(|_| word.len() <= STEMMED_BYTES_MAX);
+        let stem = self.stemmer.as_ref().zip(text).map(|(stemmer, word)| stemmer.stem(word));
+        stem.filter(|stem| !stem.is_empty())
+            .map_or_else(|| word.to_vec(), |stem| stem.into_owned().into_bytes())
+    }
+}

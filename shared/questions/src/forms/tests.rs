@@ -1,0 +1,105 @@
+use super::*;
+use crate::collocates::Collocates;
+use crate::frequencies::Frequencies;
+use crate::keywords::{Compare, Compared, Reference};
+use crate::testing::{ask, seeded};
+use crate::word_list::{Order, WordList};
+use crate::{Analysis, Options};
+use proptest::prelude::*;
+
+fn english() -> Analysis {
+    Analysis { forms: Some("english".into()), lemma_list: Some("go -> went".into()), ..Analysis::default() }
+}
+
+fn word_list() -> WordList {
+    WordList { prefix: String::new(), min: 1, order: Order::Count }
+}
+
+const FAMILIES: [&[&str]; 5] =
+    [&["free", "frees", "freed"], &["go", "going", "went"], &["city", "cities"], &["seed"], &["see"]];
+
+proptest! {
+    #![proptest_config(seeded(64))]
+
+    #[test]
+    fn grouped_counts_are_the_sums_of_their_forms(
+        texts in prop::collection::vec(prop::collection::vec(prop::sample::select(FAMILIES.concat()), 1..40), 1..4),
+        padding in prop::sample::select(&["", ",a,b,c,d,e,f,g,h"][..]),
+    ) {
+        let joined: Vec<String> = texts.iter().map(|words| words.join(" ")).collect();
+        let joined: Vec<&str> = joined.iter().map(String::as_str).collect();
+        let list = ask(word_list(), english(), &joined).unwrap().answer;
+        let question = Collocates { word: "*".into(), left: 0, right: 1, min: 1, sort: Default::default(), explain: None };
+        let collocates = ask(question, english(), &joined).unwrap().answer.collocates;
+        for family in FAMILIES {
+            let count = |words: &[&str]| words.iter().filter(|word| family.contains(word)).count() as u64;
+            let hits: Vec<u64> = texts.iter().map(|words| count(words)).collect();
+            let question = Frequencies { words: vec![format!("{}{padding}", family[0])], list: None, by: None, counts: true };
+            prop_assert_eq!(&ask(question, english(), &joined).unwrap().answer.rows[0].hits, &hits);
+
+            let (sum, range) = (hits.iter().sum::<u64>(), hits.iter().filter(|hits| **hits > 0).count() as u64);
+            let uses = |form: &str| texts.iter().flatten().filter(|word| **word == form).count();
+            let most = family.iter().map(|form| uses(form)).max().unwrap();
+            let rows = list.words.iter().filter(|row| family.contains(&&*row.word));
+            let rows: Vec<_> = rows.map(|row| (row.count, row.texts, uses(&row.word))).collect();
+            prop_assert_eq!(rows, Vec::from_iter((sum > 0).then_some((sum, range, most))));
+
+            let together = texts.iter().map(|words| count(&words[1..])).sum::<u64>();
+            let rows = collocates.iter().filter(|row| family.contains(&&*row.word));
+            let rows: Vec<_> = rows.map(|row| (row.together, row.count)).collect();
+            prop_assert_eq!(rows, Vec::from_iter((together > 0).then_some((together, sum))));
+        }
+    }
+
+    #[test]
+    fn every_stemmer_takes_any_word(words in prop::collection::vec("[a-zà-žά-ώа-яء-ْஅ-்'😀]{1,9}", 20)) {
+        for language in languages() {
+            let rules = Rules::new(Mode::Words, Some(language), None).unwrap().unwrap();
+            prop_assert!(words.iter().all(|word| !rules.key(word.as_bytes()).is_empty()));
+        }
+    }
+}
+
+#[test]
+fn lists_of_lemmas_are_read_as_tools_save_them() {
+    let members = |list: &str| {
+        let analysis = Analysis { lemma_list: Some(list.into()), ..Analysis::default() };
+        ask(word_list(), analysis, &["Went, went, goes."]).map(|list| list.members("went"))
+    };
+    for list in [
+        "\u{FEFF}; by me\r\nGo -> goes,went\r\nwend -> went",
+        "go\t->\tgo\tgoes\twent",
+        "go\tgoes\ngo\twent\n",
+    ] {
+        assert_eq!(members(list).unwrap().unwrap(), "went 2, goes 1", "{list}");
+    }
+    assert!(members("go -> goes\nbe is are").unwrap_err().message.ends_with("be is are"));
+    assert!(members("the,12\nof,7").unwrap_err().message.contains("no word forms"));
+}
+
+#[test]
+fn keywords_group_the_forms_of_a_text_and_of_a_frequency_list() {
+    let target = words::count_all(Mode::Words, ["the cities, the city ".repeat(10)]).unwrap();
+    let list = Reference::List("the 1000\ncity 3\ncities 1".into());
+    let (question, options) = (Compare { min: 2, explain: None }, Options { limit: 1, ..Options::default() });
+    let compared = question.ask_with(("a".into(), target), ("b".into(), list), &english(), &options).unwrap();
+    let Compared::Words(report) = &compared.answer else { panic!("no word was to be explained") };
+    assert_eq!((&*report.typical.a[0].word, report.typical.a[0].count), ("city", [20, 4]));
+    assert_eq!(compared.members("city").unwrap(), "city 13, cities 11");
+}
+
+#[test]
+#[ignore = "needs Snowball's vocabularies: cargo xtask test stems"]
+#[allow(clippy::disallowed_methods)]
+fn stems_agree_with_the_published_vocabularies() {
+    for language in ["english", "german", "spanish", "italian", "portuguese", "dutch", "swedish"] {
+        let read =
+            |name| std::fs::read_to_string(format!("/usr/share/snowball/data/{language}/{name}")).unwrap();
+        let (words, stems) = (read("voc.txt"), read("output.txt"));
+        let rules = Rules::new(Mode::Words, Some(language), None).unwrap().unwrap();
+        assert!(words.lines().count() > 20_000);
+        for (word, stem) in words.lines().zip(stems.lines()).filter(|(_, stem)| !stem.is_empty()) {
+            assert_eq!(String::from_utf8(rules.stem(word.as_bytes())).unwrap(), stem, "{word} in {language}");
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Finds the headings of a plain text. The surest kind that the text has decides.
+
+use base::{RECORD_BOUNDARY, limits};
+use std::collections::BTreeMap;
+
+/// These make a heading with any one word, which is then a number in some language: `Chapter the First`, `Erstes Kapitel`.
+const CHAPTERS: &str = "chapter chapitre kapitel capitel kapittel kapitola capítulo capitulo capítol capitolo capitolul hoofdstuk rozdział \
+    fejezet luku bölüm глава розділ κεφάλαιο";
+/// These are common words too, so they need a numeral.
+const DIVISIONS: &str = "act acte acto adventure akt article articolo artículo artikel book brief buch canto carta chant document gesang \
+    lecture lesson letter lettre libro livre part parte partie psalm section sonnet stave story teil volume § статья часть";
+const UNNUMBERED: &str = "afterword appendix conclusion epilog epilogue epílogo épilogue foreword introduction nachwort preface préface \
+    prolog prologue prólogo vorwort";
+const NUMBERS: &str = "one two three four five six seven eight nine ten eleven twelve";
+
+const LINE_BYTES_MAX: usize = 240;
+const TITLE_CHARS_MAX: usize = 60;
+/// A heading with less text before the next one is in a table of contents, or names a volume.
+const BODY_BYTES_MIN: usize = 200;
+/// Short lines that are closer on average are speakers, captions or verses.
+const TITLED_BYTES_MIN: usize = 1000;
+
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+enum Kind {
+    Chapter,
+    Division,
+    Unnumbered,
+    Numeral,
+    /// A short line by itself.
+    Title,
+}
+
+struct Heading<'a> {
+    at: usize,
+    line: &'a [u8],
+    kind: Kind,
+    /// Its first words, which a table of contents repeats.
+    label: String,
+}
+
+/// Each line's offset, and the line without surrounding space.
+pub fn lines(text: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
+    let (mut end, line_end) = (0, if text.contains(&b'\n') { b'\n' } else { b'\r' });
+    text.split(move |byte| *byte == line_end || *byte == RECORD_BOUNDARY).map(move |line| {
+        end += line.len() + 1;
+        (end - line.len() - 1, line.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(line).trim_ascii())
+    })
+}
+
+pub fn title(line: &[u8]) -> String {
+    let line = String::from_utf8_lossy(line);
+    let title =
+        line.trim_matches(['#', '*', '_', '=', '.', ' ']).split_whitespace().collect::<Vec<_>>().join(" ");
+    match title.char_indices().nth(TITLE_CHARS_MAX) {
+        Some((end, _)) => {
+            format!("{}…", title[..end].rsplit_once(' ').map_or(&title[..end], |(words, _)| words))
+        }
+        None if title.is_empty() => "Part".into(),
+        None => title,
+    }
+}
+
+/// The offset and title of each heading, if the text has several.
+pub fn find(text: &[u8]) -> Option<Vec<(usize, String)>> {
+    let candidates = candidates(text)?;
+    let levels =
+        [(Kind::Unnumbered, Kind::Chapter), (Kind::Numeral, Kind::Numeral), (Kind::Title, Kind::Title)];
+    levels.into_iter().find_map(|(weakest, needed)| {
+        let found = with_bodies(&candidates.iter().filter(|it| it.kind <= weakest).collect::<Vec<_>>());
+        let sure = found.iter().filter(|it| it.kind <= needed && it.kind != Kind::Unnumbered).count();
+        let ends = found.iter().map(|it| it.at).chain([text.len()]);
+        let longest = ends.scan(0, |start, end| Some(end - std::mem::replace(start, end))).max()?;
+        let is_plausible = match weakest {
+            Kind::Title => (3..=text.len() / TITLED_BYTES_MIN).contains(&sure) && longest < text.len() / 2,
+            _ => sure >= 2 && longest < text.len() / 5 * 4,
+        };
+        (is_plausible && found.len() < limits::TEXT_PARTS_MAX)
+            .then(|| found.iter().map(|it| (it.at, title(it.line))).collect())
+    })
+}
+
+/// `None` for a text that has far too many, such as a dictionary.
+fn candidates(text: &[u8]) -> Option<Vec<Heading<'_>>> {
+    let (mut found, mut lines, mut before) = (Vec::<Heading<'_>>::new(), lines(text).peekable(), &b""[..]);
+    // Where a line is a paragraph, no blank lines surround a heading.
+    let is_border = |line: &[u8]| line.is_empty() || line.len() > LINE_BYTES_MAX;
+    while let Some((at, line)) = lines.next() {
+        let is_listed = found.last().is_some_and(|last| std::ptr::eq(last.line, before));
+        let may_begin = is_border(before)
+            || is_listed
+            || !before.last().is_some_and(|end| end.is_ascii_lowercase() || *end == b',');
+        let is_alone =
+            (is_border(before) || is_listed) && lines.peek().is_none_or(|(_, next)| is_border(next));
+        let heading =
+            (may_begin && !is_border(line)).then(|| classify(&String::from_utf8_lossy(line))).flatten();
+        found.extend(
+            heading.filter(|(kind, _)| is_alone || *kind < Kind::Unnumbered).map(|(kind, label)| Heading {
+                at,
+                line,
+                kind,
+                label,
+            }),
+        );
+        if found.len() > 10 * limits::TEXT_PARTS_MAX {
+            return None;
+        }
+        before = line;
+    }
+    Some(found)
+}
+
+fn classify(line: &str) -> Option<(Kind, String)> {
+    let line = line.trim_matches(|it: char| it.is_whitespace() || "#*_=".contains(it));
+    if !line.starts_with(|first: char| first == '§' || first.is_alphanumeric() && !first.is_lowercase()) {
+        return None;
+    }
+    let (start, rest) =
+        line.split_once(['.', ':', '—', '–']).or_else(|| line.split_once(" - ")).unwrap_or((line, ""));
+    let is_in = |list: &str, word: &str| {
+        list.split(' ').any({
+            let word = word.to_lowercase();
+            move |known| known == word
+        })
+    };
+    let is_numeral =
+        |word: &str| word.len() <= 4 && word.bytes().all(|it| it.is_ascii_digit()) || is_roman(word);
+    let is_number = |word: &str| is_numeral(word) || is_in(NUMBERS, word);
+    let words: Vec<&str> = start.split_whitespace().take(4).collect();
+    // `Chapter 3 shows that` begins a sentence.
+    let is_named = words.get(2).is_none_or(|next| *next == "of" || !next.starts_with(char::is_lowercase));
+    let is_title = line.chars().count() <= TITLE_CHARS_MAX && line.ends_with(char::is_alphanumeric);
+    let kind = match words[..] {
+        [first, ..] if first.starts_with('第') && first.ends_with(['章', '回']) => Kind::Chapter,
+        [first, second, ..]
+            if is_named && (words.len() <= 3 || is_number(second)) && is_in(CHAPTERS, first) =>
+        {
+            Kind::Chapter
+        }
+        [_, last] if is_in(CHAPTERS, last) => Kind::Chapter,
+        [first, second, ..] if is_named && is_number(second) && is_in(DIVISIONS, first) => Kind::Division,
+        [only] if is_numeral(only) && is_in(CHAPTERS, rest.trim_matches([' ', '.'])) => Kind::Chapter,
+        [only] if rest.is_empty() && is_in(UNNUMBERED, only) => Kind::Unnumbered,
+        [only] if is_numeral(only) && (is_title || !rest.contains(char::is_lowercase)) => Kind::Numeral,
+        _ if is_title => Kind::Title,
+        _ => return None,
+    };
+    Some((kind, words[..words.len().min(2)].join(" ").to_lowercase()))
+}
+
+/// Up to 399, so that `M.` and `DID` are none.
+fn is_roman(word: &str) -> bool {
+    let strip = |word: &str, digits: [&str; 9]| {
+        digits.iter().filter(|digit| word.starts_with(**digit)).map(|digit| digit.len()).max().unwrap_or(0)
+    };
+    let tens = word.trim_start_matches('C');
+    let ones = &tens[strip(tens, ["X", "XX", "XXX", "XL", "L", "LX", "LXX", "LXXX", "XC"])..];
+    strip(ones, ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX"]) == ones.len()
+}
+
+/// Leaves out tables of contents. Their last entry may have a preface below it, but is repeated later.
+fn with_bodies<'a>(all: &[&'a Heading<'a>]) -> Vec<&'a Heading<'a>> {
+    let mut uses = BTreeMap::new();
+    all.iter().for_each(|it| uses.entry(&it.label).or_insert([it.at; 2])[1] = it.at);
+    let body = |index: usize| {
+        all.get(index + 1).map_or(usize::MAX, |next| next.at - all[index].at - all[index].line.len())
+    };
+    let is_kept = |index: &usize| {
+        let (this, [first, last]) = (all[*index], uses[&all[*index].label]);
+        let ends_list = *index >= 2
+            && body(index - 1).max(body(index - 2)) < BODY_BYTES_MIN
+            && all[index - 1].kind == all[index - 2].kind;
+        // An article of a law can be one sentence.
+        let is_brief = this.kind <= Kind::Division && first == last && body(*index) > TITLE_CHARS_MAX;
+        (body(*index) >= BODY_BYTES_MIN || is_brief) && !(ends_list && first == this.at && last > this.at)
+    };
+    (0..all.len()).filter(is_kept).map(|index| all[index]).collect()
+}

@@ -1,0 +1,128 @@
+//! Turns what users type into searches: wildcards by default, regular expressions on request.
+//!
+//! As in CQP and AntConc, an expression matches one whole word, so hits agree with word lists. The `regex` crate has no
+//! backtracking that an expression could make exponential.
+
+use crate::forms::Groups;
+use crate::{Error, ErrorKind, list};
+use base::limits;
+use regex::bytes::{Regex, RegexBuilder};
+use search::{Query, QueryError, WordTest};
+use std::sync::Arc;
+use words::{Mode, WordOptions};
+
+/// How search patterns are read, and which words count as one.
+#[derive(Clone)]
+pub struct Syntax {
+    pub(crate) mode: Mode,
+    pub(crate) regex: bool,
+    pub(crate) names: bool,
+    pub(crate) groups: Option<Arc<Groups>>,
+}
+
+impl Syntax {
+    /// Wildcards, and each form by itself.
+    pub fn plain(mode: Mode) -> Syntax {
+        Syntax { mode, regex: false, names: false, groups: None }
+    }
+
+    /// Parses a search pattern.
+    pub fn query(&self, pattern: &str) -> Result<Query, Error> {
+        // Mere words keep their prefilter, their word rules and their forms.
+        if self.regex && pattern.contains(|sign| r"\.+*?()[]{}^$".contains(sign)) {
+            return self.expression(pattern);
+        }
+        let query = Query::new(self.mode, pattern)?;
+        Ok(query.with_forms(|word| self.groups.as_ref()?.search(word)))
+    }
+
+    /// The name and the pattern of a table's row.
+    pub(crate) fn row<'a>(&self, row: &'a str) -> (&'a str, &'a str) {
+        list::named(row).filter(|_| self.names).unwrap_or((row, row))
+    }
+
+    fn expression(&self, pattern: &str) -> Result<Query, Error> {
+        let keeps_case = self.mode.has(WordOptions::CASE);
+        // Errors are about what was typed, and the size limit applies to all words together.
+        compile(pattern, keeps_case)?;
+        let test = |word: &str| {
+            if word.contains(' ') || word.contains(r"\s") {
+                let hint =
+                    "an expression matches one word. Put spaces outside of brackets, as in (old|new) ships?";
+                return Err(ErrorKind::Invalid.error("a word has no spaces", hint));
+            }
+            // Phones type curly apostrophes, which these word rules make straight.
+            let word = if self.mode.is_words() { word.replace('’', "'") } else { word.to_owned() };
+            let regex = compile(&format!("^(?:{word})$"), keeps_case)?;
+            Ok(WordTest::new(move |word| regex.is_match(word)))
+        };
+        let words = |phrase| split_outside(phrase, ' ').filter(|word| !word.is_empty()).map(test).collect();
+        Ok(Query::of_tests(self.mode, split_outside(pattern, '|').map(words).collect::<Result<_, Error>>()?)?)
+    }
+}
+
+pub(crate) fn compile(pattern: &str, keeps_case: bool) -> Result<Regex, Error> {
+    if pattern.len() > limits::PHRASE_BYTES_MAX {
+        return Err(QueryError::TooLong { max: limits::PHRASE_BYTES_MAX }.into());
+    }
+    let built =
+        RegexBuilder::new(pattern).case_insensitive(!keeps_case).size_limit(limits::REGEX_BYTES_MAX).build();
+    built.map_err(|error| {
+        let error = error.to_string();
+        let cause = error.rsplit("error: ").next().unwrap_or_default();
+        let hint = r"write .* for any letters, and put \ before a character that stands for itself";
+        ErrorKind::Invalid.error(format!("the regular expression is invalid: {cause}"), hint)
+    })
+}
+
+/// Splits at a separator that is neither escaped nor in brackets.
+fn split_outside(pattern: &str, separator: char) -> impl Iterator<Item = &str> {
+    let (mut groups, mut classes, mut is_escaped) = (0, 0, false);
+    pattern.split(move |letter| {
+        match letter {
+            _ if std::mem::take(&mut is_escaped) => {}
+            '\\' => is_escaped = true,
+            '[' => classes += 1,
+            ']' if classes > 0 => classes -= 1,
+            _ if classes > 0 => {}
+            '(' => groups += 1,
+            ')' => groups -= 1,
+            _ => return groups == 0 && letter == separator,
+        }
+        false
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::frequencies::Frequencies;
+    use crate::testing::ask;
+    use crate::{Analysis, Error};
+
+    fn hits(words: &str, text: &str) -> Result<Vec<u64>, Error> {
+        let question = Frequencies { words: vec![words.into()], list: None, by: None, counts: true };
+        let table = ask(question, Analysis { regex: true, ..Analysis::default() }, &[text])?.answer;
+        Ok(table.rows.iter().map(|row| row.hits[0]).collect())
+    }
+
+    #[test]
+    fn an_expression_matches_whole_words() {
+        let text = "Love, loving gloves. The old ships, a new ship in 1815: Ärger, don’t!";
+        let rows = r"Lov(e|ing), (old|new) ships?|glov.+, \d{3,4}, ä\w+, [(|]?a, do.’t";
+        assert_eq!(hits(rows, text).unwrap(), [2, 3, 1, 1, 1, 1]);
+        assert_eq!(hits("(a+)+b", &"a".repeat(200)).unwrap(), [0]);
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        let cases = [
+            ("(sea", "unclosed group"),
+            ("(old ship)", "no spaces"),
+            (r"(.)\1", "backreferences"),
+            (r"\w{999}", "size limit"),
+        ];
+        for (pattern, cause) in cases {
+            assert!(hits(pattern, "").unwrap_err().message.contains(cause), "{pattern}");
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! Says what a trend shows, and nothing that chance explains.
+//!
+//! If a word were equally frequent everywhere, each hit would fall into a sample with the probability of that sample's share of
+//! the words. A claim needs an exact binomial p below 0.05, after multiplying by the number of possible claims (Bonferroni).
+
+use crate::fields::number_of;
+use crate::report::counted;
+use measures::Part;
+
+const SIGNIFICANCE: f64 = 0.05;
+/// With fewer steps, the halves say no more than the steps.
+const HALVED_STEPS_MIN: usize = 6;
+
+/// The texts of one step or group. All have words.
+pub struct Sample<'a> {
+    pub name: &'a str,
+    pub texts: Vec<Part>,
+}
+
+/// What the samples are.
+pub struct Axis<'a> {
+    pub field: Option<&'a str>,
+    pub has_parts: bool,
+    pub is_ordered: bool,
+}
+
+/// A verb, and what follows it.
+pub type Finding = (&'static str, String);
+
+const PEAK: &str = "is most frequent";
+
+fn sum(parts: &[Part]) -> Part {
+    Part { words: parts.iter().map(|it| it.words).sum(), hits: parts.iter().map(|it| it.hits).sum() }
+}
+
+impl Axis<'_> {
+    pub fn find(&self, samples: &[Sample<'_>]) -> Finding {
+        let sums: Vec<Part> = samples.iter().map(|sample| sum(&sample.texts)).collect();
+        let all = sum(&sums);
+        if all.hits == 0 {
+            return ("does not", "occur".into());
+        } else if sums.len() == 1 {
+            return ("occurs", counted(all.hits, "time"));
+        }
+        let has_halves = self.is_ordered && sums.len() >= HALVED_STEPS_MIN;
+        let threshold = (SIGNIFICANCE / (sums.len() + 2 * usize::from(has_halves)) as f64).ln();
+        let clumping = overdispersion(samples.iter().map(|sample| &sample.texts[..]));
+        let chances: Vec<f64> = sums.iter().map(|part| ln_chance(*part, all, clumping)).collect();
+        let scaled = |one: usize, other: usize| u128::from(sums[one].hits) * u128::from(sums[other].words);
+        let by_rate = |one: &usize, other: &usize| scaled(*one, *other).cmp(&scaled(*other, *one));
+        let top = (0..sums.len()).max_by(by_rate).unwrap_or_default();
+        if chances[top] < threshold
+            && (0..sums.len()).all(|other| other == top || by_rate(&other, &top).is_lt())
+        {
+            return (PEAK, self.place(samples[top].name));
+        }
+        // A few hits in a short text can have the highest rate, without hiding a real peak.
+        let surest = (0..sums.len()).min_by(|one, other| chances[*one].total_cmp(&chances[*other]));
+        if let Some(surest) = surest.filter(|at| chances[*at] < threshold) {
+            return ("stands out", self.place(samples[surest].name));
+        }
+        let (halves, middle) =
+            (<[_; 2]>::from(sums.split_at(sums.len() / 2)), self.label(samples[sums.len() / 2].name));
+        let clumping = clumping.max(overdispersion(halves.into_iter()));
+        match halves.map(|half| has_halves && ln_chance(sum(half), all, clumping) < threshold) {
+            [true, _] => ("is more frequent", format!("before {middle}")),
+            [_, true] => ("is more frequent", format!("from {middle} on")),
+            _ if self.is_ordered => ("has no", "clear peak".into()),
+            _ => (
+                "shows no",
+                format!(
+                    "clear lead for any {}",
+                    self.field.unwrap_or(if self.has_parts { "part" } else { "text" }).to_lowercase()
+                ),
+            ),
+        }
+    }
+
+    /// A year explains itself, but a 5 does not.
+    fn label(&self, name: &str) -> String {
+        match self.field.filter(|_| number_of(name).is_some_and(|number| number.abs() < 1000.0)) {
+            Some(field) => format!("{field} {name}"),
+            None => name.to_owned(),
+        }
+    }
+
+    fn place(&self, name: &str) -> String {
+        match self.field.is_some() && number_of(name).is_none() {
+            true => format!("in the {name} texts"),
+            false => format!("in {}", self.label(name)),
+        }
+    }
+}
+
+/// Joins findings. Peaks come first, and share their verb.
+pub fn sentence(findings: &[(&str, Finding)]) -> String {
+    let (peaks, others): (Vec<_>, Vec<_>) = findings.iter().partition(|(_, (verb, _))| *verb == PEAK);
+    let clause = |(word, (verb, rest)): &(&str, Finding)| format!("“{word}” {verb} {rest}");
+    let peaks = peaks.split_first().map(|(first, more)| {
+        more.iter().fold(clause(first), |all, (word, (_, rest))| format!("{all}, “{word}” {rest}"))
+    });
+    peaks.into_iter().chain(others.into_iter().map(clause)).collect::<Vec<_>>().join("; ")
+}
+
+/// How much more the texts within samples differ than independent hits would: Pearson's χ² per degree of freedom, at least 1.
+/// One speech that repeats a word says little about its party.
+fn overdispersion<'a>(samples: impl Iterator<Item = &'a [Part]>) -> f64 {
+    let (mut squares, mut freedom) = (0.0, 0);
+    for (texts, all) in samples.map(|texts| (texts, sum(texts))).filter(|(_, all)| all.hits > 0) {
+        let expected = |text: &Part| all.hits as f64 * text.words as f64 / all.words as f64;
+        squares += texts
+            .iter()
+            .map(|text| (text.hits as f64 - expected(text)).powi(2) / expected(text))
+            .sum::<f64>();
+        freedom += texts.len() - 1;
+    }
+    (squares / freedom.max(1) as f64).max(1.0)
+}
+
+/// The logarithm of the probability that at least so many hits fall into this part, if `clumping` hits count as one.
+fn ln_chance(part: Part, all: Part, clumping: f64) -> f64 {
+    let (hits, trials) = ((part.hits as f64 / clumping).floor(), (all.hits as f64 / clumping).ceil());
+    let share = part.words as f64 / all.words as f64;
+    if hits <= trials * share {
+        return 0.0;
+    }
+    let ways = ln_factorial(trials) - ln_factorial(hits) - ln_factorial(trials - hits);
+    // The following terms, relative to the first. They fall quickly.
+    let (mut tail, mut term, mut more) = (0.0, 1.0, hits);
+    while term > 1e-12 {
+        tail += term;
+        term *= (trials - more) / (more + 1.0) * share / (1.0 - share);
+        more += 1.0;
+    }
+    ways + hits * share.ln() + (trials - hits) * (1.0 - share).ln() + f64::ln(tail)
+}
+
+/// Stirling's series, where it is exact to nine digits.
+fn ln_factorial(n: f64) -> f64 {
+    match n < 20.0 {
+        true => (2..=n as u32).map(f64::from).product::<f64>().ln(),
+        false => {
+            n * n.ln() - n + (std::f64::consts::TAU * n).ln() / 2.0 + 1.0 / (12.0 * n)
+                - 1.0 / (360.0 * n.powi(3))
+        }
+    }
+}
