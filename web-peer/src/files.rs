@@ -27,8 +27,8 @@ pub enum ToFiles {
     },
     /// Exports a finished job's table, attached as CSV. Answered by [`FromFiles::Table`].
     Write { form: Format, job: Box<Job>, texts: TextsOfJob },
-    /// Writes a workbook. Answered by [`FromFiles::Table`].
-    WriteSheet(OwnedSheet),
+    /// Writes a workbook, and how it was made. Answered by [`FromFiles::Table`].
+    WriteSheet(OwnedSheet, Vec<[String; 2]>),
 }
 
 /// A [`Sheet`] that can be kept for a later click, and sent to this worker.
@@ -126,7 +126,7 @@ pub fn run() {
             Ok((ToFiles::Write { form, job, texts }, Attachment::Blob(table))) => {
                 post_table(&target, write(form, &job, texts, table))
             }
-            Ok((ToFiles::WriteSheet(sheet), _)) => post_table(&target, write_sheet(sheet)),
+            Ok((ToFiles::WriteSheet(sheet, about), _)) => post_table(&target, write_sheet(sheet, &about)),
             _ => post(&target, &FromFiles::Crashed),
         };
     });
@@ -181,10 +181,10 @@ fn post_table(target: &JsValue, file: io::Result<Blob>) -> Result<(), JsValue> {
     }
 }
 
-fn write_sheet(mut sheet: OwnedSheet) -> io::Result<Blob> {
+fn write_sheet(mut sheet: OwnedSheet, about: &[[String; 2]]) -> io::Result<Blob> {
     // The page ends this worker after one file.
     let (name, mut file) = (sheet.name.clone().leak(), Vec::new());
-    Sheet { name, ..sheet.take() }.write_workbook(&mut file)?;
+    Sheet { name, ..sheet.take() }.write_described_workbook(std::iter::empty(), about, &mut file)?;
     blob_of(&Array::of1(&Uint8Array::from(file.as_slice())))
 }
 

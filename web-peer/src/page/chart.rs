@@ -10,7 +10,7 @@ const LABEL_CHARS_MAX: usize = 36;
 
 /// In a picture: the height of a row, and the width of a full bar or strip.
 const ROW_HEIGHT: usize = 24;
-const BAR_WIDTH: f64 = 560.0;
+const BAR_WIDTH: f64 = 800.0;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bar {
@@ -18,11 +18,21 @@ pub struct Bar {
     pub value: u64,
 }
 
+/// A cell with a bar.
+pub fn share(value: u64, highest: u64) -> Html {
+    html! {
+        <td class="share" aria-hidden="true">
+            <svg viewBox="0 0 100 10" preserveAspectRatio="none">
+                <rect class="bar" width={format!("{:.1}", value as f64 / highest as f64 * 100.0)} height="10" />
+            </svg>
+        </td>
+    }
+}
+
 /// A table whose last column is a bar. `title` is for screen readers, and `on_word` makes each label a link.
 pub fn bar_table(title: &'static str, bars: &[Bar], on_word: Option<&Callback<String>>) -> Html {
     let highest = bars.iter().map(|bar| bar.value).max().unwrap_or(0).max(1);
     let row = |bar: &Bar| {
-        let share = bar.value as f64 / highest as f64 * 100.0;
         let word = bar.label.clone();
         html! {
             <tr>
@@ -34,11 +44,7 @@ pub fn bar_table(title: &'static str, bars: &[Bar], on_word: Option<&Callback<St
                     }
                 </th>
                 <td class="number">{ count(bar.value) }</td>
-                <td class="share" aria-hidden="true">
-                    <svg viewBox="0 0 100 10" preserveAspectRatio="none">
-                        <rect class="bar" width={format!("{share:.1}")} height="10" rx="1" />
-                    </svg>
-                </td>
+                { share(bar.value, highest) }
             </tr>
         }
     };
@@ -76,16 +82,17 @@ impl From<&Bar> for Row {
 
 #[derive(PartialEq, Properties)]
 pub struct PictureProps {
-    /// Also the name of the file.
+    #[prop_or("bar chart")]
+    pub name: &'static str,
     pub title: String,
     pub caption: AttrValue,
     pub rows: Vec<Row>,
 }
 
-/// The buttons that save the first rows of a table as a picture. The picture itself is hidden, since the page shows the table.
+/// Offers the first rows of a table as a picture.
 #[component]
-pub fn RowsPicture(PictureProps { title, caption, rows }: &PictureProps) -> Html {
-    let (chart, shown) = (use_node_ref(), &rows[..rows.len().min(PICTURE_ROWS_MAX)]);
+pub fn RowsPicture(PictureProps { name, title, caption, rows }: &PictureProps) -> Html {
+    let shown = &rows[..rows.len().min(PICTURE_ROWS_MAX)];
     let caption = match shown.len() < rows.len() {
         true => format!("{caption} The first {PICTURE_ROWS_MAX} of {} rows.", count(rows.len() as u64)),
         false => caption.to_string(),
@@ -117,14 +124,8 @@ pub fn RowsPicture(PictureProps { title, caption, rows }: &PictureProps) -> Html
             </g>
         }
     };
-    html! {
-        <>
-            { export::picture(title, &chart, title, &caption) }
-            <span hidden=true>
-                <svg class="rows" ref={chart} viewBox={format!("0 0 {} {}", left + BAR_WIDTH, shown.len() * ROW_HEIGHT)}>
-                    { for shown.iter().enumerate().map(row) }
-                </svg>
-            </span>
-        </>
-    }
+    let chart = html! {
+        <svg class="rows" viewBox={format!("0 0 {} {}", left + BAR_WIDTH, shown.len() * ROW_HEIGHT)}>{ for shown.iter().enumerate().map(row) }</svg>
+    };
+    export::picture(name, title, &caption, chart)
 }

@@ -1,85 +1,124 @@
-//! A word cloud. Words are set in centred lines, the most frequent in the middle, so that none overlap and the same list
-//! always gives the same picture.
+//! A word cloud. Each word takes the first free place on a spiral from the centre, so the same list gives the same picture.
 
 use super::chart::Bar;
 use super::export;
+use super::multiples::colour;
+use std::rc::Rc;
+use wasm_bindgen::JsCast as _;
+use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
 use yew::prelude::*;
 
-const WIDTH: f64 = 480.0;
-const WORDS_MAX: usize = 40;
-const SIZES: [f64; 2] = [16.0, 56.0];
-const GAP: f64 = 14.0;
+/// The number of words on a slide. The page shows half as many.
+pub const WORDS: usize = 100;
+/// Every system has one of these, and all have the same widths. The style sheet names them too.
+const FONT: &str = "bold 100px Arial, Helvetica, 'Liberation Sans', sans-serif";
+const PADDING: f64 = 2.0;
 
-/// A word with its font size and estimated width.
-struct Word<'a> {
-    label: &'a str,
+/// A word's width, ascent and descent at font size 1.
+type Extent = [f64; 3];
+
+struct Placed {
     size: f64,
-    width: f64,
+    /// Left, top, right and bottom.
+    edges: [f64; 4],
 }
 
-/// The lines from top to bottom. The area of a word grows with its frequency.
-fn lines(bars: &[Bar]) -> Vec<Vec<Word<'_>>> {
-    let most = bars.iter().map(|bar| bar.value).max().unwrap_or(1) as f64;
-    let least = bars.iter().map(|bar| bar.value).min().unwrap_or(0) as f64;
-    let mut lines: Vec<Vec<Word<'_>>> = Vec::new();
-    for bar in bars {
-        let share = ((bar.value as f64).sqrt() - least.sqrt()) / (most.sqrt() - least.sqrt()).max(1e-9);
-        let em = |letter: char| match letter {
-            'i' | 'j' | 'l' | 'f' | 't' | 'r' | ' ' | '\'' => 0.44,
-            'm' | 'w' | '\u{2e80}'.. => 1.0,
-            _ => 0.64,
-        };
-        let ems: f64 = bar.label.chars().map(em).sum();
-        let size = (SIZES[0] + share * (SIZES[1] - SIZES[0])).min(WIDTH / ems);
-        let word = Word { label: &bar.label, size, width: ems * size };
-        // Outer lines are shorter, which rounds the cloud.
-        let limit = WIDTH * (1.0 - 0.04 * lines.len().saturating_sub(1) as f64).max(0.55);
-        match lines.last_mut().filter(|line| width_of(line) + GAP + word.width <= limit) {
-            Some(line) => line.insert(if line.len() % 2 == 0 { 0 } else { line.len() }, word),
-            None => lines.push(vec![word]),
+fn measure(bars: &[Bar]) -> Option<Vec<Extent>> {
+    let canvas: HtmlCanvasElement = window()?.document()?.create_element("canvas").ok()?.unchecked_into();
+    let context: CanvasRenderingContext2d = canvas.get_context("2d").ok()??.unchecked_into();
+    context.set_font(FONT);
+    let sizes = bars.iter().map(|bar| context.measure_text(&bar.label).ok());
+    sizes
+        .map(|it| {
+            it.map(|it| {
+                [it.width(), it.actual_bounding_box_ascent(), it.actual_bounding_box_descent()]
+                    .map(|it| it / 100.0)
+            })
+        })
+        .collect()
+}
+
+fn overlap(one: &[f64; 4], other: &[f64; 4]) -> bool {
+    one[0] < other[2] && other[0] < one[2] && one[1] < other[3] && other[1] < one[3]
+}
+
+/// Shrinks all words until each has a place.
+fn pack(bars: &[Bar], extents: &[Extent], [width, height]: [f64; 2]) -> Vec<Placed> {
+    let [most, least] =
+        [bars.first(), bars.last()].map(|bar| bar.map_or(0.0, |bar| (bar.value as f64).sqrt()));
+    let weights: Vec<f64> = bars
+        .iter()
+        .map(|bar| 1.0 + 3.5 * ((bar.value as f64).sqrt() - least) / (most - least).max(1.0))
+        .collect();
+    let area: f64 = weights
+        .iter()
+        .zip(extents)
+        .map(|(weight, [wide, up, down])| weight * weight * wide * (up + down))
+        .sum();
+    let spiral: Vec<[f64; 2]> = (0..6000)
+        .map(f64::from)
+        .map(|step| {
+            let (radius, (sine, cosine)) = (0.56 * (step / 6000.0).sqrt(), (step * 2.399_963).sin_cos());
+            [width * (0.5 + radius * cosine), height * (0.5 + radius * sine)]
+        })
+        .collect();
+    let attempt = |scale: f64| {
+        let mut placed: Vec<Placed> = Vec::new();
+        for (weight, [wide, up, down]) in weights.iter().zip(extents) {
+            let size = (weight * scale).min(0.8 * width / wide);
+            let (half_width, half_height) =
+                (size * wide / 2.0 + 1.5 * PADDING, size * (up + down) / 2.0 + PADDING);
+            let edges = spiral
+                .iter()
+                .map(|[x, y]| [x - half_width, y - half_height, x + half_width, y + half_height])
+                .find(|it| {
+                    it[0] >= 0.0
+                        && it[1] >= 0.0
+                        && it[2] <= width
+                        && it[3] <= height
+                        && placed.iter().all(|other| !overlap(it, &other.edges))
+                })?;
+            placed.push(Placed { size, edges });
         }
-    }
-    let (below, above): (Vec<_>, Vec<_>) = lines.into_iter().enumerate().partition(|(at, _)| at % 2 == 0);
-    above.into_iter().rev().chain(below).map(|(_, line)| line).collect()
-}
-
-fn width_of(line: &[Word<'_>]) -> f64 {
-    line.iter().map(|word| word.width + GAP).sum::<f64>() - GAP
+        Some(placed)
+    };
+    let largest = (0.44 * width * height / area).sqrt().min(height / 4.0 / weights.first().unwrap_or(&1.0));
+    (0..30).find_map(|step| attempt(largest * 0.93f64.powi(step))).unwrap_or_default()
 }
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
     /// By descending frequency.
-    pub bars: Vec<Bar>,
-    /// Names the texts in a saved picture.
-    pub of: String,
+    pub bars: Rc<[Bar]>,
+    #[prop_or([export::WIDTH, 430.0])]
+    pub size: [f64; 2],
+    #[prop_or_default]
     pub on_word: Callback<String>,
 }
 
 /// Keyboards and screen readers use the list next to it, which has the same words.
-#[component]
-pub fn Cloud(props: &Props) -> Html {
-    let (chart, mut y, mut drawn) = (use_node_ref(), 0.0, Vec::new());
-    for line in lines(&props.bars[..props.bars.len().min(WORDS_MAX)]) {
-        let height = line.iter().map(|word| word.size).fold(0.0, f64::max);
-        let mut x = (WIDTH - width_of(&line)) / 2.0;
-        for Word { label, size, width } in line {
-            let word = label.to_owned();
-            drawn.push(html! {
-                <text x={format!("{:.0}", x + width / 2.0)} y={format!("{:.0}", y + height * 0.9)} font-size={format!("{size:.0}")}
-                    class={(size < 24.0).then_some("rare")} onclick={props.on_word.reform(move |_| word.clone())}>{ label }</text>
-            });
-            x += width + GAP;
-        }
-        y += height * 1.25;
-    }
-    let title = format!("Frequent words in {}", props.of);
+pub fn cloud(title: &str, bars: &[Bar], on_word: &Callback<String>) -> Html {
+    let first = |words: usize| Rc::<[Bar]>::from(&bars[..bars.len().min(words)]);
     html! {
         <figure>
-            <svg class="cloud" ref={chart.clone()} viewBox={format!("0 0 {WIDTH} {y:.0}")} role="img" aria-label="The most frequent words as a word cloud">{ for drawn }</svg>
-            <p class="saves">{ export::picture("word cloud", &chart, &title, "The larger a word, the more frequent it is.") }</p>
+            <Cloud bars={first(WORDS / 2)} size={[480.0, 340.0]} {on_word} />
+            { export::picture("word cloud", title, "The larger a word, the more frequent it is.", html! { <Cloud bars={first(WORDS)} /> }) }
         </figure>
     }
+}
+
+#[component]
+fn Cloud(Props { bars, size, on_word }: &Props) -> Html {
+    let layout = use_memo(bars.clone(), |bars| {
+        let extents = measure(bars).unwrap_or_default();
+        pack(bars, &extents, *size).into_iter().zip(extents).collect::<Vec<_>>()
+    });
+    let words = layout.iter().zip(bars.iter()).enumerate().map(|(rank, ((Placed { size, edges }, [_, up, _]), bar))| {
+        let word = bar.label.clone();
+        let [x, y, size] = [(edges[0] + edges[2]) / 2.0, edges[1] + PADDING + up * size, *size].map(|it| format!("{it:.1}"));
+        html! { <text {x} {y} font-size={size} class={colour(rank)} onclick={on_word.reform(move |_| word.clone())}>{ &bar.label }</text> }
+    });
+    html! { <svg class="cloud" viewBox={format!("0 0 {} {}", size[0], size[1])} role="img" aria-label="The most frequent words as a word cloud">{ for words }</svg> }
 }
 
 #[cfg(test)]
@@ -88,12 +127,17 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test;
 
     #[wasm_bindgen_test]
-    fn every_word_fits_once() {
-        let bars: Vec<Bar> = (1..=40)
+    fn every_word_has_a_place_of_its_own() {
+        let bars: Vec<Bar> = (1..=WORDS)
             .map(|rank| Bar { label: "w".repeat(rank * 7 % 60 + 1), value: 1000 / rank as u64 })
             .collect();
-        let lines = lines(&bars);
-        assert_eq!(lines.iter().map(Vec::len).sum::<usize>(), bars.len());
-        assert!(lines.iter().all(|line| width_of(line) <= WIDTH + 1e-6));
+        let extents: Vec<_> = bars.iter().map(|bar| [0.8 * bar.label.len() as f64, 0.7, 0.2]).collect();
+        let placed = pack(&bars, &extents, [480.0, 340.0]);
+        assert_eq!(placed.len(), WORDS);
+        assert!(
+            placed
+                .iter()
+                .all(|one| placed.iter().filter(|other| overlap(&one.edges, &other.edges)).count() == 1)
+        );
     }
 }

@@ -1,13 +1,15 @@
 //! Hides stop words and the user's own list of words from tables. Totals still include them.
 
-use super::answer::{parameters, use_answer, use_latest};
-use super::ask::hidden_of_address;
-use super::format::plural;
+use super::answer::{parameters, use_answer};
+use super::ask::settings_of_address;
+use super::format::list;
+use super::languages::{Languages, use_recognised};
 use super::markup::value_of;
 use super::model::Model;
 use super::popover::Popover;
 use super::{place, storage, text};
-use node::state_machine::{JobKind, JobState};
+use api::{StopWordList, StopWordLists};
+use questions::EXTENDED_STOP_WORDS;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -17,12 +19,7 @@ use yew::prelude::*;
 /// In local storage.
 const KEY: &str = "wordraft hidden words";
 
-/// A language is recognised if this many of the most frequent words are its stop words.
-const MATCHES_MIN: u64 = 12;
-const SAMPLED: usize = 50;
-
-/// The same for a count from the command line, whose summary has only the first ten words.
-const SHORT_MATCHES_MIN: u64 = 8;
+const IN_ADDRESS: [&str; 2] = ["hide", "without"];
 
 thread_local! {
     static REMEMBERED: RefCell<Option<String>> = const { RefCell::new(None) };
@@ -41,6 +38,9 @@ pub struct Hidden {
     lists: BTreeSet<String>,
     /// The user's own words, as typed.
     own: String,
+    /// Whether the lists follow the languages of the room.
+    #[serde(default)]
+    is_automatic: bool,
 }
 
 impl Hidden {
@@ -49,7 +49,17 @@ impl Hidden {
     }
 
     pub fn description(&self) -> Option<String> {
-        (!self.is_empty()).then(|| text::hidden(&self.lists, self.own_words().len()))
+        let languages: Vec<_> = self.lists.iter().map(|list| text::capitalised(language_of(list))).collect();
+        let common = (!languages.is_empty()).then(|| format!("common {} words", list(&languages)));
+        let own = match self.own_words() {
+            own if own.len() > 8 => vec![format!("{} other words", own.len())],
+            own => own.iter().map(|word| format!("“{word}”")).collect(),
+        };
+        (!self.is_empty()).then(|| common.into_iter().chain(own).collect::<Vec<_>>().join(", "))
+    }
+
+    pub fn in_address(&self) -> String {
+        parameters(&[(IN_ADDRESS[0], &self.parameters()[0]), (IN_ADDRESS[1], &self.own)])
     }
 
     fn own_words(&self) -> Vec<&str> {
@@ -78,7 +88,9 @@ impl Hidden {
 
     fn remembered() -> Hidden {
         let words = REMEMBERED.with_borrow(Clone::clone);
-        words.and_then(|words| serde_json::from_str(&words).ok()).unwrap_or_default()
+        words
+            .and_then(|words| serde_json::from_str(&words).ok())
+            .unwrap_or(Hidden { is_automatic: true, ..Hidden::default() })
     }
 }
 
@@ -88,49 +100,44 @@ pub struct ProviderProps {
     pub children: Html,
 }
 
-/// The language of the largest count: the one with the most stop words among its most frequent words. The generated words
-/// of a slow count are in no language.
-#[hook]
-fn use_language(model: &Model) -> Option<String> {
-    let results = model.jobs.values().filter_map(|job| match &job.state {
-        JobState::Done(result) if job.kind == JobKind::Words && !job.is_slow() => Some(&result.summary),
-        _ => None,
-    });
-    let largest = results.max_by_key(|summary| summary.totals.total);
-    let top = largest.into_iter().flat_map(|summary| &summary.top);
-    let words: Vec<&str> = top.take(SAMPLED).filter_map(|word| str::from_utf8(&word.prefix).ok()).collect();
-    let path = format!("stop-words?{}", parameters(&[("words", &words.join(" "))]));
-    let is_cut_short = words.len() < MATCHES_MIN as usize
-        && largest.is_some_and(|summary| summary.totals.unique >= SAMPLED as u64);
-    let matches_min = if is_cut_short { SHORT_MATCHES_MIN } else { MATCHES_MIN };
-    let (_, answer) =
-        use_latest::<Lists>(if words.len() < matches_min as usize { String::new() } else { path })?;
-    let best = answer.as_ref().as_ref().ok()?.languages.iter().max_by_key(|list| list.matches)?;
-    (best.matches >= matches_min).then(|| best.name.clone())
+/// The longest list of a language.
+fn list_of(language: &str) -> String {
+    EXTENDED_STOP_WORDS
+        .iter()
+        .find(|(name, _)| language_of(name) == language)
+        .map_or(language, |(name, _)| name)
+        .to_owned()
 }
 
-/// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' language.
+fn language_of(list: &str) -> &str {
+    list.trim_end_matches("-extended")
+}
+
+/// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' languages.
 #[component]
 pub fn Provider(props: &ProviderProps) -> Html {
-    // A link to an answer names the lists that its sender hid.
-    let linked = use_memo((), |()| hidden_of_address());
-    let hidden = use_state(|| match &*linked {
-        Some(lists) if !lists.is_empty() => {
-            Hidden { lists: lists.split(',').map(str::to_owned).collect(), ..Hidden::remembered() }
+    // A link to an answer names what its sender hid.
+    let hidden = use_state_eq(|| match settings_of_address(IN_ADDRESS) {
+        Some([lists, own]) => {
+            let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
+            Hidden { lists, own: own.unwrap_or_default(), is_automatic: false }
         }
-        _ => Hidden::remembered(),
+        None => Hidden::remembered(),
     });
-    let language = use_language(&props.model);
-    use_effect_with(language, {
-        let hidden = hidden.setter();
-        move |language| {
-            if linked.is_none() && REMEMBERED.with_borrow(Option::is_none) {
-                hidden.set(Hidden { lists: language.iter().cloned().collect(), own: String::new() });
+    let languages = use_recognised(&props.model);
+    use_effect_with(languages.clone(), {
+        let hidden = hidden.clone();
+        move |Languages(languages)| {
+            let lists = languages.iter().map(|language| list_of(language)).collect();
+            if hidden.is_automatic || !languages.is_empty() && hidden.lists == lists {
+                hidden.set(Hidden { lists, is_automatic: true, ..(*hidden).clone() });
             }
         }
     });
     html! {
-        <ContextProvider<UseStateHandle<Hidden>> context={hidden}>{ props.children.clone() }</ContextProvider<UseStateHandle<Hidden>>>
+        <ContextProvider<Languages> context={languages}>
+            <ContextProvider<UseStateHandle<Hidden>> context={hidden}>{ props.children.clone() }</ContextProvider<UseStateHandle<Hidden>>>
+        </ContextProvider<Languages>>
     }
 }
 
@@ -139,24 +146,11 @@ pub fn use_hidden() -> UseStateHandle<Hidden> {
     use_context().expect("the page provides the words that are hidden")
 }
 
-#[derive(Deserialize)]
-struct Lists {
-    languages: Vec<List>,
-}
-
-#[derive(Deserialize)]
-struct List {
-    name: String,
-    words: u64,
-    #[serde(default)]
-    matches: u64,
-}
-
 /// The form that selects the words to hide.
 #[component]
 pub fn Hiding() -> Html {
     let hidden = use_hidden();
-    let lists = use_answer::<Lists>("stop-words".to_owned());
+    let lists = use_answer::<StopWordLists>("stop-words".to_owned());
     let change = {
         let hidden = hidden.clone();
         move |changed: Hidden| {
@@ -166,8 +160,9 @@ pub fn Hiding() -> Html {
     };
     let toggle = |name: &str| {
         let (mut changed, change) = ((*hidden).clone(), change.clone());
-        if !changed.lists.remove(name) {
-            changed.lists.insert(name.to_owned());
+        changed.is_automatic = false;
+        if !(changed.lists.remove(name) | changed.lists.remove(&list_of(name))) {
+            changed.lists.insert(list_of(name));
         }
         move |_: Event| change(changed.clone())
     };
@@ -175,33 +170,31 @@ pub fn Hiding() -> Html {
         let (hidden, change) = (hidden.clone(), change.clone());
         move |event: Event| change(Hidden { own: value_of(&event), ..(*hidden).clone() })
     };
-    let list = |List { name, words, .. }: &List| {
+    let list = |StopWordList { name, .. }: &StopWordList| {
         html! {
             <label key={name.clone()}>
-                <input type="checkbox" checked={hidden.lists.contains(name)} onchange={toggle(name)} />
+                <input type="checkbox" checked={hidden.lists.iter().any(|list| language_of(list) == name)} onchange={toggle(name)} />
                 { text::capitalised(name) }
-                <span class="quiet">{ plural(*words, "word", "words") }</span>
             </label>
         }
     };
     html! {
         <div class="hiding">
             <Popover label="Hide words">
-                if let Some(Ok(Lists { languages })) = lists.as_deref() {
+                <label>
+                    { "Your own words, then Enter" }
+                    <input type="search" autocomplete="off" autocapitalize="off" spellcheck="false" placeholder="chapter, replied" value={hidden.own.clone()} onchange={write} />
+                </label>
+                if let Some(Ok(StopWordLists { languages })) = lists.as_deref() {
                     <fieldset class="ticks">
-                        <legend>{ "Common words (stop words). Phrases are hidden if they begin or end with one." }</legend>
+                        <legend>{ "Common words (stop words). Phrases are hidden if they begin or end with one. Totals still include them." }</legend>
                         { for languages.iter().map(list) }
                     </fieldset>
                 }
-                <label>
-                    { "Other words " }
-                    <input type="search" autocomplete="off" spellcheck="false" placeholder="chapter, said" value={hidden.own.clone()} onchange={write} />
-                </label>
             </Popover>
             if let Some(description) = hidden.description() {
                 <p class="quiet" role="status">
-                    { description }
-                    { " " }
+                    { format!("Hidden: {description}. ") }
                     <button class="link" onclick={move |_: MouseEvent| change(Hidden::default())}>{ "Show all words" }</button>
                 </p>
             }

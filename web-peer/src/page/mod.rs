@@ -3,6 +3,7 @@
 //! Data flows one way: `controller` sends user actions to the node, the node's notifications become `model::Action`s,
 //! and the views are functions of `model::Model`.
 
+mod analysis;
 mod answer;
 mod ask;
 mod chart;
@@ -23,18 +24,21 @@ mod header;
 mod hiding;
 mod invite;
 mod keys;
+mod languages;
 mod lazy;
 mod lifecycle;
 mod link;
 mod lists;
 mod markup;
 mod model;
+mod multiples;
 mod navigation;
 mod notices;
 mod place;
 mod plot;
 mod popover;
 mod qr;
+mod ranking;
 mod reading;
 mod relays;
 mod rules;
@@ -48,6 +52,7 @@ mod ticks;
 mod top;
 mod upload;
 mod watcher;
+mod word_lists;
 
 pub use lazy::{Part, Render};
 
@@ -104,20 +109,18 @@ fn App() -> Html {
         <ContextProvider<Controller> context={(*controller).clone()}>
             <ContextProvider<UseStateHandle<View>> context={view.clone()}>
                 <rules::Provider>
-                    <hiding::Provider model={model.clone()}>
-                        <header::Header model={model.clone()} />
-                        <main>
-                            if let Some(end) = &model.end {
-                                { ended(&controller, end) }
-                            }
-                            { refusal }
-                            { section(View::Texts, html! { <texts::Texts model={model.clone()} /> }) }
-                            { section(View::Cluster, html! { <Lazy part={Part::Cluster} model={model.clone()} /> }) }
-                            { section(View::Keys, html! { <Lazy part={Part::Keys} model={model.clone()} is_open={*view == View::Keys && is_usable} /> }) }
-                            <cluster::Announcer model={model.clone()} />
-                        </main>
-                        <notices::Notices model={model.clone()} />
-                    </hiding::Provider>
+                    <header::Header model={model.clone()} />
+                    <main>
+                        if let Some(end) = &model.end {
+                            { ended(&controller, end) }
+                        }
+                        { refusal }
+                        { section(View::Texts, html! { <texts::Texts model={model.clone()} /> }) }
+                        { section(View::Cluster, html! { <Lazy part={Part::Cluster} model={model.clone()} /> }) }
+                        { section(View::Keys, html! { <Lazy part={Part::Keys} model={model.clone()} is_open={*view == View::Keys && is_usable} /> }) }
+                        <cluster::Announcer model={model.clone()} />
+                    </main>
+                    <notices::Notices model={model.clone()} />
                 </rules::Provider>
             </ContextProvider<UseStateHandle<View>>>
         </ContextProvider<Controller>>

@@ -39,6 +39,8 @@ pub struct Model {
     /// Members that were removed recently. The diagram of an election needs the rows of those that took part.
     pub former_members: Rc<Vec<MemberView>>,
     pub documents: BTreeMap<DocumentId, Rc<Document>>,
+    /// Stored lists of lemmas or frequencies.
+    pub word_lists: BTreeMap<DocumentId, Rc<Document>>,
     /// The names of texts deleted while this page was open.
     pub deleted: BTreeMap<DocumentId, String>,
     /// The texts that this tab is deleting.
@@ -403,7 +405,8 @@ impl Model {
             }
             Event::Job(job) => self.job(*job),
             Event::DocumentAdded(document) => {
-                self.documents.insert(document.id, Rc::new(*document));
+                let all = if is_word_list(&document) { &mut self.word_lists } else { &mut self.documents };
+                all.insert(document.id, Rc::new(*document));
             }
             Event::DocumentRemoved(id) => {
                 let document = self.documents.remove(&id);
@@ -419,6 +422,7 @@ impl Model {
                     self.deleted.extend(document.map(|document| (id, document.name.clone())));
                 }
                 self.deletions.remove(&id);
+                self.word_lists.remove(&id);
                 self.notes.remove(&id);
                 self.fields.remove(&id);
             }
@@ -469,6 +473,10 @@ impl Model {
     }
 }
 
+fn is_word_list(document: &Document) -> bool {
+    document.name.starts_with(api::WORD_LIST_PREFIX)
+}
+
 /// Whether one person has added the same text twice.
 fn is_repeated(one: &Document, other: &Document) -> bool {
     let author = |text: &Document| text.by.as_ref().map(|by| by.id);
@@ -493,6 +501,8 @@ impl Reducible for Model {
             Action::Loaded { documents, jobs, fields, level } => {
                 let changed = model.changed.take().unwrap_or_default();
                 let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
+                let (lists, documents): (Vec<_>, _) = documents.partition(|(_, text)| is_word_list(text));
+                merge(&mut model.word_lists, lists, &changed.documents);
                 merge(&mut model.documents, documents, &changed.documents);
                 merge(&mut model.fields, fields, &changed.fields);
                 let jobs = jobs.into_iter().map(|job| (job.id, Rc::new(job)));

@@ -65,7 +65,7 @@ pub struct Range {
 }
 
 impl Range {
-    pub fn over(scale: Scale, values: impl Iterator<Item = f64> + Clone) -> Range {
+    pub fn over(scale: Scale, values: impl Iterator<Item = f64>, ticks: f64) -> Range {
         let (least, most) =
             values.fold((f64::MAX, f64::MIN), |(least, most), value| (least.min(value), most.max(value)));
         match scale {
@@ -76,7 +76,7 @@ impl Range {
             }
             Scale::Even { from_zero } => {
                 let least = if from_zero { least.min(0.0) } else { least };
-                let step = step((most - least).max(1e-6) / TICKS);
+                let step = step((most - least).max(1e-6) / ticks);
                 let last = if from_zero { (most / step).ceil() } else { (most / step).floor() };
                 let ticks: Vec<f64> =
                     ((least / step).ceil() as i64..=last as i64).map(|tick| tick as f64 * step).collect();
@@ -121,9 +121,9 @@ pub fn grid_line([left, right]: [f64; 2], y: f64, label: String) -> Html {
 #[component]
 pub fn Plot(props: &Props) -> Html {
     let Props { title, x, y, points, drawn, beside } = props;
-    let across = Range::over(x.scale, points.iter().map(|(x, _)| *x));
-    let up = Range::over(y.scale, points.iter().map(|(_, y)| *y));
-    let (x_scale, chart) = (x.scale, use_node_ref());
+    let across = Range::over(x.scale, points.iter().map(|(x, _)| *x), TICKS);
+    let up = Range::over(y.scale, points.iter().map(|(_, y)| *y), TICKS);
+    let x_scale = x.scale;
     let left = |x: f64| LEFT + across.share(x) * (WIDTH - LEFT - RIGHT);
     let top = |y: f64| HEIGHT - BOTTOM - up.share(y) * (HEIGHT - TOP - BOTTOM);
     let path = |points: &[(f64, f64)]| {
@@ -140,9 +140,8 @@ pub fn Plot(props: &Props) -> Html {
             <text class="axis" x={format!("{:.1}", left(*tick))} y={(HEIGHT - BOTTOM + 16.0).to_string()}>{ label(x.scale, *tick) }</text>
         }
     });
-    html! {
-        <>
-        <svg class="plot" ref={chart.clone()} viewBox={format!("0 0 {WIDTH} {HEIGHT}")} role="img" aria-label={title.clone()}>
+    let chart = html! {
+        <svg class="plot" viewBox={format!("0 0 {WIDTH} {HEIGHT}")} role="img" aria-label={title.clone()}>
             { for rows }
             { for columns }
             <text class="axis start" x="4" y="12">{ y.label.clone() }</text>
@@ -161,7 +160,6 @@ pub fn Plot(props: &Props) -> Html {
                 </circle>
             }) }
         </svg>
-        <p class="saves">{ export::picture(title, &chart, title, "") }</p>
-        </>
-    }
+    };
+    html! { <>{ chart.clone() }{ export::picture("plot", title, "", chart) }</> }
 }

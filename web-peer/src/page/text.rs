@@ -250,7 +250,7 @@ pub const WILDCARDS: &str = "Type a word or phrase into the search field. sea* a
 pub const COLLOCATES: &str = "Words within five words of it. logDice measures how exclusively two words occur together: 14 means always, \
     and each point more means twice as often. Click = for the formulas.";
 
-/// Above the keywords.
+/// Below the keywords.
 pub const EVIDENCE: &str = "Evidence (G2): above 15.13, chance explains the difference in less than 1 of 10,000 \
     cases. ";
 pub const SIZE: &str = "Size (log ratio): 1 means twice as frequent, 2 four times. ";
@@ -273,7 +273,7 @@ fn recipe(counted: Mode) -> String {
 
 pub const NO_WORDS: &str = "No results. Show all words, or search for something else.";
 
-/// Above a word list of several texts.
+/// Below a word list of several texts.
 pub fn spread_of_words(texts: u64) -> String {
     format!(
         "Texts: how many of the {} contain the word. DP: dispersion, from 0 (even) to 1 (all in one short text).",
@@ -314,14 +314,6 @@ fn expiry(link: &Invitation) -> String {
 /// Texts of which a field is not known.
 pub fn unsaid(field: &str) -> String {
     format!("without {field}")
-}
-
-/// Describes the hidden words.
-pub fn hidden<'a>(lists: impl IntoIterator<Item = &'a String>, own: usize) -> String {
-    let lists = lists.into_iter().map(|list| format!("common {} words", capitalised(list)));
-    let own = (own > 0).then(|| format!("{} from your list", plural(own as u64, "word", "words")));
-    let hidden: Vec<String> = lists.chain(own).collect();
-    format!("Hidden: {}. Totals still include them.", hidden.join(", "))
 }
 
 pub fn capitalised(name: &str) -> String {

@@ -44,23 +44,23 @@ pub fn use_top(
     hidden: &Hidden,
     limit: u64,
 ) -> Option<Result<Top, String>> {
-    let is_known = prefix.is_empty()
-        && hidden.is_empty()
-        && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
+    let is_plain = prefix.is_empty() && hidden.is_empty();
+    let is_known = is_plain && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
     let shown = limit as usize;
     let [stop_words, without] = hidden.parameters();
     let limit = limit.to_string();
     let given = [("prefix", prefix), ("stop_words", &stop_words), ("without", &without), ("limit", &limit)];
     let path = if is_known { String::new() } else { format!("jobs/{job}/words?{}", parameters(&given)) };
     let latest = use_latest::<WordList>(path.clone());
-    if is_known {
+    let but_limit = |path: &str| path.rsplit_once("limit=").map(|(rest, _)| rest.to_owned());
+    let latest = latest.filter(|(asked, _)| but_limit(asked) == but_limit(&path));
+    if is_plain && latest.is_none() && !result.summary.top.is_empty() || is_known {
         let top = result.summary.top.iter().take(shown);
         let bars = top.map(|word| Bar { label: text_of(word), value: word.count }).collect::<Vec<Bar>>();
         let has_more = result.summary.totals.unique > bars.len() as u64;
         return Some(Ok(Top { bars, has_more }));
     }
-    let but_limit = |path: &str| path.rsplit_once("limit=").map(|(rest, _)| rest.to_owned());
-    let (_, answer) = latest.filter(|(asked, _)| but_limit(asked) == but_limit(&path))?;
+    let (_, answer) = latest?;
     Some(match &*answer {
         Ok(WordList { words, cursor }) => {
             let bars = words.iter().map(|word| Bar { label: word.word.clone(), value: word.count });

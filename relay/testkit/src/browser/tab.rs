@@ -110,6 +110,14 @@ impl Tab {
             .expect("browsers write valid Base64")
     }
 
+    /// Saves a file from the export menu. `label` is such as `PNG: word cloud`.
+    pub async fn export(&self, label: &str) -> Vec<u8> {
+        self.click("#export summary").await;
+        let file = self.download(&format!("#export [aria-label='{label}']")).await;
+        self.click("#export summary").await;
+        file
+    }
+
     /// The visible text of the first match of `selector`.
     pub async fn text(&self, selector: &str) -> String {
         let element = self.element(selector).await;

@@ -62,7 +62,8 @@ impl Member {
 
     /// The complete table as a person gets it, by the button under the result.
     async fn downloaded_csv(&self) -> String {
-        let file = String::from_utf8(self.tab.download("#download-csv").await).expect("CSV files are UTF-8");
+        let file =
+            String::from_utf8(self.tab.export("CSV: the whole count").await).expect("CSV files are UTF-8");
         // What it has for spreadsheets aside: a mark, other line ends, and how often in a million.
         let rows = file.trim_start_matches('\u{feff}').lines();
         let but_last = |row: &str| row.rsplit_once(',').expect("three columns").0.to_owned() + "\n";

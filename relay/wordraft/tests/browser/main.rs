@@ -30,6 +30,7 @@ mod leaving;
 mod links;
 mod outdated;
 mod questions;
+mod reading;
 mod readme;
 mod recording;
 mod relays;

@@ -46,7 +46,7 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     let headline = tab.text("#headline").await;
     assert!(headline.contains("Times\n71\n") && headline.contains("Texts\n2 of 2"), "{headline}");
     tab.until("document.querySelectorAll('#concordance tr[dir]').length == 50", TIMEOUT).await;
-    tab.click("#concordance .saves button").await;
+    tab.click("#concordance .more").await;
     tab.until("document.querySelectorAll('#concordance tr[dir]').length == 71", TIMEOUT).await;
     tab.click("#concordance tr[dir] button").await;
     assert_eq!(tab.text("#concordance .passage mark").await, "sea");
@@ -99,7 +99,7 @@ async fn phrases_are_counted_once_searched_and_asked_about() {
     tab.until(&format!("{ROWS}.length == 20"), TIMEOUT).await;
     assert_eq!(tab.run(&format!("return {ROWS}[0]")).await, "the old ship", "50 times");
 
-    tab.click("#phrases .saves button").await;
+    tab.click("#phrases .more").await;
     tab.until(&format!("{ROWS}.length > 20"), TIMEOUT).await;
     tab.type_into("#begin", "rose").await;
     tab.until(&format!("{ROWS}.every((phrase) => phrase.startsWith('rose'))"), TIMEOUT).await;
@@ -155,7 +155,7 @@ async fn words_are_listed_with_custom_rules() {
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
     let list = |expected: &str| {
-        let rows = "[...document.querySelectorAll('#frequent tbody tr')].map((row) => [...row.children].map((cell) => cell.innerText).join(' '))";
+        let rows = "[...document.querySelectorAll('#frequent tbody tr')].map((row) => [...row.querySelectorAll('th, .number')].map((cell) => cell.innerText).join(' '))";
         format!("{rows}.join('|').startsWith('{expected}')")
     };
     tab.click("#tab-words").await;

@@ -20,7 +20,7 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     let folder = tempfile::tempdir().unwrap();
     let write = |(name, seas): (&str, usize)| {
         let path = folder.path().join(name);
-        std::fs::write(&path, "sea ".repeat(seas) + &"ship ".repeat(10 - seas)).unwrap();
+        std::fs::write(&path, "sea ".repeat(10 * seas) + &"ship ".repeat(100 - 10 * seas)).unwrap();
         path
     };
     let files: [PathBuf; 3] = [("Ash 1901.txt", 1), ("Ash 1902.txt", 8), ("Elm 1903.txt", 4)].map(write);
@@ -33,33 +33,31 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     tab.until(&format!("{CELLS} == 'Ash,1901,Ash,1902,Elm,1903'"), TIMEOUT).await;
     // U+E007 is the Enter key.
     tab.type_into("#phrase", "sea, ship\u{e007}").await;
-    let heading = "“sea” is most common in 1902, “ship” in 1901";
+    let heading = "“sea” is most frequent in 1902, “ship” in 1901";
     assert_eq!(tab.text("#trend .asked").await, heading);
 
     tab.set_scheme(testkit::browser::Scheme::Dark).await;
-    let svg = String::from_utf8(tab.download("#trend [data-format=SVG]").await).unwrap();
+    let svg = String::from_utf8(tab.export("SVG: trend chart").await).unwrap();
     assert!(
         svg.contains(heading) && svg.contains("xmlns=") && svg.contains(r#"fill="rgb(255, 255, 255)""#),
         "{svg}"
     );
-    let png = tab.download("#trend [data-format=PNG]").await;
+    let png = tab.export("PNG: trend chart").await;
     assert_eq!((&png[1..4], &png[16..20]), (&b"PNG"[..], &2400_u32.to_be_bytes()[..]));
     std::fs::write(testkit::screenshots().join("saved-trend.png"), png).unwrap();
-    tab.click("#trend .series-1 .clickable:nth-of-type(3) circle").await;
-    tab.until("document.querySelectorAll('#point .place').length == 4", TIMEOUT).await;
+    tab.click("#trend .series-1.clickable + .clickable + .clickable circle").await;
+    tab.until("document.querySelectorAll('#point .place').length == 40", TIMEOUT).await;
     assert!(tab.text("#point .name").await.contains("Elm 1903"));
     tab.has_no_barriers("passages-of-a-point").await;
-    tab.click("#trend details summary").await;
-    let csv = String::from_utf8(tab.download("#trend details [data-format=CSV]").await).unwrap();
-    assert_eq!(
-        csv,
-        "\u{feff}word,1901,1902,1903\r\nsea,100000,800000,400000\r\nship,900000,200000,600000\r\n"
+    let csv = String::from_utf8(tab.export("CSV: trend table").await).unwrap();
+    assert!(
+        csv.starts_with("\u{feff}search,year,words,hits,per million\r\nsea,1901,100,10,100000\r\n"),
+        "{csv}"
     );
     let workbook = folder.path().join("trend.xlsx");
-    std::fs::write(&workbook, tab.download("#trend details [data-format=Excel]").await).unwrap();
-    let counted =
-        testkit::wordraft(&["count", "--local", "--json", workbook.to_str().unwrap()], b"").await.output();
-    assert!(counted.contains("\"total\":12,") && counted.contains("\"200000\""), "{counted}");
+    std::fs::write(&workbook, tab.export("Excel: trend table").await).unwrap();
+    let counted = testkit::wordraft(&["passage", "--local", workbook.to_str().unwrap()], b"").await.output();
+    assert!(counted.contains("trend of “sea, ship”") && counted.contains("200000"), "{counted}");
 
     // Typing changes one cell. Columns from a spreadsheet fill the cells below and to the right.
     tab.type_into("[aria-label='author of Ash 1901.txt']", "by\u{e007}").await;
@@ -109,9 +107,8 @@ async fn a_text_added_twice_is_listed_once_and_its_bars_become_a_picture() {
     };
     tab.drop_files("#drop", &[&file, &file]).await;
     stored(2).await;
-    let svg =
-        String::from_utf8(tab.download("#most-frequent .bars + .saves [data-format=SVG]").await).unwrap();
-    let parts = [">rose<", ">thorn<", r#"width="560.0""#, r#"width="280.0""#];
+    let svg = String::from_utf8(tab.export("SVG: bar chart").await).unwrap();
+    let parts = [">rose<", ">thorn<", r#"width="800.0""#, r#"width="400.0""#];
     assert!(parts.iter().all(|part| svg.contains(part)), "{svg}");
     assert_eq!(tab.text(".side h2").await, "1 text");
     tab.click("#documents .name").await;
@@ -173,7 +170,7 @@ async fn the_example_answers_questions_without_its_common_words() {
     tab.click("#example-trend").await;
     let heading = tab.text("#trend .asked").await;
     assert!(
-        heading.starts_with("“sail” is most common around 187") && heading.contains("“steam” around 19"),
+        heading.starts_with("“sail” is most frequent in 18") && heading.contains("“steam” in 19"),
         "{heading}"
     );
     assert_eq!(tab.run("return document.querySelectorAll('#trend .mark').length").await, json!(90));

@@ -52,7 +52,7 @@ impl<'a> Chosen<'a> {
     }
 
     /// `None`: only the relay knows.
-    fn texts(&self) -> Option<BTreeSet<DocumentId>> {
+    pub fn texts(&self) -> Option<BTreeSet<DocumentId>> {
         match self {
             Chosen::Groups(groups) => common(groups.iter().map(|(_, value)| *value)),
             Chosen::Union(Value { texts, .. }) | Chosen::Texts(texts) => Some(texts.clone()),

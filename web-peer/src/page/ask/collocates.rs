@@ -1,15 +1,16 @@
 //! The collocates of a word, ranked by logDice.
 
+use super::super::analysis::{SEARCHES, use_rules};
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::format::count;
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::markup::headings;
-use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, bar, largest, shown, without};
+use super::figures::{Row, bar, forms, largest, shown, without};
 use questions::Answer as _;
 use questions::collocates::{CollocateList, CollocateView};
+use questions::forms::WithForms;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -22,26 +23,26 @@ pub struct Props {
 #[component]
 pub fn Collocates(props: &Props) -> Html {
     let Props { phrase, texts, on_word } = props;
-    let (mode, [stop_words, without_these]) = (use_mode(), use_hidden().parameters());
+    let (rules, [stop_words, without_these]) = (use_rules(SEARCHES), use_hidden().parameters());
     let asked = [
         ("word", phrase.as_str()),
         ("documents", texts),
-        ("mode", mode.as_str()),
         ("limit", "25"),
         ("stop_words", &stop_words),
         ("without", &without_these),
     ];
-    let answer = use_answer::<CollocateList>(format!("collocates?{}", parameters(&asked)));
+    let answer = use_answer::<WithForms<CollocateList>>(format!("collocates?{}&{rules}", parameters(&asked)));
     let found = match answer.as_deref() {
         Some(Ok(list)) => table(list, on_word),
         _ => without(answer.as_deref()),
     };
-    html! { <div id="collocates"><h3>{ "Collocates" }</h3><Hiding />{ found }</div> }
+    html! { <div id="collocates"><h3>{ "Collocates" }</h3>{ found }<Hiding /></div> }
 }
 
-fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
+fn table(found: &WithForms<CollocateList>, on_word: &Callback<String>) -> Html {
+    let list = &found.answer;
     let (collocates, export) =
-        (&list.collocates, export::table(&format!("collocates of {}", list.word), list.sheet()));
+        (&list.collocates, export::table(&format!("collocates of {}", list.word), found.sheet()));
     let closest = largest(collocates.iter().map(|word| Some(word.log_dice)));
     // 1 more is twice as close.
     let closeness = |log_dice: f64| (log_dice - closest).exp2();
@@ -55,7 +56,6 @@ fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
     };
     html! {
         <>
-            <p class="quiet">{ text::COLLOCATES }</p>
             <table class="figures">
                 <caption class="unseen">{ "Collocates" }</caption>
                 <thead><tr>{ headings(&["Word"], &["Together", "logDice"]) }<td /></tr></thead>
@@ -64,7 +64,7 @@ fn table(list: &CollocateList, on_word: &Callback<String>) -> Html {
             if collocates.is_empty() {
                 <p class="quiet">{ "No word occurs there more than twice." }</p>
             } else {
-                <p class="saves">{ export }</p>
+                <p class="quiet">{ text::COLLOCATES }</p>{ forms(found) }{ export }
             }
         </>
     }

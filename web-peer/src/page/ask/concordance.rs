@@ -1,15 +1,16 @@
 //! The concordance, which loads more hits as the reader scrolls.
 
+use super::super::analysis::{SEARCHES, use_rules};
 use super::super::answer::{Stop, ask_until, parameters};
 use super::super::export;
 use super::super::folder::{Folder, use_folder};
 use super::super::markup::{value_of, warning};
 use super::super::model::Model;
-use super::super::rules::use_mode;
 use super::super::text;
 use super::passage::Passage;
 use questions::Answer as _;
 use questions::concordance::{LineList, LineView};
+use questions::parts::locate;
 use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
@@ -24,7 +25,11 @@ const ORDERS: [(&str, &str); 3] =
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
+    /// A selection, or the id of a part.
     pub texts: String,
+    /// Whether it explains one point of a chart. The export menu describes the whole chart, so it is not offered there.
+    #[prop_or_default]
+    pub is_detail: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -40,24 +45,34 @@ impl Pages {
     }
 }
 
+/// Makes a search begin at this byte.
+pub fn cursor_before(text: &str, at: u64) -> String {
+    at.checked_sub(1).map(|before| format!("{text}-{before}-")).unwrap_or_default()
+}
+
 /// The pages loaded so far, and a callback that loads the next.
 #[hook]
 fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, Callback<()>) {
     let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
-    let mode = use_mode();
+    let (rules, (texts, bytes)) = (use_rules(SEARCHES), locate(texts).unwrap_or((texts, 0..u64::MAX)));
+    let (first, end) = (cursor_before(texts, bytes.start), bytes.end);
     let path =
-        parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str()), ("sort", order)]);
+        format!("{}&{rules}", parameters(&[("phrase", phrase), ("documents", texts), ("sort", order)]));
     let load = {
         let (lines, path) = (lines.clone(), path.clone());
         move |known: Pages| {
-            let cursor = known.cursor().unwrap_or_default();
+            let cursor = known.cursor().unwrap_or(&first);
             let path = format!("find?{path}&{}", parameters(&[("limit", "50"), ("cursor", cursor)]));
             lines.set(Pages { is_waiting: true, ..known.clone() });
             let (lines, stop) = (lines.clone(), Stop::new());
             ask_until::<LineList>(&stop, path, move |answer| {
                 lines.set(match answer {
-                    Ok(page) => {
+                    Ok(mut page) => {
+                        if page.lines.last().is_some_and(|line| line.at >= end) {
+                            page.lines.retain(|line| line.at < end);
+                            (page.hits, page.cursor) = (None, None);
+                        }
                         let mut list = known.list.map(Rc::unwrap_or_clone);
                         match &mut list {
                             Some(list) => list.append(page),
@@ -71,7 +86,7 @@ fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, 
             latest.replace(Some(stop));
         }
     };
-    use_effect_with(path, {
+    use_effect_with((path, bytes), {
         let load = load.clone();
         move |_| load(Pages::default())
     });
@@ -95,7 +110,7 @@ fn source(line: &LineView, folder: &Folder) -> String {
 
 #[component]
 pub fn Concordance(props: &Props) -> Html {
-    let (Props { model, phrase, texts }, folder) = (props, use_folder());
+    let (Props { model, phrase, texts, is_detail }, folder) = (props, use_folder());
     let order = use_state(|| ORDERS[0].0.to_owned());
     let (lines, more) = use_lines(phrase, texts, &order);
     let opened = use_state(|| None::<usize>);
@@ -141,7 +156,7 @@ pub fn Concordance(props: &Props) -> Html {
                         if has_texts {
                             <p class="quiet"><bdi>{ line.name.clone() }</bdi></p>
                         }
-                        <Passage document={document.clone()} at={line.at} length={line.hit.len()} />
+                        <Passage document={document.clone()} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
                     </td></tr>
                 }
             </>
@@ -150,7 +165,7 @@ pub fn Concordance(props: &Props) -> Html {
     html! {
         <div id="concordance">
             <div class="choices">
-                <span class="pair">
+                <span class="pair" hidden={*is_detail}>
                     <label for="order">{ "Lines" }</label>
                     <select id="order" onchange={choose}>
                         { for ORDERS.iter().map(|(value, label)| html! {
@@ -159,7 +174,7 @@ pub fn Concordance(props: &Props) -> Html {
                     </select>
                 </span>
                 if let Some(list) = &lines.list {
-                    <span class="quiet" role="status">{ text::lines(list.hits, shown.len()) }</span>
+                    <span class="quiet" role="status">{ text::lines(list.hits.or(list.cursor.is_none().then_some(shown.len() as u64)), shown.len()) }</span>
                 }
             </div>
             <div class="scroll" tabindex="0" role="region" aria-label="Lines" onscroll={on_scroll}>
@@ -182,11 +197,11 @@ pub fn Concordance(props: &Props) -> Html {
                 <p class="quiet">{ "Searching …" }</p>
             }
             if let Some(list) = lines.list.clone().filter(|_| !shown.is_empty()) {
-                <p class="saves">
+                <p>
                     if lines.cursor().is_some() {
-                        <button class="link" onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
+                        <button class="link more" onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
                     }
-                    { export::lazy_table(&format!("concordance of {phrase}"), move || list.sheet().into()) }
+                    { (!is_detail).then(|| export::lazy_table(&format!("{} lines with {phrase}", shown.len()), move || list.sheet().into())) }
                 </p>
             }
         </div>

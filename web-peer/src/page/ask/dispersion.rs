@@ -14,6 +14,7 @@ use super::passage::Marked;
 use base::ids::DocumentId;
 use questions::Answer as _;
 use questions::dispersion::{SpreadList, SpreadView};
+use questions::forms::WithForms;
 use std::fmt::Write as _;
 use web_sys::Element;
 use yew::prelude::*;
@@ -22,7 +23,7 @@ use yew::prelude::*;
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
-    pub answer: Answer<SpreadList>,
+    pub answer: Answer<WithForms<SpreadList>>,
 }
 
 #[component]
@@ -30,7 +31,7 @@ pub fn Dispersion(props: &Props) -> Html {
     let Props { model, phrase, answer } = props;
     // Which text, and which of its places.
     let (opened, folder) = (use_state(|| None::<(DocumentId, usize)>), use_folder());
-    let Ok(spread) = &**answer else { return Html::default() };
+    let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
     let export = export::table(&format!("dispersion of {phrase}"), spread.sheet());
     let open = |document: DocumentId| {
         let opened = opened.clone();
@@ -87,10 +88,10 @@ pub fn Dispersion(props: &Props) -> Html {
                 </table>
             </div>
             { passage }
-            <div class="saves">
+            <div>
                 { export }
                 if may_read {
-                    <RowsPicture title={format!("Dispersion of “{phrase}”")} caption="Each mark is a use, from the start of a text to its end."
+                    <RowsPicture name="dispersion plot" title={format!("Dispersion of “{phrase}”")} caption="Each mark is a use, from the start of a text to its end."
                         rows={spread.texts.iter().map(row).collect::<Vec<_>>()} />
                 }
                 if !spread.formulas.is_empty() {

@@ -2,6 +2,7 @@
 
 use super::super::format::{count, figure, rate};
 use super::super::markup::warning;
+use questions::forms::WithForms;
 use yew::prelude::*;
 
 /// A figure with a bar below it, as long as its share of the largest.
@@ -80,6 +81,20 @@ pub fn Row(props: &RowProps) -> Html {
 
 pub fn formulas(formulas: &[String]) -> Html {
     html! { <ul class="formulas">{ for formulas.iter().map(|formula| html! { <li>{ formula.clone() }</li> }) }</ul> }
+}
+
+/// Lists the members of an answer's groups of word forms. Many are folded away.
+pub fn forms<A>(found: &WithForms<A>) -> Html {
+    let words = found.forms.iter().flat_map(|forms| forms.keys());
+    let groups: Vec<_> =
+        words.filter_map(|word| Some(format!("“{word}” stands for {}", found.members(word)?))).collect();
+    match groups.len() {
+        0 => Html::default(),
+        1..=6 => formulas(&groups),
+        _ => {
+            html! { <details><summary>{ "The forms of these words" }</summary>{ formulas(&groups) }</details> }
+        }
+    }
 }
 
 /// A placeholder while an answer loads, or its error.

@@ -1,26 +1,25 @@
 //! The word list: frequency, range and dispersion of each word.
 
+use super::super::analysis::{LISTS, use_rules};
 use super::super::answer::{parameters, use_answer};
-use super::super::chart::{Bar, Row, RowsPicture};
-use super::super::cloud::Cloud;
+use super::super::chart::Bar;
 use super::super::controller::use_controller;
-use super::super::export;
-use super::super::format::{count, plural};
+use super::super::format::{count, plural, rate};
 use super::super::hiding::use_hidden;
-use super::super::markup::{filters, headings, numbers};
+use super::super::markup::filters;
 use super::super::model::Model;
+use super::super::ranking::{Entry, Ranking, use_ranking};
 use super::super::rules::use_mode;
-use super::super::text;
+use super::super::texts::Totals;
 use super::super::top::use_typed;
-use super::figures::{frequency, shown, without};
+use super::super::{export, text};
+use super::figures::{formulas, shown, without};
 use super::phrases::use_texts;
 use node::state_machine::JobKind;
 use questions::Answer as _;
-use questions::word_list::{FrequencyList, FrequencyView};
+use questions::forms::WithForms;
+use questions::word_list::FrequencyList;
 use yew::prelude::*;
-
-/// Words on the page at first, and after a click.
-const LIMITS: [&str; 3] = ["25", "100", "1000"];
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -34,104 +33,66 @@ pub struct Props {
 #[component]
 pub fn Frequent(props: &Props) -> Html {
     let Props { model, texts, among, on_word } = props;
-    let (mode, hidden, (prefix, on_input), limit) = (use_mode(), use_hidden(), use_typed(), use_state(|| 0));
+    let (mode, hidden, (prefix, on_input), ranking) = (use_mode(), use_hidden(), use_typed(), use_ranking());
     // A search finds hidden words too.
     let [stop_words, own] = if prefix.is_empty() { hidden.parameters() } else { Default::default() };
     let asked = [
         ("documents", texts.as_str()),
-        ("mode", mode.as_str()),
         ("prefix", &prefix),
         ("stop_words", &stop_words),
         ("without", &own),
-        ("limit", LIMITS[*limit]),
+        ("limit", &ranking.limit().to_string()),
     ];
-    let answer = use_answer::<FrequencyList>(format!("words?{}", parameters(&asked)));
-    let (controller, selected) = (use_controller(), use_texts(texts));
-    let show_count = {
-        let (model, mode) = (model.clone(), *mode);
-        move |_: MouseEvent| {
-            let ids =
-                selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());
-            ids.and_then(|ids| model.count_of(&ids, (mode, JobKind::Words)))
-                .inspect(|job| controller.select(job.id));
-            controller.open(None);
-        }
-    };
-    let has_more = *limit + 1 < LIMITS.len();
-    let more = move |_: MouseEvent| limit.set(*limit + 1);
+    let (controller, selected, rules) = (use_controller(), use_texts(texts), use_rules(LISTS));
+    let answer = use_answer::<WithForms<FrequencyList>>(format!("words?{}&{rules}", parameters(&asked)));
+    let ids = selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());
+    let job = ids.and_then(|ids| model.count_of(&ids, (*mode, JobKind::Words)));
+    let id = job.map(|job| job.id);
+    let show_count = controller.on_click(move |controller| {
+        id.inspect(|id| controller.select(*id));
+        controller.open(None);
+    });
     let words = match answer.as_deref() {
-        Some(Ok(answer)) if answer.words.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
-        Some(Ok(answer)) => html! {
-            <>
-                { charts(answer, on_word, (has_more && answer.cursor.is_some()).then(|| more.into())) }
-                <details>
-                    <summary>{ "Formulas" }</summary>
-                    { for answer.formulas.iter().map(|formula| html! { <p>{ formula.clone() }</p> }) }
-                </details>
-            </>
-        },
-        _ => without(answer.as_deref()),
+        Some(Ok(found)) => list(
+            found,
+            job.filter(|job| job.documents.len() == 1).map(|job| model.title_of(job)),
+            &ranking,
+            on_word,
+        ),
+        pending => without(pending),
     };
     html! {
-        <div id="frequent">
+        <div id="frequent" class="counted">
             <h2 class="asked">{ "Frequent words" }{ among.clone() }</h2>
-            <button id="totals" class="link" onclick={show_count}>{ "Totals, all words as a file, and other counts" }</button>
+            <div class="headline">{ job.map(|job| html! { <Totals job={job.clone()} texts={model.texts_of(job)} name={model.title_of(job)} /> }) }</div>
             { filters("begins", "Words starting with", on_input) }
-            { words }
+            <div class="awaited">{ words }</div>
+            <button id="totals" class="link" onclick={show_count}>{ "Totals by text, and other counts" }</button>
         </div>
     }
 }
 
-fn charts(answer: &FrequencyList, on_word: &Callback<String>, on_more: Option<Callback<MouseEvent>>) -> Html {
-    let bars: Vec<Bar> =
-        answer.words.iter().map(|word| Bar { label: word.word.clone(), value: word.count }).collect();
-    let of = plural(answer.texts, "text", "texts");
-    html! {
-        <div class="charts">
-            <div>
-                { table(answer, on_word) }
-                <p class="saves">
-                    if let Some(onclick) = on_more {
-                        <button class="link" {onclick}>{ "More words" }</button>
-                    }
-                    { export::table("words", answer.sheet()) }
-                    <RowsPicture title={format!("Frequent words in {of}")} caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
-                </p>
-            </div>
-            <Cloud {of} {on_word} {bars} />
-        </div>
-    }
-}
-
-fn table(answer: &FrequencyList, on_word: &Callback<String>) -> Html {
-    let most = answer.words.iter().map(|word| word.count).max().unwrap_or_default() as f64;
-    let has_texts = answer.texts > 1;
-    let row = |word: &FrequencyView| {
-        html! {
-            <tr key={word.word.clone()}>
-                { frequency(&word.word, word.count, most, word.per_million, on_word) }
-                if has_texts {
-                    { numbers(&[count(word.texts), shown(word.dp)]) }
-                }
-            </tr>
-        }
-    };
+fn list(
+    found: &WithForms<FrequencyList>,
+    only_text: Option<String>,
+    ranking: &Ranking,
+    on_word: &Callback<String>,
+) -> Html {
+    let FrequencyList { words, texts, .. } = &found.answer;
+    let columns = &["Per million", "Texts", "DP"][..if *texts > 1 { 3 } else { 1 }];
+    let entries = words.iter().map(|word| Entry {
+        bar: Bar { label: word.word.clone(), value: word.count },
+        forms: found.members(&word.word),
+        figures: [rate(word.per_million), count(word.texts), shown(word.dp)][..columns.len()].to_vec(),
+    });
     html! {
         <>
-            if has_texts {
-                <p class="quiet">{ text::spread_of_words(answer.texts) }</p>
+            { ranking.view(&only_text.unwrap_or_else(|| plural(*texts, "text", "texts")), columns, &entries.collect::<Vec<_>>(), on_word) }
+            if *texts > 1 {
+                <p class="quiet">{ text::spread_of_words(*texts) }</p>
             }
-            <table class="phrases">
-                <thead>
-                    <tr>
-                        { headings(&["Word"], &["Times", "Per million"]) }
-                        if has_texts {
-                            { headings(&[], &["Texts", "DP"]) }
-                        }
-                    </tr>
-                </thead>
-                <tbody>{ for answer.words.iter().map(row) }</tbody>
-            </table>
+            <details><summary>{ "Formulas" }</summary>{ formulas(&found.answer.formulas) }</details>
+            { export::table(&format!("the first {} words", words.len()), found.sheet()) }
         </>
     }
 }

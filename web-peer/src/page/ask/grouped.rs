@@ -1,5 +1,6 @@
 //! The frequency of a word by text, or by a field such as year or author.
 
+use super::super::analysis::{SEARCHES, use_rules};
 use super::super::answer::{Answer, parameters, use_answer};
 use super::super::chart::{Row, RowsPicture, Shape};
 use super::super::export;
@@ -9,12 +10,12 @@ use super::super::format::{count, rate};
 use super::super::markup::{headings, value_of};
 use super::super::model::Model;
 use super::super::plot::{Axis, Drawn, Plot, Scale};
-use super::super::rules::use_mode;
 use super::super::text;
 use super::figures::{bar, without};
 use questions::Answer as _;
 use questions::dispersion::{GroupView, SpreadList, SpreadView};
 use questions::fields::positions;
+use questions::forms::WithForms;
 use yew::prelude::*;
 
 /// Fewer make no line.
@@ -27,18 +28,21 @@ pub struct Props {
     /// The field to group by, or empty.
     pub by: String,
     pub texts: String,
-    pub answer: Answer<SpreadList>,
+    pub answer: Answer<WithForms<SpreadList>>,
     pub on_by: Callback<String>,
 }
 
 #[component]
 pub fn Grouped(props: &Props) -> Html {
     let Props { model, phrase, by, texts, answer, on_by } = props;
-    let mode = use_mode();
-    let asked = parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str()), ("by", by)]);
-    let grouped =
-        use_answer::<SpreadList>(if by.is_empty() { String::new() } else { format!("dispersion?{asked}") });
-    let Ok(spread) = &**answer else { return Html::default() };
+    let rules = use_rules(SEARCHES);
+    let asked = parameters(&[("phrase", phrase), ("documents", texts), ("by", by)]);
+    let grouped = use_answer::<WithForms<SpreadList>>(if by.is_empty() {
+        String::new()
+    } else {
+        format!("dispersion?{asked}&{rules}")
+    });
+    let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
     let known: Vec<_> = spread
         .texts
         .iter()
@@ -53,7 +57,7 @@ pub fn Grouped(props: &Props) -> Html {
         |list: &SpreadList| html! { <Groups phrase={phrase.clone()} by={by.clone()} list={list.clone()} /> };
     let groups = match grouped.as_deref() {
         _ if by.is_empty() => groups(spread),
-        Some(Ok(grouped)) => groups(grouped),
+        Some(Ok(grouped)) => groups(&grouped.answer),
         other => without(other),
     };
     html! {
@@ -147,7 +151,7 @@ fn Groups(props: &GroupsProps) -> Html {
             } else {
                 { table }
             }
-            <p class="saves">{ export }{ picture }</p>
+            { export }{ picture }
         </>
     }
 }

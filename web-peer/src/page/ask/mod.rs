@@ -1,15 +1,18 @@
 //! The questions about texts, and their answers. The relay computes the answers; their types and export tables come from the crate `questions`.
 
+mod about;
 mod chosen;
 mod collocates;
 mod concordance;
 mod dispersion;
+mod distinctive;
 mod figures;
 mod frequent;
 mod grouped;
 mod passage;
 mod phrases;
 mod question;
+mod reader;
 mod search;
 mod sides;
 mod tabular;
@@ -19,26 +22,27 @@ mod variety;
 mod word;
 
 pub use chosen::Chosen;
-pub use question::{Question, hidden_of_address, mode_of_address};
+pub use question::{Question, mode_of_address, settings_of_address};
 
+use super::analysis::{self, use_analysis};
 use super::controller::use_controller;
 use super::copyable::{CopyButton, Copyable};
 use super::delay::Later;
 use super::fields::{fields_of, written};
-use super::format::plural;
-use super::hiding::{Hidden, use_hidden};
+use super::hiding::use_hidden;
 use super::invite::use_links;
 use super::model::{Model, ModelProps};
 use super::place::{self, RoomAddress};
 use super::rules::{Rules, use_mode};
 use super::texts::Jobs;
-use super::{lifecycle, text};
+use super::{export, lifecycle, text};
+use about::{use_about, use_selection};
 use base::ids::{DocumentId, JobId};
 use node::state_machine::Job;
+use questions::Analysis;
 use search::Search;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use words::Mode;
 use yew::prelude::*;
 
 /// The most texts that a question names one by one.
@@ -46,33 +50,39 @@ const LISTED_MAX: usize = 1000;
 
 /// Keeps the question and the address in step.
 #[hook]
-pub fn use_question_in_address(asked: Option<Question>) {
+fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
     let controller = use_controller();
-    let (mode, [hidden, _], shown) = (use_mode(), use_hidden().parameters(), use_mut_ref(|| None));
+    let (mode, analysis, shown) = (use_mode(), use_analysis(), use_mut_ref(|| None));
     shown.replace(asked.clone());
-    use_effect_with((asked, *mode, hidden), |(asked, mode, hidden)| {
-        Question::put_into_address(asked.as_ref(), *mode, hidden)
+    use_effect_with((asked, *mode, settings), |(asked, mode, settings)| {
+        Question::put_into_address(asked.as_ref(), *mode, settings)
     });
     use_effect_with((), move |()| {
-        lifecycle::on_history(move || {
+        let follow = move |_| {
             let asked = Question::of_address();
             // A step between views keeps its question.
             if asked != *shown.borrow() {
                 controller.open(asked);
             }
             mode_of_address().into_iter().for_each(|asked| mode.set(asked));
-        });
+            analysis::of_address().into_iter().for_each(|asked| analysis.set(asked));
+        };
+        let listener =
+            web_sys::window().map(|window| lifecycle::Listener::new(window.into(), "popstate", follow));
+        move || drop(listener)
     });
 }
 
 #[component]
 pub fn Ask(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (model, mode, hidden) = (&props.model, use_mode(), use_hidden());
+    let (model, mode, analysis) = (&props.model, use_mode(), use_analysis());
+    let settings = [use_hidden().in_address(), analysis::in_address(&analysis)];
+    use_question_in_address(model.asked.clone(), settings.clone());
     // A view-only page does not know them, and passes on its own.
     let links = use_links(model.is_connected() && !place::only_watches());
     let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
-    let query = model.asked.as_ref().map(|question| question.query(*mode, &hidden.parameters()[0]));
+    let query = model.asked.as_ref().map(|question| question.query(*mode, &settings));
     let query = query.filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let link = RoomAddress::here().ok().zip(query).and_then(|(place, query)| {
         let address = place.addresses(&links).into_iter().next()?;
@@ -80,25 +90,40 @@ pub fn Ask(props: &ModelProps) -> Html {
     });
     let job = model.shown_job().filter(|_| model.asked.is_none());
     let (counted_in, counted) = (job.map_or(*mode, |job| job.options.mode), texts_of(model, job));
-    // A finished count keeps its rules, so new rules need a question.
-    let former_mode = use_mut_ref(|| *mode);
-    use_effect_with(*mode, {
-        let recount = job.map(|_| (on_ask.clone(), Question::Frequent { texts: counted.clone() }));
-        move |mode| {
-            if let Some((on_ask, question)) = recount.filter(|_| former_mode.replace(*mode) != *mode) {
-                on_ask.emit(question);
+    // A finished count keeps its rules and has no groups, so those need a question.
+    let former = use_mut_ref(|| (*mode, analysis.forms.is_some()));
+    use_effect_with((*mode, analysis.forms.is_some() || analysis.lemmas.is_some(), job.is_some()), {
+        let (on_ask, texts) = (on_ask.clone(), counted.clone());
+        move |&(mode, is_grouped, is_count)| {
+            let (former_mode, was_grouped) = former.replace((mode, is_grouped));
+            if is_count && (former_mode != mode || is_grouped && !was_grouped) {
+                on_ask.emit(Question::Frequent { texts });
+            } else if is_count {
+                analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
             }
-            former_mode.replace(*mode);
         }
     });
+    let (about, frame) = (use_about(model, counted_in), use_node_ref());
+    use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
+        _ = asked.as_ref().map(|_| reveal(frame))
+    });
+    let citation = format!("{} The word rules are: {}.", about.sentences(), counted_in.description());
     html! {
-        <div id="ask">
+        <div id="ask" ref={frame}>
             <Search model={model.clone()} on_ask={&on_ask} />
             <Later>
-                <div class="answers">
-                    if let Some(link) = link {
-                        <p class="share"><CopyButton text={link} what="link to this result" label="Copy link" /></p>
+                <div class="tools">
+                    if model.asked.as_ref().is_none_or(is_analysed) {
+                        <analysis::Controls model={model.clone()} />
                     }
+                    <div class="share">
+                        if let Some(link) = link {
+                            <CopyButton text={link} what="link to this result" label="Copy link" />
+                        }
+                        <export::Menu ..about />
+                    </div>
+                </div>
+                <div class="answers">
                     if let Some(question) = &model.asked {
                         <Answers key={model.repeats.to_string()} model={model.clone()} question={question.clone()} {on_ask} />
                     } else {
@@ -109,7 +134,7 @@ pub fn Ask(props: &ModelProps) -> Html {
                 <details id="method">
                     <summary>{ format!("Counted with {}. Change the rules, or cite this", text::mode(counted_in)) }</summary>
                     <Rules />
-                    <Copyable text={citation(model, counted_in, &hidden)} what="citation" />
+                    <Copyable text={citation} what="citation" />
                 </details>
             </Later>
         </div>
@@ -127,28 +152,17 @@ fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
     }
 }
 
-/// Names the program, the date, the texts and the rules: what a reader needs to repeat the count.
-fn citation(model: &Model, mode: Mode, hidden: &Hidden) -> String {
-    let (today, version) = (String::from(js_sys::Date::new_0().to_iso_string()), env!("CARGO_PKG_VERSION"));
-    let stored = model.texts();
-    let selected = model
-        .asked
-        .as_ref()
-        .and_then(Question::texts)
-        .and_then(|texts| Chosen::read(texts, &[]).name(&stored));
-    let counted = model.shown_job().filter(|_| model.asked.is_none()).map(|job| model.title_of(job));
-    let selection = selected.or(counted).map(|texts| format!(" Selection: {texts}.")).unwrap_or_default();
-    let hides = !matches!(
-        model.asked,
-        Some(Question::Trend { .. } | Question::Variety { .. } | Question::Table { .. })
-    );
-    format!(
-        "Counted with wordraft {version} on {}. Corpus: {}.{selection} Word rules “{mode}”: {}.{}",
-        &today[..10],
-        plural(stored.len() as u64, "text", "texts"),
-        mode.description(),
-        hidden.description().filter(|_| hides).map(|hidden| format!(" {hidden}")).unwrap_or_default()
-    )
+/// Whether word forms apply to a question.
+fn is_analysed(question: &Question) -> bool {
+    !matches!(question, Question::Phrases { .. } | Question::Variety { .. })
+}
+
+/// Scrolls to a new answer if its start is out of sight, or far down.
+fn reveal(element: &NodeRef) -> Option<()> {
+    let (element, height) =
+        (element.cast::<web_sys::Element>()?, web_sys::window()?.inner_height().ok()?.as_f64()?);
+    (!(-height / 8.0..height / 3.0).contains(&element.get_bounding_client_rect().top()))
+        .then(|| element.scroll_into_view())
 }
 
 fn in_context(word: &str, texts: &str) -> Question {
@@ -169,7 +183,7 @@ fn Answers(props: &AnswersProps) -> Html {
     let known = model.texts();
     let fields = fields_of(&known, &model.fields);
     // Part of each heading, where it is not all.
-    let among = Chosen::read(&texts, &fields).name(&known);
+    let (among, selected) = use_selection(model, &texts);
     let among = among
         .map(|name| html! { <span class="among">{ " · " }<bdi>{ name }</bdi></span> })
         .unwrap_or_default();
@@ -181,8 +195,8 @@ fn Answers(props: &AnswersProps) -> Html {
         Question::Word { phrase, .. } if phrase.is_empty() => {
             html! { <p class="hint">{ text::WILDCARDS }</p> }
         }
-        Question::Trend { words, by, .. } => {
-            html! { <trend::Trend model={model.clone()} stored={known.len()} {words} {by} {texts} {fields} {among} {on_ask} /> }
+        Question::Trend { words, by, group, .. } => {
+            html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {texts} {fields} {among} {on_ask} /> }
         }
         Question::Word { phrase, by, .. } => {
             let on_by = on_ask.reform({
@@ -212,10 +226,15 @@ fn Answers(props: &AnswersProps) -> Html {
         Question::Frequent { .. } => {
             html! { <frequent::Frequent model={model.clone()} {texts} {among} {on_word} /> }
         }
-        Question::Typical { .. } if known.len() < 2 => {
-            html! { <p class="hint">{ "Add a second text to compare with." }</p> }
+        Question::Read { text, at, phrase } => {
+            html! { <reader::Reader key={text.clone()} model={model.clone()} text={text.clone()} {at} {phrase} {on_ask} /> }
+        }
+        Question::Distinctive { by, .. } => {
+            html! { <distinctive::Distinctive model={model.clone()} {by} {texts} {fields} {among} {on_ask} /> }
         }
         Question::Typical { a, b } => {
+            let is_list = b.parse().is_ok_and(|id| model.word_lists.contains_key(&id));
+            let is_alone = known.len() < 2 && !is_list;
             let names = [&a, &b].map(|side| Chosen::read(side, &fields).groups());
             // The quotes are those of the keyword's own side.
             let counts = model.clone();
@@ -233,7 +252,11 @@ fn Answers(props: &AnswersProps) -> Html {
                     if !place::only_watches() {
                         <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {on_ask} />
                     }
-                    <typical::Typical {a} {b} {names} {on_word} />
+                    if is_alone {
+                        <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>
+                    } else {
+                        <typical::Typical {a} {b} {is_list} {names} {on_word} />
+                    }
                 </>
             }
         }

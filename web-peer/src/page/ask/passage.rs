@@ -1,9 +1,11 @@
 //! Shows a hit in its passage, read from the cluster through this tab's node.
 
+use super::super::analysis::{SEARCHES, use_rules};
 use super::super::answer::{parameters, use_answer};
 use super::super::controller::{Controller, describe, use_controller};
 use super::super::markup::warning;
-use super::super::rules::use_mode;
+use super::Question;
+use super::concordance::cursor_before;
 use super::figures::without;
 use node::api::{Reply, Request};
 use node::state_machine::Document;
@@ -13,7 +15,7 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// To each side.
-const BYTES_AROUND: u64 = 400;
+const BYTES_AROUND: u64 = 200;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -21,12 +23,15 @@ pub struct Props {
     /// The hit's offset and approximate length in bytes.
     pub at: u64,
     pub length: usize,
+    pub phrase: String,
 }
 
 #[component]
 pub fn Passage(props: &Props) -> Html {
     let controller = use_controller();
-    let passage = use_state(|| None);
+    let (passage, question) =
+        (use_state(|| None), Question::reading(props.document.id, props.at, &props.phrase));
+    let read_on = controller.on_click(move |controller| controller.open(Some(question.clone())));
     use_effect_with((props.document.clone(), props.at, props.length), {
         let passage = passage.clone();
         move |(document, at, length)| {
@@ -38,7 +43,10 @@ pub fn Passage(props: &Props) -> Html {
         None => html! { <p class="quiet" role="status">{ "Reading …" }</p> },
         Some(Err(reason)) => warning(reason),
         Some(Ok([before, place, after])) => html! {
-            <blockquote class="passage" dir="auto" aria-live="polite">{ before }<mark>{ place }</mark>{ after }</blockquote>
+            <blockquote class="passage" dir="auto" aria-live="polite">
+                { before }<mark>{ place }</mark>{ after }
+                <button class="primary" onclick={read_on}>{ "Read on" }</button>
+            </blockquote>
         },
     }
 }
@@ -56,22 +64,15 @@ pub struct MarkedProps {
 pub fn Marked(props: &MarkedProps) -> Html {
     let MarkedProps { document, phrase, place } = props;
     let id = document.id.to_string();
-    let before = (place * document.bytes as f64).floor() as u64;
-    // The search resumes after the cursor.
-    let cursor = if before > 0 { format!("{id}-{}-", before - 1) } else { String::new() };
-    let mode = use_mode();
-    let parameters = parameters(&[
-        ("phrase", phrase),
-        ("mode", mode.as_str()),
-        ("documents", &id),
-        ("limit", "1"),
-        ("cursor", &cursor),
-    ]);
-    let answer = use_answer::<LineList>(format!("find?{parameters}"));
+    let cursor = cursor_before(&id, (place * document.bytes as f64).floor() as u64);
+    let rules = use_rules(SEARCHES);
+    let parameters =
+        parameters(&[("phrase", phrase), ("documents", &id), ("limit", "1"), ("cursor", &cursor)]);
+    let answer = use_answer::<LineList>(format!("find?{parameters}&{rules}"));
     match answer.as_deref() {
         Some(Ok(LineList { lines, .. })) => html! {
             { for lines.iter().map(|line| html! {
-                <Passage document={document.clone()} at={line.at} length={line.hit.len()} />
+                <Passage document={document.clone()} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
             }) }
         },
         answer => without(answer),

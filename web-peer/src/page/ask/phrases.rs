@@ -20,7 +20,7 @@ use node::state_machine::{Job, JobKind, JobResult, JobState};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use tables::{Format, Sheet};
+use tables::Sheet;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -130,7 +130,7 @@ fn Table(props: &TableProps) -> Html {
     let total = result.summary.totals.total;
     let download = {
         let (name, job, texts) = (format!("phrases of {name}"), job.clone(), texts.clone());
-        move |_: MouseEvent| controller.download(Format::Csv, name.clone(), job.clone(), texts.clone())
+        Callback::from(move |format| controller.download(format, name.clone(), job.clone(), texts.clone()))
     };
     let phrases = match top {
         None => without::<()>(None),
@@ -157,14 +157,14 @@ fn Table(props: &TableProps) -> Html {
                         <thead><tr>{ headings(&["Phrase"], &["Times", "Per million"]) }</tr></thead>
                         <tbody>{ for rows }</tbody>
                     </table>
-                    <p class="saves">
+                    <p>
                         if has_more && shown < MOST {
-                            <button class="link" onclick={more}>{ "More phrases" }</button>
+                            <button class="link more" onclick={more}>{ "More phrases" }</button>
                         }
                         { export }
                         <RowsPicture title="Frequent phrases" caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
                         if !place::only_watches() {
-                            <button class="link" onclick={download}>{ "All as CSV" }</button>
+                            { export::files("the whole count", &download) }
                         }
                     </p>
                 </>
@@ -173,9 +173,9 @@ fn Table(props: &TableProps) -> Html {
     };
     html! {
         <>
-            <p class="quiet">{ text::PHRASES }</p>
             { filters("begin", "Phrases starting with", on_input) }
             { phrases }
+            <p class="quiet">{ text::PHRASES }</p>
         </>
     }
 }

@@ -14,10 +14,13 @@ use words::Mode;
 const NAMES: [&str; 10] =
     ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent", "trend", "show"];
 const TABLE: &str = "table";
-const HIDE: &str = "hide";
+const GROUP: &str = "group";
+const KEYWORDS: &str = "keywords";
+const READING: [&str; 3] = ["read", "at", "mark"];
 
-/// No field can have this name.
+/// No field can have these names.
 pub const BY_TEXT: &str = "=";
+pub const BY_PART: &str = "=part";
 
 /// The values of `show`, which name questions that have no words yet.
 const CONTEXT: &str = "context";
@@ -45,6 +48,18 @@ pub enum Question {
     Trend {
         words: String,
         by: String,
+        group: String,
+        texts: String,
+    },
+    /// The reader, at a byte of one text, with the hits of `phrase` marked.
+    Read {
+        text: String,
+        at: u64,
+        phrase: String,
+    },
+    /// The keywords of each value of a field, or [`BY_TEXT`] or [`BY_PART`].
+    Distinctive {
+        by: String,
         texts: String,
     },
     Phrases {
@@ -65,7 +80,7 @@ pub enum Question {
     Frequent {
         texts: String,
     },
-    /// Each names texts in the same way, or a count; `b` is all others if it is empty.
+    /// Each names texts in the same way, or a count; `b` is all others if it is empty, and can be a frequency list.
     Typical {
         a: String,
         b: String,
@@ -93,9 +108,9 @@ pub fn mode_of_address() -> Option<Mode> {
     asked()?.get(MODE)?.parse().ok()
 }
 
-/// The lists of stop words in the URL, if it has a question.
-pub fn hidden_of_address() -> Option<String> {
-    Question::of_address().and(asked()).map(|query| query.get(HIDE).unwrap_or_default())
+/// The values of these settings in the URL, if it has a question.
+pub fn settings_of_address<const N: usize>(names: [&str; N]) -> Option<[Option<String>; N]> {
+    Question::of_address().and(asked()).map(|query| names.map(|name| query.get(name)))
 }
 
 /// What the browser's history is to know of this question.
@@ -106,13 +121,36 @@ fn step_to(query: String) -> JsValue {
 }
 
 impl Question {
+    pub fn reading(text: impl ToString, at: u64, phrase: &str) -> Question {
+        Question::Read { text: text.to_string(), at, phrase: phrase.to_owned() }
+    }
+
+    /// Lets the page choose the axis.
+    pub fn trend(words: &str, texts: &str) -> Question {
+        Question::Trend {
+            words: words.to_owned(),
+            by: String::new(),
+            group: String::new(),
+            texts: texts.to_owned(),
+        }
+    }
+
     /// The question in the URL.
     pub fn of_address() -> Option<Question> {
         let query = asked()?;
         let get = |name: &str| query.get(name).filter(|value| !value.is_empty());
         let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES.map(get);
         let texts = texts.unwrap_or_default();
-        if let Some(index) = TABLES.iter().position(|table| get(TABLE).as_deref() == Some(table.route)) {
+        if let [Some(text), at, phrase] = READING.map(get) {
+            return Some(Question::Read {
+                text,
+                at: at.and_then(|at| at.parse().ok()).unwrap_or(0),
+                phrase: phrase.unwrap_or_default(),
+            });
+        } else if let Some(by) = get(KEYWORDS) {
+            return Some(Question::Distinctive { by, texts });
+        } else if let Some(index) = TABLES.iter().position(|table| get(TABLE).as_deref() == Some(table.route))
+        {
             let values = TABLES[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
             return Some(Question::Table { index, values: values.collect(), texts });
         }
@@ -123,6 +161,7 @@ impl Question {
             return Some(Question::Trend {
                 words: trend.unwrap_or_default(),
                 by: by.unwrap_or_default(),
+                group: get(GROUP).unwrap_or_default(),
                 texts,
             });
         }
@@ -136,8 +175,8 @@ impl Question {
         }
     }
 
-    /// `hidden` names the lists of stop words.
-    pub fn query(&self, mode: Mode, hidden: &str) -> String {
+    /// `settings` are further parameters.
+    pub fn query(&self, mode: Mode, settings: &[String]) -> String {
         let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES;
         let question = match self {
             Question::Word { phrase, by: field, texts: of } => parameters(&[
@@ -145,11 +184,16 @@ impl Question {
                 (by, field),
                 (texts, of),
             ]),
-            Question::Trend { words, by: field, texts: of } => parameters(&[
+            Question::Trend { words, by: field, group, texts: of } => parameters(&[
                 if words.is_empty() { (show, TREND) } else { (trend, words) },
+                (GROUP, group),
                 (by, field),
                 (texts, of),
             ]),
+            Question::Read { text, at, phrase } => {
+                parameters(&[(READING[0], text), (READING[1], &at.to_string()), (READING[2], phrase)])
+            }
+            Question::Distinctive { by, texts: of } => parameters(&[(KEYWORDS, by), (texts, of)]),
             Question::Phrases { length, texts: of } => {
                 parameters(&[(phrases, &length.to_string()), (texts, of)])
             }
@@ -162,12 +206,14 @@ impl Question {
             Question::Frequent { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
             Question::Typical { a, b } => parameters(&[(typical, a), (beside, b)]),
         };
-        format!("{question}&{}", parameters(&[(HIDE, hidden), (MODE, mode.as_str())]))
+        let mut all = [&[question], settings, &[parameters(&[(MODE, mode.as_str())])]].concat();
+        all.retain(|part| !part.is_empty());
+        all.join("&")
     }
 
     /// Makes a reload, or a link copied from the address bar, show the same. Each question is a step in the browser's history,
     /// so that *Back* shows the previous answer instead of leaving the page, and with it the cluster.
-    pub fn put_into_address(question: Option<&Question>, mode: Mode, hidden: &str) {
+    pub fn put_into_address(question: Option<&Question>, mode: Mode, settings: &[String]) {
         let is_there = Question::of_address().as_ref() == question;
         let Some(window) = window().filter(|_| question.is_some() || !is_there) else { return };
         let (path, search) = (window.location().pathname(), window.location().search());
@@ -179,7 +225,7 @@ impl Question {
         let others: Vec<&str> = search.trim_start_matches('?').split('&').filter(is_other).collect();
         let search = if others.is_empty() { String::new() } else { format!("?{}", others.join("&")) };
         let fragment = link::fragment_of_address();
-        let query = question.map(|question| question.query(mode, hidden)).unwrap_or_default();
+        let query = question.map(|question| question.query(mode, settings)).unwrap_or_default();
         let is_shown = question.is_some() && query.len() <= api::PATH_BYTES_MAX && !link::leaves_no_history();
         let fragment = if is_shown { fragment.with_question(&query) } else { fragment.to_string() };
         let step = if is_shown { JsValue::NULL } else { step_to(query) };
@@ -199,8 +245,9 @@ impl Question {
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
+            | Question::Distinctive { texts, .. }
             | Question::Frequent { texts } => Some(texts),
-            Question::Typical { .. } => None,
+            Question::Typical { .. } | Question::Read { .. } => None,
         }
     }
 
@@ -213,8 +260,9 @@ impl Question {
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
+            | Question::Distinctive { texts, .. }
             | Question::Frequent { texts } => others.clone_into(texts),
-            Question::Typical { .. } => {}
+            Question::Typical { .. } | Question::Read { .. } => {}
         }
         (question != *self).then_some(question)
     }

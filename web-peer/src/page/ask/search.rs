@@ -4,8 +4,8 @@ use super::super::fields::fields_of;
 use super::super::markup::value_in;
 use super::super::model::Model;
 use super::super::place;
-use super::chosen::{Texts, still_there};
-use super::question::{Question, WINDOW_OF_VIEWERS, WINDOWS};
+use super::chosen::{Chosen, Texts, still_there};
+use super::question::{BY_PART, Question, WINDOW_OF_VIEWERS, WINDOWS};
 use super::sides::first_comparison;
 use super::tabular::{Input, TABLES};
 use gloo_timers::callback::Timeout;
@@ -56,11 +56,12 @@ pub fn Search(props: &Props) -> Html {
     let (input, chosen) = (use_node_ref(), use_chosen(model, on_ask.clone()));
     let words = match &model.asked {
         Some(Question::Word { phrase: words, .. } | Question::Trend { words, .. }) => Some(words.clone()),
+        Some(Question::Read { phrase, .. }) if !phrase.is_empty() => Some(phrase.clone()),
         _ => None,
     };
     // Set only when the question changes, so that cluster events do not overwrite typing.
     use_effect_with(
-        (words, matches!(model.asked, Some(Question::Word { .. })), input.clone()),
+        (words, matches!(model.asked, Some(Question::Word { .. } | Question::Read { .. })), input.clone()),
         |(words, is_one, input)| {
             if let (Some(words), Some(input)) = (words, input.cast::<HtmlInputElement>()) {
                 // A tab for one word shows the first of a list, and leaves the list for the other tabs.
@@ -83,8 +84,16 @@ pub fn Search(props: &Props) -> Html {
             event.prevent_default();
             let (words, texts) = (typed(), (*texts).clone());
             match &asked {
-                Some(Question::Trend { by, .. }) => Question::Trend { words, by: by.clone(), texts },
-                _ if words.contains(',') => Question::Trend { words, by: String::new(), texts },
+                Some(Question::Trend { by, group, .. }) => {
+                    Question::Trend { words, by: by.clone(), group: group.clone(), texts }
+                }
+                Some(Question::Table { index, values, .. }) => {
+                    Question::Table { index: *index, values: [&[words], &values[1..]].concat(), texts }
+                }
+                _ if words.contains([',', '=']) && first_of(&words) != words => {
+                    Question::trend(&words, &texts)
+                }
+                Some(Question::Read { text, at, .. }) => Question::reading(text, *at, &words),
                 _ => Question::Word { phrase: words, by: String::new(), texts },
             }
         }
@@ -93,6 +102,10 @@ pub fn Search(props: &Props) -> Html {
     let tab = |(at, (id, label, question)): (usize, (&'static str, &'static str, Question))| {
         let is_current = match (&question, &current) {
             (Question::Table { index, .. }, Question::Table { index: shown, .. }) => index == shown,
+            (
+                Question::Typical { .. } | Question::Distinctive { .. },
+                Question::Typical { .. } | Question::Distinctive { .. },
+            ) => true,
             _ => discriminant(&question) == discriminant(&current),
         };
         let (model, typed, chosen) = (model.clone(), typed.clone(), chosen.clone());
@@ -108,7 +121,7 @@ pub fn Search(props: &Props) -> Html {
         <>
             <div class="search">
                 <form id="ask-word" role="search" onsubmit={submit}>
-                    <input id="phrase" type="search" placeholder="Word or phrase, or several with commas" aria-label="A word or phrase, or several with commas"
+                    <input id="phrase" type="search" placeholder="A word, or sea, ship*, went|gone" aria-label="A word or phrase, or several with commas"
                         autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} />
                     <button type="submit" class="link">{ "Search" }</button>
                 </form>
@@ -121,8 +134,10 @@ pub fn Search(props: &Props) -> Html {
     }
 }
 
+/// The pattern of the first row.
 fn first_of(words: &str) -> &str {
-    words.split(',').next().unwrap_or_default().trim()
+    let first = questions::list_entries([words].into_iter()).first().copied().unwrap_or_default();
+    questions::named_row(first).map_or(first, |(_, pattern)| pattern)
 }
 
 /// The longest window that fits into the shortest text that has been counted.
@@ -139,11 +154,22 @@ fn window(model: &Model) -> u32 {
 fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static str, Question)> {
     let (texts, by, first) = (|| chosen.to_owned(), String::new, first_of(typed));
     let known = model.texts();
+    let fields = fields_of(&known, &model.fields);
+    let selected = Chosen::read(chosen, &fields).texts();
+    let mut selected = known.iter().filter(|text| selected.as_ref().is_none_or(|ids| ids.contains(&text.id)));
+    let (text, is_one) =
+        (selected.next().map(|text| text.id.to_string()).unwrap_or_default(), selected.next().is_none());
+    let keywords = if is_one {
+        Question::Distinctive { by: BY_PART.to_owned(), texts: texts() }
+    } else {
+        first_comparison(&known, &fields)
+    };
     let mut tabs = vec![
         ("words", "Words", Question::Frequent { texts: texts() }),
         ("context", "In context", Question::Word { phrase: first.to_owned(), by: by(), texts: texts() }),
-        ("trend", "Over time", Question::Trend { words: typed.to_owned(), by: by(), texts: texts() }),
-        ("keywords", "What sets apart", first_comparison(&known, &fields_of(&known, &model.fields))),
+        ("read", "Read", Question::reading(text, 0, first)),
+        ("trend", "Trend", Question::trend(typed, chosen)),
+        ("keywords", "What sets apart", keywords),
         ("phrases", "Phrases", Question::Phrases { length: LENGTH, texts: texts() }),
         ("variety", "Vocabulary", Question::Variety { window: window(model), texts: texts() }),
     ];
@@ -157,7 +183,7 @@ fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static
             Question::Table { index, values: table.inputs.iter().map(value).collect(), texts: texts() },
         ));
     }
-    // These need counts that a view-only link cannot start.
-    tabs.retain(|(id, ..)| !place::only_watches() || !["keywords", "phrases"].contains(id));
+    // A view-only link can neither read texts nor start counts.
+    tabs.retain(|(id, ..)| !place::only_watches() || !["read", "keywords", "phrases"].contains(id));
     tabs
 }

@@ -1,10 +1,11 @@
 //! The form that selects the target and the reference corpus: texts, groups, or counts.
 
+use super::super::controller::use_controller;
 use super::super::fields::{Field, Value};
-use super::super::markup::value_in;
+use super::super::markup::{menu, value_in};
 use super::super::model::Model;
-use super::super::text;
-use super::question::Question;
+use super::super::{text, word_lists};
+use super::question::{BY_PART, BY_TEXT, Question};
 use node::state_machine::{Document, JobKind, JobState};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -25,7 +26,7 @@ pub struct Props {
 
 #[component]
 pub fn Sides(props: &Props) -> Html {
-    let (here, there) = (use_node_ref(), use_node_ref());
+    let (here, there, controller) = (use_node_ref(), use_node_ref(), use_controller());
     let Props { model, texts, fields, a, b, .. } = props;
     let submit = props.on_ask.reform({
         let menus = [here.clone(), there.clone()];
@@ -70,47 +71,90 @@ pub fn Sides(props: &Props) -> Html {
             </>
         }
     };
-    // A group's values can be ticked, to join them.
-    let ticks = |side: usize| {
-        let (field, ticked) = values_of(fields, [a, b][side])
-            .filter(|(field, _)| (3..=TICKS_MAX).contains(&field.values.len()))?;
-        let tick = |value: &Value| {
-            let is_ticked = ticked.contains(&value);
-            let then: Vec<&Value> =
-                field.values.iter().filter(|other| ticked.contains(other) != (*other == value)).collect();
-            let mut sides = [a.clone(), b.clone()];
-            sides[side] = field.union(&then).written();
-            let ask = props
-                .on_ask
-                .reform(move |_: Event| Question::Typical { a: sides[0].clone(), b: sides[1].clone() });
-            html! {
-                <label key={value.label.clone()} class="pair">
-                    <input type="checkbox" checked={is_ticked} disabled={then.is_empty() || value.condition.is_none()} onchange={ask} /><bdi>{ &value.label }</bdi>
-                </label>
-            }
-        };
-        Some(html! {
-            <div class="choices" role="group" aria-label={["The first group", "The second group"][side]}>
-                <span class="quiet">{ ["First group:", "Second group:"][side] }</span>{ for field.values.iter().map(tick) }
-            </div>
+    let ask = |side: usize| {
+        let sides = [a.clone(), b.clone()];
+        props.on_ask.reform(move |texts| {
+            let mut sides = sides.clone();
+            sides[side] = texts;
+            let [a, b] = sides;
+            Question::Typical { a, b }
         })
     };
+    let joined = [(a, "First group"), (b, "Second group")].into_iter().enumerate().filter_map(
+        |(side, (texts, label))| {
+            values_of(fields, texts).and_then(|(field, ticked)| ticks(label, field, &ticked, &ask(side)))
+        },
+    );
+    let single = if texts.len() > 1 && texts.iter().any(|text| text.id.to_string() == *a) { a } else { "" };
     html! {
         <form id="ask-typical" autocomplete="off">
-            <div class="choices" onchange={submit}>
-                <label for="typical">{ "Which words set" }</label>
-                <select id="typical" ~value={a.clone()} ref={here}>{ options(a) }</select>
-                <span class="pair">
-                    <label for="beside">{ "apart from" }</label>
+            <div class="choices">
+                { kinds(texts, fields, "", single, &props.on_ask) }
+                <span class="pair" onchange={submit}>
+                    <select id="typical" aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
+                    <label for="beside">{ "against" }</label>
                     <select id="beside" ~value={b.clone()} ref={there}>
                         <option value="" selected={b.is_empty()}>{ "all other texts" }</option>
+                        { for word_lists::stored(model).map(|[id, name]| html! { <option selected={id == *b} value={id.clone()}>{ format!("List: {name}") }</option> }) }
                         { options(b) }
                     </select>
                 </span>
+                { word_lists::chooser("reference-list", "Add a frequency list …", controller, ask(1)) }
             </div>
-            <div class="groups">{ for [0, 1].into_iter().filter_map(ticks) }</div>
+            <div class="groups">{ for joined }</div>
         </form>
     }
+}
+
+/// The menu that switches between two sides and the keywords of each part, text or value.
+pub fn kinds(
+    texts: &[Rc<Document>],
+    fields: &[Field],
+    by: &str,
+    selected: &str,
+    on_ask: &Callback<Question>,
+) -> Html {
+    let usual =
+        [["", "two sides"], [BY_PART, "each part"], [BY_TEXT, "each text"]].map(|it| it.map(String::from));
+    let fields_of_groups = fields
+        .iter()
+        .filter(|field| field.values.len() > 1)
+        .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
+    let options = usual.into_iter().take(texts.len() + 1).chain(fields_of_groups).collect();
+    let (sides, selected) = (first_comparison(texts, fields), selected.to_owned());
+    let is_one = selected.parse::<base::ids::DocumentId>().is_ok();
+    let choose = on_ask.reform(move |by: String| match &*by {
+        "" => sides.clone(),
+        _ => Question::Distinctive {
+            texts: if is_one && by != BY_PART { String::new() } else { selected.clone() },
+            by,
+        },
+    });
+    menu("compared", "Compare", options, by, choose)
+}
+
+/// A check box for each value of a field, to select the texts of several.
+pub fn ticks(
+    label: &'static str,
+    field: &Field,
+    ticked: &[&Value],
+    on_texts: &Callback<String>,
+) -> Option<Html> {
+    let tick = |value: &Value| {
+        let then: Vec<&Value> =
+            field.values.iter().filter(|other| ticked.contains(other) != (*other == value)).collect();
+        let texts = field.union(&then).written();
+        html! {
+            <label key={value.label.clone()} class="pair">
+                <input type="checkbox" checked={ticked.contains(&value)} disabled={then.is_empty() || value.condition.is_none()}
+                    onchange={on_texts.reform(move |_| texts.clone())} />
+                <bdi>{ &value.label }</bdi>
+            </label>
+        }
+    };
+    (3..=TICKS_MAX).contains(&field.values.len()).then(|| html! {
+        <div class="values" role="group" aria-label={label}><span class="quiet">{ label }{ ":" }</span>{ for field.values.iter().map(tick) }</div>
+    })
 }
 
 fn values_of<'a>(fields: &'a [Field], chosen: &str) -> Option<(&'a Field, Vec<&'a Value>)> {

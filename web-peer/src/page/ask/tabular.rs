@@ -1,14 +1,16 @@
 //! Questions that need no view of their own: the page shows their export table. An entry in [`TABLES`] gives a question its
 //! tab, its form, its link and its files.
 
+use super::super::analysis::{Division, SEARCHES, use_parts, use_rules};
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::format::{count, rate};
-use super::super::markup::value_of;
-use super::super::rules::use_mode;
-use super::figures::without;
-use super::question::Question;
+use super::super::markup::menu;
+use super::super::place;
+use super::figures::{forms, without};
+use super::question::{BY_PART, Question};
 use questions::Answer;
+use questions::forms::WithForms;
 use questions::frequencies::FrequencyTable;
 use tables::{Cell, Sheet};
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
@@ -19,7 +21,7 @@ pub const TABLES: &[Table] = &[Table {
     tab: "Table",
     title: "Word frequencies",
     inputs: &[
-        ("words", Input::List("sea, ship*, love")),
+        ("words", Input::List("sea, ship*, war = battle|army")),
         ("by", Input::Field),
         ("counts", Input::Flag("Show counts")),
     ],
@@ -116,7 +118,8 @@ pub struct AnswerProps {
 #[component]
 pub fn TableAnswer(props: &AnswerProps) -> Html {
     let AnswerProps { index, values, texts, fields, among, on_ask } = props;
-    let (table, mode) = (&TABLES[*index], use_mode());
+    let (table, is_divided) = (&TABLES[*index], values.iter().any(|value| value == BY_PART));
+    let (rules, parts) = (use_rules(SEARCHES), use_parts(is_divided));
     let control = |(at, (_, input)): (usize, &(_, Input))| {
         let (index, others, texts) = (*index, values.clone(), texts.clone());
         let set = on_ask.reform(move |value| {
@@ -125,16 +128,14 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
             Question::Table { index, values, texts: texts.clone() }
         });
         match input {
-            Input::Field if !fields.is_empty() => html! {
-                <label class="pair">
-                    { "By" }
-                    <select ~value={values[at].clone()} autocomplete="off"
-                        onchange={set.reform(|event: Event| value_of(&event))}>
-                        <option value="" selected={values[at].is_empty()}>{ "text" }</option>
-                        { for fields.iter().map(|name| html! { <option value={name.clone()} selected={*name == values[at]}>{ name }</option> }) }
-                    </select>
-                </label>
-            },
+            Input::Field => {
+                let usual = [["", "text"], [BY_PART, "chapter or part"]]
+                    .into_iter()
+                    .take(if place::only_watches() { 1 } else { 2 });
+                let options =
+                    usual.chain(fields.iter().map(|name| [&**name; 2])).map(|it| it.map(String::from));
+                html! { <>{ menu("table-by", "By", options.collect(), &values[at], set) } if is_divided { <Division /> }</> }
+            }
             Input::Flag(label) => html! {
                 <label class="pair">
                     <input type="checkbox" checked={values[at] == "true"}
@@ -142,17 +143,19 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
                     { *label }
                 </label>
             },
-            Input::List(_) | Input::Field => Html::default(),
+            Input::List(_) => Html::default(),
         }
     };
-    let query = table.query(&[("documents", texts), ("mode", mode.as_str())], values);
+    let own: Vec<_> =
+        values.iter().map(|value| if value == BY_PART { String::new() } else { value.clone() }).collect();
+    let query = table.query(&[("documents", texts), ("names", "true")], &own);
     html! {
         <div id={table.route}>
             <h2 class="asked">{ table.title }{ among.clone() }</h2>
             <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} />
             if !matches!(table.inputs.first(), Some((_, Input::List(_))) if values[0].is_empty()) {
                 <div class="choices">{ for table.inputs.iter().enumerate().map(control) }</div>
-                { (table.view)(format!("{}?{query}", table.route)) }
+                { (table.view)(format!("{}?{query}&{rules}&{parts}", table.route)) }
             }
         </div>
     }
@@ -165,9 +168,11 @@ struct FetchedProps {
 
 #[component]
 fn Fetched<A: Answer>(props: &FetchedProps) -> Html {
-    let answer = use_answer::<A>(props.path.clone());
+    let answer = use_answer::<WithForms<A>>(props.path.clone());
     match answer.as_deref() {
-        Some(Ok(answer)) => view(props.path.split('?').next().unwrap_or_default(), answer.sheet()),
+        Some(Ok(answer)) => {
+            html! { <>{ view(props.path.split('?').next().unwrap_or_default(), answer.answer.sheet()) }{ forms(answer) }</> }
+        }
         pending => without(pending),
     }
 }
@@ -193,7 +198,7 @@ pub fn view(route: &str, sheet: Sheet<'_>) -> Html {
             if (rows, columns) != (sheet.rows.len(), sheet.head.len()) {
                 <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The files have the whole table.") }</p>
             }
-            <p class="saves">{ export::table(route, sheet) }</p>
+            { export::table(route, sheet) }
         </>
     }
 }

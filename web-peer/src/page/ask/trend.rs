@@ -1,47 +1,45 @@
-//! The frequencies of several words as lines in one chart: by year, by another field, or by text.
+//! Words through years or chapters as lines, and in groups or texts as bars.
 
+use super::super::analysis::{Division, SEARCHES, use_parts, use_rules};
 use super::super::answer::{parameters, use_answer};
-use super::super::export;
 use super::super::fields::Field;
 use super::super::folder::{Folder, use_folder};
-use super::super::format::{plural, rate, sentence, shorten};
-use super::super::lifecycle::Listener;
-use super::super::markup::value_of;
+use super::super::format::{count, plural, rate, sentence, shorten};
+use super::super::markup::menu;
 use super::super::model::Model;
+use super::super::multiples::{self, Chart, Figure, Kind, Mark, Panel};
 use super::super::place;
-use super::super::plot::{Range, Scale, grid_line, label};
-use super::super::rules::use_mode;
 use super::concordance::Concordance;
-use super::figures::without;
+use super::figures::{forms, without};
 use super::question::{BY_TEXT, Question};
-use super::tabular;
+use super::{sides, tabular};
+use measures::per_million;
 use questions::Answer as _;
 use questions::fields::{number_of, positions};
-use questions::frequencies::FrequencyTable;
-use web_sys::window;
+use questions::forms::WithForms;
+use questions::trend::TrendTable;
+use std::rc::Rc;
 use yew::prelude::*;
 
-/// More lines are hard to tell apart, so further words get further charts.
-const LINES_MAX: usize = 3;
+/// More lines are hard to tell apart, so each word then gets a chart of its own.
+const LINES_MAX: usize = 4;
+const GROUPS_MAX: usize = 12;
+const BARS_MAX: usize = 30;
 
-/// With fewer points, lines join them instead of averaging them.
-const AVERAGED_MIN: usize = 12;
-
-const HEIGHT: f64 = 380.0;
-const LEFT: f64 = 62.0;
-const TOP: f64 = 12.0;
-const BOTTOM: f64 = 28.0;
-const LABEL_CHARS_MAX: usize = 14;
+/// With fewer years or parts, lines join the points instead of averaging them.
+const AVERAGED_YEARS_MIN: usize = 12;
+const AVERAGED_PARTS_MIN: usize = 51;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub words: String,
     pub by: String,
+    pub group: String,
     pub texts: String,
     pub fields: Vec<Field>,
-    /// The number of stored texts.
-    pub stored: usize,
+    /// The number of selected texts.
+    pub selected: usize,
     /// Says which texts, if not all.
     pub among: Html,
     pub on_ask: Callback<Question>,
@@ -49,103 +47,111 @@ pub struct Props {
 
 #[component]
 pub fn Trend(props: &Props) -> Html {
-    let Props { model, words, by, texts, fields, stored, among, on_ask } = props;
-    let folder = use_folder();
+    let Props { model, words, by, group, texts, fields, selected, among, .. } = props;
+    let is_divided = *selected == 1 && !place::only_watches();
     let by = match by.as_str() {
-        "" => timeline(fields, *stored).unwrap_or_default(),
-        BY_TEXT => "",
+        by if is_divided || by == BY_TEXT => "",
+        "" => timeline(fields, model.texts().len()).unwrap_or_default(),
         by => by,
     };
-    let asked =
-        parameters(&[("words", words), ("by", by), ("documents", texts), ("mode", use_mode().as_str())]);
-    let answer = use_answer::<FrequencyTable>(if words.is_empty() {
-        String::new()
-    } else {
-        format!("frequencies?{asked}")
+    let group = if is_divided || group == by { "" } else { group };
+    let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(is_divided), use_folder());
+    let path = format!(
+        "trend?{}&{rules}&{parts}",
+        parameters(&[("words", words), ("by", by), ("group", group), ("documents", texts)])
+    );
+    let answer =
+        use_answer::<WithForms<TrendTable>>(if words.is_empty() { String::new() } else { path.clone() });
+    let clicked = use_state_eq(|| (String::new(), None));
+    let chart = use_memo(answer.clone(), |answer| {
+        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, &folder)))
     });
-    let point = use_state_eq(|| None::<Point>);
     if words.is_empty() {
-        return html! { <p class="hint">{ "Type one or more words into the search field, with commas between them: sail, steam." }</p> };
+        let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
+        return html! { <p class="hint">{ hint }</p> };
     }
-    let choose = on_ask.reform({
-        let (words, texts) = (words.clone(), texts.clone());
-        move |event: Event| Question::Trend {
-            words: words.clone(),
-            by: value_of(&event),
-            texts: texts.clone(),
-        }
-    });
-    let menu = html! {
-        <label class="pair">
-            { "By" }
-            <select id="trend-by" ~value={if by.is_empty() { BY_TEXT } else { by }.to_owned()} onchange={choose} autocomplete="off">
-                <option value={BY_TEXT} selected={by.is_empty()}>{ "text" }</option>
-                { for fields.iter().map(|Field { name, .. }| html! { <option value={name.clone()} selected={name == by}>{ name }</option> }) }
-            </select>
-            if timeline(fields, *stored).is_none() {
-                <span class="quiet">{ "To see a trend by year, enter the years in the list of texts." }</span>
-            }
-        </label>
-    };
-    let Some(Ok(table)) = answer.as_deref() else {
-        return html! { <><div class="choices">{ menu }</div>{ without(answer.as_deref()) }</> };
-    };
-    let charts = Series::of(table, &folder);
-    let on_point = (!place::only_watches()).then(|| {
-        let point = point.setter();
-        Callback::from(move |selected| point.set(selected))
-    });
+    let selected = clicked.1.filter(|_| clicked.0 == path);
+    let on_point =
+        (!place::only_watches()).then(|| Callback::from(move |id| clicked.set((path.clone(), id))));
     html! {
         <div id="trend">
-            { for charts.into_iter().enumerate().map(|(at, series)| html! {
-                <Chart {series} among={among.clone()} point={(*point).clone()} on_point={on_point.clone()}>{ if at == 0 { menu.clone() } else { Html::default() } }</Chart>
-            }) }
-            { on_point.as_ref().map(|on_point| passages(model, table, &folder, point.as_ref(), on_point)) }
-            <details><summary>{ "As a table, for Excel or R" }</summary>{ tabular::view("trend", table.sheet()) }</details>
+            if let Some(chart) = &*chart {
+                <h2 class="asked">{ &chart.title }{ among.clone() }</h2>
+            }
+            <div class="choices">{ if is_divided { html! { <Division /> } } else { menus(props, by, group) } }</div>
+            if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
+                <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
+                { multiples::offer("trend chart", chart) }
+                { forms(found) }
+                if by.is_empty() && !is_divided && !place::only_watches() {
+                    <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
+                }
+                { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
+                <details><summary>{ "As a table" }</summary>{ tabular::view("trend table", found.sheet()) }</details>
+            } else {
+                { without(answer.as_deref()) }
+            }
         </div>
     }
 }
 
-/// A word, and the texts of a column as a parameter. Names would not do: two texts can have the same.
-type Point = (String, String);
-
-fn name_of(table: &FrequencyTable, column: &str, folder: &Folder) -> String {
-    if table.by.is_some() { column.to_owned() } else { folder.shorten(column) }
+fn menus(props: &Props, by: &str, group: &str) -> Html {
+    let ask = |changed: usize| {
+        let (words, values) =
+            (props.words.clone(), [&props.by, &props.group, &props.texts].map(String::clone));
+        props.on_ask.reform(move |value| {
+            let mut values = values.clone();
+            values[changed] = value;
+            let [by, group, texts] = values;
+            Question::Trend { words: words.clone(), by, group, texts }
+        })
+    };
+    let options = |first: [&str; 2], is_offered: &dyn Fn(&&Field) -> bool| -> Vec<_> {
+        let fields = props.fields.iter().filter(is_offered).map(|field| [&*field.name; 2]);
+        [first].into_iter().chain(fields).map(|option| option.map(String::from)).collect()
+    };
+    let groups =
+        options(["", "nothing"], &|field| field.name != by && (2..=GROUPS_MAX).contains(&field.values.len()));
+    let compared = props.fields.iter().find(|field| field.name == if group.is_empty() { by } else { group });
+    let ticks =
+        compared.filter(|field| field.values.iter().any(|value| value.texts.len() > 1)).and_then(|field| {
+            let ticked = if props.texts.is_empty() {
+                field.values.iter().collect()
+            } else {
+                field.values_in(&props.texts)?
+            };
+            sides::ticks("Show", field, &ticked, &ask(2))
+        });
+    html! {
+        <>
+            { menu("trend-by", "By", options([BY_TEXT, "text"], &|_| true), if by.is_empty() { BY_TEXT } else { by }, ask(0)) }
+            { (groups.len() > 1).then(|| menu("trend-group", "Split by", groups, group, ask(1))) }
+            { ticks }
+        </>
+    }
 }
 
 /// The concordance of the selected point, and a menu of all points with hits for those who cannot click one.
 fn passages(
     model: &UseReducerHandle<Model>,
-    table: &FrequencyTable,
-    folder: &Folder,
-    selected: Option<&Point>,
-    on_point: &Callback<Option<Point>>,
+    table: &TrendTable,
+    chart: &Chart,
+    selected: Option<usize>,
+    on_point: &Callback<Option<usize>>,
 ) -> Html {
-    let mut points: Vec<(Point, String, u64)> = Vec::new();
-    for row in &table.rows {
-        for (column, hits) in table.columns.iter().zip(&row.hits).filter(|(_, hits)| **hits > 0) {
-            let name = column.name.as_deref().map(|name| name_of(table, name, folder));
-            points.extend(name.map(|name| ((row.word.clone(), column.documents.join(",")), name, *hits)));
-        }
-    }
-    let shown = points.iter().position(|(point, ..)| Some(point) == selected);
-    let choose = on_point.reform({
-        let points: Vec<Point> = points.iter().map(|(point, ..)| point.clone()).collect();
-        move |event: Event| points.get(value_of(&event).parse::<usize>().ok()?).cloned()
+    let marks = chart.panels.iter().flat_map(|panel| &panel.marks).filter(|mark| mark.value > 0.0);
+    let options = [["", "Click the chart, or choose here"].map(String::from)]
+        .into_iter()
+        .chain(marks.map(|mark| [mark.id.to_string(), mark.detail.clone()]));
+    let chosen = selected.map(|id| id.to_string()).unwrap_or_default();
+    let point = selected.and_then(|id| {
+        Some((table.rows.get(id.checked_div(table.points.len())?)?, &table.points[id % table.points.len()]))
     });
     html! {
         <div id="point">
-            <label class="pair">
-                { "Passages" }
-                <select id="trend-point" ~value={shown.map(|at| at.to_string()).unwrap_or_default()} onchange={choose} autocomplete="off">
-                    <option value="" selected={shown.is_none()}>{ "Click a point, or choose one" }</option>
-                    { for points.iter().enumerate().map(|(at, ((word, _), name, hits))| html! {
-                        <option value={at.to_string()} selected={shown == Some(at)}>{ format!("{word} in {name}: {}", plural(*hits, "use", "uses")) }</option>
-                    }) }
-                </select>
-            </label>
-            if let Some(((word, texts), ..)) = shown.map(|at| &points[at]) {
-                <Concordance model={model.clone()} phrase={word.clone()} texts={texts.clone()} />
+            { menu("trend-point", "Passages", options.collect(), &chosen, on_point.reform(|id: String| id.parse().ok())) }
+            if let Some((row, point)) = point {
+                <Concordance model={model.clone()} phrase={row.pattern.clone()} texts={point.documents.join(",")} is_detail=true />
             }
         </div>
     }
@@ -169,277 +175,76 @@ fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
     numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.as_str())
 }
 
-/// The data of one chart.
-#[derive(Clone, Debug, PartialEq)]
-struct Series {
-    by: Option<String>,
-    /// The number of texts without that field.
-    left_out: usize,
-    /// Whether the columns' names are numbers, which are then their positions.
-    is_numeric: bool,
-    /// The name, position and number of words of each column.
-    columns: Vec<(String, f64, f64)>,
-    /// The texts of each column, as a parameter.
-    texts: Vec<String>,
-    /// Each word with its frequency per million in each column.
-    lines: Vec<(String, Vec<f64>)>,
-}
-
-impl Series {
-    /// Leaves out columns without words, and the texts without the field.
-    fn of(table: &FrequencyTable, folder: &Folder) -> Vec<Series> {
-        let columns = table.columns.iter().enumerate().filter(|(_, column)| column.total > 0);
-        let columns: Vec<_> =
-            columns.filter_map(|(at, column)| Some((at, column.name.as_deref()?, column.total))).collect();
-        let left_out = table
-            .columns
-            .iter()
-            .filter(|column| column.name.is_none())
-            .map(|column| column.documents.len())
-            .sum();
-        let axis = table.by.as_ref().and_then(|_| positions(columns.iter().map(|(_, name, _)| *name)));
-        let is_numeric = axis.is_some();
-        let placed = columns.iter().enumerate().map(|(order, (_, name, total))| {
-            let short = name_of(table, name, folder);
-            (short, axis.as_ref().map_or(order as f64, |axis| axis[order]), *total as f64)
-        });
-        let chart = |rows: &[questions::frequencies::FrequencyRow]| {
-            let lines = rows.iter().map(|row| {
-                (
-                    row.word.clone(),
-                    columns.iter().map(|(at, ..)| row.per_million[*at].unwrap_or_default()).collect(),
-                )
-            });
-            Series {
-                by: table.by.clone(),
-                left_out,
-                is_numeric,
-                columns: placed.clone().collect(),
-                texts: columns.iter().map(|(at, ..)| table.columns[*at].documents.join(",")).collect(),
-                lines: lines.collect(),
-            }
-        };
-        table.rows.chunks(LINES_MAX).map(chart).collect()
-    }
-
-    fn is_averaged(&self) -> bool {
-        self.is_numeric && self.columns.len() >= AVERAGED_MIN
-    }
-
-    /// The points of a line. An average weights each column by its words, and by a bell curve around the position.
-    fn line(&self, rates: &[f64]) -> Vec<(f64, f64)> {
-        const STEPS: u32 = 80;
-        let points = self.columns.iter().zip(rates).map(|((_, at, words), rate)| (*at, *words, *rate));
-        if !self.is_averaged() {
-            return points.map(|(at, _, rate)| (at, rate)).collect();
-        }
-        let (first, last) = (self.columns[0].1, self.columns[self.columns.len() - 1].1);
-        let average = |step| {
-            let here = first + (last - first) * f64::from(step) / f64::from(STEPS);
-            let weighted = points.clone().map(|(at, words, rate)| {
-                (words * (-0.5 * ((at - here) * 16.0 / (last - first)).powi(2)).exp(), rate)
-            });
-            let (sum, weights) = weighted
-                .fold((0.0, 0.0), |(sum, weights), (weight, rate)| (sum + weight * rate, weights + weight));
-            (here, sum / weights)
-        };
-        (0..=STEPS).map(average).collect()
-    }
-
-    /// States where each word has its maximum.
-    fn heading(&self) -> String {
-        let peak = |(order, (word, rates)): (usize, &(String, Vec<f64>))| {
-            let line = self.line(rates);
-            let top = line.iter().enumerate().max_by(|(_, one), (_, other)| one.1.total_cmp(&other.1));
-            let verb = if order == 0 { " is most common" } else { "" };
-            match top.filter(|(_, (_, rate))| *rate > 0.0) {
-                None => format!("“{word}” {}", if order == 0 { "does not occur" } else { "never occurs" }),
-                Some((_, (at, _))) if self.is_averaged() => format!("“{word}”{verb} around {at:.0}"),
-                Some((column, _)) => format!("“{word}”{verb} in {}", self.columns[column].0),
-            }
-        };
-        // The first clause has the verb, so words that occur come first.
-        let mut lines: Vec<_> = self.lines.iter().collect();
-        lines.sort_by_key(|(_, rates)| rates.iter().all(|rate| *rate == 0.0));
-        lines.into_iter().enumerate().map(peak).collect::<Vec<_>>().join(", ")
-    }
-
-    fn caption(&self) -> String {
-        let by = self.by.as_deref().unwrap_or("text");
-        let lines = if self.is_averaged() { " Lines are moving averages." } else { "" };
-        let left_out = match self.left_out as u64 {
-            0 => String::new(),
-            texts => format!(" Left out: {} without {by}.", plural(texts, "text", "texts")),
-        };
-        format!("Uses per million words, one point per {by}.{lines}{left_out}")
-    }
-}
-
-#[derive(PartialEq, Properties)]
-struct ChartProps {
-    series: Series,
-    among: Html,
-    point: Option<Point>,
-    /// `None` for view-only links, which show no passages.
-    on_point: Option<Callback<Option<Point>>>,
-    children: Html,
-}
-
-/// How much larger than usual the page's text is, as on a projector. The chart grows with it.
-fn zoom() -> Option<f64> {
-    let style = window()?.get_computed_style(&window()?.document()?.document_element()?).ok()??;
-    Some(style.get_property_value("font-size").ok()?.trim_end_matches("px").parse::<f64>().ok()? / 16.0)
-}
-
-/// The width of an element, so that a chart is drawn to size and its text is never scaled down.
-#[hook]
-fn use_width(element: NodeRef) -> f64 {
-    let width = use_state_eq(|| 960);
-    use_effect_with((), {
-        let width = width.setter();
-        move |()| {
-            let measure = move || {
-                _ = element
-                    .cast::<web_sys::Element>()
-                    .filter(|it| it.client_width() > 0)
-                    .map(|it| width.set((f64::from(it.client_width()) / zoom().unwrap_or(1.0)) as u32))
-            };
-            measure();
-            let listener = window().map(|window| Listener::new(window.into(), "resize", move |_| measure()));
-            move || drop(listener)
-        }
-    });
-    f64::from(*width)
-}
-
-#[component]
-fn Chart(props: &ChartProps) -> Html {
-    let (series, frame, chart) = (&props.series, use_node_ref(), use_node_ref());
-    let (width, heading, caption) = (use_width(frame.clone()), series.heading(), series.caption());
-    let words: Vec<&str> = series.lines.iter().map(|(word, _)| word.as_str()).collect();
-    html! {
-        <figure ref={frame}>
-            <h2 class="asked">{ sentence(heading.clone()) }{ props.among.clone() }</h2>
-            <div class="title">
-                <p class="quiet">{ caption.clone() }</p>
-                { props.children.clone() }
-                <p class="saves">{ export::picture(&words.join(", "), &chart, &heading, &caption) }</p>
-            </div>
-            <svg class="trend" ref={chart} viewBox={format!("0 0 {width} {HEIGHT}")} role="img" aria-label={heading}>
-                if !series.columns.is_empty() {
-                    { drawing(props, width) }
-                }
-            </svg>
-        </figure>
-    }
-}
-
-fn short(text: &str) -> String {
-    shorten(text, LABEL_CHARS_MAX)
-}
-
-fn drawing(ChartProps { series, point, on_point, .. }: &ChartProps, width: f64) -> Html {
-    let [across, up] = [Scale::Even { from_zero: false }, Scale::Even { from_zero: true }];
-    let longest = series.lines.iter().map(|(word, _)| short(word).chars().count()).max().unwrap_or_default();
-    let right = width - 16.0 - 9.0 * longest as f64;
-    let xs = Range::over(across, series.columns.iter().map(|(_, at, _)| *at));
-    let ys = Range::over(up, series.lines.iter().flat_map(|(_, rates)| rates.iter().copied()).chain([1.0]));
-    let x = |at: f64| LEFT + 12.0 + xs.share(at) * (right - LEFT - 12.0);
-    let y = |rate: f64| HEIGHT - BOTTOM - ys.share(rate) * (HEIGHT - TOP - BOTTOM);
-    let rows = ys.ticks.iter().map(|tick| grid_line([LEFT, right], y(*tick), label(up, *tick)));
-    let every = (series.columns.len() as f64 * 110.0 / (right - LEFT)).ceil().max(1.0) as usize;
-    let mut ticks: Vec<(f64, String)> = match series.is_numeric && every > 1 {
-        true => xs.ticks.iter().map(|tick| (*tick, label(across, *tick))).collect(),
-        false => series.columns.iter().step_by(every).map(|(name, at, _)| (*at, short(name))).collect(),
+fn chart(table: &TrendTable, folder: &Folder) -> Chart {
+    let TrendTable { by, steps, groups, points, rows, ordered, .. } = table;
+    let axis = by.as_ref().and_then(|_| positions(steps.iter().map(String::as_str)));
+    let smoothing = match &axis {
+        Some(axis) => (axis.len() >= AVERAGED_YEARS_MIN).then(|| (axis[axis.len() - 1] - axis[0]) / 20.0),
+        None => (steps.len() >= AVERAGED_PARTS_MIN).then(|| steps.len() as f64 / 60.0),
     };
-    // Years may be too close for all their labels.
-    ticks.dedup_by(|next, last| {
-        series.is_numeric && x(next.0) - x(last.0) < 4.5 * (next.1.len() + last.1.len()) as f64
-    });
-    // Labels at the ends of the lines replace a legend. They move up to avoid each other.
-    let mut ends: Vec<(usize, f64)> = series
-        .lines
-        .iter()
-        .map(|(_, rates)| series.line(rates).last().map_or(0.0, |end| y(end.1)))
-        .enumerate()
-        .collect();
-    ends.sort_by(|one, other| other.1.total_cmp(&one.1));
-    let (mut lowest, mut free) = (HEIGHT - BOTTOM, ends.len() as f64);
-    let lines = ends.into_iter().map(|(order, end)| {
-        let (word, rates) = &series.lines[order];
-        let end = end.max(18.0 * free).min(lowest);
-        (lowest, free) = (end - 18.0, free - 1.0);
-        let path: Vec<String> =
-            series.line(rates).iter().map(|(at, rate)| format!("{:.1} {:.1}", x(*at), y(*rate))).collect();
-        let mark = ["m-3-3h6v6h-6z", "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0", "m0-4l4 7h-8z"][order];
-        html! {
-            <g class={format!("series-{}", order + 1)}>
-                // Values of a field such as author have no order, so no line joins them.
-                if series.is_numeric || series.by.is_none() {
-                    <path class="line" d={format!("M{}", path.join("L"))} />
-                }
-                { for series.columns.iter().zip(rates).zip(&series.texts).map(|(((name, at, _), value), texts)| {
-                    let this = Some((word.clone(), texts.clone()));
-                    let class = classes!("mark", (*point == this).then_some("selected"));
-                    let onclick = on_point.as_ref().filter(|_| *value > 0.0).map(|on_point| on_point.reform(move |_: MouseEvent| this.clone()));
-                    html! {
-                        <g class={onclick.is_some().then_some("clickable")} {onclick}>
-                            <title>{ format!("{word}, {name}: {} per million", rate(*value)) }</title>
-                            <circle cx={format!("{:.1}", x(*at))} cy={format!("{:.1}", y(*value))} r="10" />
-                            <path {class} d={format!("M{:.1} {:.1}{mark}", x(*at), y(*value))} />
-                        </g>
-                    }
-                }) }
-                <text x={(right + 10.0).to_string()} y={format!("{:.1}", end + 4.0)}>{ short(word) }</text>
-            </g>
+    let kind = if *ordered && steps.len() > 2 {
+        Kind::Lines { is_numeric: axis.is_some(), smoothing }
+    } else {
+        Kind::Bars
+    };
+    let panels = rows.iter().enumerate().map(|(index, row)| {
+        let marks = points.iter().zip(&row.hits).zip(index * points.len()..).map(|((point, hits), id)| {
+            let (label, value) = (folder.shorten(&steps[point.step]), per_million(*hits, point.total));
+            let group = groups.get(point.group).map(|group| format!(", {group}")).unwrap_or_default();
+            Mark {
+                id,
+                series: if groups.is_empty() { index } else { point.group },
+                at: axis.as_ref().map_or(point.step as f64, |axis| axis[point.step]),
+                weight: point.total as f64,
+                value,
+                detail: format!(
+                    "{} in {label}{group}: {}, {} per million",
+                    row.word,
+                    plural(*hits, "use", "uses"),
+                    rate(value)
+                ),
+                label,
+            }
+        });
+        let mut marks: Vec<Mark> = marks.collect();
+        if !ordered {
+            marks.sort_by(|one, other| other.value.total_cmp(&one.value));
+            marks.truncate(BARS_MAX);
         }
+        Panel { title: if rows.len() > 1 { row.word.clone() } else { String::new() }, marks }
     });
-    html! {
-        <>
-            { for rows }
-            { for ticks.iter().map(|(at, text)| html! { <text class="axis" x={format!("{:.1}", x(*at))} y={(HEIGHT - 8.0).to_string()}>{ text }</text> }) }
-            { for lines }
-        </>
+    let (mut panels, mut legend) = (panels.collect::<Vec<_>>(), groups.clone());
+    if kind != Kind::Bars && groups.is_empty() && rows.len() <= LINES_MAX {
+        panels = vec![Panel {
+            title: String::new(),
+            marks: panels.into_iter().flat_map(|panel| panel.marks).collect(),
+        }];
+        legend = rows.iter().map(|row| row.word.clone()).collect();
     }
+    let title = match rows.len() > LINES_MAX {
+        true => format!(
+            "Frequency of {}",
+            shorten(&rows.iter().map(|row| &*row.word).collect::<Vec<_>>().join(", "), 80)
+        ),
+        false => table.headline.clone(),
+    };
+    Chart { title: sentence(title), caption: caption(table, kind, panels.len()), kind, legend, panels }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use wasm_bindgen_test::wasm_bindgen_test;
-
-    type Line = (&'static str, fn(u32) -> f64);
-    fn by_year(years: u32, lines: &[Line]) -> Series {
-        Series {
-            by: Some("year".to_owned()),
-            left_out: 0,
-            is_numeric: true,
-            columns: (1900..1900 + years).map(|year| (year.to_string(), f64::from(year), 100.0)).collect(),
-            texts: Vec::new(),
-            lines: lines
-                .iter()
-                .map(|(word, rate)| ((*word).to_owned(), (0..years).map(rate).collect()))
-                .collect(),
-        }
-    }
-
-    #[wasm_bindgen_test]
-    fn the_heading_names_each_maximum() {
-        let lines: [Line; 3] =
-            [("never", |_| 0.0), ("peak", |year| f64::from(year == 2)), ("rise", f64::from)];
-        assert_eq!(
-            by_year(4, &lines).heading(),
-            "“peak” is most common in 1902, “rise” in 1903, “never” never occurs"
-        );
-        assert_eq!(
-            by_year(21, &[("peak", |year| f64::from(year == 10))]).heading(),
-            "“peak” is most common around 1910"
-        );
-    }
-
-    #[wasm_bindgen_test]
-    fn the_average_of_a_constant_is_that_constant() {
-        let series = by_year(30, &[("flat", |_| 7.0)]);
-        assert!(series.line(&series.lines[0].1).iter().all(|(_, rate)| (rate - 7.0).abs() < 1e-9));
-    }
+fn caption(table: &TrendTable, kind: Kind, panels: usize) -> String {
+    let TrendTable { by, points, ordered, .. } = table;
+    let remarks = [
+        Some(format!(
+            "Uses per million words, by {}.",
+            by.as_deref().unwrap_or(if *ordered { "part of the text" } else { "text" }).to_lowercase()
+        )),
+        matches!(kind, Kind::Lines { smoothing: Some(_), .. })
+            .then(|| "Points are exact, and lines are moving averages.".to_owned()),
+        (kind != Kind::Bars && panels > 1).then(|| "Each chart has its own scale.".to_owned()),
+        (!ordered && points.len() > BARS_MAX)
+            .then(|| format!("The highest {BARS_MAX} of {}.", count(points.len() as u64))),
+        (table.left_out > 0)
+            .then(|| format!("Left out: {} without words or without the field.", count(table.left_out))),
+    ];
+    remarks.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }

@@ -1,23 +1,29 @@
 //! The keywords of two corpora, side by side.
 
+use super::super::analysis::{LISTS, use_analysis, use_rules};
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::folder::{Folder, use_folder};
 use super::super::format::{count, plural, rate, shorten};
 use super::super::hiding::{Hiding, use_hidden};
+use super::super::multiples::{self, Chart, Figure, Kind, Mark, Panel};
 use super::super::rules::use_mode;
 use super::super::text;
-use super::figures::{Row, bar, largest, shown, without};
+use super::figures::{Row, bar, forms, largest, shown, without};
 use super::literally;
 use base::ids::JobId;
 use measures::{ComparedWord, ComparisonReport};
+use questions::forms::WithForms;
 use questions::frequencies::FrequencyTable;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use tables::Sheet;
 use yew::prelude::*;
 
 /// Words of each text on the page.
 const TOP: &str = "25";
+
+const CHARTED: usize = 12;
 
 const HEADING_CHARS_MAX: usize = 14;
 
@@ -28,6 +34,8 @@ const EVIDENCE_MIN: f64 = 15.13;
 pub struct Props {
     pub a: String,
     pub b: String,
+    /// Whether `b` is a frequency list.
+    pub is_list: bool,
     /// Of groups, as people call them.
     pub names: [Option<String>; 2],
     /// With the word, and its side: that side's selection, or else its count.
@@ -36,22 +44,21 @@ pub struct Props {
 
 #[component]
 pub fn Typical(props: &Props) -> Html {
-    let Props { a, b, names, on_word } = props;
-    let folder = use_folder();
+    let Props { a, b, is_list, names, on_word } = props;
+    let (folder, rules) = (use_folder(), use_rules(LISTS));
     let (mode, [stop_words, without_these]) = (use_mode(), use_hidden().parameters());
     let asked = [
         ("a", a.as_str()),
-        ("b", b),
-        ("mode", mode.as_str()),
+        (if *is_list { "reference_list" } else { "b" }, b),
         ("top", TOP),
         ("stop_words", &stop_words),
         ("without", &without_these),
         ("keep_negations", "true"),
     ];
-    let answer = use_answer::<ComparisonReport>(format!("compare?{}", parameters(&asked)));
-    let report = answer.as_deref().and_then(|answer| answer.as_ref().ok());
+    let answer = use_answer::<WithForms<ComparisonReport>>(format!("compare?{}&{rules}", parameters(&asked)));
+    let report = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|found| &found.answer);
     let spreads = [use_spread(report, 0), use_spread(report, 1)];
-    let on_words = [a, b].into_iter().zip(0..).map(|(side, at): (_, usize)| {
+    let on_words = [a, if *is_list { a } else { b }].into_iter().zip(0..).map(|(side, at): (_, usize)| {
         let (side, job) = (side.clone(), report.and_then(|report| report.texts[at].job));
         on_word.reform(move |word| (word, side.clone(), job))
     });
@@ -61,25 +68,26 @@ pub fn Typical(props: &Props) -> Html {
         _ if a == b => {
             html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
         }
-        Some(Ok(report)) => html! {
+        Some(Ok(found @ WithForms { answer: report, .. })) => html! {
             <>
                 if report.mode != *mode {
                     <p class="quiet">{ text::other_rules(report.mode) }</p>
                 }
+                { chart(report, names, &folder, &sides) }
                 <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
-                <p class="saves">{ export::table("keywords", Sheet::from(report)) }</p>
+                { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
             </>
         },
         _ => without(answer.as_deref()),
     };
     html! {
         <div id="typical-words">
+            { found }
             <p class="quiet">{ text::EVIDENCE }<span class="size">{ text::SIZE }</span>{ text::FORMULAS }</p>
             <Hiding />
             if !stop_words.is_empty() {
                 <p class="quiet">{ "Negations such as “not” stay visible here." }</p>
             }
-            { found }
         </div>
     }
 }
@@ -95,6 +103,8 @@ struct Side {
 /// A keyword that one person repeats says little about the group. `None` for a single text, and until the answer has arrived.
 #[hook]
 fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> {
+    let analysis = use_analysis();
+    let [forms, lemmas] = [&analysis.forms, &analysis.lemmas].map(|it| it.as_deref().unwrap_or_default());
     let path = report.and_then(|report| {
         let words: Vec<String> =
             [&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)).collect();
@@ -102,7 +112,13 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> 
             (report.texts[side].job?.to_string(), Some(words.join(",")).filter(|words| !words.is_empty())?);
         Some(format!(
             "frequencies?{}",
-            parameters(&[("words", &words), ("documents", &job), ("mode", report.mode.as_str())])
+            parameters(&[
+                ("words", &words),
+                ("documents", &job),
+                ("mode", report.mode.as_str()),
+                ("forms", forms),
+                ("lemmas", lemmas)
+            ])
         ))
     });
     let answer = use_answer::<FrequencyTable>(path.unwrap_or_default())?;
@@ -112,6 +128,37 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> 
         .iter()
         .map(|row| (row.word.clone(), row.hits.iter().filter(|hits| **hits > 0).count() as u64));
     Some((table.columns.len() as u64, texts.collect()))
+}
+
+fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder, sides: &[Side]) -> Html {
+    let names =
+        [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
+    let panel = |series: usize| {
+        let marks =
+            [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
+                |(word, id)| {
+                    let [here, there] = [series, 1 - series].map(|side| rate(word.per_million[side]));
+                    let (value, detail) =
+                        (word.g2.unwrap_or_default().abs(), format!("{here} against {there} per million"));
+                    Mark { id, series, label: word.word.clone(), value, detail, ..Mark::default() }
+                },
+            );
+        Panel { title: format!("More frequent in {}", names[series]), marks: marks.collect() }
+    };
+    let chart = Rc::new(Chart {
+        title: format!("What sets {} apart from {}", names[0], names[1]),
+        caption:
+            "The longer a bar, the stronger the evidence (G2). Below 15, a difference may well be chance."
+                .to_owned(),
+        kind: Kind::Bars,
+        legend: Vec::new(),
+        panels: [0, 1].map(panel).into(),
+    });
+    let (drawn, on_words) = (chart.clone(), [0, 1].map(|side| sides[side].on_word.clone()));
+    let on_mark = Callback::from(move |id: usize| {
+        on_words[id / CHARTED].emit(drawn.panels[id / CHARTED].marks[id % CHARTED].label.clone())
+    });
+    html! { <><Figure chart={chart.clone()} {on_mark} />{ multiples::offer("keyword chart", &chart) }</> }
 }
 
 fn keywords(

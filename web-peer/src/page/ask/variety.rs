@@ -38,7 +38,6 @@ pub fn Variety(props: &Props) -> Html {
     html! {
         <div id="variety">
             <h2 class="asked">{ "Vocabulary richness" }{ among.clone() }</h2>
-            <p class="quiet">{ text::VARIETY }</p>
             <label class="choices">
                 { "Window" }
                 <select onchange={move |event| _ = choose.emit(event)}>
@@ -87,7 +86,7 @@ fn table(list: &VarietyList, folder: &Folder) -> Html {
                     }
                 </table>
             </div>
-            <p class="saves">{ export }</p>
+            <p class="quiet">{ text::VARIETY }</p>{ export }
         </div>
     }
 }
@@ -124,7 +123,7 @@ fn zipf_plot(ZipfView { slope, points, formula }: &ZipfView) -> Html {
                         <tbody>{ for points.iter().map(row) }</tbody>
                     </table>
                 </div>
-                <p class="saves">{ export }</p>
+                { export }
             </details>
         </div>
     }

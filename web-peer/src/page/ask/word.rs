@@ -1,5 +1,6 @@
 //! The overview of a word or phrase: frequency, dispersion, concordance and collocates.
 
+use super::super::analysis::{SEARCHES, use_analysis, use_rules};
 use super::super::answer::{parameters, use_answer};
 use super::super::format::{count, rate};
 use super::super::model::Model;
@@ -9,12 +10,13 @@ use super::super::{place, text};
 use super::collocates::Collocates;
 use super::concordance::Concordance;
 use super::dispersion::Dispersion;
-use super::figures::without;
+use super::figures::{forms, without};
 use super::grouped::Grouped;
 use super::literally;
 use measures::per_million;
 use node::state_machine::{JobKind, JobState};
 use questions::dispersion::SpreadList;
+use questions::forms::WithForms;
 use words::Mode;
 use yew::prelude::*;
 
@@ -37,17 +39,25 @@ pub struct Props {
 #[component]
 pub fn Word(props: &Props) -> Html {
     let Props { model, phrase, by, texts, among, on_by, on_word } = props;
-    let mode = use_mode();
-    let asked = parameters(&[("phrase", phrase), ("documents", texts), ("mode", mode.as_str())]);
-    let answer = use_answer::<SpreadList>(format!("dispersion?{asked}"));
-    let spread = answer.as_deref().and_then(|answer| answer.as_ref().ok());
-    let rank = use_rank(model, phrase, *mode, spread);
+    let (mode, rules) = (use_mode(), use_rules(SEARCHES));
+    let asked = parameters(&[("phrase", phrase), ("documents", texts)]);
+    let answer = use_answer::<WithForms<SpreadList>>(format!("dispersion?{asked}&{rules}"));
+    let found = answer.as_deref().and_then(|answer| answer.as_ref().ok());
+    let spread = found.map(|found| &found.answer);
+    let rank =
+        use_rank(model, phrase, *mode, spread.filter(|_| found.is_some_and(|found| found.forms.is_none())));
     let hint = questions::question_mark_hint(phrase)
         .unwrap_or("* stands for any letters: sea* also finds seas and seaside");
+    let hint = if use_analysis().regex {
+        "regular expression must match a whole word: sea.* also finds seaside"
+    } else {
+        hint
+    };
     html! {
         <div id="word">
             <h2 class="asked">{ "“" }<bdi>{ phrase.clone() }</bdi>{ "”" }{ among.clone() }</h2>
             <div class="headline">{ spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank)) }</div>
+            { found.map(forms) }
             if spread.is_some_and(|spread| spread.hits == 0) {
                 <p>{ format!("No hits in these texts. A {hint}.") }</p>
             } else if place::only_watches() {

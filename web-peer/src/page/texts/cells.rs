@@ -30,7 +30,7 @@ pub fn Cell(Props { document, field, value }: &Props) -> Html {
     html! {
         <td>
             <input value={value.clone()} data-saved={value.clone()} data-text={document.id.to_string()} data-field={field.clone()}
-                placeholder="–" autocomplete="off" aria-label={format!("{field} of {}", document.name)} />
+                placeholder={field.clone()} autocomplete="off" aria-label={format!("{field} of {}", document.name)} />
         </td>
     }
 }

@@ -1,5 +1,6 @@
 //! The table of stored texts. Their fields are cells that people type or paste into, as in a spreadsheet.
 
+use super::super::ask::Question;
 use super::super::controller::use_controller;
 use super::super::deletion::Deleting;
 use super::super::folder::use_folder;
@@ -20,8 +21,8 @@ use yew::prelude::*;
 /// A longer table is searched by name.
 const ROWS_MAX: usize = 200;
 
-/// Enough for a year and an extension.
-const ENDING_CHARS: usize = 9;
+/// A longer value would be cut off next to the name, so the fields get a line of their own.
+const CELL_CHARS_MAX: usize = 9;
 
 /// The columns of texts that have no fields yet.
 const USUAL: [&str; 2] = ["author", "year"];
@@ -72,7 +73,9 @@ pub fn Documents(props: &ModelProps) -> Html {
     let typed =
         Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
     let bar = selection.bar(&typed.controller, model, &texts);
-    let pasted = typed.clone();
+    let mut values = model.fields.values().take(ROWS_MAX).flat_map(TextFields::values);
+    let (pasted, is_wide) =
+        (typed.clone(), columns.len() > 2 || values.any(|value| value.chars().count() > CELL_CHARS_MAX));
     html! {
         <div class="stored">
             if !place::only_watches() {
@@ -82,7 +85,7 @@ pub fn Documents(props: &ModelProps) -> Html {
                 <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
             }
             <div id="stored-texts" class="scroll" tabindex="0" role="region" aria-label="Stored texts">
-                <table id="documents" onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}
+                <table id="documents" class={is_wide.then_some("stacked")} onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}
                     onkeydown={|event| _ = cancel(&event)}>
                     <thead>
                         <tr>
@@ -149,7 +152,13 @@ fn Row(props: &RowProps) -> Html {
         }
     };
     let again = controller.on_click(move |controller| controller.count_again(id, *mode));
-    let (open, toggle) = (*is_open, move |_: MouseEvent| is_open.set(!*is_open));
+    let open = *is_open;
+    let toggle = controller.on_click(move |controller| {
+        is_open.set(!open);
+        if !place::only_watches() {
+            controller.open(Some(Question::reading(id, 0, "")));
+        }
+    });
     let span = (columns.len() + 1).to_string();
     html! {
         <tbody class={open.then_some("open")}>
@@ -158,11 +167,11 @@ fn Row(props: &RowProps) -> Html {
                     if let Some((is_ticked, toggle)) = tick.as_ref().filter(|_| *may_change) {
                         <input type="checkbox" checked={*is_ticked} onchange={toggle.reform(move |_: Event| id)} aria-label={format!("Select {}", document.name)} />
                     }
-                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ with_ending(title_in(&folder.shorten(&document.name), fields)) }</button>
+                    <button id={format!("text-{id}")} class="name" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ title_in(&folder.shorten(&document.name), fields) }</button>
                 </th>
                 { for columns.iter().map(cell) }
             </tr>
-            { for notes.iter().map(|note| html! { <tr><td class="warning" colspan={span.clone()}><div>{ note }</div></td></tr> }) }
+            { for notes.iter().map(|note| html! { <tr><td class={classes!("note", (!note.contains("Gutenberg")).then_some("warning"))} colspan={span.clone()}><div>{ note }</div></td></tr> }) }
             <tr hidden={!open}>
                 <td class="about" colspan={span}>
                     { about(document, *words, *is_own) }
@@ -188,16 +197,6 @@ fn title_in<'a>(name: &'a str, fields: &TextFields) -> &'a str {
     match name.split_once(" - ") {
         Some((start, title)) if is_shown(start) => title.strip_suffix(".txt").unwrap_or(title),
         _ => name,
-    }
-}
-
-/// Long names often differ only at the end, so the style sheet shortens them in the middle.
-fn with_ending(name: &str) -> Html {
-    match name.char_indices().nth_back(ENDING_CHARS - 1).filter(|_| name.chars().count() > 2 * ENDING_CHARS) {
-        Some((at, _)) => {
-            html! { <span dir="auto"><span>{ &name[..at] }</span><span>{ &name[at..] }</span></span> }
-        }
-        None => name.into(),
     }
 }
 

@@ -34,7 +34,12 @@ pub fn Example() -> Html {
     };
     let [texts, by] = [String::new(), String::new()];
     let word = Question::Word { phrase: "light".to_owned(), by, texts: texts.clone() };
-    let trend = Question::Trend { words: "sail, steam, herring".to_owned(), by: "year".to_owned(), texts };
+    let trend = Question::Trend {
+        words: "sail, steam, herring".to_owned(),
+        by: "year".to_owned(),
+        group: String::new(),
+        texts,
+    };
     let keywords = Question::Typical { a: "author=Flett".to_owned(), b: String::new() };
     let teaser = |text: &'static str| html! { <p class="quiet">{ text }</p> };
     let hits = html! {

@@ -4,7 +4,7 @@ use super::super::ask::Ask;
 use super::super::delay::Later;
 use super::super::format::plural;
 use super::super::model::ModelProps;
-use super::super::{place, text};
+use super::super::{analysis, hiding, place, text};
 use super::{documents, intake, names};
 use yew::prelude::*;
 
@@ -29,7 +29,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     }
                 </div>
                 if !place::only_watches() {
-                    <p class="quiet" id="readers">{ text::READERS }{ " " }{ text::lifetime(model.cluster.as_deref()) }</p>
+                    <p class="quiet" id="readers">{ text::READERS }{ " " }<span>{ text::lifetime(model.cluster.as_deref()) }</span></p>
                 }
                 <Later><documents::Documents model={model.clone()} /></Later>
             </div>
@@ -38,7 +38,9 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     <button class="skip" onclick={|_| _ = place::focus("to-texts")}>{ "Skip back to the header" }</button>
                     <names::Suggestion model={model.clone()} />
                 }
-                <Later><Ask model={model.clone()} /></Later>
+                <hiding::Provider model={model.clone()}>
+                    <analysis::Provider><Later><Ask model={model.clone()} /></Later></analysis::Provider>
+                </hiding::Provider>
             </div>
         </div>
     }

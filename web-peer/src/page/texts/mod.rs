@@ -14,8 +14,8 @@ mod selection;
 pub use cells::may_change;
 pub use explorer::Explorer;
 pub use job::Jobs;
+pub use result::Totals;
 
-use super::ask::use_question_in_address;
 use super::controller::{Controller, use_controller};
 use super::delay::{Later, use_lasting};
 use super::dropped::{self, Dropped};
@@ -40,7 +40,6 @@ const JOINING_MS: u32 = 3000;
 pub fn Texts(props: &ModelProps) -> Html {
     let controller = use_controller();
     let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
-    use_question_in_address(model.asked.clone());
     use_preload(&[Part::Texts], !model.uploads.is_empty());
     let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);

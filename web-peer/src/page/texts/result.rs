@@ -1,29 +1,24 @@
 //! The result of a count.
 
-use super::super::chart::{Bar, Row, RowsPicture, bar_table};
-use super::super::cloud::Cloud;
+use super::super::chart::{Bar, bar_table};
 use super::super::controller::use_controller;
 use super::super::delay::Later;
 use super::super::folder::{Folder, use_folder};
-use super::super::format::{bytes, count, percent, plural, seconds};
+use super::super::format::{bytes, count, percent, plural, rate, seconds};
 use super::super::hiding::{Hidden, use_hidden};
 use super::super::markup::{filters, headings, numbers, warning};
-use super::super::top::{SHOWN, Top, use_top, use_typed};
-use super::super::{place, text};
+use super::super::ranking::{Entry, use_ranking};
+use super::super::top::{Top, use_top, use_typed};
+use super::super::{export, place, text};
 use crate::files::TextsOfJob;
 use base::ids::JobId;
-use node::state_machine::{Job, JobResult};
+use measures::per_million;
+use node::state_machine::{Job, JobResult, JobState};
 use std::rc::Rc;
-use tables::Format;
-use words::Totals;
 use yew::prelude::*;
 
 /// Texts in the list on the page; `wordraft jobs show` has all.
 const DOCUMENTS_SHOWN: usize = 100;
-
-/// The number of words loaded at first, which fill the cloud, and the most that the list shows.
-const CLOUD: u64 = 40;
-const MOST: u64 = 1000;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -36,16 +31,8 @@ pub struct Props {
 
 #[component]
 pub fn ResultView(props: &Props) -> Html {
-    let controller = use_controller();
     let (summary, folder) = (&props.result.summary, use_folder());
-    let download = |form: Format, id: &'static str, label: &'static str| {
-        let (name, job, texts) = (props.name.clone(), props.job.clone(), props.texts.clone());
-        let on_click =
-            controller.on_click(move |it| it.download(form, name.clone(), job.clone(), texts.clone()));
-        html! { <button {id} class="link" onclick={on_click}>{ label }</button> }
-    };
     let entries = if props.job.kind.sequence().is_some() { "Phrases" } else { "Words" };
-    let characters: Option<words::CharacterCounts> = props.texts.characters.iter().copied().sum();
     let is_hidden = props.job.shows_passages() && place::only_watches();
     // This view is rendered at every change of the model.
     let details = use_memo((props.result.clone(), props.texts.clone(), folder), |(result, texts, folder)| {
@@ -60,34 +47,14 @@ pub fn ResultView(props: &Props) -> Html {
     });
     let [by_text, workers, letters] = (*details).clone();
     html! {
-        <div id="result">
-            <dl class="totals">
-                { total("words", entries, &count(summary.totals.total)) }
-                if let Some(words) = props.texts.words_by_space {
-                    { total("by-space", "Words between spaces", &count(words)) }
-                }
-                { total("unique", "Different", &count(summary.totals.unique)) }
-                if let Some(characters) = characters {
-                    { total("characters", "Characters", &count(characters.with_spaces)) }
-                    { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
-                }
-                { total("lines", "Line breaks", &count(summary.totals.lines)) }
-                { total("bytes", "Size", &bytes(summary.totals.bytes)) }
-            </dl>
+        <div id="result" class="counted">
+            <Totals job={props.job.clone()} texts={props.texts.clone()} name={props.name.clone()} />
             if summary.totals.total == 0 {
                 <p class="quiet">{ "There are no words in this text." }</p>
             } else if is_hidden {
                 <p class="quiet">{ text::NO_LINES }</p>
             } else {
                 <MostFrequent job={props.job.id} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
-            }
-            if !is_hidden && !place::only_watches() {
-                <p class="saves">
-                    { "All words as" }
-                    { download(Format::Workbook, "download-xlsx", "Excel") }
-                    { download(Format::Csv, "download-csv", "CSV") }
-                    { download(Format::Json, "download-json", "JSON") }
-                </p>
             }
             if !props.result.documents.is_empty() {
                 <details id="per-document">
@@ -109,6 +76,45 @@ pub fn ResultView(props: &Props) -> Html {
     }
 }
 
+#[derive(PartialEq, Properties)]
+pub struct TotalsProps {
+    pub job: Rc<Job>,
+    pub texts: TextsOfJob,
+    pub name: String,
+}
+
+/// The totals of a finished count. It also offers all its words as a file.
+#[component]
+pub fn Totals(TotalsProps { job, texts, name }: &TotalsProps) -> Html {
+    let controller = use_controller();
+    let JobState::Done(result) = &job.state else { return Html::default() };
+    let (totals, entries) =
+        (result.summary.totals, if job.kind.sequence().is_some() { "Phrases" } else { "Words" });
+    let characters: Option<words::CharacterCounts> = texts.characters.iter().copied().sum();
+    let download = {
+        let (name, job, texts) = (name.clone(), job.clone(), texts.clone());
+        Callback::from(move |format| controller.download(format, name.clone(), job.clone(), texts.clone()))
+    };
+    html! {
+        <dl class="totals">
+            { total("words", entries, &count(totals.total)) }
+            if let Some(words) = texts.words_by_space {
+                { total("by-space", "Words between spaces", &count(words)) }
+            }
+            { total("unique", "Different", &count(totals.unique)) }
+            if let Some(characters) = characters {
+                { total("characters", "Characters", &count(characters.with_spaces)) }
+                { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
+            }
+            { total("lines", "Line breaks", &count(totals.lines)) }
+            { total("bytes", "Size", &bytes(totals.bytes)) }
+            if !place::only_watches() {
+                { export::files("the whole count", &download) }
+            }
+        </dl>
+    }
+}
+
 fn total(id: &'static str, label: &'static str, value: &str) -> Html {
     html! {
         <div><dt>{ label }</dt><dd id={format!("total-{id}")}>{ value.to_owned() }</dd></div>
@@ -126,31 +132,22 @@ struct TableProps {
 /// The most frequent words that are not hidden, as a list and as a cloud. A search finds hidden words too.
 #[component]
 fn MostFrequent(props: &TableProps) -> Html {
-    let (hidden, (prefix, on_input), limit) = (use_hidden(), use_typed(), use_state(|| CLOUD));
+    let (hidden, (prefix, on_input), ranking) = (use_hidden(), use_typed(), use_ranking());
     let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
-    let top = use_top(props.job, &props.result, &prefix, &hidden, *limit);
+    let top = use_top(props.job, &props.result, &prefix, &hidden, ranking.limit() as u64);
     let words = match top {
         None => html! { <p class="quiet">{ "Searching …" }</p> },
         Some(Err(reason)) => warning(&reason),
-        Some(Ok(Top { bars, .. })) if bars.is_empty() => html! { <p class="quiet">{ text::NO_WORDS }</p> },
-        Some(Ok(Top { bars, has_more })) => {
-            let is_short = *limit == CLOUD;
-            let listed = bars[..if is_short { bars.len().min(SHOWN as usize) } else { bars.len() }].to_vec();
-            let has_more = (has_more || listed.len() < bars.len()) && *limit < MOST;
-            html! {
-                <div class="charts">
-                    <div>
-                        { bar_table("Most frequent", &listed, Some(&props.on_word)) }
-                        <p class="saves">
-                            if has_more {
-                                <button class="link" onclick={move |_: MouseEvent| limit.set(*limit * 5)}>{ "More words" }</button>
-                            }
-                            <RowsPicture title={format!("Frequent words in {}", props.name)} caption="Number of uses." rows={listed.iter().map(Row::from).collect::<Vec<_>>()} />
-                        </p>
-                    </div>
-                    <Cloud {bars} of={props.name.clone()} on_word={props.on_word.clone()} />
-                </div>
-            }
+        Some(Ok(Top { bars, .. })) => {
+            let total = props.result.summary.totals.total;
+            let entry =
+                |bar: Bar| Entry { figures: vec![rate(per_million(bar.value, total))], forms: None, bar };
+            ranking.view(
+                &props.name,
+                &["Per million"],
+                &bars.into_iter().map(entry).collect::<Vec<_>>(),
+                &props.on_word,
+            )
         }
     };
     html! {
@@ -162,7 +159,7 @@ fn MostFrequent(props: &TableProps) -> Html {
 }
 
 /// Shows each text's totals. `entries` is "Words" or "Phrases".
-fn by_text(entries: &str, texts: &TextsOfJob, totals: &[Totals], folder: &Folder) -> Html {
+fn by_text(entries: &str, texts: &TextsOfJob, totals: &[words::Totals], folder: &Folder) -> Html {
     let more = totals.len().saturating_sub(DOCUMENTS_SHOWN);
     let TextsOfJob { names, characters, .. } = texts;
     let has_characters = characters.iter().any(Option::is_some);

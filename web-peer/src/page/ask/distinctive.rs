@@ -1,0 +1,127 @@
+//! The keywords of each chapter, text or group.
+
+use super::super::analysis::{Division, LISTS, use_parts, use_rules};
+use super::super::answer::{parameters, use_answer};
+use super::super::chart::{Bar, bar_table};
+use super::super::export;
+use super::super::fields::Field;
+use super::super::folder::use_folder;
+use super::super::hiding::{Hiding, use_hidden};
+use super::super::model::Model;
+use super::super::multiples::{self, Chart, Kind, Mark, Panel};
+use super::super::text;
+use super::figures::{forms, without};
+use super::question::{BY_PART, BY_TEXT, Question};
+use super::{in_context, literally, sides};
+use questions::Answer as _;
+use questions::distinctive::{KeywordList, KeywordView};
+use questions::forms::WithForms;
+use questions::parts::locate;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// The exported table has all.
+const SHOWN_MAX: usize = 200;
+const PICTURED_MAX: usize = 40;
+const CAPTION: &str = "Words that are more frequent there than elsewhere, the strongest evidence first, with their number of uses.";
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub by: String,
+    pub texts: String,
+    pub fields: Vec<Field>,
+    pub among: Html,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) -> Html {
+    let (field, each) = match &**by {
+        BY_PART => ("", "part"),
+        BY_TEXT => ("", "text"),
+        field => (field, field),
+    };
+    let (rules, parts, [stop_words, own], folder) =
+        (use_rules(LISTS), use_parts(by == BY_PART), use_hidden().parameters(), use_folder());
+    let asked =
+        parameters(&[("documents", texts), ("by", field), ("stop_words", &stop_words), ("without", &own)]);
+    let answer = use_answer::<WithForms<KeywordList>>(format!("keywords?{asked}&{rules}&{parts}"));
+    let title = format!("What sets each {} apart", each.to_lowercase());
+    let name = |first: &KeywordView| {
+        first.name.as_ref().map_or_else(|| text::unsaid(field), |name| folder.shorten(name))
+    };
+    let card = |keywords: &&[KeywordView]| {
+        let (first, name) = (&keywords[0], name(&keywords[0]));
+        let values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
+        let group = values
+            .filter(|value| first.document.parse().is_ok_and(|id| value.texts.contains(&id)))
+            .map(|value| value.written())
+            .next();
+        let (text, at) = locate(&first.document)
+            .map_or((&*first.document, None), |(text, bytes)| (text, Some(bytes.start)));
+        let (read, texts) = (
+            Question::reading(text, at.unwrap_or(0), ""),
+            if field.is_empty() { text.to_owned() } else { group.unwrap_or_default() },
+        );
+        let on_word = on_ask.reform(move |word: String| {
+            at.map_or_else(
+                || in_context(&word, &texts),
+                |at| Question::reading(&texts, at, &literally(&word)),
+            )
+        });
+        let bars: Vec<_> =
+            keywords.iter().map(|it| Bar { label: it.word.clone(), value: it.count }).collect();
+        html! {
+            <div>
+                <h3>if field.is_empty() { <button class="link" onclick={on_ask.reform(move |_| read.clone())}>{ name }</button> } else { { name } }</h3>
+                { bar_table("Keywords", &bars, Some(&on_word)) }
+            </div>
+        }
+    };
+    let found = match answer.as_deref() {
+        Some(Ok(found)) if found.answer.keywords.is_empty() => {
+            html! { <p>{ "No word stands out. Choose larger parts or groups, or show all words." }</p> }
+        }
+        Some(Ok(found)) => {
+            let all: Vec<_> =
+                found.answer.keywords.chunk_by(|one, next| one.document == next.document).collect();
+            let caption = |max: usize| {
+                if all.len() > max {
+                    format!("{CAPTION} The first {max} of {}.", all.len())
+                } else {
+                    CAPTION.to_owned()
+                }
+            };
+            let mark =
+                |it: &KeywordView| Mark { label: it.word.clone(), value: it.count as f64, ..Mark::default() };
+            let panels = all.iter().take(PICTURED_MAX).map(|keywords| Panel {
+                title: name(&keywords[0]),
+                marks: keywords.iter().map(mark).collect(),
+            });
+            let chart = Chart {
+                title: title.clone(),
+                caption: caption(PICTURED_MAX),
+                kind: Kind::Bars,
+                legend: Vec::new(),
+                panels: panels.collect(),
+            };
+            html! {
+                <>
+                    <div class="cards">{ for all.iter().take(SHOWN_MAX).map(card) }</div>
+                    <p class="quiet">{ caption(SHOWN_MAX) }</p>
+                    { forms(found) }{ multiples::offer("keyword chart", &Rc::new(chart)) }{ export::table("keywords", found.sheet()) }
+                </>
+            }
+        }
+        pending => without(pending),
+    };
+    html! {
+        <div id="distinctive">
+            <h2 class="asked">{ title }{ among.clone() }</h2>
+            <div class="choices">{ sides::kinds(&model.texts(), fields, by, texts, on_ask) } if by == BY_PART { <Division /> }</div>
+            { found }
+            <Hiding />
+        </div>
+    }
+}

@@ -1,0 +1,202 @@
+//! The reader: one page of a text, with the hits of the search marked.
+
+use super::super::analysis::{SEARCHES, use_parts, use_rules};
+use super::super::answer::{parameters, use_answer, use_latest};
+use super::super::folder::use_folder;
+use super::super::format::{count, percent, plural};
+use super::super::lifecycle::Listener;
+use super::super::markup::{menu, value_of};
+use super::super::model::Model;
+use super::super::{place, text};
+use super::figures::without;
+use super::{Question, in_context, literally};
+use questions::parts::PartList;
+use questions::passage::{PAGE_BYTES, Paragraph, TextPage, TextRun};
+use web_sys::{Element, window};
+use yew::prelude::*;
+
+/// Finding chapters reads the whole text, so larger ones get no table of contents.
+const OUTLINED_BYTES_MAX: u64 = 20_000_000;
+/// A longer selection is meant to be copied.
+const SELECTED_WORDS_MAX: usize = 5;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub text: String,
+    pub at: u64,
+    pub phrase: String,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
+    let document =
+        text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !place::only_watches());
+    let (rules, parts, folder, article) =
+        (use_rules(SEARCHES), use_parts(true), use_folder(), use_node_ref());
+    // Word forms would cost a pass over the text.
+    let rules = if phrase.is_empty() { "" } else { &rules };
+    let asked = parameters(&[("documents", text), ("at", &at.to_string()), ("mark", phrase)]);
+    let page =
+        use_latest::<TextPage>(document.map(|_| format!("passage?{asked}&{rules}")).unwrap_or_default());
+    let outlined = document.filter(|text| text.bytes <= OUTLINED_BYTES_MAX);
+    let outline = use_answer::<PartList>(
+        outlined.map(|text| format!("parts?documents={}&{parts}", text.id)).unwrap_or_default(),
+    );
+    use_effect_with((page.as_ref().map(|(path, _)| path.clone()), article.clone()), |(_, article)| {
+        _ = reveal_hit(article)
+    });
+    let Some(document) = document else {
+        return html! { <p class="hint">{ if place::only_watches() { text::NO_LINES } else { "This text is not in the room. Choose another in the list." } }</p> };
+    };
+    let go = on_ask.reform({
+        let (text, phrase) = (text.clone(), phrase.clone());
+        move |at| Question::reading(&text, at, &phrase)
+    });
+    let parts = outline
+        .as_deref()
+        .and_then(|outline| outline.as_ref().ok())
+        .map_or(&[][..], |outline| &outline.parts);
+    let contents = parts.iter().rfind(|part| part.at <= *at).filter(|_| document.bytes > 3 * PAGE_BYTES).map(
+        |current| {
+            let options = parts.iter().map(|part| [part.at.to_string(), part.title.clone()]).collect();
+            menu(
+                "contents",
+                "Go to",
+                options,
+                &current.at.to_string(),
+                go.reform(|at: String| at.parse().unwrap_or(0)),
+            )
+        },
+    );
+    let (answer, bytes) = (page.as_ref().map(|(_, answer)| &**answer), document.bytes);
+    let paragraph = |paragraph: &Paragraph| {
+        let runs = paragraph.runs.iter().map(|TextRun { text, hit }| match hit {
+            Some(hit) => html! { <mark aria-current={(hit == at).then_some("true")}>{ text }</mark> },
+            None => text.into(),
+        });
+        let is_short = paragraph.runs.iter().map(|run| run.text.len()).sum::<usize>() < 120;
+        let is_heading =
+            is_short && parts.iter().any(|part| part.at == paragraph.at && !part.title.starts_with("Part "));
+        html! { <p dir="auto" class={is_heading.then_some("heading")}>{ for runs }</p> }
+    };
+    html! {
+        <div id="reader">
+            <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&document.name) }</bdi></h2>{ contents }</div>
+            if let Some(Ok(page)) = answer {
+                { (!phrase.is_empty()).then(|| hits(page, *at, &go)) }
+                <article ref={&article} onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
+                <nav class="steps" aria-label="Pages">
+                    { step("previous-page", "‹ Back", page.paragraphs.first().filter(|first| first.at > 0 && *at > 0).map(|_| at.saturating_sub(PAGE_BYTES)), &go) }
+                    <Slider at={*at} {bytes} go={&go} />
+                    { step("next-page", "Read on ›", page.next, &go) }
+                </nav>
+                <p class="quiet">{ "Select a word to ask about it." }</p>
+                <Selected key={asked} {article} text={text.clone()} at={*at} {on_ask} />
+            } else {
+                { without(answer) }
+            }
+        </div>
+    }
+}
+
+fn step(id: &'static str, label: &str, to: Option<u64>, go: &Callback<u64>) -> Html {
+    html! { <button {id} disabled={to.is_none()} onclick={go.reform(move |_| to.unwrap_or(0))}>{ label }</button> }
+}
+
+fn hits(page: &TextPage, at: u64, go: &Callback<u64>) -> Html {
+    let status =
+        match page.paragraphs.iter().flat_map(|paragraph| &paragraph.runs).any(|run| run.hit == Some(at)) {
+            true => format!("{} of {}", count(page.hits_before + 1), count(page.hits)),
+            false => plural(page.hits, "hit", "hits"),
+        };
+    html! {
+        <nav class="steps hits" aria-label="Hits">
+            { step("previous-hit", "‹ Previous hit", page.previous_hit, go) }<span role="status">{ status }</span>{ step("next-hit", "Next hit ›", page.next_hit, go) }
+        </nav>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct SliderProps {
+    at: u64,
+    bytes: u64,
+    go: Callback<u64>,
+}
+
+#[component]
+fn Slider(&SliderProps { at, bytes, ref go }: &SliderProps) -> Html {
+    let input = use_node_ref();
+    // Set only when the page changes, so that cluster events do not interrupt dragging.
+    use_effect_with((input.clone(), at.div_ceil(PAGE_BYTES)), |(input, page)| {
+        input.cast::<web_sys::HtmlInputElement>().inspect(|input| input.set_value(&page.to_string()));
+    });
+    let onchange = go.reform(|event: Event| value_of(&event).parse().unwrap_or(0) * PAGE_BYTES);
+    html! { <><input type="range" max={(bytes.saturating_sub(1) / PAGE_BYTES).to_string()} aria-label="Position in the text" ref={input} {onchange} />{ percent(at, bytes) }</> }
+}
+
+/// A hit can be far down in a long paragraph.
+fn reveal_hit(article: &NodeRef) -> Option<()> {
+    let top =
+        article.cast::<Element>()?.query_selector("[aria-current]").ok()??.get_bounding_client_rect().top();
+    let (window, height) = (window()?, window()?.inner_height().ok()?.as_f64()?);
+    (top > 0.75 * height).then(|| window.scroll_by_with_x_and_y(0.0, top - height / 2.0))
+}
+
+/// Turns a click into a selection.
+fn select_word() -> Option<()> {
+    let selection = window()?.get_selection().ok()?.filter(|selection| selection.is_collapsed())?;
+    [["move", "forward"], ["move", "backward"], ["extend", "forward"]]
+        .iter()
+        .try_for_each(|[how, way]| selection.modify(how, way, "word"))
+        .ok()
+}
+
+#[derive(PartialEq, Properties)]
+struct SelectedProps {
+    article: NodeRef,
+    text: String,
+    at: u64,
+    on_ask: Callback<Question>,
+}
+
+/// Offers questions about the selected words. They outlast the selection, which a tap on a button clears first.
+#[component]
+fn Selected(SelectedProps { article, text, at, on_ask }: &SelectedProps) -> Html {
+    let selected = use_state_eq(String::new);
+    use_effect_with((article.clone(), selected.setter()), |(article, selected)| {
+        let (article, selected) = (article.clone(), selected.clone());
+        let read = move || {
+            let selection = window()?.get_selection().ok()?.filter(|selection| !selection.is_collapsed())?;
+            let words = Some(String::from(selection.to_string()))
+                .filter(|words| words.split_whitespace().count() <= SELECTED_WORDS_MAX);
+            let words = words
+                .unwrap_or_default()
+                .trim_matches(|it: char| {
+                    it.is_whitespace() || it.is_ascii_punctuation() || "“”‘’«»„—".contains(it)
+                })
+                .replace([',', ';', '\n'], " ");
+            article.get()?.contains(selection.anchor_node().as_ref()).then(|| selected.set(words))
+        };
+        let document = window().and_then(|window| window.document());
+        let listener =
+            document.map(|document| Listener::new(document.into(), "selectionchange", move |_| _ = read()));
+        move || drop(listener)
+    });
+    let phrase = literally(&selected);
+    let offers = [
+        ("Mark", Question::reading(text, *at, &phrase)),
+        ("In context", in_context(&selected, "")),
+        ("Trend", Question::trend(&phrase, "")),
+    ];
+    html! {
+        if !selected.is_empty() {
+            <div id="selected" class="choices" role="group" aria-label="Questions about the selection">
+                <strong>{ &*selected }</strong>
+                { for offers.map(|(label, question)| html! { <button class="link" onclick={on_ask.reform(move |_| question.clone())}>{ label }</button> }) }
+                <button class="link" aria-label="Close" onclick={move |_| selected.set(String::new())}>{ "×" }</button>
+            </div>
+        }
+    }
+}
