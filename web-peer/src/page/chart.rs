@@ -5,7 +5,7 @@ use super::format::{count, shorten};
 use yew::prelude::*;
 
 /// More rows are not legible on a slide.
-const PICTURE_ROWS_MAX: usize = 40;
+const PICTURE_ROWS_MAX: usize = 60;
 const LABEL_CHARS_MAX: usize = 36;
 
 /// In a picture: the height of a row, and the width of a full bar or strip.

@@ -369,7 +369,7 @@ impl Model {
         job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
     }
 
-    fn is_of_all_texts(&self, job: &Job) -> bool {
+    pub fn is_of_all_texts(&self, job: &Job) -> bool {
         let (texts, counted) = (self.texts(), job.documents.iter().copied().collect::<BTreeSet<_>>());
         texts.len() == job.documents.len() && texts.iter().all(|text| counted.contains(&text.id))
     }

@@ -33,7 +33,7 @@ impl Ranking {
     /// `of` names the texts.
     pub fn view(&self, of: &str, columns: &[&str], entries: &[Entry], on_word: &Callback<String>) -> Html {
         let Some(first) = entries.first() else { return html! { <p class="quiet">{ text::NO_WORDS }</p> } };
-        let (step, title) = (self.0.clone(), format!("Frequent words in {of}"));
+        let (step, title) = (self.0.clone(), format!("Frequent words: {of}"));
         let shown = &entries[..entries.len().min(SHOWN[*step])];
         let row = |Entry { bar, forms, figures }: &Entry| {
             let word = bar.label.clone();

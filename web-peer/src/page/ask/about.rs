@@ -25,7 +25,7 @@ pub fn use_selection(model: &Model, which: &str) -> (Option<String>, usize) {
     let listed = use_answer::<SelectedTexts>(path.unwrap_or_default());
     let texts = chosen.texts().or_else(|| Some(listed.as_deref()?.as_ref().ok()?.ids()));
     match job {
-        Some(job) => (Some(model.title_of(job)), job.documents.len()),
+        Some(job) => (Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)), job.documents.len()),
         None => (chosen.name(&stored), texts.map_or(stored.len(), |texts| texts.len())),
     }
 }

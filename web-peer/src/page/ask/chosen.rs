@@ -135,6 +135,10 @@ pub fn Texts(props: &Props) -> Html {
             groups.iter().filter(|(other, _)| other.name != field.name).map(|(_, value)| *value).collect();
         let among = common(others.iter().copied());
         let now = groups.iter().find(|(other, _)| other.name == field.name).map(|(_, value)| *value);
+        let several = field
+            .values_in(&props.chosen)
+            .filter(|values| values.len() > 1)
+            .map(|values| format!("{}: {} chosen", text::capitalised(&field.name), values.len()));
         // Omit values that would select no text.
         let options = field.choices().filter_map(|value| {
             let texts = among.as_ref().map_or(value.texts.len(), |among| (among & &value.texts).len());
@@ -161,8 +165,9 @@ pub fn Texts(props: &Props) -> Html {
         html! {
             // Browsers ignore `selected` once the user has made a choice.
             <select key={field.name.clone()} aria-label={field.name.clone()} class={now.map(|_| "chosen")}
-                ~value={now.map_or_else(String::new, |value| value.label.clone())} onchange={choose} autocomplete="off">
-                <option value="" selected={now.is_none()}>{ format!("{}: all", text::capitalised(&field.name)) }</option>
+                ~value={now.map(|value| value.label.clone()).or(several.clone()).unwrap_or_default()} onchange={choose} autocomplete="off">
+                <option value="" selected={now.is_none() && several.is_none()}>{ format!("{}: all", text::capitalised(&field.name)) }</option>
+                { several.clone().map(|label| html! { <option selected=true>{ label }</option> }) }
                 { for options }
             </select>
         }

@@ -22,8 +22,8 @@ use yew::prelude::*;
 
 /// The exported table has all.
 const SHOWN_MAX: usize = 200;
-const PICTURED_MAX: usize = 40;
-const CAPTION: &str = "Words that are more frequent there than elsewhere, the strongest evidence first, with their number of uses.";
+const PICTURED_MAX: usize = 63;
+const CAPTION: &str = "Words that are more frequent there than elsewhere, the strongest evidence first.";
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -84,8 +84,11 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
             html! { <p>{ "No word stands out. Choose larger parts or groups, or show all words." }</p> }
         }
         Some(Ok(found)) => {
-            let all: Vec<_> =
+            let mut all: Vec<_> =
                 found.answer.keywords.chunk_by(|one, next| one.document == next.document).collect();
+            // A table of contents should not come first.
+            let is_front = all[0][0].name.as_deref() == Some("Front matter");
+            all.rotate_left(usize::from(is_front));
             let caption = |max: usize| {
                 if all.len() > max {
                     format!("{CAPTION} The first {max} of {}.", all.len())
@@ -102,14 +105,14 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
             let chart = Chart {
                 title: title.clone(),
                 caption: caption(PICTURED_MAX),
-                kind: Kind::Bars,
+                kind: if all.len() > 9 { Kind::Lists } else { Kind::Bars },
                 legend: Vec::new(),
                 panels: panels.collect(),
             };
             html! {
                 <>
                     <div class="cards">{ for all.iter().take(SHOWN_MAX).map(card) }</div>
-                    <p class="quiet">{ caption(SHOWN_MAX) }</p>
+                    <p class="quiet">{ caption(SHOWN_MAX) }{ " The numbers are their uses." }</p>
                     { forms(found) }{ multiples::offer("keyword chart", &Rc::new(chart)) }{ export::table("keywords", found.sheet()) }
                 </>
             }

@@ -157,12 +157,17 @@ fn is_analysed(question: &Question) -> bool {
     !matches!(question, Question::Phrases { .. } | Question::Variety { .. })
 }
 
-/// Scrolls to a new answer if its start is out of sight, or far down.
+/// Scrolls to a new answer if its start is out of sight. A phone needs its whole screen for it.
 fn reveal(element: &NodeRef) -> Option<()> {
-    let (element, height) =
-        (element.cast::<web_sys::Element>()?, web_sys::window()?.inner_height().ok()?.as_f64()?);
-    (!(-height / 8.0..height / 3.0).contains(&element.get_bounding_client_rect().top()))
-        .then(|| element.scroll_into_view())
+    let element = element.cast::<web_sys::Element>()?;
+    (is_phone() || element.get_bounding_client_rect().top() < 0.0).then(|| element.scroll_into_view())
+}
+
+/// As in the style sheet.
+fn is_phone() -> bool {
+    web_sys::window()
+        .and_then(|window| window.inner_width().ok()?.as_f64())
+        .is_some_and(|width| width <= 760.0)
 }
 
 fn in_context(word: &str, texts: &str) -> Question {

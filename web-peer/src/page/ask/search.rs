@@ -80,7 +80,10 @@ pub fn Search(props: &Props) -> Html {
     };
     let submit = on_ask.reform({
         let (typed, texts, asked) = (typed.clone(), chosen.clone(), model.asked.clone());
+        let input = input.clone();
         move |event: SubmitEvent| {
+            // The keyboard would cover the answer.
+            _ = input.cast::<HtmlInputElement>().filter(|_| super::is_phone()).map(|input| input.blur());
             event.prevent_default();
             let (words, texts) = (typed(), (*texts).clone());
             match &asked {
@@ -121,7 +124,7 @@ pub fn Search(props: &Props) -> Html {
         <>
             <div class="search">
                 <form id="ask-word" role="search" onsubmit={submit}>
-                    <input id="phrase" type="search" placeholder="A word, or sea, ship*, went|gone" aria-label="A word or phrase, or several with commas"
+                    <input id="phrase" type="search" placeholder="e.g. sea, ship*, go|went" aria-label="A word or phrase, or several with commas"
                         autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} />
                     <button type="submit" class="link">{ "Search" }</button>
                 </form>
@@ -162,7 +165,7 @@ fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static
     let keywords = if is_one {
         Question::Distinctive { by: BY_PART.to_owned(), texts: texts() }
     } else {
-        first_comparison(&known, &fields)
+        first_comparison(&known, &fields, chosen)
     };
     let mut tabs = vec![
         ("words", "Words", Question::Frequent { texts: texts() }),

@@ -121,7 +121,7 @@ pub fn kinds(
         .filter(|field| field.values.len() > 1)
         .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
     let options = usual.into_iter().take(texts.len() + 1).chain(fields_of_groups).collect();
-    let (sides, selected) = (first_comparison(texts, fields), selected.to_owned());
+    let (sides, selected) = (first_comparison(texts, fields, selected), selected.to_owned());
     let is_one = selected.parse::<base::ids::DocumentId>().is_ok();
     let choose = on_ask.reform(move |by: String| match &*by {
         "" => sides.clone(),
@@ -162,7 +162,15 @@ fn values_of<'a>(fields: &'a [Field], chosen: &str) -> Option<(&'a Field, Vec<&'
 }
 
 /// The comparison that the tab opens with.
-pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field]) -> Question {
+pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str) -> Question {
+    match values_of(fields, selected).as_ref().map(|(_, values)| &values[..]) {
+        Some([a]) => return Question::Typical { a: a.written(), b: String::new() },
+        Some([a, b]) => return Question::Typical { a: a.written(), b: b.written() },
+        _ if texts.iter().any(|text| text.id.to_string() == selected) => {
+            return Question::Typical { a: selected.to_owned(), b: String::new() };
+        }
+        _ => {}
+    }
     let scale =
         fields.iter().find_map(Field::ends_of_scale).map(|[low, high]| (low.written(), high.written()));
     let (a, b) = scale.or_else(|| first_groups(fields)).unwrap_or_else(|| first_text(texts));

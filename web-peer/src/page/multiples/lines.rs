@@ -86,11 +86,16 @@ pub fn draw(
         Range::over(up, ceilings, height / 45.0),
     );
     let is_outlier = |value: f64| ys.share(value) > 1.0;
-    let top = if marks.iter().any(|mark| is_outlier(mark.value)) { 2.0 * TOP } else { TOP };
+    let highest = marks.iter().map(|mark| mark.value).fold(0.0, f64::max);
+    let top = TOP + 18.0 * marks.iter().filter(|mark| is_outlier(mark.value)).count().min(2) as f64;
     let left = ys.ticks.iter().map(|tick| width_of(&label(up, *tick))).fold(0.0, f64::max) + 8.0;
     let x = |at: f64| left + 10.0 + xs.share(at) * (width - left - 24.0);
     let y = |value: f64| {
-        if is_outlier(value) { TOP } else { height - BOTTOM - ys.share(value) * (height - top - BOTTOM) }
+        if is_outlier(value) {
+            TOP + if value < highest { 18.0 } else { 0.0 }
+        } else {
+            height - BOTTOM - ys.share(value) * (height - top - BOTTOM)
+        }
     };
     let mut drawn: Vec<Html> =
         ys.ticks.iter().map(|tick| grid_line([left, width], y(*tick), label(up, *tick))).collect();
@@ -128,7 +133,11 @@ pub fn draw(
     named.sort_by(|one, other| other.value.total_cmp(&one.value));
     for mark in named.into_iter().filter(|mark| mark.value > 0.0) {
         let value = if is_outlier(mark.value) { format!(" ↑ {}", rate(mark.value)) } else { String::new() };
-        let label = labels.place("peak", [x(mark.at), y(mark.value) - 9.0], &(short(&mark.label) + &value));
+        let name = short(&mark.label) + &value;
+        // Outliers may be above each other, so their labels are beside them.
+        let aside = (width_of(&name) / 2.0 + 10.0).copysign(width / 2.0 - x(mark.at));
+        let [right, down] = if is_outlier(mark.value) { [aside, 4.0] } else { [0.0, -9.0] };
+        let label = labels.place("peak", [x(mark.at) + right, y(mark.value) + down], &name);
         drawn.push(html! { <g class={colour(mark.series)}>{ label }</g> });
     }
     drawn.into_iter().collect()

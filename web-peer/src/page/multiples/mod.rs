@@ -44,6 +44,8 @@ pub struct Panel {
 #[derive(Clone, Copy, PartialEq)]
 pub enum Kind {
     Bars,
+    /// Only the labels, so that dozens of panels fit on a slide.
+    Lists,
     /// `is_numeric`: the axis shows positions, not labels. `smoothing`: the width of a moving average, in those positions.
     Lines {
         is_numeric: bool,
@@ -89,7 +91,7 @@ fn Drawing(props: &Props) -> Html {
     let (mut drawn, mut top) = legend(&props.chart, width);
     let narrowest = match panels.len() {
         ..=4 => width.max(800.0) / 2.0,
-        _ if *kind == Kind::Bars && panels.len() > 9 => 230.0,
+        _ if *kind == Kind::Lists => 136.0,
         _ => 310.0,
     };
     let columns = ((width / narrowest) as usize).min(panels.len()).max(1);
@@ -102,6 +104,12 @@ fn Drawing(props: &Props) -> Html {
             let top = if title.is_empty() { top } else { top + LINE };
             let (content, height) = match *kind {
                 Kind::Bars => (bars::draw(props, marks, each), marks.len() as f64 * LINE),
+                Kind::Lists => {
+                    let words = marks.iter().zip(0..).map(|(mark, row)| {
+                        text("listed", [0.0, 9.0 + 17.0 * f64::from(row)], &shorten(&mark.label, 16))
+                    });
+                    (words.collect(), 17.0 * marks.len() as f64 - GAP / 2.0)
+                }
                 Kind::Lines { is_numeric, smoothing } => {
                     (lines::draw(props, marks, [each, height], is_numeric, smoothing), height)
                 }
