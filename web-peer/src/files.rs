@@ -308,7 +308,12 @@ impl PendingText {
     }
 
     fn note_foreign(&mut self, piece: &str) {
-        for word in piece.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_ascii()) {
+        // The encoding may affect only dashes and quotation marks.
+        let has_letters = piece.contains(|letter: char| letter.is_alphabetic() && !letter.is_ascii());
+        for word in piece
+            .split(|letter: char| !letter.is_alphabetic() && (has_letters || letter.is_ascii()))
+            .filter(|word| !word.is_ascii())
+        {
             if self.foreign.len() < FOREIGN_WORDS && !self.foreign.iter().any(|known| known == word) {
                 self.foreign.push(word.chars().take(40).collect());
             }

@@ -100,9 +100,12 @@ impl<Q: Question> Question for Analysed<Q> {
         if let Some(rules) = self.analysis.rules(corpus.mode())? {
             syntax.groups = Some(Arc::new(Groups::new(rules, &vocabulary(corpus)?)));
         }
+        let mut options = options.clone();
+        syntax.groups.iter().for_each(|groups| groups.hide(&mut options));
         let view = View { corpus, syntax, division: self.analysis.division()?, parts: Mutex::default() };
-        let answer = self.question.ask(&view, options)?;
-        let forms = view.syntax.groups.map(|groups| groups.shown_in(&answer.sheet()));
+        let answer = self.question.ask(&view, &options)?;
+        // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
+        let forms = view.syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
         Ok(WithForms { answer, forms })
     }
 

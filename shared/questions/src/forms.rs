@@ -12,6 +12,7 @@ pub use answer::{Form, Forms, WithForms};
 pub(crate) use rules::Rules;
 pub use rules::languages;
 
+use crate::Options;
 use parking_lot::Mutex;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +36,14 @@ pub(crate) struct Groups {
 impl Groups {
     pub fn new(rules: Rules, vocabulary: &Table) -> Groups {
         let (mut groups, mut indexes) = (BTreeMap::<_, Vec<Member>>::new(), WordMap::default());
-        vocabulary.iter().for_each(|member| groups.entry(rules.key(&member.0)).or_default().push(member));
+        let words: Vec<Member> = vocabulary.iter().collect();
+        for (word, count) in &words {
+            let is_common = |name: &&[u8]| {
+                words.binary_search_by(|(other, _)| other[..].cmp(name)).is_ok_and(|at| words[at].1 > *count)
+            };
+            let base = rules.without_genitive(word).filter(is_common).unwrap_or(word);
+            groups.entry(rules.key(base)).or_default().push((word.clone(), *count));
+        }
         for (members, index) in groups.values_mut().zip(1..) {
             members.sort_by_key(|(_, count)| Reverse(*count));
             members.iter().for_each(|(word, _)| indexes.add(word, index));
@@ -73,6 +81,17 @@ impl Groups {
         forms.collect::<Option<Vec<_>>>().filter(|forms| !forms.is_empty())
     }
 
+    /// Hides each group of which a form is hidden.
+    pub fn hide(&self, options: &mut Options) {
+        let hidden = self
+            .groups
+            .iter()
+            .filter(|(_, members)| members[1..].iter().any(|(form, _)| options.hidden.hides(form)));
+        let names: Vec<_> =
+            hidden.map(|(_, members)| &members[0].0[..]).filter(|name| !name.contains(&b' ')).collect();
+        options.hidden.add(self.mode, &names.join(&b'\n'));
+    }
+
     /// The word list, with one entry for each group.
     pub fn table(&self) -> Table {
         let names = self.groups.iter().map(|(_, members)| &members[0].0);
@@ -98,10 +117,14 @@ impl Groups {
     }
 
     /// The forms of the words that were searched for, and of those in a table, unless a word is its only form.
-    pub fn shown_in(&self, sheet: &Sheet<'_>) -> Forms {
+    pub fn shown_in(&self, sheet: Option<Sheet<'_>>) -> Forms {
         let (searched, text) =
             (self.searched.lock(), |word: &[u8]| String::from_utf8_lossy(word).into_owned());
-        let listed = answer::words_in(sheet).map(str::as_bytes).filter(|word| self.indexes.count(word) > 0);
+        let listed = sheet
+            .iter()
+            .flat_map(answer::words_in)
+            .map(str::as_bytes)
+            .filter(|word| self.indexes.count(word) > 0);
         let words = searched.iter().map(Vec::as_slice).chain(listed);
         let words = words.filter(|word| self.members(word).iter().any(|(form, _)| form != word));
         let form = |(word, count): &Member| Form { word: text(word), count: *count };

@@ -115,7 +115,11 @@ impl Question for Frequencies {
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
-        is_revealing(mode) || split(&self.words).iter().any(|word| is_phrase(mode, word))
+        // Whether rows have names is not known here.
+        let mut patterns = split(&self.words)
+            .into_iter()
+            .flat_map(|row| [row, crate::named_row(row).map_or(row, |it| it.1)]);
+        is_revealing(mode) || patterns.any(|pattern| is_phrase(mode, pattern))
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<FrequencyTable, C::Error> {
@@ -230,10 +234,11 @@ impl Matcher {
                 }
                 Err(_) => Term::Pattern(query),
             });
-        }
-        if rows.iter().filter(|row| matches!(row, Term::Pattern(_))).count() > limits::FREQUENCY_PATTERNS_MAX
-        {
-            return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
+            if rows.iter().filter(|row| matches!(row, Term::Pattern(_))).count()
+                > limits::FREQUENCY_PATTERNS_MAX
+            {
+                return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
+            }
         }
         Ok(Matcher { scan, rows, words })
     }

@@ -27,19 +27,40 @@ pub fn read_frequency_list(mode: Mode, list: &str) -> Result<Table, Error> {
     };
     let separator = ['\x0B', '\t', ';', ','].into_iter().find(is_usual);
     let sample: Vec<Vec<&str>> = sample.iter().map(|line| cells(line, separator)).collect();
-    let (words, numbers) =
-        columns(&sample).ok_or_else(|| invalid("the list has no columns of words and frequencies".into()))?;
-    let (mut counts, mut total) = (Vec::new(), 0u64);
-    for (index, line) in lines.enumerate() {
+    // Titles have fewer or more cells than the table, and headers have no numbers.
+    let usual = sample.get(sample.len() / 2).map_or(0, Vec::len);
+    let titles = sample.iter().take(HEADER_ROWS_MAX).take_while(|row| row.len() != usual).count();
+    let named = sample
+        .iter()
+        .take(HEADER_ROWS_MAX)
+        .position(|row| !has_number(row) && row.iter().any(|cell| is_count_header(cell)));
+    let headers = named.map_or_else(
+        || titles + sample[titles..].iter().take_while(|row| !has_number(row)).count(),
+        |at| at + 1,
+    );
+    let (header, rows) = sample.split_at(headers);
+    let (words, numbers) = columns(header.last(), rows)
+        .ok_or_else(|| invalid("the list has no columns of words and frequencies".into()))?;
+    let (mut counts, mut total, mut sum) = (Vec::new(), 0u64, 0u64);
+    let mut lines = lines.skip(headers).peekable();
+    while let Some(line) = lines.next() {
         let row = cells(line, separator);
         match row.get(words).zip(row.get(numbers).and_then(|cell| number(cell))) {
-            Some((entry, count)) => for_each_token(mode, entry.as_bytes(), |word, _| {
-                total = total.saturating_add(count);
-                counts.push((word.to_vec(), count));
-            }),
-            None if counts.is_empty() && index < HEADER_ROWS_MAX || !line.contains(char::is_alphabetic) => {}
+            // A spreadsheet's row of totals.
+            Some((_, count)) if count == sum && counts.len() > 2 && lines.peek().is_none() => {}
+            Some((entry, count)) => {
+                sum = sum.saturating_add(count);
+                for_each_token(mode, entry.as_bytes(), |word, _| {
+                    total = total.saturating_add(count);
+                    counts.push((word.to_vec(), count));
+                });
+            }
+            None if !line.contains(char::is_alphabetic) => {}
             None => {
-                return Err(invalid(format!("a row of the list has no frequency: {:.40}", row.join(" "))));
+                return Err(invalid(format!(
+                    "a row of the list has no whole number as its frequency: {:.40}",
+                    row.join(" ")
+                )));
             }
         }
     }
@@ -67,10 +88,16 @@ fn number(cell: &str) -> Option<u64> {
     groups[1..].iter().all(|group| group.len() == 3).then(|| groups.concat().parse().ok())?
 }
 
+fn has_number(row: &[&str]) -> bool {
+    row.iter().any(|cell| cell.starts_with(char::is_numeric) && !cell.contains(char::is_alphabetic))
+}
+
+fn is_count_header(name: &str) -> bool {
+    COUNT_HEADERS.contains(&&*name.to_lowercase())
+}
+
 /// The columns of the words and of their frequencies.
-fn columns(rows: &[Vec<&str>]) -> Option<(usize, usize)> {
-    let (header, rows) =
-        rows.split_at(rows.iter().position(|row| row.iter().any(|cell| number(cell).is_some()))?);
+fn columns(header: Option<&Vec<&str>>, rows: &[Vec<&str>]) -> Option<(usize, usize)> {
     let (all, column) =
         (0..rows.last()?.len(), |at: usize| rows.iter().filter_map(move |row| row.get(at).copied()));
     let numbers = |at: usize| column(at).filter_map(number).collect::<Vec<u64>>();
@@ -79,15 +106,12 @@ fn columns(rows: &[Vec<&str>]) -> Option<(usize, usize)> {
             column(*at).filter(|cell| cell.contains(char::is_alphabetic)).collect();
         (different.len().min(rows.len().div_ceil(2)), std::cmp::Reverse(*at))
     })?;
-    let is_named = |at: usize| {
-        header
-            .last()
-            .and_then(|names| names.get(at))
-            .is_some_and(|name| COUNT_HEADERS.contains(&&*name.to_lowercase()))
-    };
+    let named = header
+        .filter(|names| names.len() == all.end)
+        .and_then(|names| names.iter().position(|name| is_count_header(name)));
     // Ranks ascend, and frequencies rarely do.
     let candidates = all.filter(|at| *at != words && 2 * numbers(*at).len() > rows.len());
-    Some((words, candidates.min_by_key(|at| (!is_named(*at), numbers(*at).is_sorted()))?))
+    Some((words, named.or(candidates.min_by_key(|at| numbers(*at).is_sorted()))?))
 }
 
 #[cfg(test)]
@@ -103,6 +127,7 @@ mod tests {
             "Type\tRank\tRange\tFreq\nthe\t1\t9\t1,200\nsea\t2\t2\t7",
             "\"\",\"feature\",\"x\"\n\"1\",\"the\",\"1,200\"\n\"2\",\"sea\",7",
             "   1000 the\n    200 The\n      7 sea\n",
+            "Top 5000 words\nthe 1000\nThe 200\nsea 7\nTotal 1207",
             "Wort;Anzahl\nsea;7\nthe;1200.0\n;\n",
         ] {
             assert_eq!(read_frequency_list(Mode::Words, list).as_ref(), Ok(&expected), "{list}");
@@ -111,8 +136,15 @@ mod tests {
 
     #[test]
     fn other_files_are_refused() {
-        for list in ["", "the\nsea", "the,0.5\nsea,0.25", "the 9\nof 8\nsea many", "the 18446744073709551615"]
-        {
+        for list in [
+            "",
+            "word;count;range\nthe;120.000;5\nof;9.000;4",
+            "word,count\nthe,n/a\nof,2\nsea,1",
+            "the\nsea",
+            "the,0.5\nsea,0.25",
+            "the 9\nof 8\nsea many",
+            "the 18446744073709551615",
+        ] {
             assert!(read_frequency_list(Mode::Words, list).is_err(), "{list}");
         }
     }

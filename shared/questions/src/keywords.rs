@@ -71,16 +71,18 @@ impl Compare {
         };
         let (mut tables, mut question) = ([in_memory(&target)?, reference], self.clone());
         let groups = rules.map(|rules| Groups::new(rules, &Table::merge(mode, &tables)));
+        let mut options = options.clone();
         if let Some(groups) = &groups {
+            groups.hide(&mut options);
             tables = tables.map(|table| groups.regroup(&table));
             let name = |word: String| String::from_utf8_lossy(groups.name(&as_counted(mode, &word))).into();
             question.explain = question.explain.map(name);
         }
         let [a, b] = tables;
-        let (mut answer, mut forms) = (question.ask([(name, a), (other_name, b)], options)?, None);
+        let (mut answer, mut forms) = (question.ask([(name, a), (other_name, b)], &options)?, None);
         if let Compared::Words(report) = &mut answer {
             (report.texts[0].job, report.texts[1].job) = (target.job(), job);
-            forms = groups.map(|groups| groups.shown_in(&Sheet::from(&*report)));
+            forms = groups.map(|groups| groups.shown_in(Some(Sheet::from(&*report))));
         }
         Ok(WithForms { answer, forms })
     }

@@ -276,5 +276,5 @@ fn is_revealing(mode: Mode) -> bool {
 }
 
 fn is_phrase(mode: Mode, pattern: &str) -> bool {
-    Query::new(mode, pattern).is_ok_and(|query| query.words() > 1)
+    !Query::new(mode, pattern).is_ok_and(|query| query.words() == 1)
 }

@@ -24,6 +24,8 @@ use words::{CountError, Mode, is_cut};
 pub const CHAPTERS: &str = "chapters";
 /// The field with a part's number in its text, from 1.
 pub const PART_FIELD: &str = "part";
+/// The title of what comes before the first heading.
+pub const FRONT_MATTER: &str = "Front matter";
 
 /// The number of parts of a text without headings.
 const EQUAL_PARTS: usize = 10;
@@ -250,7 +252,7 @@ fn parts(text: &[u8], mut starts: Vec<(usize, String)>) -> Vec<Part> {
     match starts.first_mut() {
         None => starts.push((0, "Whole text".into())),
         Some((at, _)) if text[..*at].trim_ascii().is_empty() => *at = 0,
-        Some(_) => starts.insert(0, (0, "Front matter".into())),
+        Some(_) => starts.insert(0, (0, FRONT_MATTER.into())),
     }
     let (ends, mut seen) = (starts.iter().skip(1).map(|(at, _)| *at).chain([text.len()]), BTreeMap::new());
     let parts = starts.iter().zip(ends).map(|((start, title), end)| {

@@ -9,7 +9,7 @@ use base::limits;
 use regex::bytes::{Regex, RegexBuilder};
 use search::{Query, QueryError, WordTest};
 use std::sync::Arc;
-use words::{Mode, WordOptions};
+use words::{Mode, WordOptions, as_counted};
 
 /// How search patterns are read, and which words count as one.
 #[derive(Clone)]
@@ -53,10 +53,24 @@ impl Syntax {
             }
             // Phones type curly apostrophes, which these word rules make straight.
             let word = if self.mode.is_words() { word.replace('’', "'") } else { word.to_owned() };
+            let plain = self.groups.as_ref().filter(|_| word.chars().all(char::is_alphabetic));
+            let forms = plain.and_then(|groups| groups.search(&as_counted(self.mode, &word)));
+            let word = forms.map_or(word, |forms| {
+                forms.iter().map(|form| regex::escape(form)).collect::<Vec<_>>().join("|")
+            });
             let regex = compile(&format!("^(?:{word})$"), keeps_case)?;
             Ok(WordTest::new(move |word| regex.is_match(word)))
         };
-        let words = |phrase| split_outside(phrase, ' ').filter(|word| !word.is_empty()).map(test).collect();
+        // As in other searches, `well-known` is two words, unless the word rules keep hyphens.
+        let hyphen =
+            if Query::new(self.mode, "a-b")?.words() > 1 && !pattern.contains("-?") { '-' } else { ' ' };
+        let words = |phrase| {
+            split_outside(phrase, ' ')
+                .flat_map(|word| split_outside(word, hyphen))
+                .filter(|word| !word.is_empty())
+                .map(test)
+                .collect()
+        };
         Ok(Query::of_tests(self.mode, split_outside(pattern, '|').map(words).collect::<Result<_, Error>>()?)?)
     }
 }
@@ -108,8 +122,8 @@ mod tests {
     #[test]
     fn an_expression_matches_whole_words() {
         let text = "Love, loving gloves. The old ships, a new ship in 1815: Ärger, don’t!";
-        let rows = r"Lov(e|ing), (old|new) ships?|glov.+, \d{3,4}, ä\w+, [(|]?a, do.’t";
-        assert_eq!(hits(rows, text).unwrap(), [2, 3, 1, 1, 1, 1]);
+        let rows = r"Lov(e|ing), (old|new) ships?|glov.+, \d{3,4}, ä\w+, [(|]?a, do.’t, old-ships?";
+        assert_eq!(hits(rows, text).unwrap(), [2, 3, 1, 1, 1, 1, 1]);
         assert_eq!(hits("(a+)+b", &"a".repeat(200)).unwrap(), [0]);
     }
 

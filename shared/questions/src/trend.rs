@@ -116,7 +116,7 @@ impl Question for Trend {
     }
 
     fn report<'a>(&self, table: &'a TrendTable) -> Result<Vec<Block<'a>>, Error> {
-        let sheet = table.sheet();
+        let sheet = table.long_form(false);
         let decimals: Vec<usize> =
             (1..=sheet.head.len()).map(|at| usize::from(at == sheet.head.len())).collect();
         let mut report: Vec<_> = table.rows.iter().map(|row| Block::Heading(row.headline.clone())).collect();
@@ -162,6 +162,7 @@ impl Trend {
         let (compared, field) = if groups.len() > 1 { (&groups, &self.group) } else { (&steps, &self.by) };
         let axis = headline::Axis {
             field: field.as_deref(),
+            is_partial: all.iter().filter(|(_, text)| text.words > 0).count() > kept.len(),
             has_parts: wholes.is_some(),
             is_ordered: ordered && groups.len() < 2,
         };
@@ -196,11 +197,23 @@ impl Trend {
 }
 
 impl Answer for TrendTable {
-    /// One row for each word and point, as plotting libraries and pivot tables expect.
     fn sheet(&self) -> Sheet<'_> {
+        self.long_form(true)
+    }
+}
+
+impl TrendTable {
+    /// One row for each word and point, as plotting libraries and pivot tables expect. Spreadsheets need years as numbers, but
+    /// on a screen those would get commas.
+    pub fn long_form(&self, has_numbers: bool) -> Sheet<'_> {
         let rows = self.rows.iter().flat_map(|word| {
             self.points.iter().zip(&word.hits).map(|(point, &hits)| {
-                let mut row = row![&*word.word, &*self.steps[point.step]];
+                let step = &*self.steps[point.step];
+                let year = step.parse::<u32>().ok().filter(|year| year.to_string() == step);
+                let mut row = vec![
+                    word.word.as_str().into(),
+                    year.filter(|_| has_numbers).map_or(step.into(), |year| u64::from(year).into()),
+                ];
                 row.extend(self.groups.get(point.group).map(|group| group.as_str().into()));
                 row.extend(row![point.total, hits, per_million(hits, point.total)]);
                 row

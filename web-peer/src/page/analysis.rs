@@ -124,7 +124,8 @@ pub fn Controls(ModelProps { model }: &ModelProps) -> Html {
             </label>
             { chosen.as_ref().map(|chosen| menu("forms-by", "as in", options, chosen, group_by.reform(Some))) }
             if !place::only_watches() {
-                <Popover id="options" label={if analysis.regex { "Options: regex" } else { "Options" }}>
+                // A new list closes it.
+                <Popover key={model.word_lists.len()} id="options" label={if analysis.regex { "Options: regex" } else { "Options" }}>
                     <dl>{ for SYNTAX.map(|[example, meaning]| html! { <><dt><code>{ example }</code></dt><dd>{ meaning }</dd></> }) }</dl>
                     <label class="pair">
                         <input id="regex" type="checkbox" checked={analysis.regex} onchange={change(&analysis, |it, _| it.regex ^= true)} />

@@ -8,8 +8,7 @@ use wasm_bindgen::JsCast as _;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
 use yew::prelude::*;
 
-/// The number of words on a slide. The page shows half as many.
-pub const WORDS: usize = 100;
+const WORDS: usize = 75;
 /// Every system has one of these, and all have the same widths. The style sheet names them too.
 const FONT: &str = "bold 100px Arial, Helvetica, 'Liberation Sans', sans-serif";
 const PADDING: f64 = 2.0;
@@ -98,11 +97,11 @@ pub struct Props {
 
 /// Keyboards and screen readers use the list next to it, which has the same words.
 pub fn cloud(title: &str, bars: &[Bar], on_word: &Callback<String>) -> Html {
-    let first = |words: usize| Rc::<[Bar]>::from(&bars[..bars.len().min(words)]);
+    let bars = Rc::<[Bar]>::from(&bars[..bars.len().min(WORDS)]);
     html! {
         <figure>
-            <Cloud bars={first(WORDS / 2)} size={[480.0, 340.0]} {on_word} />
-            { export::picture("word cloud", title, "The larger a word, the more frequent it is.", html! { <Cloud bars={first(WORDS)} /> }) }
+            <Cloud bars={bars.clone()} size={[480.0, 380.0]} {on_word} />
+            { export::picture("word cloud", title, "", html! { <Cloud {bars} /> }) }
         </figure>
     }
 }

@@ -93,7 +93,7 @@ impl Range {
 }
 
 /// Rounds up to 1, 2 or 5 times a power of ten.
-fn step(least: f64) -> f64 {
+pub fn step(least: f64) -> f64 {
     let power = 10f64.powf(least.log10().floor());
     let factor = [1.0, 2.0, 5.0].into_iter().find(|factor| factor * power >= least).unwrap_or(10.0);
     factor * power

@@ -52,6 +52,10 @@ pub fn Popover(props: &Props) -> Html {
             }
         })
     });
+    let done = (!props.is_menu).then(|| {
+        let close = close.clone();
+        html! { <button type="button" class="done" onclick={move |_| close()}>{ "Done" }</button> }
+    });
     let on_focus_out = {
         let details = details.clone();
         move |event: FocusEvent| {
@@ -64,7 +68,7 @@ pub fn Popover(props: &Props) -> Html {
     html! {
         <details id={props.id.clone()} class={classes!("popover", props.class.clone())} ref={details} onkeydown={on_key} onfocusout={on_focus_out}>
             <summary ref={summary} aria-label={props.name.clone()} onclick={open}>{ props.label.clone() }</summary>
-            <div class="panel" tabindex="-1" onclick={on_click}>{ content }</div>
+            <div class="panel" tabindex="-1" onclick={on_click}>{ content }{ done }</div>
         </details>
     }
 }

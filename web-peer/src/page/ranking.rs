@@ -1,14 +1,14 @@
 //! The most frequent words as a cloud and a list, whether they come from a count or from a question.
 
 use super::chart::{Bar, Row, RowsPicture};
-use super::cloud::{self, cloud};
+use super::cloud::cloud;
 use super::format::count;
 use super::markup::{headings, members, numbers};
 use super::text;
 use yew::prelude::*;
 
 /// The number of rows at first, and after each click.
-const SHOWN: [usize; 3] = [20, cloud::WORDS, 1000];
+const SHOWN: [usize; 3] = [20, 100, 1000];
 
 pub struct Entry {
     pub bar: Bar,
@@ -25,9 +25,9 @@ pub fn use_ranking() -> Ranking {
 }
 
 impl Ranking {
-    /// The number of words to load.
+    /// The number of words to load, which also fill the cloud.
     pub fn limit(&self) -> usize {
-        SHOWN[*self.0].max(cloud::WORDS)
+        SHOWN[*self.0].max(SHOWN[1])
     }
 
     /// `of` names the texts.

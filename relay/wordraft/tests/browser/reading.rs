@@ -21,7 +21,7 @@ async fn one_novel_has_trends_and_keywords_by_chapter_and_can_be_read() {
     relay.room().post("documents?name=novel&as=plain", chapters.collect::<String>()).await.unwrap().ok();
     let tab = browser.open(&relay.link()).await;
     tab.type_into("#phrase", "went, she = anna\u{e007}").await;
-    shows(&tab, "#trend .asked", "“she” is most frequent in Chapter 1").await;
+    shows(&tab, "#trend .asked", "“she” in Chapter 1").await;
     tab.choose("#trend-point", "1").await;
     shows(&tab, "#concordance [role=status]", "30 lines").await;
     tab.click("#concordance .place button").await;
@@ -42,7 +42,6 @@ async fn one_novel_has_trends_and_keywords_by_chapter_and_can_be_read() {
     tab.click("#options summary").await;
     tab.choose_files("#lemmas", &[&lemmas]).await;
     shows(&tab, "#reader .hits", "32 of 90").await;
-    tab.click("#options summary").await;
     assert_eq!(tab.text(".side h2").await, "1 text");
     tab.choose("#forms-by", "english").await;
     tab.click("#tab-words").await;
@@ -70,7 +69,7 @@ async fn a_picture_has_a_line_for_each_group_and_says_what_it_shows() {
     tab.has_no_barriers("export").await;
     let svg = String::from_utf8(tab.download("[aria-label='SVG: trend chart']").await).unwrap();
     for part in
-        ["&lt;mine&gt;", "“sail, steam, herring”", "Texts: 5.", "Filter: Flett.", "Word rules: words."]
+        ["&lt;mine&gt;", "“sail, steam, herring”", "Texts: 5.", "Filter: Flett.", "Word rules: standard."]
     {
         assert!(svg.contains(part), "{part}: {svg}");
     }

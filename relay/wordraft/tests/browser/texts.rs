@@ -169,10 +169,7 @@ async fn the_example_answers_questions_without_its_common_words() {
     let tab = open(&browser, &relay).await;
     tab.click("#example-trend").await;
     let heading = tab.text("#trend .asked").await;
-    assert!(
-        heading.starts_with("“sail” is most frequent in 18") && heading.contains("“steam” in 19"),
-        "{heading}"
-    );
+    assert!(heading.starts_with("“sail” is more frequent before 1901"), "{heading}");
     assert_eq!(tab.run("return document.querySelectorAll('#trend .mark').length").await, json!(90));
     tab.has_no_barriers("trend").await;
 

@@ -25,6 +25,8 @@ const ENGLISH_LEMMAS: &str = "free -> freed\nknee -> kneed\ntree -> treed";
 /// The stemmers copy a word at each step, and nothing longer is inflected.
 const STEMMED_BYTES_MAX: usize = 128;
 
+const FORMS_MAX: usize = 2_000_000;
+
 /// The languages that have a stemmer.
 pub fn languages() -> impl Iterator<Item = &'static str> {
     STEMMERS.iter().map(|(name, _)| *name)
@@ -32,6 +34,7 @@ pub fn languages() -> impl Iterator<Item = &'static str> {
 
 pub struct Rules {
     stemmer: Option<Stemmer>,
+    algorithm: Option<Algorithm>,
     /// The lemma of each form.
     lemmas: BTreeMap<Vec<u8>, Vec<u8>>,
 }
@@ -46,7 +49,7 @@ impl Rules {
             })
         });
         let algorithm = algorithm.transpose()?;
-        let mut rules = Rules { stemmer: algorithm.map(Stemmer::create), lemmas: BTreeMap::new() };
+        let mut rules = Rules { stemmer: algorithm.map(Stemmer::create), algorithm, lemmas: BTreeMap::new() };
         let built_in = (algorithm == Some(Algorithm::English)).then_some(ENGLISH_LEMMAS);
         list.into_iter().chain(built_in).try_for_each(|list| rules.read(mode, list))?;
         Ok(language.or(list).map(|_| rules))
@@ -74,7 +77,14 @@ impl Rules {
                 return Err(invalid(format!("a line in the list of lemmas has no \"->\": {line:.40}")));
             };
             let lemma = as_counted(mode, lemma.trim().trim_matches(CELL_ENDS));
+            if lemma.len() > STEMMED_BYTES_MAX {
+                return Err(invalid(format!("a lemma is too long: {line:.40}")));
+            }
             for form in forms.split(CELL_ENDS).flat_map(str::split_whitespace).filter(|_| !lemma.is_empty()) {
+                if self.lemmas.len() > FORMS_MAX {
+                    let message = format!("the list of lemmas has more than {FORMS_MAX} forms");
+                    return Err(ErrorKind::TooLarge.error(message, "leave out its rarest lemmas"));
+                }
                 has_forms |= form.contains(char::is_alphabetic);
                 // Without its apostrophe, a clitic such as `'s` would claim the letter.
                 let counted =
@@ -89,10 +99,31 @@ impl Rules {
 
     /// What all forms of a word or phrase have in common.
     pub fn key(&self, entry: &[u8]) -> Vec<u8> {
-        let keys = entry
-            .split(|byte| *byte == b' ')
-            .map(|word| self.stem(self.lemmas.get(word).map_or(word, Vec::as_slice)));
+        let keys = entry.split(|byte| *byte == b' ').map(|word| self.key_of_word(word));
         keys.collect::<Vec<_>>().join(&b' ')
+    }
+
+    /// The name, if this looks like a German genitive that Snowball misses: `Effis`, but also `Kreis`.
+    pub fn without_genitive<'a>(&self, word: &'a [u8]) -> Option<&'a [u8]> {
+        word.strip_suffix(b"s").filter(|name| {
+            self.algorithm == Some(Algorithm::German)
+                && matches!(name, [_, _, _, .., b'a' | b'i' | b'o' | b'y'])
+        })
+    }
+
+    fn key_of_word(&self, word: &[u8]) -> Vec<u8> {
+        // Lists of lemmas have no possessives.
+        let bare = word.strip_suffix(b"'s").unwrap_or(word);
+        let word = self.lemmas.get(word).or(self.lemmas.get(bare)).map_or(bare, Vec::as_slice);
+        // Snowball takes `libertad` and `mujer` for verbs, and so cuts more off them than off their plurals.
+        match word {
+            [.., b'a' | b'e', b'd' | b'n' | b'r', b'e', b's']
+                if self.algorithm == Some(Algorithm::Spanish) =>
+            {
+                self.stem(&word[..word.len() - 2])
+            }
+            _ => self.stem(word),
+        }
     }
 
     pub(super) fn stem(&self, word: &[u8]) -> Vec<u8> {

@@ -103,3 +103,34 @@ fn stems_agree_with_the_published_vocabularies() {
         }
     }
 }
+
+#[test]
+fn spanish_plurals_join_their_singular() {
+    let rules = Rules::new(Mode::Words, Some("spanish"), None).unwrap().unwrap();
+    for pair in [
+        "libertad libertades",
+        "mujer mujeres",
+        "joven jóvenes",
+        "padre padres",
+        "nación naciones",
+        "comunidad comunidades",
+        "generación generaciones",
+    ] {
+        let (one, several) = pair.split_once(' ').unwrap();
+        assert_eq!(rules.key(one.as_bytes()), rules.key(several.as_bytes()), "{pair}");
+    }
+}
+
+#[test]
+fn a_genitive_joins_its_name_and_a_hidden_form_hides_its_group() {
+    let words = vec![("effi", 9), ("effis", 2), ("kreis", 1), ("kreise", 2)];
+    let groups = Groups::new(
+        Rules::new(Mode::Words, Some("german"), None).unwrap().unwrap(),
+        &Table::of_counts(Mode::Words, words),
+    );
+    assert_eq!([groups.count(b"effis"), groups.count(b"kreis")], [11, 3]);
+    let mut options = Options::default();
+    options.hidden.add(Mode::Words, b"kreis");
+    groups.hide(&mut options);
+    assert!(options.hidden.hides(b"kreise") && !options.hidden.hides(b"effi"));
+}

@@ -17,6 +17,7 @@ const LINE_BYTES_MAX: usize = 240;
 const TITLE_CHARS_MAX: usize = 60;
 /// A heading with less text before the next one is in a table of contents, or names a volume.
 const BODY_BYTES_MIN: usize = 200;
+const SENTENCE_BYTES_MIN: usize = 20;
 /// Short lines that are closer on average are speakers, captions or verses.
 const TITLED_BYTES_MIN: usize = 1000;
 
@@ -34,6 +35,7 @@ struct Heading<'a> {
     at: usize,
     line: &'a [u8],
     kind: Kind,
+    is_alone: bool,
     /// Its first words, which a table of contents repeats.
     label: String,
 }
@@ -66,7 +68,17 @@ pub fn find(text: &[u8]) -> Option<Vec<(usize, String)>> {
     let levels =
         [(Kind::Unnumbered, Kind::Chapter), (Kind::Numeral, Kind::Numeral), (Kind::Title, Kind::Title)];
     levels.into_iter().find_map(|(weakest, needed)| {
-        let found = with_bodies(&candidates.iter().filter(|it| it.kind <= weakest).collect::<Vec<_>>());
+        let mut all: Vec<_> = candidates.iter().filter(|it| it.kind <= weakest).collect();
+        // Among many titled headings, a few bare numerals only number the sections of one story.
+        let is_bare = |it: &&Heading<'_>| it.kind == Kind::Numeral && !it.line.contains(&b' ');
+        if 3 * all.iter().copied().filter(is_bare).count() < all.len() {
+            all.retain(|it| !is_bare(it));
+        }
+        // Among chapters, `Book I` before running text is only mentioned.
+        if 2 * all.iter().filter(|it| it.kind == Kind::Chapter).count() > all.len() {
+            all.retain(|it| it.kind != Kind::Division || it.is_alone || it.line.len() < TITLE_CHARS_MAX / 2);
+        }
+        let found = with_bodies(&all);
         let sure = found.iter().filter(|it| it.kind <= needed && it.kind != Kind::Unnumbered).count();
         let ends = found.iter().map(|it| it.at).chain([text.len()]);
         let longest = ends.scan(0, |start, end| Some(end - std::mem::replace(start, end))).max()?;
@@ -98,6 +110,7 @@ fn candidates(text: &[u8]) -> Option<Vec<Heading<'_>>> {
                 at,
                 line,
                 kind,
+                is_alone,
                 label,
             }),
         );
@@ -170,7 +183,7 @@ fn with_bodies<'a>(all: &[&'a Heading<'a>]) -> Vec<&'a Heading<'a>> {
             && body(index - 1).max(body(index - 2)) < BODY_BYTES_MIN
             && all[index - 1].kind == all[index - 2].kind;
         // An article of a law can be one sentence.
-        let is_brief = this.kind <= Kind::Division && first == last && body(*index) > TITLE_CHARS_MAX;
+        let is_brief = this.kind <= Kind::Division && first == last && body(*index) > SENTENCE_BYTES_MIN;
         (body(*index) >= BODY_BYTES_MIN || is_brief) && !(ends_list && first == this.at && last > this.at)
     };
     (0..all.len()).filter(is_kept).map(|index| all[index]).collect()

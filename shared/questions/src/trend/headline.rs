@@ -1,13 +1,16 @@
 //! Says what a trend shows, and nothing that chance explains.
 //!
 //! If a word were equally frequent everywhere, each hit would fall into a sample with the probability of that sample's share of
-//! the words. A claim needs an exact binomial p below 0.05, after multiplying by the number of possible claims (Bonferroni).
+//! the words. The test is exact, and all possible claims share a significance level of 0.05 (Bonferroni).
 
 use crate::fields::number_of;
+use crate::parts::FRONT_MATTER;
 use crate::report::counted;
 use measures::Part;
 
 const SIGNIFICANCE: f64 = 0.05;
+/// The share of it for each half of a period.
+const HALF_SIGNIFICANCE: f64 = 0.0125;
 /// With fewer steps, the halves say no more than the steps.
 const HALVED_STEPS_MIN: usize = 6;
 
@@ -22,6 +25,8 @@ pub struct Axis<'a> {
     pub field: Option<&'a str>,
     pub has_parts: bool,
     pub is_ordered: bool,
+    /// Whether texts with words were left out.
+    pub is_partial: bool,
 }
 
 /// A verb, and what follows it.
@@ -37,13 +42,24 @@ impl Axis<'_> {
     pub fn find(&self, samples: &[Sample<'_>]) -> Finding {
         let sums: Vec<Part> = samples.iter().map(|sample| sum(&sample.texts)).collect();
         let all = sum(&sums);
+        let scope = if self.is_partial { " in the texts shown" } else { "" };
         if all.hits == 0 {
-            return ("does not", "occur".into());
+            return ("does not", format!("occur{scope}"));
         } else if sums.len() == 1 {
-            return ("occurs", counted(all.hits, "time"));
+            return ("occurs", counted(all.hits, "time") + scope);
+        }
+        // A title page or a table of contents is no peak of the story.
+        let is_body = |sample: &&Sample<'_>| !(self.has_parts && sample.name.ends_with(FRONT_MATTER));
+        let (samples, sums): (Vec<_>, Vec<Part>) =
+            samples.iter().zip(sums).filter(|(sample, _)| is_body(sample)).unzip();
+        let all = sum(&sums);
+        if all.hits == 0 {
+            return ("occurs", "only in the front matter".into());
         }
         let has_halves = self.is_ordered && sums.len() >= HALVED_STEPS_MIN;
-        let threshold = (SIGNIFICANCE / (sums.len() + 2 * usize::from(has_halves)) as f64).ln();
+        let threshold = ((SIGNIFICANCE - if has_halves { 2.0 * HALF_SIGNIFICANCE } else { 0.0 })
+            / sums.len() as f64)
+            .ln();
         let clumping = overdispersion(samples.iter().map(|sample| &sample.texts[..]));
         let chances: Vec<f64> = sums.iter().map(|part| ln_chance(*part, all, clumping)).collect();
         let scaled = |one: usize, other: usize| u128::from(sums[one].hits) * u128::from(sums[other].words);
@@ -52,17 +68,17 @@ impl Axis<'_> {
         if chances[top] < threshold
             && (0..sums.len()).all(|other| other == top || by_rate(&other, &top).is_lt())
         {
-            return (PEAK, self.place(samples[top].name));
+            return (PEAK, self.place(samples[top]));
         }
         // A few hits in a short text can have the highest rate, without hiding a real peak.
         let surest = (0..sums.len()).min_by(|one, other| chances[*one].total_cmp(&chances[*other]));
         if let Some(surest) = surest.filter(|at| chances[*at] < threshold) {
-            return ("stands out", self.place(samples[surest].name));
+            return ("stands out", self.place(samples[surest]));
         }
         let (halves, middle) =
             (<[_; 2]>::from(sums.split_at(sums.len() / 2)), self.label(samples[sums.len() / 2].name));
         let clumping = clumping.max(overdispersion(halves.into_iter()));
-        match halves.map(|half| has_halves && ln_chance(sum(half), all, clumping) < threshold) {
+        match halves.map(|half| has_halves && ln_chance(sum(half), all, clumping) < HALF_SIGNIFICANCE.ln()) {
             [true, _] => ("is more frequent", format!("before {middle}")),
             [_, true] => ("is more frequent", format!("from {middle} on")),
             _ if self.is_ordered => ("has no", "clear peak".into()),
@@ -84,22 +100,32 @@ impl Axis<'_> {
         }
     }
 
-    fn place(&self, name: &str) -> String {
+    fn place(&self, Sample { name, texts }: &Sample<'_>) -> String {
         match self.field.is_some() && number_of(name).is_none() {
+            true if texts.iter().filter(|text| text.hits > 0).count() == 1 => format!("in one {name} text"),
             true => format!("in the {name} texts"),
             false => format!("in {}", self.label(name)),
         }
     }
 }
 
-/// Joins findings. Peaks come first, and share their verb.
+/// Joins findings. Peaks come first, and share their verb, as do equal findings.
 pub fn sentence(findings: &[(&str, Finding)]) -> String {
-    let (peaks, others): (Vec<_>, Vec<_>) = findings.iter().partition(|(_, (verb, _))| *verb == PEAK);
+    let differ = findings.windows(2).any(|pair| pair[0].1 != pair[1].1);
+    let (peaks, others): (Vec<_>, Vec<_>) =
+        findings.iter().partition(|(_, (verb, _))| differ && *verb == PEAK);
     let clause = |(word, (verb, rest)): &(&str, Finding)| format!("“{word}” {verb} {rest}");
     let peaks = peaks.split_first().map(|(first, more)| {
         more.iter().fold(clause(first), |all, (word, (_, rest))| format!("{all}, “{word}” {rest}"))
     });
-    peaks.into_iter().chain(others.into_iter().map(clause)).collect::<Vec<_>>().join("; ")
+    let others = others.chunk_by(|one, next| one.1 == next.1).map(|same| {
+        let [first @ .., before, (last, (verb, rest))] = same else { return clause(same[0]) };
+        let words: Vec<_> = first.iter().chain([before]).map(|(word, _)| format!("“{word}”")).collect();
+        let verb = verb.replace("is ", "are ").replace("has", "have").replace("does", "do");
+        let verb = verb.split(' ').map(|word| word.trim_end_matches('s')).collect::<Vec<_>>().join(" ");
+        format!("{} and “{last}” {verb} {rest}", words.join(", "))
+    });
+    peaks.into_iter().chain(others).collect::<Vec<_>>().join("; ")
 }
 
 /// How much more the texts within samples differ than independent hits would: Pearson's χ² per degree of freedom, at least 1.

@@ -39,8 +39,11 @@ fn check_headline(texts: &[(u64, u64)], parties: Option<usize>) -> String {
     let (headline, all) = (trend(texts, parties).headline, sum(texts));
     let index = |name: &str| "ABC".find(name).unwrap_or_else(|| name.parse::<usize>().unwrap() - 1900);
     let is_real = |sample| chance(sample, all) * (step as f64) < 0.05;
-    let words: Vec<&str> =
-        headline.split(' ').skip(1).filter(|word| !["the", "texts", "is"].contains(word)).collect();
+    let words: Vec<&str> = headline
+        .split(' ')
+        .skip(1)
+        .filter(|word| !["the", "texts", "is", "one", "text"].contains(word))
+        .collect();
     let is_true = match words[..] {
         ["does", "not", "occur"] => all.1 == 0,
         ["most", "frequent", "in", name] => {
@@ -48,11 +51,9 @@ fn check_headline(texts: &[(u64, u64)], parties: Option<usize>) -> String {
             is_real(top) && samples.iter().filter(|it| it.1 * top.0 >= top.1 * it.0).count() == 1
         }
         ["stands", "out", "in", name] => is_real(samples[index(name)]),
-        ["more", "frequent", "before", name] => is_real(sum(&samples[..index(name)])),
-        ["more", "frequent", "from", name, "on"] => is_real(sum(&samples[index(name)..])),
-        ["has", "no", "clear", "peak"] => {
-            samples.iter().all(|it| chance(*it, all) * (step + 2) as f64 >= 0.05)
-        }
+        ["more", "frequent", "before", name] => chance(sum(&samples[..index(name)]), all) < 0.0125,
+        ["more", "frequent", "from", name, "on"] => chance(sum(&samples[index(name)..]), all) < 0.0125,
+        ["has", "no", "clear", "peak"] => samples.iter().all(|it| chance(*it, all) * step as f64 >= 0.025),
         ["shows", "no", "clear", "lead", "for", "any", "party"] => all.1 > 0,
         _ => false,
     };
@@ -91,14 +92,18 @@ fn one_speech_does_not_speak_for_its_party() {
 
 #[test]
 fn rows_have_names_and_chapters_an_order() {
-    let novel =
-        format!("Chapter 1\n\n{}\n\nChapter 2\n\n{}", "Army, fighting. ".repeat(20), "Calm sea. ".repeat(30));
-    let question = Trend { words: vec!["fog, war = army|fight*, sea".into()], by: None, group: None };
+    let novel = format!(
+        "Title\n\nChapter 1\n\n{}\n\nChapter 2\n\n{}",
+        "Army, fighting. ".repeat(20),
+        "Calm sea. ".repeat(30)
+    );
+    let question =
+        Trend { words: vec!["fog, mist, title, war = army|fight*, sea".into()], by: None, group: None };
     let chapters = Analysis { parts: Some("chapters".into()), ..Analysis::default() };
     let table = ask(question, chapters, &[&novel]).unwrap().answer;
     assert_eq!(
         table.headline,
-        "“war” is most frequent in Chapter 1, “sea” in Chapter 2; “fog” does not occur"
+        "“war” is most frequent in Chapter 1, “sea” in Chapter 2; “fog” and “mist” do not occur; “title” occurs only in the front matter"
     );
-    assert_eq!((table.ordered, &table.rows[1].hits[..]), (true, &[40, 0][..]));
+    assert_eq!((table.ordered, &table.rows[3].hits[..]), (true, &[0, 40, 0][..]));
 }

@@ -85,7 +85,7 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         ("texts", Some(count(texts as u64))),
         ("filter", Some(filter.clone().unwrap_or_else(|| "none".to_owned()))),
         ("compared with", reference),
-        ("word rules", Some(mode.to_string())),
+        ("word rules", Some(if mode == Mode::Words { "standard".to_owned() } else { mode.to_string() })),
         (
             "word forms",
             grouping(&analysis, model).filter(|_| is_analysed).map(|by| format!("grouped by {by}")),
@@ -93,7 +93,13 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         ("hidden", hidden.description().filter(|_| hides)),
         ("program", Some(format!("wordraft {}, {}", env!("CARGO_PKG_VERSION"), &today[..10]))),
     ];
+    let search = if let Question::Word { phrase, .. } | Question::Trend { words: phrase, .. } = question {
+        phrase
+    } else {
+        String::new()
+    };
     About {
+        search,
         filter,
         facts: facts.into_iter().filter_map(|(label, value)| Some([label.to_owned(), value?])).collect(),
     }

@@ -164,7 +164,7 @@ pub fn Texts(props: &Props) -> Html {
         };
         html! {
             // Browsers ignore `selected` once the user has made a choice.
-            <select key={field.name.clone()} aria-label={field.name.clone()} class={now.map(|_| "chosen")}
+            <select key={several.clone().unwrap_or_else(|| field.name.clone())} aria-label={field.name.clone()} class={now.map(|_| "chosen")}
                 ~value={now.map(|value| value.label.clone()).or(several.clone()).unwrap_or_default()} onchange={choose} autocomplete="off">
                 <option value="" selected={now.is_none() && several.is_none()}>{ format!("{}: all", text::capitalised(&field.name)) }</option>
                 { several.clone().map(|label| html! { <option selected=true>{ label }</option> }) }

@@ -16,7 +16,7 @@ use super::{in_context, literally, sides};
 use questions::Answer as _;
 use questions::distinctive::{KeywordList, KeywordView};
 use questions::forms::WithForms;
-use questions::parts::locate;
+use questions::parts::{FRONT_MATTER, locate};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -87,7 +87,7 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
             let mut all: Vec<_> =
                 found.answer.keywords.chunk_by(|one, next| one.document == next.document).collect();
             // A table of contents should not come first.
-            let is_front = all[0][0].name.as_deref() == Some("Front matter");
+            let is_front = all[0][0].name.as_deref() == Some(FRONT_MATTER);
             all.rotate_left(usize::from(is_front));
             let caption = |max: usize| {
                 if all.len() > max {

@@ -163,6 +163,14 @@ fn reveal(element: &NodeRef) -> Option<()> {
     (is_phone() || element.get_bounding_client_rect().top() < 0.0).then(|| element.scroll_into_view())
 }
 
+/// Scrolls an element to the middle of the window, unless it is well in sight.
+fn centre(selector: &str) -> Option<()> {
+    let window = web_sys::window()?;
+    let top = window.document()?.query_selector(selector).ok()??.get_bounding_client_rect().top();
+    let height = window.inner_height().ok()?.as_f64()?;
+    (!(0.1..0.7).contains(&(top / height))).then(|| window.scroll_by_with_x_and_y(0.0, top - height / 2.0))
+}
+
 /// As in the style sheet.
 fn is_phone() -> bool {
     web_sys::window()

@@ -11,6 +11,7 @@ use node::api::{Reply, Request};
 use node::state_machine::Document;
 use questions::concordance::LineList;
 use std::rc::Rc;
+use web_sys::{Element, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -39,11 +40,19 @@ pub fn Passage(props: &Props) -> Html {
             spawn_local(async move { passage.set(Some(read(&controller, &document, at, length).await)) });
         }
     });
+    let quote = use_node_ref();
+    use_effect_with((quote.clone(), (*passage).clone()), |(quote, _)| {
+        let options = ScrollIntoViewOptions::new();
+        options.set_block(ScrollLogicalPosition::Nearest);
+        quote
+            .cast::<Element>()
+            .inspect(|quote| quote.scroll_into_view_with_scroll_into_view_options(&options));
+    });
     match &*passage {
         None => html! { <p class="quiet" role="status">{ "Reading …" }</p> },
         Some(Err(reason)) => warning(reason),
         Some(Ok([before, place, after])) => html! {
-            <blockquote class="passage" dir="auto" aria-live="polite">
+            <blockquote ref={quote} class="passage" dir="auto" aria-live="polite">
                 { before }<mark>{ place }</mark>{ after }
                 <button class="primary" onclick={read_on}>{ "Read on" }</button>
             </blockquote>

@@ -9,10 +9,10 @@ use super::super::markup::{menu, value_of};
 use super::super::model::Model;
 use super::super::{place, text};
 use super::figures::without;
-use super::{Question, in_context, literally};
+use super::{Question, centre, in_context, literally};
 use questions::parts::PartList;
 use questions::passage::{PAGE_BYTES, Paragraph, TextPage, TextRun};
-use web_sys::{Element, window};
+use web_sys::window;
 use yew::prelude::*;
 
 /// Finding chapters reads the whole text, so larger ones get no table of contents.
@@ -44,9 +44,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let outline = use_answer::<PartList>(
         outlined.map(|text| format!("parts?documents={}&{parts}", text.id)).unwrap_or_default(),
     );
-    use_effect_with((page.as_ref().map(|(path, _)| path.clone()), article.clone()), |(_, article)| {
-        _ = reveal_hit(article)
-    });
+    use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));
     let Some(document) = document else {
         return html! { <p class="hint">{ if place::only_watches() { text::NO_LINES } else { "This text is not in the room. Choose another in the list." } }</p> };
     };
@@ -58,18 +56,17 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         .as_deref()
         .and_then(|outline| outline.as_ref().ok())
         .map_or(&[][..], |outline| &outline.parts);
-    let contents = parts.iter().rfind(|part| part.at <= *at).filter(|_| document.bytes > 3 * PAGE_BYTES).map(
-        |current| {
-            let options = parts.iter().map(|part| [part.at.to_string(), part.title.clone()]).collect();
-            menu(
-                "contents",
-                "Go to",
-                options,
-                &current.at.to_string(),
-                go.reform(|at: String| at.parse().unwrap_or(0)),
-            )
-        },
-    );
+    let current = parts.iter().rfind(|part| part.at <= *at).filter(|_| document.bytes > 3 * PAGE_BYTES);
+    let contents = current.map(|current| {
+        let options = parts.iter().map(|part| [part.at.to_string(), part.title.clone()]).collect();
+        menu(
+            "contents",
+            "Go to",
+            options,
+            &current.at.to_string(),
+            go.reform(|at: String| at.parse().unwrap_or(0)),
+        )
+    });
     let (answer, bytes) = (page.as_ref().map(|(_, answer)| &**answer), document.bytes);
     let paragraph = |paragraph: &Paragraph| {
         let runs = paragraph.runs.iter().map(|TextRun { text, hit }| match hit {
@@ -85,7 +82,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         <div id="reader">
             <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&document.name) }</bdi></h2>{ contents }</div>
             if let Some(Ok(page)) = answer {
-                { (!phrase.is_empty()).then(|| hits(page, *at, &go)) }
+                { (!phrase.is_empty()).then(|| hits(page, *at, current.map(|part| &*part.title), &go)) }
                 <article ref={&article} onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
                 <nav class="steps" aria-label="Pages">
                     { step("previous-page", "‹ Back", page.paragraphs.first().filter(|first| first.at > 0 && *at > 0).map(|_| at.saturating_sub(PAGE_BYTES)), &go) }
@@ -105,7 +102,7 @@ fn step(id: &'static str, label: &str, to: Option<u64>, go: &Callback<u64>) -> H
     html! { <button {id} disabled={to.is_none()} onclick={go.reform(move |_| to.unwrap_or(0))}>{ label }</button> }
 }
 
-fn hits(page: &TextPage, at: u64, go: &Callback<u64>) -> Html {
+fn hits(page: &TextPage, at: u64, part: Option<&str>, go: &Callback<u64>) -> Html {
     let status =
         match page.paragraphs.iter().flat_map(|paragraph| &paragraph.runs).any(|run| run.hit == Some(at)) {
             true => format!("{} of {}", count(page.hits_before + 1), count(page.hits)),
@@ -113,7 +110,7 @@ fn hits(page: &TextPage, at: u64, go: &Callback<u64>) -> Html {
         };
     html! {
         <nav class="steps hits" aria-label="Hits">
-            { step("previous-hit", "‹ Previous hit", page.previous_hit, go) }<span role="status">{ status }</span>{ step("next-hit", "Next hit ›", page.next_hit, go) }
+            { step("previous-hit", "‹ Previous", page.previous_hit, go) }<span role="status">{ status }<small>{ part }</small></span>{ step("next-hit", "Next hit ›", page.next_hit, go) }
         </nav>
     }
 }
@@ -134,14 +131,6 @@ fn Slider(&SliderProps { at, bytes, ref go }: &SliderProps) -> Html {
     });
     let onchange = go.reform(|event: Event| value_of(&event).parse().unwrap_or(0) * PAGE_BYTES);
     html! { <><input type="range" max={(bytes.saturating_sub(1) / PAGE_BYTES).to_string()} aria-label="Position in the text" ref={input} {onchange} />{ percent(at, bytes) }</> }
-}
-
-/// A hit can be far down in a long paragraph.
-fn reveal_hit(article: &NodeRef) -> Option<()> {
-    let top =
-        article.cast::<Element>()?.query_selector("[aria-current]").ok()??.get_bounding_client_rect().top();
-    let (window, height) = (window()?, window()?.inner_height().ok()?.as_f64()?);
-    (top > 0.75 * height).then(|| window.scroll_by_with_x_and_y(0.0, top - height / 2.0))
 }
 
 /// Turns a click into a selection.

@@ -93,7 +93,7 @@ pub fn Sides(props: &Props) -> Html {
                 <span class="pair" onchange={submit}>
                     <select id="typical" aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
                     <label for="beside">{ "against" }</label>
-                    <select id="beside" ~value={b.clone()} ref={there}>
+                    <select key={model.word_lists.len()} id="beside" ~value={b.clone()} ref={there}>
                         <option value="" selected={b.is_empty()}>{ "all other texts" }</option>
                         { for word_lists::stored(model).map(|[id, name]| html! { <option selected={id == *b} value={id.clone()}>{ format!("List: {name}") }</option> }) }
                         { options(b) }
@@ -114,8 +114,12 @@ pub fn kinds(
     selected: &str,
     on_ask: &Callback<Question>,
 ) -> Html {
-    let usual =
-        [["", "two sides"], [BY_PART, "each part"], [BY_TEXT, "each text"]].map(|it| it.map(String::from));
+    let usual = [
+        ["", if texts.len() > 1 { "two sides" } else { "with a list" }],
+        [BY_PART, "each part"],
+        [BY_TEXT, "each text"],
+    ]
+    .map(|it| it.map(String::from));
     let fields_of_groups = fields
         .iter()
         .filter(|field| field.values.len() > 1)
@@ -163,7 +167,11 @@ fn values_of<'a>(fields: &'a [Field], chosen: &str) -> Option<(&'a Field, Vec<&'
 
 /// The comparison that the tab opens with.
 pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str) -> Question {
-    match values_of(fields, selected).as_ref().map(|(_, values)| &values[..]) {
+    match values_of(fields, selected)
+        .filter(|(field, _)| field.values.len() > 2)
+        .as_ref()
+        .map(|(_, values)| &values[..])
+    {
         Some([a]) => return Question::Typical { a: a.written(), b: String::new() },
         Some([a, b]) => return Question::Typical { a: a.written(), b: b.written() },
         _ if texts.iter().any(|text| text.id.to_string() == selected) => {

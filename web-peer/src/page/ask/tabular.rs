@@ -171,13 +171,13 @@ fn Fetched<A: Answer>(props: &FetchedProps) -> Html {
     let answer = use_answer::<WithForms<A>>(props.path.clone());
     match answer.as_deref() {
         Some(Ok(answer)) => {
-            html! { <>{ view(props.path.split('?').next().unwrap_or_default(), answer.answer.sheet()) }{ forms(answer) }</> }
+            html! { <>{ view(&answer.answer.sheet()) }{ export::table("table", answer.answer.sheet()) }{ forms(answer) }</> }
         }
         pending => without(pending),
     }
 }
 
-pub fn view(route: &str, sheet: Sheet<'_>) -> Html {
+pub fn view(sheet: &Sheet<'_>) -> Html {
     let columns = sheet.head.len().clamp(1, COLUMNS_MAX);
     let rows = sheet.rows.len().min(CELLS_MAX / columns);
     let cell = |cell: &Cell| match cell {
@@ -198,7 +198,6 @@ pub fn view(route: &str, sheet: Sheet<'_>) -> Html {
             if (rows, columns) != (sheet.rows.len(), sheet.head.len()) {
                 <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The files have the whole table.") }</p>
             }
-            { export::table(route, sheet) }
         </>
     }
 }

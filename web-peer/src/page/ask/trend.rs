@@ -8,15 +8,16 @@ use super::super::format::{count, plural, rate, sentence, shorten};
 use super::super::markup::menu;
 use super::super::model::Model;
 use super::super::multiples::{self, Chart, Figure, Kind, Mark, Panel};
-use super::super::place;
+use super::super::{export, place, plot};
 use super::concordance::Concordance;
 use super::figures::{forms, without};
 use super::question::{BY_TEXT, Question};
-use super::{sides, tabular};
+use super::{centre, sides, tabular};
 use measures::per_million;
 use questions::Answer as _;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
+use questions::parts::FRONT_MATTER;
 use questions::trend::TrendTable;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -63,8 +64,10 @@ pub fn Trend(props: &Props) -> Html {
     let answer =
         use_answer::<WithForms<TrendTable>>(if words.is_empty() { String::new() } else { path.clone() });
     let clicked = use_state_eq(|| (String::new(), None));
-    let chart = use_memo(answer.clone(), |answer| {
-        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, &folder)))
+    use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
+    let is_smooth = use_state(|| true);
+    let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
+        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
     });
     if words.is_empty() {
         let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
@@ -78,7 +81,12 @@ pub fn Trend(props: &Props) -> Html {
             if let Some(chart) = &*chart {
                 <h2 class="asked">{ &chart.title }{ among.clone() }</h2>
             }
-            <div class="choices">{ if is_divided { html! { <Division /> } } else { menus(props, by, group) } }</div>
+            <div class="choices">
+                { if is_divided { html! { <Division /> } } else { menus(props, by, group) } }
+                if !*is_smooth || (*chart).as_ref().is_some_and(|chart| matches!(chart.kind, Kind::Lines { smoothing: Some(_), .. })) {
+                    <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
+                }
+            </div>
             if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
                 <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
                 { multiples::offer("trend chart", chart) }
@@ -87,7 +95,8 @@ pub fn Trend(props: &Props) -> Html {
                     <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
                 }
                 { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
-                <details><summary>{ "As a table" }</summary>{ tabular::view("trend table", found.sheet()) }</details>
+                <details><summary>{ "As a table" }</summary>{ tabular::view(&found.answer.long_form(false)) }</details>
+                { export::table("trend table", found.sheet()) }
             } else {
                 { without(answer.as_deref()) }
             }
@@ -113,6 +122,7 @@ fn menus(props: &Props, by: &str, group: &str) -> Html {
     let groups =
         options(["", "nothing"], &|field| field.name != by && (2..=GROUPS_MAX).contains(&field.values.len()));
     let compared = props.fields.iter().find(|field| field.name == if group.is_empty() { by } else { group });
+    let compared = props.fields.iter().find(|field| field.values_in(&props.texts).is_some()).or(compared);
     let ticks =
         compared.filter(|field| field.values.iter().any(|value| value.texts.len() > 1)).and_then(|field| {
             let ticked = if props.texts.is_empty() {
@@ -175,13 +185,15 @@ fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
     numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.as_str())
 }
 
-fn chart(table: &TrendTable, folder: &Folder) -> Chart {
+fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
     let TrendTable { by, steps, groups, points, rows, ordered, .. } = table;
     let axis = by.as_ref().and_then(|_| positions(steps.iter().map(String::as_str)));
     let smoothing = match &axis {
-        Some(axis) => (axis.len() >= AVERAGED_YEARS_MIN).then(|| (axis[axis.len() - 1] - axis[0]) / 20.0),
-        None => (steps.len() >= AVERAGED_PARTS_MIN).then(|| steps.len() as f64 / 60.0),
+        Some(axis) => (axis.len() >= AVERAGED_YEARS_MIN).then(|| (axis[axis.len() - 1] - axis[0]) / 30.0),
+        None => (steps.len() >= AVERAGED_PARTS_MIN).then(|| steps.len() as f64 / 80.0),
     };
+    // Rounded, so that a slightly shorter period leaves the lines as they are.
+    let smoothing = smoothing.filter(|_| is_smooth).map(plot::step);
     let kind = if *ordered && steps.len() > 2 {
         Kind::Lines { is_numeric: axis.is_some(), smoothing }
     } else {
@@ -204,9 +216,10 @@ fn chart(table: &TrendTable, folder: &Folder) -> Chart {
                     rate(value)
                 ),
                 label,
+                is_doubtful: false,
             }
         });
-        let mut marks: Vec<Mark> = marks.collect();
+        let mut marks: Vec<Mark> = marks.skip(usize::from(has_title_page(table))).collect();
         if !ordered {
             marks.sort_by(|one, other| other.value.total_cmp(&one.value));
             marks.truncate(BARS_MAX);
@@ -231,6 +244,12 @@ fn chart(table: &TrendTable, folder: &Folder) -> Chart {
     Chart { title: sentence(title), caption: caption(table, kind, panels.len()), kind, legend, panels }
 }
 
+/// One hit on a title page would be the highest rate.
+fn has_title_page(TrendTable { steps, points, .. }: &TrendTable) -> bool {
+    steps.first().is_some_and(|name| name == FRONT_MATTER)
+        && 50 * points[0].total < points.iter().map(|point| point.total).sum()
+}
+
 fn caption(table: &TrendTable, kind: Kind, panels: usize) -> String {
     let TrendTable { by, points, ordered, .. } = table;
     let remarks = [
@@ -238,11 +257,16 @@ fn caption(table: &TrendTable, kind: Kind, panels: usize) -> String {
             "Uses per million words, by {}.",
             by.as_deref().unwrap_or(if *ordered { "part of the text" } else { "text" }).to_lowercase()
         )),
-        matches!(kind, Kind::Lines { smoothing: Some(_), .. })
-            .then(|| "Points are exact, and lines are moving averages.".to_owned()),
+        match kind {
+            Kind::Lines { smoothing: Some(width), .. } => {
+                Some(format!("Points are exact, and lines are moving averages (σ = {width})."))
+            }
+            _ => None,
+        },
         (kind != Kind::Bars && panels > 1).then(|| "Each chart has its own scale.".to_owned()),
         (!ordered && points.len() > BARS_MAX)
             .then(|| format!("The highest {BARS_MAX} of {}.", count(points.len() as u64))),
+        has_title_page(table).then(|| "The front matter is not shown.".to_owned()),
         (table.left_out > 0)
             .then(|| format!("Left out: {} without words or without the field.", count(table.left_out))),
     ];

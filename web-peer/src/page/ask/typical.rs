@@ -4,7 +4,7 @@ use super::super::analysis::{LISTS, use_analysis, use_rules};
 use super::super::answer::{parameters, use_answer};
 use super::super::export;
 use super::super::folder::{Folder, use_folder};
-use super::super::format::{count, plural, rate, shorten};
+use super::super::format::{count, plural, rate};
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::multiples::{self, Chart, Figure, Kind, Mark, Panel};
 use super::super::rules::use_mode;
@@ -24,8 +24,6 @@ use yew::prelude::*;
 const TOP: &str = "25";
 
 const CHARTED: usize = 12;
-
-const HEADING_CHARS_MAX: usize = 14;
 
 /// Where many words are compared, chance makes some differences with less evidence.
 const EVIDENCE_MIN: f64 = 15.13;
@@ -133,6 +131,7 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> 
 fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder, sides: &[Side]) -> Html {
     let names =
         [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
+    let is_list = report.texts[1].job.is_none();
     let panel = |series: usize| {
         let marks =
             [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
@@ -140,16 +139,25 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
                     let [here, there] = [series, 1 - series].map(|side| rate(word.per_million[side]));
                     let (value, detail) =
                         (word.g2.unwrap_or_default().abs(), format!("{here} against {there} per million"));
-                    Mark { id, series, label: word.word.clone(), value, detail, ..Mark::default() }
+                    Mark {
+                        id,
+                        series,
+                        label: word.word.clone(),
+                        value,
+                        detail,
+                        is_doubtful: value < EVIDENCE_MIN || is_list && word.count[1] == 0,
+                        ..Mark::default()
+                    }
                 },
             );
         Panel { title: format!("More frequent in {}", names[series]), marks: marks.collect() }
     };
     let chart = Rc::new(Chart {
         title: format!("What sets {} apart from {}", names[0], names[1]),
-        caption:
-            "The longer a bar, the stronger the evidence (G2). Below 15, a difference may well be chance."
-                .to_owned(),
+        caption: format!(
+            "The figures are the strength of the evidence (G2). Pale bars may well be chance{}.",
+            if is_list { ", or are words that the list lacks" } else { "" }
+        ),
         kind: Kind::Bars,
         legend: Vec::new(),
         panels: [0, 1].map(panel).into(),
@@ -187,15 +195,13 @@ fn keywords(
             </Row>
         }
     };
-    // The column with the number of texts needs room.
-    let heading_chars = if spread.is_some() { HEADING_CHARS_MAX / 2 } else { HEADING_CHARS_MAX };
     // The most evidence comes first.
     let is_sure = |word: &ComparedWord| word.g2.is_some_and(|g2| g2.abs() >= EVIDENCE_MIN);
     let (sure, unsure) = words.split_at(words.partition_point(is_sure));
     html! {
         <table class="figures">
             <caption>
-                { "Keywords of " }<bdi>{ names[0].clone() }</bdi>
+                { "Keywords of " }<bdi>{ folder.shorten(&names[0]) }</bdi>
                 <span class="quiet">{ format!(" {}", plural(report.texts[side].total, "word", "words")) }</span>
             </caption>
             <thead>
@@ -210,8 +216,8 @@ fn keywords(
                     <td rowspan="2" />
                 </tr>
                 <tr>
-                    { for names.iter().map(|name| html! {
-                        <th scope="col" class="number" title={name.clone()}><bdi>{ shorten(&folder.shorten(name), heading_chars) }</bdi></th>
+                    { for names.iter().zip(["here", "there"]).map(|(name, side)| html! {
+                        <th scope="col" class="number" title={name.clone()}>{ side }</th>
                     }) }
                 </tr>
             </thead>

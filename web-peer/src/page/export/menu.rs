@@ -28,6 +28,8 @@ thread_local! {
 /// How an answer was made.
 #[derive(Clone, Default, PartialEq, Properties)]
 pub struct About {
+    /// The words that were searched for, if any.
+    pub search: String,
     /// Which texts, if not all.
     pub filter: Option<String>,
     /// Labels with their values.
@@ -46,7 +48,8 @@ impl About {
     fn file_name(&self, name: &str, extension: &str) -> String {
         let filter =
             self.filter.as_ref().map(|filter| format!(" ({})", shorten(filter, 40))).unwrap_or_default();
-        format!("{}{filter}.{extension}", shorten(name, 60))
+        let search = if name.contains(&self.search) { String::new() } else { format!(" of {}", self.search) };
+        format!("{}{filter}.{extension}", shorten(&(name.to_owned() + &search), 60))
     }
 }
 

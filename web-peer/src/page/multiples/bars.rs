@@ -17,7 +17,7 @@ pub fn draw(props: &Props, marks: &[Mark], width: f64) -> Html {
         let drawing = html! {
             <>
                 { text("label", [left - 8.0, top + 17.0], &shorten(&mark.label, ((left - 11.0) / CHAR / 1.1) as usize)) }
-                <rect class="mark" x={format!("{left:.1}")} y={(top + 3.0).to_string()} width={format!("{length:.1}")} height="18" rx="2" />
+                <rect class={if mark.is_doubtful { "mark faint" } else { "mark" }} x={format!("{left:.1}")} y={(top + 3.0).to_string()} width={format!("{length:.1}")} height="18" rx="2" />
                 { text("axis start", [left + length + 5.0, top + 17.0], &figure(mark.value)) }
             </>
         };

@@ -9,7 +9,7 @@ use yew::prelude::*;
 const BOTTOM: f64 = 26.0;
 /// The height of outliers in a panel, and the top of the scale if there are none.
 const TOP: f64 = 24.0;
-const LABEL_CHARS_MAX: usize = 14;
+const LABEL_CHARS_MAX: usize = 15;
 
 /// The largest value that the scale covers: at most twice the one that nine tenths of those above zero stay under.
 fn ceiling(marks: &[Mark]) -> f64 {
@@ -50,23 +50,37 @@ impl Labels {
         let is_free = self
             .placed
             .iter()
-            .all(|other| (other[0] - x).abs() > other[2] + half + 8.0 || (other[1] - y).abs() > 14.0);
+            .all(|other| (other[0] - x).abs() > other[2] + half + 12.0 || (other[1] - y).abs() > 14.0);
         is_free.then(|| {
             self.placed.push([x, y, half]);
-            text(class, [x, y], label)
+            html! { <>{ (class == "peak").then(|| text("peak halo", [x, y], label)) }{ text(class, [x, y], label) }</> }
         })
     }
 }
 
 /// `Chapter 12` of `Chapter 12. The Storm`.
-fn short(label: &str) -> String {
-    shorten(
-        label
-            .split_once(['.', ':'])
-            .filter(|(_, rest)| rest.starts_with(' '))
-            .map_or(label, |(start, _)| start),
-        LABEL_CHARS_MAX,
-    )
+fn short(label: &str) -> &str {
+    label.split_once(['.', ':']).filter(|(_, rest)| rest.starts_with(' ')).map_or(label, |(start, _)| start)
+}
+
+/// The names of the steps, or their numbers if most names are long.
+fn steps(marks: &[Mark]) -> Vec<(f64, String)> {
+    let are_long =
+        2 * marks.iter().filter(|mark| short(&mark.label).chars().count() > LABEL_CHARS_MAX).count()
+            > marks.len();
+    let name = |mark: &Mark| {
+        if are_long {
+            format!("No. {}", mark.at - marks[0].at + 1.0)
+        } else {
+            shorten(short(&mark.label), LABEL_CHARS_MAX)
+        }
+    };
+    marks
+        .chunk_by(|one, next| one.at <= next.at)
+        .take(1)
+        .flatten()
+        .map(|mark| (mark.at, name(mark)))
+        .collect()
 }
 
 pub fn draw(
@@ -101,12 +115,18 @@ pub fn draw(
         ys.ticks.iter().map(|tick| grid_line([left, width], y(*tick), label(up, *tick))).collect();
     let ticks: Vec<_> = match is_numeric && series.values().any(|marks| marks.len() > xs.ticks.len()) {
         true => xs.ticks.iter().map(|tick| (*tick, label(across, *tick))).collect(),
-        false => marks.iter().map(|mark| (mark.at, short(&mark.label))).collect(),
+        false => steps(marks),
     };
     let mut labels = Labels { width, placed: Vec::new() };
-    for (at, name) in ticks {
+    let mut last_word = None;
+    for &(at, ref name) in &ticks {
+        // `Chapter 1`, then only `3`.
+        let (word, number) = name.split_once(' ').unzip();
+        let name = number.filter(|it| word == last_word && !it.contains(char::is_lowercase)).unwrap_or(name);
         let tick = |label| html! { <><path class="tick" d={format!("M{:.1} {}v6", x(at), height - BOTTOM)} />{ label }</> };
-        drawn.extend(labels.place("axis", [x(at), height - 5.0], &name).map(tick));
+        drawn.extend(
+            labels.place("axis", [x(at), height - 5.0], name).inspect(|_| last_word = word).map(tick),
+        );
     }
     for (index, marks) in &series {
         let path: Vec<_> = line(marks, smoothing)
@@ -127,13 +147,13 @@ pub fn draw(
         .values()
         .filter_map(|marks| marks.iter().copied().max_by(|one, other| one.value.total_cmp(&other.value)));
     let mut named: Vec<_> = peaks
-        .take(if series.len() > 4 { 0 } else { 4 })
+        .filter(|mark| props.chart.title.contains(&mark.label))
         .chain(marks.iter().filter(|mark| is_outlier(mark.value)))
         .collect();
     named.sort_by(|one, other| other.value.total_cmp(&one.value));
     for mark in named.into_iter().filter(|mark| mark.value > 0.0) {
         let value = if is_outlier(mark.value) { format!(" ↑ {}", rate(mark.value)) } else { String::new() };
-        let name = short(&mark.label) + &value;
+        let name = shorten(short(&mark.label), 2 * LABEL_CHARS_MAX) + &value;
         // Outliers may be above each other, so their labels are beside them.
         let aside = (width_of(&name) / 2.0 + 10.0).copysign(width / 2.0 - x(mark.at));
         let [right, down] = if is_outlier(mark.value) { [aside, 4.0] } else { [0.0, -9.0] };

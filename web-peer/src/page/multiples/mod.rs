@@ -30,6 +30,8 @@ pub struct Mark {
     pub at: f64,
     pub weight: f64,
     pub value: f64,
+    /// Whether chance may explain a bar.
+    pub is_doubtful: bool,
     /// The exact figures, for a tooltip.
     pub detail: String,
 }
@@ -82,7 +84,13 @@ pub fn offer(name: &str, chart: &Rc<Chart>) -> Html {
 pub fn Figure(props: &Props) -> Html {
     let frame = use_node_ref();
     let width = use_width(frame.clone());
-    html! { <figure ref={frame}><Drawing {width} ..props.clone() /><figcaption class="quiet">{ &props.chart.caption }</figcaption></figure> }
+    let mut parts = [
+        html! { <Drawing {width} ..props.clone() /> },
+        html! { <figcaption class="quiet">{ &props.chart.caption }</figcaption> },
+    ];
+    // Bars can fill several screens, so their unit comes first.
+    parts.rotate_left(usize::from(props.chart.kind == Kind::Bars));
+    html! { <figure ref={frame}>{ for parts }</figure> }
 }
 
 #[component]

@@ -107,6 +107,7 @@ async fn a_view_only_link_shows_nothing_from_which_a_text_could_be_put_together(
         ("frequencies?words=one,two|one+two", false),
         ("frequencies?words=one&mode=whitespace", false),
         ("trend?words=a+name=one&forms=english", true),
+        ("frequencies?names=true&words=|a=one+two", false),
         ("trend?words=name=one+two", false),
         ("trend?words=one&parts=100", false),
         ("trend?words=one&headings=one", false),
