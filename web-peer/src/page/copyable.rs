@@ -14,6 +14,9 @@ pub struct Props {
     pub what: &'static str,
     #[prop_or("Copy")]
     pub label: &'static str,
+    /// Shown once it is copied.
+    #[prop_or_default]
+    pub remark: Option<&'static str>,
 }
 
 #[component]
@@ -53,7 +56,11 @@ pub fn CopyButton(props: &Props) -> Html {
         Some(true) => "Copied",
         Some(false) => "Copy it by hand",
     };
-    html! { <button {onclick} aria-label={format!("{label}: {}", props.what)}>{ label }</button> }
+    let remark = props
+        .remark
+        .filter(|_| *copied == Some(true))
+        .map(|remark| html! { <small role="status">{ remark }</small> });
+    html! { <>{ remark }<button {onclick} aria-label={format!("{label}: {}", props.what)}>{ label }</button></> }
 }
 
 /// Returns whether copying succeeded.

@@ -86,9 +86,11 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
         Some(Ok(found)) => {
             let mut all: Vec<_> =
                 found.answer.keywords.chunk_by(|one, next| one.document == next.document).collect();
-            // A table of contents should not come first.
-            let is_front = all[0][0].name.as_deref() == Some(FRONT_MATTER);
-            all.rotate_left(usize::from(is_front));
+            // A title page or a table of contents.
+            all.retain(|it| {
+                it[0].name.as_deref() != Some(FRONT_MATTER)
+                    || locate(&it[0].document).is_none_or(|(_, bytes)| bytes.end > 5000)
+            });
             let caption = |max: usize| {
                 if all.len() > max {
                     format!("{CAPTION} The first {max} of {}.", all.len())

@@ -86,7 +86,12 @@ pub fn Ask(props: &ModelProps) -> Html {
     let query = query.filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let link = RoomAddress::here().ok().zip(query).and_then(|(place, query)| {
         let address = place.addresses(&links).into_iter().next()?;
-        Some(address.link_to(&query, place.pass()))
+        let remark = if address.is_of_this_machine() {
+            "It works only on this computer: see Invite."
+        } else {
+            "It allows others what your own link allows you."
+        };
+        Some((address.link_to(&query, place.pass()), remark))
     });
     let job = model.shown_job().filter(|_| model.asked.is_none());
     let (counted_in, counted) = (job.map_or(*mode, |job| job.options.mode), texts_of(model, job));
@@ -117,8 +122,8 @@ pub fn Ask(props: &ModelProps) -> Html {
                         <analysis::Controls model={model.clone()} />
                     }
                     <div class="share">
-                        if let Some(link) = link {
-                            <CopyButton text={link} what="link to this result" label="Copy link" />
+                        if let Some((link, remark)) = link {
+                            <CopyButton text={link} {remark} what="link to this result" label="Copy link" />
                         }
                         <export::Menu ..about />
                     </div>

@@ -241,7 +241,7 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
         ),
         false => table.headline.clone(),
     };
-    Chart { title: sentence(title), caption: caption(table, kind, panels.len()), kind, legend, panels }
+    Chart { title: sentence(title), caption: caption(table, kind, &panels), kind, legend, panels }
 }
 
 /// One hit on a title page would be the highest rate.
@@ -250,7 +250,7 @@ fn has_title_page(TrendTable { steps, points, .. }: &TrendTable) -> bool {
         && 50 * points[0].total < points.iter().map(|point| point.total).sum()
 }
 
-fn caption(table: &TrendTable, kind: Kind, panels: usize) -> String {
+fn caption(table: &TrendTable, kind: Kind, panels: &[Panel]) -> String {
     let TrendTable { by, points, ordered, .. } = table;
     let remarks = [
         Some(format!(
@@ -263,7 +263,8 @@ fn caption(table: &TrendTable, kind: Kind, panels: usize) -> String {
             }
             _ => None,
         },
-        (kind != Kind::Bars && panels > 1).then(|| "Each chart has its own scale.".to_owned()),
+        (kind != Kind::Bars && multiples::shared_top(panels).is_none())
+            .then(|| "Each chart has its own scale.".to_owned()),
         (!ordered && points.len() > BARS_MAX)
             .then(|| format!("The highest {BARS_MAX} of {}.", count(points.len() as u64))),
         has_title_page(table).then(|| "The front matter is not shown.".to_owned()),

@@ -132,6 +132,11 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
     let names =
         [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
     let is_list = report.texts[1].job.is_none();
+    let is_rare = |side: usize, word: &ComparedWord| {
+        sides[side].spread.as_ref().is_some_and(|(all, texts)| {
+            *all > 5 && texts.get(&literally(&word.word)).is_some_and(|texts| *texts < 3)
+        })
+    };
     let panel = |series: usize| {
         let marks =
             [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
@@ -145,7 +150,9 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
                         label: word.word.clone(),
                         value,
                         detail,
-                        is_doubtful: value < EVIDENCE_MIN || is_list && word.count[1] == 0,
+                        is_doubtful: value < EVIDENCE_MIN
+                            || is_rare(series, word)
+                            || is_list && word.count[1] == 0,
                         ..Mark::default()
                     }
                 },
@@ -156,7 +163,11 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
         title: format!("What sets {} apart from {}", names[0], names[1]),
         caption: format!(
             "The figures are the strength of the evidence (G2). Pale bars may well be chance{}.",
-            if is_list { ", or are words that the list lacks" } else { "" }
+            if is_list {
+                ", or are words that the list lacks"
+            } else {
+                ", or come from only one or two texts"
+            }
         ),
         kind: Kind::Bars,
         legend: Vec::new(),

@@ -2,7 +2,7 @@
 
 use super::super::format::{rate, shorten};
 use super::super::plot::{Range, Scale, grid_line, label};
-use super::{Mark, Props, colour, interactive, shape, text, width_of};
+use super::{Mark, Panel, Props, colour, interactive, shape, text, width_of};
 use std::collections::BTreeMap;
 use yew::prelude::*;
 
@@ -17,6 +17,17 @@ fn ceiling(marks: &[Mark]) -> f64 {
     values.sort_by(f64::total_cmp);
     let usual = if values.len() < 8 { f64::MAX } else { values[values.len() * 9 / 10 - 1] };
     values.into_iter().rfind(|value| value / 2.0 <= usual).unwrap_or(1.0)
+}
+
+/// The values of a frequent word are no outliers among those of a rare one, so each word has its own ceiling.
+fn top_of(marks: &[Mark]) -> f64 {
+    marks.chunk_by(|one, next| one.at <= next.at).map(ceiling).fold(0.0, f64::max)
+}
+
+/// Panels have one scale, unless that would flatten one of them.
+pub fn shared_top(panels: &[Panel]) -> Option<f64> {
+    let mut tops = panels.iter().map(|panel| top_of(&panel.marks));
+    tops.clone().reduce(f64::max).filter(|highest| tops.all(|top| 5.0 * top >= *highest))
 }
 
 /// An average weights each mark by its words, and by a bell curve around the position.
@@ -93,10 +104,9 @@ pub fn draw(
     let [across, up] = [Scale::Even { from_zero: false }, Scale::Even { from_zero: true }];
     let mut series = BTreeMap::<usize, Vec<&Mark>>::new();
     marks.iter().for_each(|mark| series.entry(mark.series).or_default().push(mark));
-    // The values of a frequent word are no outliers among those of a rare one.
-    let ceilings = marks.chunk_by(|one, next| one.at <= next.at).map(ceiling);
+    let ceilings = shared_top(&props.chart.panels).into_iter().chain([top_of(marks)]);
     let (xs, ys) = (
-        Range::over(across, marks.iter().map(|mark| mark.at), width / 60.0),
+        Range::over(across, marks.iter().map(|mark| mark.at), width / 58.0),
         Range::over(up, ceilings, height / 45.0),
     );
     let is_outlier = |value: f64| ys.share(value) > 1.0;

@@ -3,6 +3,8 @@
 mod bars;
 mod lines;
 
+pub use lines::shared_top;
+
 use super::export;
 use super::format::shorten;
 use super::lifecycle::Listener;
@@ -122,7 +124,8 @@ fn Drawing(props: &Props) -> Html {
                     (lines::draw(props, marks, [each, height], is_numeric, smoothing), height)
                 }
             };
-            let title = text("name", [0.0, -8.0], &shorten(title, (each / CHAR / 1.1) as usize));
+            let title =
+                text("name", [0.0, -8.0], &shorten(title, ((each + GAP / 2.0) / CHAR / 1.1) as usize));
             drawn.push(html! { <g transform={format!("translate({:.0} {top:.0})", column as f64 * (each + GAP))}>{ title }{ content }</g> });
             bottom = bottom.max(top + height);
         }
