@@ -123,6 +123,7 @@ impl Call {
         let (analysis, own): (Map<_, _>, _) =
             own.into_iter().partition(|(name, _)| analysed.contains(&&**name));
         let mut analysis: Analysis = parse(&analysis)?;
+        analysis.unstemmed = analysis.forms.as_deref().and_then(stop_list);
         // The packages pass the list's content.
         analysis.lemma_list = analysis.lemmas.take();
         let (shared, own) = own.into_iter().partition(|(name, _)| is_shared(name));

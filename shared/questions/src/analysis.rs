@@ -35,6 +35,10 @@ pub struct Analysis {
     #[cfg_attr(feature = "describe", arg(skip))]
     #[serde(skip)]
     pub lemma_list: Option<String>,
+    /// The stop words of the stemmer's language, one per line, which the caller loads too. They are not stemmed, or `para` would swamp `paro`.
+    #[cfg_attr(feature = "describe", arg(skip))]
+    #[serde(skip)]
+    pub unstemmed: Option<&'static str>,
     /// Read each word of the search as a regular expression
     #[cfg_attr(feature = "describe", arg(long))]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -63,7 +67,8 @@ impl Analysis {
     }
 
     pub(crate) fn rules(&self, mode: Mode) -> Result<Option<Rules>, Error> {
-        Rules::new(mode, self.forms.as_deref(), self.lemma_list.as_deref())
+        let rules = Rules::new(mode, self.forms.as_deref(), self.lemma_list.as_deref())?;
+        Ok(rules.map(|rules| rules.except(mode, self.unstemmed.unwrap_or_default())))
     }
 
     fn division(&self) -> Result<Option<Division>, Error> {

@@ -4,6 +4,7 @@
 //! are never shown: a group has the name of its most frequent form.
 
 mod answer;
+mod irregular;
 mod rules;
 #[cfg(test)]
 mod tests;
@@ -37,12 +38,15 @@ impl Groups {
     pub fn new(rules: Rules, vocabulary: &Table) -> Groups {
         let (mut groups, mut indexes) = (BTreeMap::<_, Vec<Member>>::new(), WordMap::default());
         let words: Vec<Member> = vocabulary.iter().collect();
+        let uses = |word: &str| {
+            words.binary_search_by(|(other, _)| other[..].cmp(word.as_bytes())).map_or(0, |at| words[at].1)
+        };
         for (word, count) in &words {
-            let is_common = |name: &&[u8]| {
-                words.binary_search_by(|(other, _)| other[..].cmp(name)).is_ok_and(|at| words[at].1 > *count)
-            };
-            let base = rules.without_genitive(word).filter(is_common).unwrap_or(word);
-            groups.entry(rules.key(base)).or_default().push((word.clone(), *count));
+            let base = rules.base(word, uses);
+            groups
+                .entry(rules.key(base.as_ref().map_or(word, String::as_bytes)))
+                .or_default()
+                .push((word.clone(), *count));
         }
         for (members, index) in groups.values_mut().zip(1..) {
             members.sort_by_key(|(_, count)| Reverse(*count));

@@ -25,6 +25,9 @@ pub const SEARCHES: &[&str] = NAMES.split_at(3).0;
 
 pub fn of_address() -> Option<Analysis> {
     let [forms, lemmas, regex, parts, headings] = settings_of_address(NAMES)?;
+    if place::only_watches() {
+        return Some(Analysis { forms, ..Analysis::default() });
+    }
     Some(Analysis { forms, lemmas, regex: regex.is_some(), parts, headings, ..Analysis::default() })
 }
 
@@ -74,7 +77,7 @@ pub fn grouping(analysis: &Analysis, model: &Model) -> Option<String> {
         .lemmas
         .as_ref()
         .map(|id| word_lists::name_of(model, id).unwrap_or_else(|| "a list".to_owned()));
-    list.or(analysis.forms.as_ref().map(|language| format!("Snowball’s {} stemmer", capitalised(language))))
+    list.or(analysis.forms.as_ref().map(|language| format!("{} stem", capitalised(language))))
 }
 
 fn change<T>(analysis: &UseStateHandle<Analysis>, apply: fn(&mut Analysis, T)) -> Callback<T>

@@ -1,11 +1,15 @@
 //! A word cloud. Each word takes the first free place on a spiral from the centre, so the same list gives the same picture.
 
 use super::chart::Bar;
-use super::export;
 use super::multiples::colour;
+use super::text::capitalised;
+use super::uses::use_uses;
+use super::{export, place};
+use node::state_machine::Job;
 use std::rc::Rc;
 use wasm_bindgen::JsCast as _;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
+use words::Mode;
 use yew::prelude::*;
 
 const WORDS: usize = 75;
@@ -95,9 +99,36 @@ pub struct Props {
     pub on_word: Callback<String>,
 }
 
-/// Keyboards and screen readers use the list next to it, which has the same words.
-pub fn cloud(title: &str, bars: &[Bar], on_word: &Callback<String>) -> Html {
-    let bars = Rc::<[Bar]>::from(&bars[..bars.len().min(WORDS)]);
+#[derive(PartialEq, Properties)]
+pub struct FigureProps {
+    pub title: String,
+    pub bars: Vec<Bar>,
+    /// The count that they are from.
+    pub job: Option<Rc<Job>>,
+    pub on_word: Callback<String>,
+}
+
+/// Names and German nouns get their capitals back. Keyboards and screen readers use the list next to it, which has the same words.
+#[component]
+pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> Html {
+    let bars = &bars[..bars.len().min(WORDS)];
+    // It takes another pass over the texts.
+    let is_small = |job: &&Rc<Job>| {
+        job.documents.len() <= 200 && job.totals().map(|(_, it)| it.bytes).sum::<u64>() < 20_000_000
+    };
+    let job =
+        job.as_ref().filter(is_small).filter(|job| job.options.mode == Mode::Words && !place::only_watches());
+    let plain = bars.iter().filter(|bar| job.is_some() && bar.label.chars().all(char::is_lowercase));
+    let spellings: Vec<_> = plain.flat_map(|bar| [bar.label.clone(), capitalised(&bar.label)]).collect();
+    let uses =
+        use_uses(&spellings, &job.map(|job| job.id.to_string()).unwrap_or_default(), "mode=words,case");
+    let count = |word: &str| uses.iter().find(|(other, _)| other == word).map_or(0, |(_, count)| *count);
+    let spelled = |word: &str| {
+        Some(capitalised(word))
+            .filter(|name| count(name) > 2 * count(word))
+            .unwrap_or_else(|| word.to_owned())
+    };
+    let bars: Rc<[Bar]> = bars.iter().map(|bar| Bar { label: spelled(&bar.label), ..*bar }).collect();
     html! {
         <figure>
             <Cloud bars={bars.clone()} size={[480.0, 380.0]} {on_word} />

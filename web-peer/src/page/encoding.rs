@@ -37,7 +37,10 @@ pub fn encoding_question(controller: &Controller, question: &Question) -> Html {
         let (controller, question) = (controller.clone(), question.clone());
         move |event: Event| controller.read_as(question.clone(), &value_of(&event))
     };
-    let files = plural(question.unsure.len() as u64, "file", "files");
+    let files = match question.unsure[..] {
+        [only] if question.encoding.is_some() => format!("1 file ({})", question.files[only].name),
+        _ => plural(question.unsure.len() as u64, "file", "files"),
+    };
     let shown = question.shown.join(", ");
     let id = format!("encoding-{key}");
     html! {

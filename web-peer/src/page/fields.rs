@@ -54,7 +54,10 @@ impl Field {
         let conditions: Option<Vec<&str>> = values.iter().map(|value| value.condition.as_deref()).collect();
         Value {
             // The name can be a long question, and labels are cut off at their end.
-            label: format!("{} ({})", labels.join(" or "), self.name),
+            label: match labels.iter().all(|label| label.len() > 3 && number_of(label).is_none()) {
+                true => labels.join(" or "),
+                false => format!("{} ({})", labels.join(" or "), self.name),
+            },
             condition: conditions.map(|conditions| conditions.join(",")),
             texts: values.iter().flat_map(|value| value.texts.iter().copied()).collect(),
         }

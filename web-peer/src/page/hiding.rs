@@ -53,7 +53,10 @@ impl Hidden {
         let common = (!languages.is_empty()).then(|| format!("common {} words", list(&languages)));
         let own = match self.own_words() {
             own if own.len() > 8 => vec![format!("{} other words", own.len())],
-            own => own.iter().map(|word| format!("“{word}”")).collect(),
+            own => own
+                .iter()
+                .map(|word| format!("{}“{word}”", if word.contains(' ') { "the phrase " } else { "" }))
+                .collect(),
         };
         (!self.is_empty()).then(|| common.into_iter().chain(own).collect::<Vec<_>>().join(", "))
     }
@@ -120,7 +123,7 @@ pub fn Provider(props: &ProviderProps) -> Html {
     let hidden = use_state_eq(|| match settings_of_address(IN_ADDRESS) {
         Some([lists, own]) => {
             let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
-            Hidden { lists, own: own.unwrap_or_default(), is_automatic: false }
+            Hidden { lists, own: own.unwrap_or_else(|| Hidden::remembered().own), is_automatic: false }
         }
         None => Hidden::remembered(),
     });
@@ -182,7 +185,7 @@ pub fn Hiding() -> Html {
         <div class="hiding">
             <Popover label="Hide words">
                 <label>
-                    { "Your own words, then Enter" }
+                    { "Your own words, with commas between them" }
                     <input type="search" autocomplete="off" autocapitalize="off" spellcheck="false" placeholder="chapter, replied" value={hidden.own.clone()} onchange={write} />
                 </label>
                 if let Some(Ok(StopWordLists { languages })) = lists.as_deref() {

@@ -51,6 +51,7 @@ mod texts;
 mod ticks;
 mod top;
 mod upload;
+mod uses;
 mod watcher;
 mod word_lists;
 

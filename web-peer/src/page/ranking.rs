@@ -1,10 +1,12 @@
 //! The most frequent words as a cloud and a list, whether they come from a count or from a question.
 
 use super::chart::{Bar, Row, RowsPicture};
-use super::cloud::cloud;
+use super::cloud::CloudFigure;
 use super::format::count;
 use super::markup::{headings, members, numbers};
 use super::text;
+use node::state_machine::Job;
+use std::rc::Rc;
 use yew::prelude::*;
 
 /// The number of rows at first, and after each click.
@@ -31,7 +33,14 @@ impl Ranking {
     }
 
     /// `of` names the texts.
-    pub fn view(&self, of: &str, columns: &[&str], entries: &[Entry], on_word: &Callback<String>) -> Html {
+    pub fn view(
+        &self,
+        of: &str,
+        job: Option<&Rc<Job>>,
+        columns: &[&str],
+        entries: &[Entry],
+        on_word: &Callback<String>,
+    ) -> Html {
         let Some(first) = entries.first() else { return html! { <p class="quiet">{ text::NO_WORDS }</p> } };
         let (step, title) = (self.0.clone(), format!("Frequent words: {of}"));
         let shown = &entries[..entries.len().min(SHOWN[*step])];
@@ -48,7 +57,7 @@ impl Ranking {
         };
         html! {
             <div class="charts">
-                { cloud(&title, &entries.iter().map(|entry| entry.bar.clone()).collect::<Vec<_>>(), on_word) }
+                <CloudFigure title={title.clone()} bars={entries.iter().map(|entry| entry.bar.clone()).collect::<Vec<_>>()} job={job.cloned()} {on_word} />
                 <div>
                     <table class="bars ranking">
                         <thead><tr>{ headings(&["Word"], &["Times"]) }<td />{ headings(&[], columns) }</tr></thead>

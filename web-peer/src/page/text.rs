@@ -333,3 +333,11 @@ pub fn zipf(slope: Option<f64>) -> String {
         is −1.{slope}"
     )
 }
+
+/// For the title of a file. A search of a word list ignores what is hidden.
+pub fn starting(prefix: &str, finds_hidden: bool) -> String {
+    match prefix {
+        "" => String::new(),
+        _ => format!(", starting with “{prefix}”{}", if finds_hidden { ", hidden or not" } else { "" }),
+    }
+}

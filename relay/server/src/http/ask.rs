@@ -91,9 +91,10 @@ fn analysis_parameters(names: &[&str]) -> Vec<Parameter> {
     Analysis::into_params(|| None).into_iter().filter(|it| names.contains(&&*it.name)).collect()
 }
 
-/// Loads the list of lemmas.
+/// Loads its lists.
 async fn load(access: &Access, analysis: &mut Analysis) -> ApiResult<()> {
     access.check_analysis(analysis.reveals_order())?;
+    analysis.unstemmed = analysis.forms.as_deref().and_then(stop_list);
     if let Some(which) = &analysis.lemmas {
         analysis.lemma_list = Some(access.node.read_list(which).await?.1);
     }

@@ -7,8 +7,11 @@ struct Folder(tempfile::TempDir);
 impl Folder {
     fn new() -> Folder {
         let folder = Folder(tempfile::tempdir().unwrap());
-        let chapters =
-            ["They go free, and he frees her. ", "The army went to battle. ", "The free sea freed them. "];
+        let chapters = [
+            "They go free, and he frees her. ",
+            "The army went to battle, willing. Will? ",
+            "The free sea freed them. ",
+        ];
         let novel =
             chapters.iter().zip(1..).map(|(text, at)| format!("Chapter {at}\n\n{}\n\n", text.repeat(50)));
         std::fs::write(folder.path("novel.txt"), novel.collect::<String>()).unwrap();
@@ -39,6 +42,7 @@ async fn files_and_stored_texts_are_analysed_alike() {
         (&["dispersion", "fre{2}[sd]", "--regex", "--parts", "chapters"], "Chapter 3"),
         (&["trend", "war = battle|arm*", "--parts", "chapters"], "“war” is most frequent in Chapter 2"),
         (&["keywords", "--headings", "^Chapter"], "Chapter 2 army 50 0"),
+        (&["find", "willing", "--forms", "english", "--limit", "999"], " 50 hits"),
         (&["parts", "--parts", "2"], "novel.txt Part 2"),
         (&["passage", "--mark", "go", "--lemmas", &lemmas], "The army [[went]] to"),
     ] {

@@ -1,8 +1,9 @@
 //! Decides which words are forms of each other.
 
+use super::irregular;
 use crate::{Error, ErrorKind};
 use rust_stemmers::{Algorithm, Stemmer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use words::{Mode, as_counted};
 
 macro_rules! stemmers {
@@ -19,9 +20,6 @@ stemmers! {
     "tamil" Tamil, "turkish" Turkish
 }
 
-/// Snowball leaves short words in `-eed` alone, because of `seed` and `feed`.
-const ENGLISH_LEMMAS: &str = "free -> freed\nknee -> kneed\ntree -> treed";
-
 /// The stemmers copy a word at each step, and nothing longer is inflected.
 const STEMMED_BYTES_MAX: usize = 128;
 
@@ -35,6 +33,7 @@ pub fn languages() -> impl Iterator<Item = &'static str> {
 pub struct Rules {
     stemmer: Option<Stemmer>,
     algorithm: Option<Algorithm>,
+    unstemmed: BTreeSet<Vec<u8>>,
     /// The lemma of each form.
     lemmas: BTreeMap<Vec<u8>, Vec<u8>>,
 }
@@ -49,10 +48,19 @@ impl Rules {
             })
         });
         let algorithm = algorithm.transpose()?;
-        let mut rules = Rules { stemmer: algorithm.map(Stemmer::create), algorithm, lemmas: BTreeMap::new() };
-        let built_in = (algorithm == Some(Algorithm::English)).then_some(ENGLISH_LEMMAS);
-        list.into_iter().chain(built_in).try_for_each(|list| rules.read(mode, list))?;
+        let mut rules = Rules {
+            stemmer: algorithm.map(Stemmer::create),
+            algorithm,
+            unstemmed: BTreeSet::new(),
+            lemmas: BTreeMap::new(),
+        };
+        let built_in = algorithm.and_then(irregular::list);
+        list.into_iter().chain(built_in.as_deref()).try_for_each(|list| rules.read(mode, list))?;
         Ok(language.or(list).map(|_| rules))
+    }
+
+    pub fn except(self, mode: Mode, words: &str) -> Rules {
+        Rules { unstemmed: words.lines().map(|word| as_counted(mode, word)).collect(), ..self }
     }
 
     /// Reads AntConc's `lemma -> form, form`, or rows whose first cell is the lemma. A form belongs to the first line that lists it.
@@ -103,18 +111,20 @@ impl Rules {
         keys.collect::<Vec<_>>().join(&b' ')
     }
 
-    /// The name, if this looks like a German genitive that Snowball misses: `Effis`, but also `Kreis`.
-    pub fn without_genitive<'a>(&self, word: &'a [u8]) -> Option<&'a [u8]> {
-        word.strip_suffix(b"s").filter(|name| {
-            self.algorithm == Some(Algorithm::German)
-                && matches!(name, [_, _, _, .., b'a' | b'i' | b'o' | b'y'])
-        })
+    /// Another word whose group this one belongs to, judging by how often the texts have related forms.
+    pub fn base(&self, word: &[u8], count: impl Fn(&str) -> u64) -> Option<String> {
+        let is_open = self.algorithm == Some(Algorithm::German) && !self.lemmas.contains_key(word);
+        irregular::german_base(str::from_utf8(word).ok().filter(|_| is_open)?, count)
     }
 
     fn key_of_word(&self, word: &[u8]) -> Vec<u8> {
         // Lists of lemmas have no possessives.
         let bare = word.strip_suffix(b"'s").unwrap_or(word);
         let word = self.lemmas.get(word).or(self.lemmas.get(bare)).map_or(bare, Vec::as_slice);
+        if self.unstemmed.contains(word) {
+            // Unlike any stem.
+            return [word, b"\0"].concat();
+        }
         // Snowball takes `libertad` and `mujer` for verbs, and so cuts more off them than off their plurals.
         match word {
             [.., b'a' | b'e', b'd' | b'n' | b'r', b'e', b's']

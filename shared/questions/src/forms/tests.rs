@@ -122,13 +122,17 @@ fn spanish_plurals_join_their_singular() {
 }
 
 #[test]
-fn a_genitive_joins_its_name_and_a_hidden_form_hides_its_group() {
-    let words = vec![("effi", 9), ("effis", 2), ("kreis", 1), ("kreise", 2)];
+fn irregular_forms_are_grouped_and_a_hidden_form_hides_its_group() {
+    let mut words = vec![("effi", 9), ("effis", 2), ("kreis", 1), ("kreise", 2)];
+    words.extend("sagen sagte gesagt kam kommt seien seite".split(' ').map(|word| (word, 1)));
     let groups = Groups::new(
         Rules::new(Mode::Words, Some("german"), None).unwrap().unwrap(),
         &Table::of_counts(Mode::Words, words),
     );
-    assert_eq!([groups.count(b"effis"), groups.count(b"kreis")], [11, 3]);
+    assert_eq!(
+        ["effis", "kreis", "sagen", "kommen", "seite"].map(|word| groups.count(word.as_bytes())),
+        [11, 3, 3, 2, 1]
+    );
     let mut options = Options::default();
     options.hidden.add(Mode::Words, b"kreis");
     groups.hide(&mut options);

@@ -7,6 +7,7 @@ use super::super::fields::fields_of;
 use super::super::format::{count, plural, shorten};
 use super::super::hiding::use_hidden;
 use super::super::model::Model;
+use super::super::rules::use_mode;
 use super::super::word_lists;
 use super::phrases::SelectedTexts;
 use super::question::{BY_PART, BY_TEXT};
@@ -14,19 +15,28 @@ use super::{Chosen, Question};
 use words::Mode;
 use yew::prelude::*;
 
-/// The name of a selection unless it is all texts, and its number of texts.
+/// The name of a selection unless it is all texts, and its number of texts. Like an answer, they ignore texts that are added later.
 #[hook]
 pub fn use_selection(model: &Model, which: &str) -> (Option<String>, usize) {
-    let stored = model.texts();
-    let fields = if which.is_empty() { Vec::new() } else { fields_of(&stored, &model.fields) };
-    let (chosen, job) = (Chosen::read(which, &fields), which.parse().ok().and_then(|id| model.jobs.get(&id)));
-    let path = (job.is_none() && matches!(chosen, Chosen::Written(_)))
+    let settings = (use_mode(), use_analysis(), use_hidden());
+    let known =
+        use_memo((which.to_owned(), model.asked.clone(), model.repeats, model.is_loaded, settings), |_| {
+            let stored = model.texts();
+            let fields = if which.is_empty() { Vec::new() } else { fields_of(&stored, &model.fields) };
+            let chosen = Chosen::read(which, &fields);
+            (
+                chosen.name(&stored),
+                chosen.texts().map(|texts| texts.len()).or(which.is_empty().then_some(stored.len())),
+            )
+        });
+    let ((name, texts), job) = ((*known).clone(), which.parse().ok().and_then(|id| model.jobs.get(&id)));
+    let path = (job.is_none() && texts.is_none())
         .then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
     let listed = use_answer::<SelectedTexts>(path.unwrap_or_default());
-    let texts = chosen.texts().or_else(|| Some(listed.as_deref()?.as_ref().ok()?.ids()));
+    let texts = texts.or_else(|| Some(listed.as_deref()?.as_ref().ok()?.ids().len()));
     match job {
         Some(job) => (Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)), job.documents.len()),
-        None => (chosen.name(&stored), texts.map_or(stored.len(), |texts| texts.len())),
+        None => (name, texts.unwrap_or_default()),
     }
 }
 
@@ -40,7 +50,12 @@ fn describe(question: &Question) -> String {
     match question {
         Question::Word { phrase, .. } | Question::Read { phrase, .. } => format!("uses of “{phrase}”"),
         Question::Trend { words, by: axis, group, .. } => {
-            format!("trend of “{words}”{}{}", by(axis), by(group))
+            format!(
+                "trend of “{words}”{}{}{}",
+                by(axis),
+                if group.is_empty() { "" } else { ", split" },
+                by(group)
+            )
         }
         Question::Distinctive { by: field, .. } => format!("keywords{}", by(field)),
         Question::Phrases { length, .. } => format!("phrases of {length} words"),
@@ -56,9 +71,13 @@ fn describe(question: &Question) -> String {
 #[hook]
 pub fn use_about(model: &Model, mode: Mode) -> About {
     let (analysis, hidden, stored) = (use_analysis(), use_hidden(), model.texts());
-    let counted =
-        || Question::Frequent { texts: model.shown_job().map(|job| job.id.to_string()).unwrap_or_default() };
-    let question = model.asked.clone().unwrap_or_else(counted);
+    let mut question = model.asked.clone().unwrap_or_else(|| {
+        let texts = model.shown_job().map(|job| job.id.to_string()).unwrap_or_default();
+        match model.shown_job().and_then(|job| job.kind.sequence()) {
+            Some(length) => Question::Phrases { length, texts },
+            None => Question::Frequent { texts },
+        }
+    });
     let (which, beside) = match &question {
         Question::Typical { a, b } => (&**a, Some(&**b)),
         Question::Read { text, .. } => (&**text, None),
@@ -69,8 +88,19 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
     let reference = beside.map(|beside| match (word_lists::name_of(model, beside), other) {
         (Some(list), _) => format!("the frequency list {list}"),
         (None, Some(name)) => format!("{name}, {}", plural(others as u64, "text", "texts")),
-        (None, None) => plural(stored.len().saturating_sub(texts) as u64, "other text", "other texts"),
+        (None, None) if !beside.is_empty() => format!("all {others} texts"),
+        (None, None) => plural(others.saturating_sub(texts) as u64, "other text", "other texts"),
     });
+    // A side that is a count brings its own word rules.
+    let mode = [Some(which), beside]
+        .into_iter()
+        .find_map(|side| beside.and(model.jobs.get(&side?.parse().ok()?)))
+        .map_or(mode, |job| job.options.mode);
+    if let Question::Trend { by, group, .. } = &mut question {
+        [*by, *group] = super::trend::axes(model, &fields_of(&stored, &model.fields), [by, group], texts)
+            .map(String::from);
+    }
+    let described = describe(&question);
     let filter = filter.or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
     let hides = !matches!(
         question,
@@ -79,9 +109,12 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
     let is_analysed = super::is_analysed(&question) && model.asked.is_some();
     let today = String::from(js_sys::Date::new_0().to_iso_string());
     let facts = [
-        ("question", Some(describe(&question))),
-        ("syntax", (is_analysed && analysis.regex).then(|| "regular expressions".to_owned())),
-        ("headings", analysis.headings.clone().filter(|it| is_analysed && !it.is_empty())),
+        ("question", Some(described.clone())),
+        ("syntax", (described.contains('“') && analysis.regex).then(|| "regular expressions".to_owned())),
+        (
+            "headings",
+            analysis.headings.clone().filter(|it| described.ends_with(" by part") && !it.is_empty()),
+        ),
         ("texts", Some(count(texts as u64))),
         ("filter", Some(filter.clone().unwrap_or_else(|| "none".to_owned()))),
         ("compared with", reference),
@@ -90,7 +123,10 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
             "word forms",
             grouping(&analysis, model).filter(|_| is_analysed).map(|by| format!("grouped by {by}")),
         ),
-        ("hidden", hidden.description().filter(|_| hides)),
+        (
+            if matches!(question, Question::Word { .. }) { "hidden among collocates" } else { "hidden" },
+            hidden.description().filter(|_| hides),
+        ),
         ("program", Some(format!("wordraft {}, {}", env!("CARGO_PKG_VERSION"), &today[..10]))),
     ];
     let search = if let Question::Word { phrase, .. } | Question::Trend { words: phrase, .. } = question {

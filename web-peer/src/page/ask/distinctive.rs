@@ -1,19 +1,21 @@
 //! The keywords of each chapter, text or group.
 
 use super::super::analysis::{Division, LISTS, use_parts, use_rules};
-use super::super::answer::{parameters, use_answer};
+use super::super::answer::{Stop, ask_until, parameters, use_answer};
 use super::super::chart::{Bar, bar_table};
 use super::super::export;
-use super::super::fields::Field;
+use super::super::fields::{Field, written};
 use super::super::folder::use_folder;
 use super::super::hiding::{Hiding, use_hidden};
 use super::super::model::Model;
 use super::super::multiples::{self, Chart, Kind, Mark, Panel};
 use super::super::text;
+use super::concordance::cursor_before;
 use super::figures::{forms, without};
 use super::question::{BY_PART, BY_TEXT, Question};
-use super::{in_context, literally, sides};
+use super::{Chosen, in_context, literally, sides};
 use questions::Answer as _;
+use questions::concordance::LineList;
 use questions::distinctive::{KeywordList, KeywordView};
 use questions::forms::WithForms;
 use questions::parts::{FRONT_MATTER, locate};
@@ -23,7 +25,7 @@ use yew::prelude::*;
 /// The exported table has all.
 const SHOWN_MAX: usize = 200;
 const PICTURED_MAX: usize = 63;
-const CAPTION: &str = "Words that are more frequent there than elsewhere, the strongest evidence first.";
+const CAPTION: &str = "Words that are more frequent there than elsewhere.";
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -33,6 +35,25 @@ pub struct Props {
     pub fields: Vec<Field>,
     pub among: Html,
     pub on_ask: Callback<Question>,
+}
+
+/// Opens the reader at the first hit in a text from some byte on.
+#[hook]
+fn use_first_hit(rules: String, on_ask: Callback<Question>) -> Callback<(String, u64, String)> {
+    let stop = use_memo((), |()| Stop::new());
+    Callback::from(move |(text, at, phrase): (String, u64, String)| {
+        let (asked, on_ask) = (
+            parameters(&[("phrase", &phrase), ("documents", &text), ("cursor", &cursor_before(&text, at))]),
+            on_ask.clone(),
+        );
+        ask_until::<LineList>(&stop, format!("find?limit=1&{asked}&{rules}"), move |list| {
+            on_ask.emit(Question::reading(
+                text,
+                list.ok().and_then(|list| Some(list.lines.first()?.at)).unwrap_or(at),
+                &phrase,
+            ));
+        });
+    })
 }
 
 #[component]
@@ -51,27 +72,32 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
     let name = |first: &KeywordView| {
         first.name.as_ref().map_or_else(|| text::unsaid(field), |name| folder.shorten(name))
     };
+    let read_hit = use_first_hit(rules, on_ask.clone());
+    let selected = Chosen::read(texts, fields).texts();
     let card = |keywords: &&[KeywordView]| {
         let (first, name) = (&keywords[0], name(&keywords[0]));
         let values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
         let group = values
             .filter(|value| first.document.parse().is_ok_and(|id| value.texts.contains(&id)))
-            .map(|value| value.written())
+            .map(|value| {
+                selected
+                    .as_ref()
+                    .map_or_else(|| value.written(), |selected| written(&(selected & &value.texts)))
+            })
             .next();
         let (text, at) = locate(&first.document)
             .map_or((&*first.document, None), |(text, bytes)| (text, Some(bytes.start)));
         let (read, texts) = (
             Question::reading(text, at.unwrap_or(0), ""),
-            if field.is_empty() { text.to_owned() } else { group.unwrap_or_default() },
+            if field.is_empty() { text.to_owned() } else { group.unwrap_or_else(|| texts.clone()) },
         );
-        let on_word = on_ask.reform(move |word: String| {
-            at.map_or_else(
-                || in_context(&word, &texts),
-                |at| Question::reading(&texts, at, &literally(&word)),
-            )
-        });
-        let bars: Vec<_> =
+        let on_word = match at {
+            Some(at) => read_hit.reform(move |word: String| (texts.clone(), at, literally(&word))),
+            None => on_ask.reform(move |word: String| in_context(&word, &texts)),
+        };
+        let mut bars: Vec<_> =
             keywords.iter().map(|it| Bar { label: it.word.clone(), value: it.count }).collect();
+        bars.sort_by_key(|bar| std::cmp::Reverse(bar.value));
         html! {
             <div>
                 <h3>if field.is_empty() { <button class="link" onclick={on_ask.reform(move |_| read.clone())}>{ name }</button> } else { { name } }</h3>
@@ -115,7 +141,7 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
                 <>
                     <div class="cards">{ for all.iter().take(SHOWN_MAX).map(card) }</div>
                     <p class="quiet">{ caption(SHOWN_MAX) }{ " The numbers are their uses." }</p>
-                    { forms(found) }{ multiples::offer("keyword chart", &Rc::new(chart)) }{ export::table("keywords", found.sheet()) }
+                    { forms(found) }{ multiples::offer("keyword chart", &Rc::new(chart), "") }{ export::table("keywords", found.sheet()) }
                 </>
             }
         }

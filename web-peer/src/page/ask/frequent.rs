@@ -15,10 +15,11 @@ use super::super::top::use_typed;
 use super::super::{export, text};
 use super::figures::{formulas, shown, without};
 use super::phrases::use_texts;
-use node::state_machine::JobKind;
+use node::state_machine::{Job, JobKind};
 use questions::Answer as _;
 use questions::forms::WithForms;
 use questions::word_list::FrequencyList;
+use std::rc::Rc;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -56,6 +57,8 @@ pub fn Frequent(props: &Props) -> Html {
         Some(Ok(found)) => list(
             found,
             job.filter(|job| job.documents.len() == 1).map(|job| model.title_of(job)),
+            &text::starting(&prefix, true),
+            job,
             &ranking,
             on_word,
         ),
@@ -75,6 +78,8 @@ pub fn Frequent(props: &Props) -> Html {
 fn list(
     found: &WithForms<FrequencyList>,
     only_text: Option<String>,
+    starting: &str,
+    job: Option<&Rc<Job>>,
     ranking: &Ranking,
     on_word: &Callback<String>,
 ) -> Html {
@@ -87,12 +92,12 @@ fn list(
     });
     html! {
         <>
-            { ranking.view(&only_text.unwrap_or_else(|| plural(*texts, "text", "texts")), columns, &entries.collect::<Vec<_>>(), on_word) }
+            { ranking.view(&(only_text.unwrap_or_else(|| plural(*texts, "text", "texts")) + starting), job, columns, &entries.collect::<Vec<_>>(), on_word) }
             if *texts > 1 {
                 <p class="quiet">{ text::spread_of_words(*texts) }</p>
             }
             <details><summary>{ "Formulas" }</summary>{ formulas(&found.answer.formulas) }</details>
-            { export::table(&format!("the first {} words", words.len()), found.sheet()) }
+            { export::table(&format!("the first {} words{starting}", words.len()), found.sheet()) }
         </>
     }
 }

@@ -142,12 +142,13 @@ fn Table(props: &TableProps) -> Html {
                 let cells = frequency(label, *value, most, per_million(*value, total), on_word);
                 html! { <tr key={label.clone()}>{ cells }</tr> }
             });
+            let title = format!("Frequent phrases{}", text::starting(&prefix, false));
             let export = {
                 let row = |Bar { label, value }: &Bar| {
                     vec![label.as_str().into(), (*value).into(), per_million(*value, total).into()]
                 };
                 let (head, rows) = (vec!["phrase", "times", "per million"], bars.iter().map(row).collect());
-                export::table("phrases", Sheet { name: "phrases", head, rows })
+                export::table(&title, Sheet { name: "phrases", head, rows })
             };
             let (shown, limit) = (*limit, limit.clone());
             let more = move |_: MouseEvent| limit.set(if shown < MORE { MORE } else { shown + MORE });
@@ -162,7 +163,7 @@ fn Table(props: &TableProps) -> Html {
                             <button class="link more" onclick={more}>{ "More phrases" }</button>
                         }
                         { export }
-                        <RowsPicture title="Frequent phrases" caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
+                        <RowsPicture {title} caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
                         if !place::only_watches() {
                             { export::files("the whole count", &download) }
                         }

@@ -82,6 +82,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         <div id="reader">
             <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&document.name) }</bdi></h2>{ contents }</div>
             if let Some(Ok(page)) = answer {
+                <small>{ "Tap or click a word to ask about it." }</small>
                 { (!phrase.is_empty()).then(|| hits(page, *at, current.map(|part| &*part.title), &go)) }
                 <article ref={&article} onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
                 <nav class="steps" aria-label="Pages">
@@ -89,7 +90,6 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
                     <Slider at={*at} {bytes} go={&go} />
                     { step("next-page", "Read on ›", page.next, &go) }
                 </nav>
-                <p class="quiet">{ "Select a word to ask about it." }</p>
                 <Selected key={asked} {article} text={text.clone()} at={*at} {on_ask} />
             } else {
                 { without(answer) }
@@ -106,7 +106,7 @@ fn hits(page: &TextPage, at: u64, part: Option<&str>, go: &Callback<u64>) -> Htm
     let status =
         match page.paragraphs.iter().flat_map(|paragraph| &paragraph.runs).any(|run| run.hit == Some(at)) {
             true => format!("{} of {}", count(page.hits_before + 1), count(page.hits)),
-            false => plural(page.hits, "hit", "hits"),
+            false => plural(page.hits, "hit in all", "hits in all"),
         };
     html! {
         <nav class="steps hits" aria-label="Hits">

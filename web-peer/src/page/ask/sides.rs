@@ -91,10 +91,10 @@ pub fn Sides(props: &Props) -> Html {
             <div class="choices">
                 { kinds(texts, fields, "", single, &props.on_ask) }
                 <span class="pair" onchange={submit}>
-                    <select id="typical" aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
+                    <select id="typical" hidden={texts.len() < 2} aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
                     <label for="beside">{ "against" }</label>
                     <select key={model.word_lists.len()} id="beside" ~value={b.clone()} ref={there}>
-                        <option value="" selected={b.is_empty()}>{ "all other texts" }</option>
+                        <option value="" selected={b.is_empty()}>{ if texts.len() > 1 { "all other texts" } else { "choose a list" } }</option>
                         { for word_lists::stored(model).map(|[id, name]| html! { <option selected={id == *b} value={id.clone()}>{ format!("List: {name}") }</option> }) }
                         { options(b) }
                     </select>

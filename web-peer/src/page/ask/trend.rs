@@ -1,24 +1,25 @@
 //! Words through years or chapters as lines, and in groups or texts as bars.
 
-use super::super::analysis::{Division, SEARCHES, use_parts, use_rules};
-use super::super::answer::{parameters, use_answer};
+use super::super::analysis::{Division, SEARCHES, use_analysis, use_parts, use_rules};
+use super::super::answer::{Answer, parameters, use_answer};
 use super::super::fields::Field;
 use super::super::folder::{Folder, use_folder};
 use super::super::format::{count, plural, rate, sentence, shorten};
-use super::super::markup::menu;
+use super::super::markup::{menu, warning};
 use super::super::model::Model;
 use super::super::multiples::{self, Chart, Figure, Kind, Mark, Panel};
+use super::super::uses::use_uses;
 use super::super::{export, place, plot};
 use super::concordance::Concordance;
 use super::figures::{forms, without};
-use super::question::{BY_TEXT, Question};
+use super::question::{BY_PART, BY_TEXT, Question};
 use super::{centre, sides, tabular};
 use measures::per_million;
-use questions::Answer as _;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
 use questions::parts::FRONT_MATTER;
 use questions::trend::TrendTable;
+use questions::{Analysis, Answer as _};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -46,16 +47,25 @@ pub struct Props {
     pub on_ask: Callback<Question>,
 }
 
+/// The axis and the groups that are drawn for so many selected texts.
+pub fn axes<'a>(
+    model: &Model,
+    fields: &'a [Field],
+    [by, group]: [&'a str; 2],
+    selected: usize,
+) -> [&'a str; 2] {
+    if selected == 1 && !place::only_watches() {
+        return [BY_PART, ""];
+    }
+    let by = if by.is_empty() { timeline(fields, model.texts().len()).unwrap_or(BY_TEXT) } else { by };
+    [by, if group == by { "" } else { group }]
+}
+
 #[component]
 pub fn Trend(props: &Props) -> Html {
     let Props { model, words, by, group, texts, fields, selected, among, .. } = props;
-    let is_divided = *selected == 1 && !place::only_watches();
-    let by = match by.as_str() {
-        by if is_divided || by == BY_TEXT => "",
-        "" => timeline(fields, model.texts().len()).unwrap_or_default(),
-        by => by,
-    };
-    let group = if is_divided || group == by { "" } else { group };
+    let [by, group] = axes(model, fields, [by, group], *selected);
+    let (is_divided, by) = (by == BY_PART, if [BY_PART, BY_TEXT].contains(&by) { "" } else { by });
     let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(is_divided), use_folder());
     let path = format!(
         "trend?{}&{rules}&{parts}",
@@ -63,12 +73,30 @@ pub fn Trend(props: &Props) -> Html {
     );
     let answer =
         use_answer::<WithForms<TrendTable>>(if words.is_empty() { String::new() } else { path.clone() });
+    // An alternative that is misspelt would go unnoticed in the sum.
+    let rows = answer.iter().flat_map(|answer| &**answer).flat_map(|found| &found.answer.rows);
+    let sums = rows.filter(|row| row.pattern.contains('|') && !row.pattern.contains(['(', '[', '\\']));
+    let uses = use_uses(
+        &sums.flat_map(|row| row.pattern.split('|')).map(String::from).collect::<Vec<_>>(),
+        texts,
+        &rules,
+    );
     let clicked = use_state_eq(|| (String::new(), None));
     use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
     let is_smooth = use_state(|| true);
     let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
         Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
     });
+    let analysis = use_analysis();
+    let edit = |words: String| {
+        let question =
+            Question::Trend { words, by: props.by.clone(), group: props.group.clone(), texts: texts.clone() };
+        let onclick = props.on_ask.reform(move |_| {
+            analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
+            question.clone()
+        });
+        html! { <button id="edit-forms" class="link" {onclick}>{ "Edit these forms" }</button> }
+    };
     if words.is_empty() {
         let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
         return html! { <p class="hint">{ hint }</p> };
@@ -82,21 +110,25 @@ pub fn Trend(props: &Props) -> Html {
                 <h2 class="asked">{ &chart.title }{ among.clone() }</h2>
             }
             <div class="choices">
-                { if is_divided { html! { <Division /> } } else { menus(props, by, group) } }
+                { menus(props, by, group, is_divided) }
                 if !*is_smooth || (*chart).as_ref().is_some_and(|chart| matches!(chart.kind, Kind::Lines { smoothing: Some(_), .. })) {
                     <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
                 }
             </div>
             if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
+                { for uses.iter().filter(|(_, hits)| *hits == 0).map(|(word, _)| warning(&format!("“{word}” does not occur. Is it spelt differently in these texts?"))) }
                 <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
-                { multiples::offer("trend chart", chart) }
-                { forms(found) }
+                { multiples::offer("trend chart", chart, &spelt_out(found).map(|rows| format!("Forms: {}.", shorten(&rows, 240))).unwrap_or_default()) }
+                if chart.title.contains("no clear") {
+                    <p class="quiet">{ "“No clear” means that chance, or a few texts, could explain the differences." }</p>
+                }
+                <p class="quiet">{ uses.iter().map(|(word, hits)| format!("{word} {}", count(*hits))).collect::<Vec<_>>().join(", ") }</p>
+                { forms(found) }{ spelt_out(found).map(edit) }
                 if by.is_empty() && !is_divided && !place::only_watches() {
                     <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
                 }
                 { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
-                <details><summary>{ "As a table" }</summary>{ tabular::view(&found.answer.long_form(false)) }</details>
-                { export::table("trend table", found.sheet()) }
+                <Figures answer={answer.clone()} />
             } else {
                 { without(answer.as_deref()) }
             }
@@ -104,7 +136,39 @@ pub fn Trend(props: &Props) -> Html {
     }
 }
 
-fn menus(props: &Props, by: &str, group: &str) -> Html {
+#[derive(PartialEq, Properties)]
+struct FiguresProps {
+    answer: Option<Answer<WithForms<TrendTable>>>,
+}
+
+/// A component, so that a large table is not built again at each event of the cluster.
+#[component]
+fn Figures(props: &FiguresProps) -> Html {
+    let Some(Ok(WithForms { answer, .. })) = props.answer.as_deref() else { return Html::default() };
+    html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&answer.long_form(false)) }{ export::table("trend table", answer.sheet()) }</details> }
+}
+
+/// The same search with each form written out, as in `free = free|freed`. Phrases have too many.
+fn spelt_out(found: &WithForms<TrendTable>) -> Option<String> {
+    let groups = found.forms.as_ref().filter(|groups| !groups.is_empty())?;
+    let forms = |word: &str| match groups.get(&word.to_lowercase()) {
+        Some(forms) => Some(forms.iter().map(|form| &*form.word).collect::<Vec<_>>().join("|")),
+        None => (!word.contains(' ')).then(|| word.to_owned()),
+    };
+    let rows = found.answer.rows.iter().map(|row| {
+        Some(format!(
+            "{} = {}",
+            row.word,
+            row.pattern.split('|').map(str::trim).map(forms).collect::<Option<Vec<_>>>()?.join("|")
+        ))
+    });
+    Some(rows.collect::<Option<Vec<_>>>()?.join(", "))
+}
+
+fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
+    // The ticks of the groups go with them.
+    let is_ticked =
+        props.fields.iter().any(|field| field.name == group && field.values_in(&props.texts).is_some());
     let ask = |changed: usize| {
         let (words, values) =
             (props.words.clone(), [&props.by, &props.group, &props.texts].map(String::clone));
@@ -112,7 +176,12 @@ fn menus(props: &Props, by: &str, group: &str) -> Html {
             let mut values = values.clone();
             values[changed] = value;
             let [by, group, texts] = values;
-            Question::Trend { words: words.clone(), by, group, texts }
+            Question::Trend {
+                words: words.clone(),
+                by,
+                group,
+                texts: if is_ticked && changed == 1 { String::new() } else { texts },
+            }
         })
     };
     let options = |first: [&str; 2], is_offered: &dyn Fn(&&Field) -> bool| -> Vec<_> {
@@ -132,6 +201,9 @@ fn menus(props: &Props, by: &str, group: &str) -> Html {
             };
             sides::ticks("Show", field, &ticked, &ask(2))
         });
+    if is_divided {
+        return html! { <><Division />{ ticks }</> };
+    }
     html! {
         <>
             { menu("trend-by", "By", options([BY_TEXT, "text"], &|_| true), if by.is_empty() { BY_TEXT } else { by }, ask(0)) }
@@ -259,7 +331,7 @@ fn caption(table: &TrendTable, kind: Kind, panels: &[Panel]) -> String {
         )),
         match kind {
             Kind::Lines { smoothing: Some(width), .. } => {
-                Some(format!("Points are exact, and lines are moving averages (σ = {width})."))
+                Some(format!("Points are exact, and lines are moving averages over ±{width}."))
             }
             _ => None,
         },

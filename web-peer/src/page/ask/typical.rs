@@ -165,19 +165,21 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
             "The figures are the strength of the evidence (G2). Pale bars may well be chance{}.",
             if is_list {
                 ", or are words that the list lacks"
-            } else {
+            } else if sides.iter().all(|side| side.spread.is_some()) {
                 ", or come from only one or two texts"
+            } else {
+                ""
             }
         ),
         kind: Kind::Bars,
         legend: Vec::new(),
-        panels: [0, 1].map(panel).into(),
+        panels: (0..if is_list { 1 } else { 2 }).map(panel).collect(),
     });
     let (drawn, on_words) = (chart.clone(), [0, 1].map(|side| sides[side].on_word.clone()));
     let on_mark = Callback::from(move |id: usize| {
         on_words[id / CHARTED].emit(drawn.panels[id / CHARTED].marks[id % CHARTED].label.clone())
     });
-    html! { <><Figure chart={chart.clone()} {on_mark} />{ multiples::offer("keyword chart", &chart) }</> }
+    html! { <><Figure chart={chart.clone()} {on_mark} />{ multiples::offer("keyword chart", &chart, "") }</> }
 }
 
 fn keywords(

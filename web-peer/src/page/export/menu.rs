@@ -122,8 +122,11 @@ struct TableProps {
 fn TableRow(TableProps { name, sheet }: &TableProps) -> Html {
     let about = use_context::<About>().unwrap_or_default();
     let offer = |label, format: Format| {
-        let (file, sheet, facts) =
-            (about.file_name(name, format.extension()), sheet.clone(), about.facts.clone());
+        let (file, sheet, facts) = (
+            about.file_name(name, format.extension()),
+            sheet.clone(),
+            [&[["table".to_owned(), name.clone()]], &about.facts[..]].concat(),
+        );
         button(
             label,
             name,

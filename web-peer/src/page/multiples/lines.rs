@@ -79,9 +79,12 @@ fn steps(marks: &[Mark]) -> Vec<(f64, String)> {
     let are_long =
         2 * marks.iter().filter(|mark| short(&mark.label).chars().count() > LABEL_CHARS_MAX).count()
             > marks.len();
+    // `Erstes Kapitel` becomes `Kapitel 1`.
+    let last = marks.first().and_then(|mark| mark.label.rsplit(' ').next());
+    let unit = last.filter(|word| marks.iter().all(|mark| mark.label.ends_with(word))).unwrap_or("Part");
     let name = |mark: &Mark| {
         if are_long {
-            format!("No. {}", mark.at - marks[0].at + 1.0)
+            format!("{unit} {}", mark.at - marks[0].at + 1.0)
         } else {
             shorten(short(&mark.label), LABEL_CHARS_MAX)
         }
@@ -168,7 +171,7 @@ pub fn draw(
         let aside = (width_of(&name) / 2.0 + 10.0).copysign(width / 2.0 - x(mark.at));
         let [right, down] = if is_outlier(mark.value) { [aside, 4.0] } else { [0.0, -9.0] };
         let label = labels.place("peak", [x(mark.at) + right, y(mark.value) + down], &name);
-        drawn.push(html! { <g class={colour(mark.series)}>{ label }</g> });
+        drawn.push(interactive(props, mark, label.unwrap_or_default()));
     }
     drawn.into_iter().collect()
 }

@@ -78,8 +78,14 @@ pub struct Props {
     pub on_mark: Option<Callback<usize>>,
 }
 
-pub fn offer(name: &str, chart: &Rc<Chart>) -> Html {
-    export::picture(name, &chart.title, &chart.caption, html! { <Drawing chart={chart.clone()} /> })
+/// `more` follows the caption.
+pub fn offer(name: &str, chart: &Rc<Chart>, more: &str) -> Html {
+    export::picture(
+        name,
+        &chart.title,
+        &format!("{} {more}", chart.caption),
+        html! { <Drawing chart={chart.clone()} /> },
+    )
 }
 
 #[component]

@@ -11,7 +11,6 @@ use super::super::ranking::{Entry, use_ranking};
 use super::super::top::{Top, use_top, use_typed};
 use super::super::{export, place, text};
 use crate::files::TextsOfJob;
-use base::ids::JobId;
 use measures::per_million;
 use node::state_machine::{Job, JobResult, JobState};
 use std::rc::Rc;
@@ -54,7 +53,7 @@ pub fn ResultView(props: &Props) -> Html {
             } else if is_hidden {
                 <p class="quiet">{ text::NO_LINES }</p>
             } else {
-                <MostFrequent job={props.job.id} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
+                <MostFrequent job={props.job.clone()} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
             }
             if !props.result.documents.is_empty() {
                 <details id="per-document">
@@ -123,7 +122,7 @@ fn total(id: &'static str, label: &'static str, value: &str) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct TableProps {
-    job: JobId,
+    job: Rc<Job>,
     result: Rc<JobResult>,
     name: String,
     on_word: Callback<String>,
@@ -134,7 +133,7 @@ struct TableProps {
 fn MostFrequent(props: &TableProps) -> Html {
     let (hidden, (prefix, on_input), ranking) = (use_hidden(), use_typed(), use_ranking());
     let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
-    let top = use_top(props.job, &props.result, &prefix, &hidden, ranking.limit() as u64);
+    let top = use_top(props.job.id, &props.result, &prefix, &hidden, ranking.limit() as u64);
     let words = match top {
         None => html! { <p class="quiet">{ "Searching …" }</p> },
         Some(Err(reason)) => warning(&reason),
@@ -143,7 +142,8 @@ fn MostFrequent(props: &TableProps) -> Html {
             let entry =
                 |bar: Bar| Entry { figures: vec![rate(per_million(bar.value, total))], forms: None, bar };
             ranking.view(
-                &props.name,
+                &(props.name.clone() + &text::starting(&prefix, true)),
+                Some(&props.job),
                 &["Per million"],
                 &bars.into_iter().map(entry).collect::<Vec<_>>(),
                 &props.on_word,
