@@ -81,8 +81,11 @@ fn cells(line: &str, separator: Option<char>) -> Vec<&str> {
     line.split(is_end).map(|cell| cell.trim().trim_matches('"')).collect()
 }
 
-/// Also reads `1,234`, `1 234` and `12.0`.
+/// Also reads `1,234`, `1 234`, `12.0` and R's `1e+05`.
 fn number(cell: &str) -> Option<u64> {
+    if cell.contains('+') {
+        return cell.parse::<f64>().ok().filter(|it| *it >= 0.0 && it.fract() == 0.0).map(|it| it as u64);
+    }
     let groups: Vec<&str> =
         cell.strip_suffix(".0").unwrap_or(cell).split([',', ' ', '\u{a0}', '\u{202f}']).collect();
     groups[1..].iter().all(|group| group.len() == 3).then(|| groups.concat().parse().ok())?
@@ -106,6 +109,7 @@ fn columns(header: Option<&Vec<&str>>, rows: &[Vec<&str>]) -> Option<(usize, usi
             column(*at).filter(|cell| cell.contains(char::is_alphabetic)).collect();
         (different.len().min(rows.len().div_ceil(2)), std::cmp::Reverse(*at))
     })?;
+    column(words).find(|cell| cell.contains(char::is_alphabetic))?;
     let named = header
         .filter(|names| names.len() == all.end)
         .and_then(|names| names.iter().position(|name| is_count_header(name)));
@@ -126,7 +130,7 @@ mod tests {
             "#Word Types: 2\n#Word Tokens: 1207\n1\t1200\tthe\t\n2\t7\tsea\t\n",
             "Type\tRank\tRange\tFreq\nthe\t1\t9\t1,200\nsea\t2\t2\t7",
             "\"\",\"feature\",\"x\"\n\"1\",\"the\",\"1,200\"\n\"2\",\"sea\",7",
-            "   1000 the\n    200 The\n      7 sea\n",
+            "   1e+03 the\n    200 The\n      7 sea\n",
             "Top 5000 words\nthe 1000\nThe 200\nsea 7\nTotal 1207",
             "Wort;Anzahl\nsea;7\nthe;1200.0\n;\n",
         ] {
@@ -138,6 +142,7 @@ mod tests {
     fn other_files_are_refused() {
         for list in [
             "",
+            "count\n9\n8",
             "word;count;range\nthe;120.000;5\nof;9.000;4",
             "word,count\nthe,n/a\nof,2\nsea,1",
             "the\nsea",

@@ -49,6 +49,10 @@ async fn one_novel_has_trends_and_keywords_by_chapter_and_can_be_read() {
     tab.click("#tab-keywords").await;
     shows(&tab, ".cards > :nth-child(2)", "boris").await;
     tab.has_no_barriers("chapters").await;
+    tab.click("#tab-trend").await;
+    shows(&tab, "#counted", "went 60goes 30").await;
+    tab.click("#counted input").await;
+    shows(&tab, "#trend .asked", "“went” is most frequent in Chapter 1").await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

@@ -9,9 +9,9 @@ const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     // The page takes files once these have arrived.
     (&["index.html", "style-", "icon-"], [10, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
-    (&["app-", "worker"], [985, 1320]),
-    (&PARTS, [380, 480]),
-    (&["counter.js", "counter_bg", "counter_loader"], [220, 290]),
+    (&["app-", "worker"], [988, 1330]),
+    (&PARTS, [480, 610]),
+    (&["counter.js", "counter_bg", "counter_loader"], [225, 295]),
 ];
 
 /// The parts of the application that are loaded on demand.

@@ -125,14 +125,13 @@ impl Rules {
             // Unlike any stem.
             return [word, b"\0"].concat();
         }
-        // Snowball takes `libertad` and `mujer` for verbs, and so cuts more off them than off their plurals.
-        match word {
-            [.., b'a' | b'e', b'd' | b'n' | b'r', b'e', b's']
-                if self.algorithm == Some(Algorithm::Spanish) =>
-            {
-                self.stem(&word[..word.len() - 2])
-            }
-            _ => self.stem(word),
+        match (word, self.stem(word)) {
+            (_, stem) if self.algorithm != Some(Algorithm::Spanish) => stem,
+            // Snowball takes `libertad` and `mujer` for verbs, and so cuts more off them than off their plurals.
+            ([.., b'a' | b'e', b'd' | b'n' | b'r', b'e', b's'], _) => self.stem(&word[..word.len() - 2]),
+            // Three letters would join `casa` with `caso`, and `paro` with `pared`.
+            ([_, _, _, b'a' | b'o'] | [_, _, _, b'a' | b'o', b's'], _) => word[..4].to_vec(),
+            (_, stem) => stem,
         }
     }
 

@@ -107,7 +107,9 @@ fn stems_agree_with_the_published_vocabularies() {
 #[test]
 fn spanish_plurals_join_their_singular() {
     let rules = Rules::new(Mode::Words, Some("spanish"), None).unwrap().unwrap();
+    assert_ne!(rules.key(b"casa"), rules.key(b"caso"));
     for pair in [
+        "casa casas",
         "libertad libertades",
         "mujer mujeres",
         "joven jóvenes",

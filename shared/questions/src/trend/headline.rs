@@ -61,7 +61,11 @@ impl Axis<'_> {
             / sums.len() as f64)
             .ln();
         let clumping = overdispersion(samples.iter().map(|sample| &sample.texts[..]));
-        let chances: Vec<f64> = sums.iter().map(|part| ln_chance(*part, all, clumping)).collect();
+        // Many texts that agree are evidence too, however much a few of them clump.
+        let chance = |(part, by_ranks): (&Part, f64)| {
+            ln_chance(*part, all, clumping).min(by_ranks.max(ln_chance(*part, all, 1.0)))
+        };
+        let chances: Vec<f64> = sums.iter().zip(ln_rank_chances(&samples)).map(chance).collect();
         let scaled = |one: usize, other: usize| u128::from(sums[one].hits) * u128::from(sums[other].words);
         let by_rate = |one: &usize, other: &usize| scaled(*one, *other).cmp(&scaled(*other, *one));
         let top = (0..sums.len()).max_by(by_rate).unwrap_or_default();
@@ -141,6 +145,31 @@ fn overdispersion<'a>(samples: impl Iterator<Item = &'a [Part]>) -> f64 {
         freedom += texts.len() - 1;
     }
     (squares / freedom.max(1) as f64).max(1.0)
+}
+
+/// For each sample, the logarithm of the two-sided p of Wilcoxon's rank-sum test, if its texts have the higher rates. Otherwise 0.
+fn ln_rank_chances(samples: &[&Sample<'_>]) -> Vec<f64> {
+    let rate = |text: &Part| text.hits as f64 / text.words as f64;
+    let mut rates: Vec<f64> = samples.iter().flat_map(|sample| &sample.texts).map(rate).collect();
+    rates.sort_by(f64::total_cmp);
+    let all = rates.len() as f64;
+    // Centred on 0. Ties share their mean rank.
+    let rank = |rate: f64| {
+        ((rates.partition_point(|it| *it < rate) + rates.partition_point(|it| *it <= rate)) as f64 - all)
+            / 2.0
+    };
+    let variance = rates.iter().map(|rate| rank(*rate).powi(2)).sum::<f64>() / all;
+    let chance = |Sample { texts, .. }: &&Sample<'_>| {
+        let own = texts.len() as f64;
+        let z = texts.iter().map(rate).map(rank).sum::<f64>()
+            / (variance * own * (all - own) / (all - 1.0)).sqrt();
+        // The normal approximation needs enough texts, also with hits. This bounds its tails from above.
+        match z > 1.0 && (texts.iter().filter(|text| text.hits > 0).count() as f64).min(all - own) >= 5.0 {
+            true => -z * z / 2.0 - (z * std::f64::consts::FRAC_PI_2.sqrt()).ln(),
+            false => 0.0,
+        }
+    };
+    samples.iter().map(chance).collect()
 }
 
 /// The logarithm of the probability that at least so many hits fall into this part, if `clumping` hits count as one.

@@ -88,6 +88,8 @@ fn one_speech_does_not_speak_for_its_party() {
     let headline = |hits: [u64; 8]| trend(&hits.map(|hits| (2000, hits)), Some(2)).headline;
     assert_eq!(headline([40, 2, 1, 2, 2, 1, 1, 2]), "“w” shows no clear lead for any party");
     assert_eq!(headline([11, 2, 10, 2, 12, 1, 11, 2]), "“w” is most frequent in the A texts");
+    let many = [200, 0, 2, 0, 1, 0, 3, 0, 2, 0, 1, 0, 2, 0].map(|hits| (2000, hits));
+    assert_eq!(trend(&many, Some(2)).headline, "“w” is most frequent in the A texts");
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod about;
 mod chosen;
 mod collocates;
 mod concordance;
+mod counted;
 mod dispersion;
 mod distinctive;
 mod figures;

@@ -10,6 +10,7 @@ use super::super::model::Model;
 use super::super::{place, text};
 use super::figures::without;
 use super::{Question, centre, in_context, literally};
+use gloo_timers::callback::Timeout;
 use questions::parts::PartList;
 use questions::passage::{PAGE_BYTES, Paragraph, TextPage, TextRun};
 use web_sys::window;
@@ -33,8 +34,7 @@ pub struct Props {
 pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let document =
         text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !place::only_watches());
-    let (rules, parts, folder, article) =
-        (use_rules(SEARCHES), use_parts(true), use_folder(), use_node_ref());
+    let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(true), use_folder());
     // Word forms would cost a pass over the text.
     let rules = if phrase.is_empty() { "" } else { &rules };
     let asked = parameters(&[("documents", text), ("at", &at.to_string()), ("mark", phrase)]);
@@ -76,7 +76,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         let is_short = paragraph.runs.iter().map(|run| run.text.len()).sum::<usize>() < 120;
         let is_heading =
             is_short && parts.iter().any(|part| part.at == paragraph.at && !part.title.starts_with("Part "));
-        html! { <p dir="auto" class={is_heading.then_some("heading")}>{ for runs }</p> }
+        html! { <p dir="auto" data-at={paragraph.at.to_string()} class={is_heading.then_some("heading")}>{ for runs }</p> }
     };
     html! {
         <div id="reader">
@@ -84,13 +84,13 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
             if let Some(Ok(page)) = answer {
                 <small>{ "Tap or click a word to ask about it." }</small>
                 { (!phrase.is_empty()).then(|| hits(page, *at, current.map(|part| &*part.title), &go)) }
-                <article ref={&article} onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
+                <article onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
                 <nav class="steps" aria-label="Pages">
                     { step("previous-page", "‹ Back", page.paragraphs.first().filter(|first| first.at > 0 && *at > 0).map(|_| at.saturating_sub(PAGE_BYTES)), &go) }
                     <Slider at={*at} {bytes} go={&go} />
                     { step("next-page", "Read on ›", page.next, &go) }
                 </nav>
-                <Selected key={asked} {article} text={text.clone()} at={*at} {on_ask} />
+                <Selected key={asked} text={text.clone()} marked={phrase.clone()} {on_ask} />
             } else {
                 { without(answer) }
             }
@@ -144,18 +144,17 @@ fn select_word() -> Option<()> {
 
 #[derive(PartialEq, Properties)]
 struct SelectedProps {
-    article: NodeRef,
     text: String,
-    at: u64,
+    marked: String,
     on_ask: Callback<Question>,
 }
 
 /// Offers questions about the selected words. They outlast the selection, which a tap on a button clears first.
 #[component]
-fn Selected(SelectedProps { article, text, at, on_ask }: &SelectedProps) -> Html {
-    let selected = use_state_eq(String::new);
-    use_effect_with((article.clone(), selected.setter()), |(article, selected)| {
-        let (article, selected) = (article.clone(), selected.clone());
+fn Selected(SelectedProps { text, marked, on_ask }: &SelectedProps) -> Html {
+    let selected = use_state_eq(<(String, u64)>::default);
+    use_effect_with(selected.setter(), |selected| {
+        let selected = selected.clone();
         let read = move || {
             let selection = window()?.get_selection().ok()?.filter(|selection| !selection.is_collapsed())?;
             let words = Some(String::from(selection.to_string()))
@@ -166,25 +165,34 @@ fn Selected(SelectedProps { article, text, at, on_ask }: &SelectedProps) -> Html
                     it.is_whitespace() || it.is_ascii_punctuation() || "“”‘’«»„—".contains(it)
                 })
                 .replace([',', ';', '\n'], " ");
-            article.get()?.contains(selection.anchor_node().as_ref()).then(|| selected.set(words))
+            let paragraph = selection.anchor_node()?.parent_element()?.closest("[data-at]").ok()??;
+            selected.set((words, paragraph.get_attribute("data-at")?.parse().ok()?));
+            Some(())
         };
         let document = window().and_then(|window| window.document());
         let listener =
             document.map(|document| Listener::new(document.into(), "selectionchange", move |_| _ = read()));
         move || drop(listener)
     });
-    let phrase = literally(&selected);
+    let ((words, at), close) = (&*selected, selected.setter());
+    let (phrase, here, on_ask) = (literally(words), Question::reading(text, *at, marked), on_ask.clone());
+    // A step in the history first, so that *Back* returns to this paragraph.
+    let on_ask = Callback::from(move |question| {
+        let on_ask = on_ask.clone();
+        on_ask.emit(here.clone());
+        Timeout::new(50, move || on_ask.emit(question)).forget();
+    });
     let offers = [
         ("Mark", Question::reading(text, *at, &phrase)),
-        ("In context", in_context(&selected, "")),
+        ("In context", in_context(words, "")),
         ("Trend", Question::trend(&phrase, "")),
     ];
     html! {
-        if !selected.is_empty() {
+        if !words.is_empty() {
             <div id="selected" class="choices" role="group" aria-label="Questions about the selection">
-                <strong>{ &*selected }</strong>
+                <strong>{ words }</strong>
                 { for offers.map(|(label, question)| html! { <button class="link" onclick={on_ask.reform(move |_| question.clone())}>{ label }</button> }) }
-                <button class="link" aria-label="Close" onclick={move |_| selected.set(String::new())}>{ "×" }</button>
+                <button class="link" aria-label="Close" onclick={move |_| close.set(Default::default())}>{ "×" }</button>
             </div>
         }
     }

@@ -64,8 +64,8 @@ pub fn Search(props: &Props) -> Html {
         (words, matches!(model.asked, Some(Question::Word { .. } | Question::Read { .. })), input.clone()),
         |(words, is_one, input)| {
             if let (Some(words), Some(input)) = (words, input.cast::<HtmlInputElement>()) {
-                // A tab for one word shows the first of a list, and leaves the list for the other tabs.
-                if !is_one || first_of(&input.value()) != words {
+                // A tab for one word shows one of a list, and leaves the list for the other tabs.
+                if !is_one || input.value().split(',').all(|row| first_of(row) != words) {
                     input.set_value(words);
                 }
                 if words.is_empty() {

@@ -5,12 +5,12 @@ use super::super::answer::{Answer, parameters, use_answer};
 use super::super::fields::Field;
 use super::super::folder::{Folder, use_folder};
 use super::super::format::{count, plural, rate, sentence, shorten};
-use super::super::markup::{menu, warning};
+use super::super::markup::menu;
 use super::super::model::Model;
 use super::super::multiples::{self, Chart, Figure, Kind, Mark, Panel};
-use super::super::uses::use_uses;
 use super::super::{export, place, plot};
 use super::concordance::Concordance;
+use super::counted::use_counted;
 use super::figures::{forms, without};
 use super::question::{BY_PART, BY_TEXT, Question};
 use super::{centre, sides, tabular};
@@ -73,14 +73,7 @@ pub fn Trend(props: &Props) -> Html {
     );
     let answer =
         use_answer::<WithForms<TrendTable>>(if words.is_empty() { String::new() } else { path.clone() });
-    // An alternative that is misspelt would go unnoticed in the sum.
-    let rows = answer.iter().flat_map(|answer| &**answer).flat_map(|found| &found.answer.rows);
-    let sums = rows.filter(|row| row.pattern.contains('|') && !row.pattern.contains(['(', '[', '\\']));
-    let uses = use_uses(
-        &sums.flat_map(|row| row.pattern.split('|')).map(String::from).collect::<Vec<_>>(),
-        texts,
-        &rules,
-    );
+    let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts, &rules);
     let clicked = use_state_eq(|| (String::new(), None));
     use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
     let is_smooth = use_state(|| true);
@@ -88,15 +81,13 @@ pub fn Trend(props: &Props) -> Html {
         Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
     });
     let analysis = use_analysis();
-    let edit = |words: String| {
-        let question =
-            Question::Trend { words, by: props.by.clone(), group: props.group.clone(), texts: texts.clone() };
-        let onclick = props.on_ask.reform(move |_| {
+    let on_words = props.on_ask.reform({
+        let [by, group, texts] = [&props.by, &props.group, texts].map(String::clone);
+        move |words| {
             analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
-            question.clone()
-        });
-        html! { <button id="edit-forms" class="link" {onclick}>{ "Edit these forms" }</button> }
-    };
+            Question::Trend { words, by: by.clone(), group: group.clone(), texts: texts.clone() }
+        }
+    });
     if words.is_empty() {
         let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
         return html! { <p class="hint">{ hint }</p> };
@@ -116,19 +107,18 @@ pub fn Trend(props: &Props) -> Html {
                 }
             </div>
             if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
-                { for uses.iter().filter(|(_, hits)| *hits == 0).map(|(word, _)| warning(&format!("“{word}” does not occur. Is it spelt differently in these texts?"))) }
+                { counted.warnings() }
                 <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
-                { multiples::offer("trend chart", chart, &spelt_out(found).map(|rows| format!("Forms: {}.", shorten(&rows, 240))).unwrap_or_default()) }
+                { multiples::offer("trend chart", chart, &shorten(&counted.sentence(), 260)) }
+                { counted.ticks(&on_words).unwrap_or_else(|| forms(found)) }
                 if chart.title.contains("no clear") {
                     <p class="quiet">{ "“No clear” means that chance, or a few texts, could explain the differences." }</p>
                 }
-                <p class="quiet">{ uses.iter().map(|(word, hits)| format!("{word} {}", count(*hits))).collect::<Vec<_>>().join(", ") }</p>
-                { forms(found) }{ spelt_out(found).map(edit) }
                 if by.is_empty() && !is_divided && !place::only_watches() {
                     <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
                 }
                 { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
-                <Figures answer={answer.clone()} />
+                <Figures answer={answer.clone()} counted={counted.sentence()} />
             } else {
                 { without(answer.as_deref()) }
             }
@@ -138,6 +128,7 @@ pub fn Trend(props: &Props) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct FiguresProps {
+    counted: String,
     answer: Option<Answer<WithForms<TrendTable>>>,
 }
 
@@ -145,24 +136,7 @@ struct FiguresProps {
 #[component]
 fn Figures(props: &FiguresProps) -> Html {
     let Some(Ok(WithForms { answer, .. })) = props.answer.as_deref() else { return Html::default() };
-    html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&answer.long_form(false)) }{ export::table("trend table", answer.sheet()) }</details> }
-}
-
-/// The same search with each form written out, as in `free = free|freed`. Phrases have too many.
-fn spelt_out(found: &WithForms<TrendTable>) -> Option<String> {
-    let groups = found.forms.as_ref().filter(|groups| !groups.is_empty())?;
-    let forms = |word: &str| match groups.get(&word.to_lowercase()) {
-        Some(forms) => Some(forms.iter().map(|form| &*form.word).collect::<Vec<_>>().join("|")),
-        None => (!word.contains(' ')).then(|| word.to_owned()),
-    };
-    let rows = found.answer.rows.iter().map(|row| {
-        Some(format!(
-            "{} = {}",
-            row.word,
-            row.pattern.split('|').map(str::trim).map(forms).collect::<Option<Vec<_>>>()?.join("|")
-        ))
-    });
-    Some(rows.collect::<Option<Vec<_>>>()?.join(", "))
+    html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&answer.long_form(false)) }{ export::noted_table("trend table", &props.counted, answer.sheet()) }</details> }
 }
 
 fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
@@ -331,7 +305,7 @@ fn caption(table: &TrendTable, kind: Kind, panels: &[Panel]) -> String {
         )),
         match kind {
             Kind::Lines { smoothing: Some(width), .. } => {
-                Some(format!("Points are exact, and lines are moving averages over ±{width}."))
+                Some(format!("Points are exact, and lines are weighted moving averages (bandwidth {width})."))
             }
             _ => None,
         },

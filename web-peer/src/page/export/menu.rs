@@ -88,8 +88,13 @@ fn InMenu(props: &ChildrenProps) -> Html {
 
 /// Offers a table as `NAME.xlsx` and `NAME.csv`.
 pub fn table(name: &str, sheet: Sheet<'_>) -> Html {
+    noted_table(name, "", sheet)
+}
+
+/// The same, with a note in the workbook.
+pub fn noted_table(name: &str, note: &str, sheet: Sheet<'_>) -> Html {
     let sheet = OwnedSheet::from(sheet);
-    lazy_table(name, move || sheet.clone())
+    html! { <InMenu><TableRow name={name.to_owned()} note={note.to_owned()} sheet={Callback::from(move |()| sheet.clone())} /></InMenu> }
 }
 
 /// Like [`table`], for a table that is too large to build on every render.
@@ -115,17 +120,19 @@ pub fn picture(name: &str, title: &str, caption: &str, chart: Html) -> Html {
 #[derive(PartialEq, Properties)]
 struct TableProps {
     name: String,
+    #[prop_or_default]
+    note: String,
     sheet: Callback<(), OwnedSheet>,
 }
 
 #[component]
-fn TableRow(TableProps { name, sheet }: &TableProps) -> Html {
+fn TableRow(TableProps { name, note, sheet }: &TableProps) -> Html {
     let about = use_context::<About>().unwrap_or_default();
     let offer = |label, format: Format| {
         let (file, sheet, facts) = (
             about.file_name(name, format.extension()),
             sheet.clone(),
-            [&[["table".to_owned(), name.clone()]], &about.facts[..]].concat(),
+            [&[["table".to_owned(), format!("{name}. {note}")]], &about.facts[..]].concat(),
         );
         button(
             label,

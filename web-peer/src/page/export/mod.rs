@@ -3,7 +3,7 @@
 mod menu;
 mod picture;
 
-pub use menu::{About, Menu, files, lazy_table, picture, table};
+pub use menu::{About, Menu, files, lazy_table, noted_table, picture, table};
 pub use picture::WIDTH;
 
 use gloo_timers::callback::Timeout;

@@ -107,7 +107,9 @@ fn Drawing(props: &Props) -> Html {
     let (mut drawn, mut top) = legend(&props.chart, width);
     let narrowest = match panels.len() {
         ..=4 => width.max(800.0) / 2.0,
-        _ if *kind == Kind::Lists => 136.0,
+        _ if *kind == Kind::Lists => {
+            panels.iter().map(|panel| 1.2 * width_of(&panel.title) + GAP).fold(136.0, f64::max).min(192.0)
+        }
         _ => 310.0,
     };
     let columns = ((width / narrowest) as usize).min(panels.len()).max(1);
@@ -131,7 +133,7 @@ fn Drawing(props: &Props) -> Html {
                 }
             };
             let title =
-                text("name", [0.0, -8.0], &shorten(title, ((each + GAP / 2.0) / CHAR / 1.1) as usize));
+                text("name", [0.0, -8.0], &shorten(title, ((each + GAP / 4.0) / CHAR / 1.15) as usize));
             drawn.push(html! { <g transform={format!("translate({:.0} {top:.0})", column as f64 * (each + GAP))}>{ title }{ content }</g> });
             bottom = bottom.max(top + height);
         }

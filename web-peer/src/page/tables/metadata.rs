@@ -148,6 +148,12 @@ pub fn Metadata(Props { model, name, matched, on_close, on_texts }: &Props) -> H
         let on_close = on_close.clone();
         move |has_next| _ = has_next.then(|| on_close.emit(()))
     });
+    // It covers the list of texts.
+    let is_old = super::super::delay::use_lasting(matches!(*stage, Stage::Done(_, Ok(()))), 30_000);
+    use_effect_with(is_old, {
+        let on_close = on_close.clone();
+        move |is_old| _ = is_old.then(|| on_close.emit(()))
+    });
     let texts = plural(matched.texts.len() as u64, "text", "texts");
     if let Stage::Done(before, result) = &*stage {
         let (before, close) = (before.clone(), on_close.clone());
