@@ -92,7 +92,9 @@ fn number(cell: &str) -> Option<u64> {
 }
 
 fn has_number(row: &[&str]) -> bool {
-    row.iter().any(|cell| cell.starts_with(char::is_numeric) && !cell.contains(char::is_alphabetic))
+    row.iter().any(|cell| {
+        number(cell).is_some() || cell.starts_with(char::is_numeric) && !cell.contains(char::is_alphabetic)
+    })
 }
 
 fn is_count_header(name: &str) -> bool {
