@@ -45,10 +45,10 @@ impl Counted {
     }
 
     pub fn sentence(&self) -> String {
-        let sums: Vec<_> = self
-            .sums()
-            .map(|members| members.iter().map(|(word, _)| &**word).collect::<Vec<_>>().join(", "))
-            .collect();
+        let named =
+            |(word, hits): &Member| format!("{word}{}", if *hits == Some(0) { " (no hits)" } else { "" });
+        let sums: Vec<_> =
+            self.sums().map(|members| members.iter().map(named).collect::<Vec<_>>().join(", ")).collect();
         if sums.is_empty() { String::new() } else { format!("Counted together: {}.", sums.join("; ")) }
     }
 

@@ -83,7 +83,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
             <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&document.name) }</bdi></h2>{ contents }</div>
             if let Some(Ok(page)) = answer {
                 <small>{ "Tap or click a word to ask about it." }</small>
-                { (!phrase.is_empty()).then(|| hits(page, *at, current.map(|part| &*part.title), &go)) }
+                { (!phrase.is_empty()).then(|| hits(page, *at, current.map_or(&document.name, |part| &part.title), &go)) }
                 <article onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
                 <nav class="steps" aria-label="Pages">
                     { step("previous-page", "‹ Back", page.paragraphs.first().filter(|first| first.at > 0 && *at > 0).map(|_| at.saturating_sub(PAGE_BYTES)), &go) }
@@ -102,7 +102,7 @@ fn step(id: &'static str, label: &str, to: Option<u64>, go: &Callback<u64>) -> H
     html! { <button {id} disabled={to.is_none()} onclick={go.reform(move |_| to.unwrap_or(0))}>{ label }</button> }
 }
 
-fn hits(page: &TextPage, at: u64, part: Option<&str>, go: &Callback<u64>) -> Html {
+fn hits(page: &TextPage, at: u64, part: &str, go: &Callback<u64>) -> Html {
     let status =
         match page.paragraphs.iter().flat_map(|paragraph| &paragraph.runs).any(|run| run.hit == Some(at)) {
             true => format!("{} of {}", count(page.hits_before + 1), count(page.hits)),

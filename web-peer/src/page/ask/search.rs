@@ -76,7 +76,17 @@ pub fn Search(props: &Props) -> Html {
     );
     let typed = {
         let input = input.clone();
-        move || value_in(&input).trim().to_owned()
+        move || {
+            // People also name a row with a colon: `war: battle|army`.
+            let named = |row: &str| {
+                if row.contains('|') && !row.contains('=') {
+                    row.replacen(": ", " = ", 1)
+                } else {
+                    row.to_owned()
+                }
+            };
+            value_in(&input).trim().split(',').map(named).collect::<Vec<_>>().join(",")
+        }
     };
     let submit = on_ask.reform({
         let (typed, texts, asked) = (typed.clone(), chosen.clone(), model.asked.clone());

@@ -80,6 +80,9 @@ pub fn Trend(props: &Props) -> Html {
     let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
         Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
     });
+    // The heading keeps its space while the next answer loads, or the menus would jump under the pointer.
+    let last = use_mut_ref(|| None);
+    last.replace_with(|last| (*chart).clone().or(last.take()));
     let analysis = use_analysis();
     let on_words = props.on_ask.reform({
         let [by, group, texts] = [&props.by, &props.group, texts].map(String::clone);
@@ -97,8 +100,8 @@ pub fn Trend(props: &Props) -> Html {
         (!place::only_watches()).then(|| Callback::from(move |id| clicked.set((path.clone(), id))));
     html! {
         <div id="trend">
-            if let Some(chart) = &*chart {
-                <h2 class="asked">{ &chart.title }{ among.clone() }</h2>
+            if let Some(last) = &*last.borrow() {
+                <h2 class={classes!("asked", chart.is_none().then_some("stale"))}>{ &last.title }{ among.clone() }</h2>
             }
             <div class="choices">
                 { menus(props, by, group, is_divided) }
