@@ -295,7 +295,7 @@ export function variety(
 export function compare(
   a: Source | Cluster,
   b: Source | Cluster | null,
-  options?: CompareOptions,
+  options?: ListOptions | CompareOptions,
 ): Promise<Table<Keyword, { texts: { total: number; unique: number }[] }>>;
 
 /**
