@@ -7,10 +7,10 @@ use testkit::{Browser, TestRelay};
 /// Kilobytes with Brotli and with gzip, for the files whose names contain one of the strings.
 const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     // The page takes files once these have arrived.
-    (&["index.html", "style-", "icon-"], [10, 15]),
+    (&["index.html", "style-", "icon-"], [11, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
-    (&["app-", "worker"], [988, 1330]),
-    (&PARTS, [480, 610]),
+    (&["app-", "worker"], [987, 1330]),
+    (&PARTS, [470, 600]),
     (&["counter.js", "counter_bg", "counter_loader"], [225, 295]),
 ];
 
