@@ -123,7 +123,7 @@ async fn the_first_five_minutes_work_as_written() {
     shows(&first, "#trend .asked", "“sail” is more frequent before 1901").await;
     shows(&first, ".side h2", "30 texts").await;
     let answer = first.text("#trend .asked").await;
-    take_picture(&first, "readme-answer", 700).await;
+    take_picture(&first, "readme-answer", 790).await;
     reader.click(&first).await;
     shows(&first, "#concordance .place", "sail").await;
 

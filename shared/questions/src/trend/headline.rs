@@ -11,6 +11,8 @@ use measures::Part;
 const SIGNIFICANCE: f64 = 0.05;
 /// The share of it for each half of a period.
 const HALF_SIGNIFICANCE: f64 = 0.0125;
+/// The share for all other runs of steps together.
+const PERIOD_SIGNIFICANCE: f64 = 0.005;
 /// With fewer steps, the halves say no more than the steps.
 const HALVED_STEPS_MIN: usize = 6;
 
@@ -57,7 +59,8 @@ impl Axis<'_> {
             return ("occurs", "only in the front matter".into());
         }
         let has_halves = self.is_ordered && sums.len() >= HALVED_STEPS_MIN;
-        let threshold = ((SIGNIFICANCE - if has_halves { 2.0 * HALF_SIGNIFICANCE } else { 0.0 })
+        let threshold = ((SIGNIFICANCE
+            - if has_halves { 2.0 * HALF_SIGNIFICANCE + PERIOD_SIGNIFICANCE } else { 0.0 })
             / sums.len() as f64)
             .ln();
         let clumping = overdispersion(samples.iter().map(|sample| &sample.texts[..]));
@@ -81,11 +84,15 @@ impl Axis<'_> {
         }
         let (halves, middle) =
             (<[_; 2]>::from(sums.split_at(sums.len() / 2)), self.label(samples[sums.len() / 2].name));
+        let period = has_halves.then(|| surest_period(&sums, clumping)).flatten();
         let clumping = clumping.max(overdispersion(halves.into_iter()));
         match halves.map(|half| has_halves && ln_chance(sum(half), all, clumping) < HALF_SIGNIFICANCE.ln()) {
             [true, _] => ("is more frequent", format!("before {middle}")),
             [_, true] => ("is more frequent", format!("from {middle} on")),
-            _ if self.is_ordered => ("has no", "clear peak".into()),
+            _ if self.is_ordered => match period.map(|ends| ends.map(|at| self.label(samples[at].name))) {
+                Some([first, last]) => ("is more frequent", format!("from {first} to {last}")),
+                None => ("has no", "clear peak".into()),
+            },
             _ => (
                 "shows no",
                 format!(
@@ -111,6 +118,22 @@ impl Axis<'_> {
             false => format!("in {}", self.label(name)),
         }
     }
+}
+
+/// The first and last step of the run with the clearest excess, unless chance explains it. Runs end at up to 50 borders.
+fn surest_period(sums: &[Part], clumping: f64) -> Option<[usize; 2]> {
+    let (all, borders) = (sum(sums), (0..sums.len()).step_by(sums.len().div_ceil(50)).chain([sums.len()]));
+    let runs: Vec<_> = borders
+        .clone()
+        .flat_map(|end| borders.clone().filter(move |start| start + 1 < end).map(move |start| (start, end)))
+        .collect();
+    let chances = runs.iter().map(|&(start, end)| {
+        let clumping =
+            clumping.max(overdispersion([&sums[..start], &sums[start..end], &sums[end..]].into_iter()));
+        (ln_chance(sum(&sums[start..end]), all, clumping), [start, end - 1])
+    });
+    let (chance, ends) = chances.min_by(|one, other| one.0.total_cmp(&other.0))?;
+    (chance < (PERIOD_SIGNIFICANCE / runs.len() as f64).ln()).then_some(ends)
 }
 
 /// Joins findings. Peaks come first, and share their verb, as do equal findings.

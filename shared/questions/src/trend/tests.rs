@@ -53,7 +53,8 @@ fn check_headline(texts: &[(u64, u64)], parties: Option<usize>) -> String {
         ["stands", "out", "in", name] => is_real(samples[index(name)]),
         ["more", "frequent", "before", name] => chance(sum(&samples[..index(name)]), all) < 0.0125,
         ["more", "frequent", "from", name, "on"] => chance(sum(&samples[index(name)..]), all) < 0.0125,
-        ["has", "no", "clear", "peak"] => samples.iter().all(|it| chance(*it, all) * step as f64 >= 0.025),
+        ["more", "frequent", "from", first, "to", last] => is_real(sum(&samples[index(first)..=index(last)])),
+        ["has", "no", "clear", "peak"] => samples.iter().all(|it| chance(*it, all) * step as f64 >= 0.02),
         ["shows", "no", "clear", "lead", "for", "any", "party"] => all.1 > 0,
         _ => false,
     };
@@ -108,4 +109,10 @@ fn rows_have_names_and_chapters_an_order() {
         "“war” is most frequent in Chapter 1, “sea” in Chapter 2; “fog” and “mist” do not occur; “title” occurs only in the front matter"
     );
     assert_eq!((table.ordered, &table.rows[3].hits[..]), (true, &[0, 40, 0][..]));
+}
+
+#[test]
+fn a_broad_peak_is_named_as_a_period() {
+    let texts: Vec<_> = (0..30).map(|at| (300, if (10..20).contains(&at) { 4 } else { 0 })).collect();
+    assert_eq!(trend(&texts, None).headline, "“w” is more frequent from 1910 to 1919");
 }
