@@ -21,7 +21,7 @@ fn address(relay: &TestRelay, rest: &str) -> String {
     format!("http://127.0.0.1:{}/lab{rest}", relay.port())
 }
 
-async fn shows(tab: &Tab, selector: &str, text: &str) {
+pub async fn shows(tab: &Tab, selector: &str, text: &str) {
     let condition =
         format!("document.querySelector({})?.textContent.includes({})", json!(selector), json!(text));
     tab.until(&condition, TIMEOUT).await;

@@ -1,13 +1,9 @@
 //! A student reads one novel by its chapters, and a historian compares groups for a slide.
 
+use super::lab::shows;
 use serde_json::json;
 use testkit::cluster::TIMEOUT;
-use testkit::{Browser, Tab, TestRelay};
-
-async fn shows(tab: &Tab, selector: &str, text: &str) {
-    tab.until(&format!("document.querySelector({selector:?})?.textContent.includes({text:?})"), TIMEOUT)
-        .await;
-}
+use testkit::{Browser, TestRelay};
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
