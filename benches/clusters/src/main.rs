@@ -18,6 +18,7 @@ use testkit::network;
 /// One thread: the client shall take as little as possible of the machine that the servers share with it.
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> anyhow::Result<()> {
+    testkit::use_default_timeouts();
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let Some((benchmark, options)) = arguments.split_first() else {
         bail!("usage: clusters cluster|failover|growth|questions|writes|tabs [--OPTION N]…")

@@ -156,6 +156,7 @@ impl Relays {
                 _ => (0..count).collect(),
             };
             let config = Config {
+                timeout_scale: Default::default(),
                 me: RelayId::random(rng),
                 join: join.iter().map(usize::to_string).collect(),
                 founding_delay: if are_several && rng.below(2) == 0 {

@@ -161,7 +161,8 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         (secrets.token(), mesh.scheme, mesh.machine, certificates.is_some());
     let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes()).capturing(room.clone())));
     let gate = Gate::new(token.clone(), mesh::id_of(&identity));
-    let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins);
+    let hub =
+        Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins, config.timeout_scale());
 
     let (place, http) = origins(public_url.as_ref(), scheme, addr);
     let other_rooms = OtherRooms::new(hub.clone(), directory.path().join("observers"), config.clone());

@@ -76,7 +76,8 @@ impl OnDemandNode {
         }
         self.wanted.notify_one();
         let mut node = self.node.clone();
-        let started = timeout(START_TIMEOUT, node.wait_for(Option::is_some)).await.ok()?.ok()?;
+        let time_max = self.hub.timeout_scale().of(START_TIMEOUT);
+        let started = timeout(time_max, node.wait_for(Option::is_some)).await.ok()?.ok()?;
         started.clone()
     }
 
@@ -100,7 +101,7 @@ async fn wait_until_joined(node: &NodeHandle) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    let _joined = timeout(JOIN_TIMEOUT, known).await;
+    let _joined = timeout(node.timeout_scale.of(JOIN_TIMEOUT), known).await;
 }
 
 /// The relay cuts an observer off when its cluster has ended, and what it knows is then no longer the room's.

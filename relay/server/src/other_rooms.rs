@@ -120,7 +120,14 @@ mod tests {
     #[tokio::test]
     async fn observers_are_limited_and_end_after_the_last_member() {
         let data = tempfile::tempdir().unwrap();
-        let hub = Hub::new(RoomRecords::open(data.path()).unwrap(), Gate::default(), None, false, Vec::new());
+        let hub = Hub::new(
+            RoomRecords::open(data.path()).unwrap(),
+            Gate::default(),
+            None,
+            false,
+            Vec::new(),
+            Default::default(),
+        );
         let rooms = OtherRooms::new(hub.clone(), data.path().join("observers"), NodeConfig::default());
         let rooms = OtherRooms { check_interval: Duration::from_millis(10), ..rooms };
         let name = |number: usize| format!("room-{number}").parse::<RoomName>().unwrap();

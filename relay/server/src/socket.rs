@@ -14,6 +14,7 @@ use axum::response::Response;
 use axum::routing::any;
 use base::ids::RoomName;
 use base::limits;
+use base::time::TimeoutScale;
 use bytes::Bytes;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
@@ -132,10 +133,12 @@ async fn serve(
 ) {
     let (socket, mut stream) = socket.split();
     let mut sink = Sink { socket, version, is_server: false };
+    let scale = hub.timeout_scale();
     let handshake = handshake(&hub, &room, from, has_disk, &mut sink, &mut stream);
     let admitted = tokio::select! {
-        admitted = timeout(limits::HANDSHAKE_TIME_MAX, handshake) => {
-            admitted.unwrap_or_else(|_| Err(End::Refused(protocol("no Hello in time"))))
+        admitted = timeout(scale.of(limits::HANDSHAKE_TIME_MAX), handshake) => {
+            // Not a refusal, which would be final: a member on a busy machine has to try again.
+            admitted.unwrap_or(Err(End::Disconnected))
         }
         () = share.evicted() => Err(End::Disconnected),
     };
@@ -148,7 +151,7 @@ async fn serve(
         Ok((attachment, lease.or_else(|| rooms.lease(&room, Purpose::Use))))
     };
     let end = match attached.await {
-        Ok((attachment, _lease)) => carry(&attachment, &mut sink, &mut stream).await,
+        Ok((attachment, _lease)) => carry(&attachment, &mut sink, &mut stream, scale).await,
         Err(end) => end,
     };
     // A stalled reader never receives the last frames.
@@ -201,24 +204,27 @@ async fn handshake(
 }
 
 /// Runs the read and write loops until either ends, or the broker cuts the connection.
-async fn carry(attachment: &Attachment, sink: &mut Sink, stream: &mut Stream) -> End {
+async fn carry(attachment: &Attachment, sink: &mut Sink, stream: &mut Stream, scale: TimeoutScale) -> End {
     tokio::select! {
-        end = read(attachment, stream) => end,
+        end = read(attachment, stream, scale) => end,
         end = write(attachment, sink) => end,
         // A stalled reader blocks `write` in the middle of a frame.
         reason = attachment.until_cut() => End::Refused(reason),
     }
 }
 
-async fn read(attachment: &Attachment, stream: &mut Stream) -> End {
+async fn read(attachment: &Attachment, stream: &mut Stream, scale: TimeoutScale) -> End {
+    let silence_max = scale.of(limits::SILENCE_MAX);
+    let frozen_after = scale.of(limits::FROZEN_AFTER);
+
     let mut joiner = Joiner::default();
     let mut heard = Instant::now();
     let mut spoke = Instant::now();
     let mut frozen = false;
     loop {
-        let deadline = if frozen { heard + limits::SILENCE_MAX } else { spoke + limits::FROZEN_AFTER };
-        match timeout_at(deadline.min(heard + limits::SILENCE_MAX), next(stream)).await {
-            Err(_) if heard.elapsed() >= limits::SILENCE_MAX => {
+        let deadline = if frozen { heard + silence_max } else { spoke + frozen_after };
+        match timeout_at(deadline.min(heard + silence_max), next(stream)).await {
+            Err(_) if heard.elapsed() >= silence_max => {
                 attachment.silent();
                 return End::Disconnected;
             }

@@ -21,6 +21,7 @@ pub mod port;
 pub mod process;
 pub mod relay;
 pub mod text;
+mod timeouts;
 pub mod wait;
 
 pub use browser::{Browser, Tab};
@@ -36,6 +37,7 @@ pub use port::reserve_port;
 pub use process::Process;
 pub use relay::TestRelay;
 pub use text::Text;
+pub use timeouts::{timeout_scale, timeout_variable, use_default_timeouts};
 pub use wait::until;
 
 use std::path::PathBuf;

@@ -19,6 +19,7 @@ impl Process {
     /// Starts `command` in a process group of its own, with everything that it prints going to its log.
     pub fn start(name: &str, mut command: Command) -> Process {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command.envs(crate::timeout_variable());
         os::own_group(&mut command);
         let mut child =
             command.spawn().unwrap_or_else(|error| panic!("cannot start {name} ({command:?}): {error}"));

@@ -58,3 +58,28 @@ impl Sub<Time> for Time {
         self.since(earlier)
     }
 }
+
+/// A factor for the timeouts after which silence counts as a failure. Slow or busy machines need more than the default of 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TimeoutScale(u32);
+
+impl TimeoutScale {
+    /// With more, clients and proxies would give up before an election has ended.
+    pub const MAX: u32 = 10;
+
+    /// `None` unless the factor is from 1 to [`TimeoutScale::MAX`].
+    pub fn new(factor: u32) -> Option<TimeoutScale> {
+        (1..=TimeoutScale::MAX).contains(&factor).then_some(TimeoutScale(factor))
+    }
+
+    /// Scales a default timeout.
+    pub fn of(self, timeout: Duration) -> Duration {
+        timeout.saturating_mul(self.0)
+    }
+}
+
+impl Default for TimeoutScale {
+    fn default() -> TimeoutScale {
+        TimeoutScale(1)
+    }
+}

@@ -139,10 +139,11 @@ impl Broker {
             Location::Lost(_) => Ok(()),
             _ if is_same_process && admitted.attempt.number > seat.attempt.number => Ok(()),
             Location::There(_) if !is_same_process => {
-                let is_recent = |(_, last): &(Time, Time)| self.now.since(*last) < CONTEST_MAX;
+                let contest_max = self.config.timeout_scale.of(CONTEST_MAX);
+                let is_recent = |(_, last): &(Time, Time)| self.now.since(*last) < contest_max;
                 let first = contested.filter(is_recent).map_or(self.now, |(first, _)| first);
                 *contested = Some((first, self.now));
-                match self.now.since(first) >= CONTEST_MAX {
+                match self.now.since(first) >= contest_max {
                     true => Err(Refusal::InUse { name: seat.profile.name.clone() }),
                     false => Err(Refusal::AlreadyConnected),
                 }

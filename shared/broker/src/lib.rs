@@ -26,7 +26,7 @@ pub use ownership::Replacement;
 pub use session::outbox::{Offered, Outbox};
 
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
-use base::time::{Duration, Time};
+use base::time::{Duration, Time, TimeoutScale};
 use ledger::Ledger;
 use mesh::Peer;
 use room::{Location, Room};
@@ -59,6 +59,8 @@ pub struct Config {
     pub join: Vec<String>,
     /// No founding is confirmed until the relay could decide for this long, because members that it has no record of may be reconnecting.
     pub founding_delay: Duration,
+    /// That of the relays' connections.
+    pub timeout_scale: TimeoutScale,
     /// A deliberate bug. It has no effect without the feature `mutations`.
     pub mutation: Option<Mutation>,
 }
@@ -86,7 +88,13 @@ pub enum Mutation {
 
 impl Config {
     pub fn new(me: RelayId) -> Config {
-        Config { me, join: Vec::new(), founding_delay: Duration::ZERO, mutation: None }
+        Config {
+            me,
+            join: Vec::new(),
+            founding_delay: Duration::ZERO,
+            timeout_scale: TimeoutScale::default(),
+            mutation: None,
+        }
     }
 
     fn broken(&self, rule: Mutation) -> bool {

@@ -3,7 +3,7 @@
 use super::membership::autopilot::AutopilotConfig;
 use crate::program::Level;
 use base::limits;
-use base::time::Duration;
+use base::time::{Duration, TimeoutScale};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -81,7 +81,27 @@ pub enum Mutation {
     CopiesIgnored,
 }
 
+/// A request outlasts this many election timeouts: the loss of a leader, and a split vote.
+const REQUEST_ELECTION_TIMEOUTS: u32 = 8;
+
 impl NodeConfig {
+    /// The defaults, with slower failure detection. Heartbeats keep their interval, so members may have different scales.
+    pub fn with_timeout_scale(scale: TimeoutScale) -> NodeConfig {
+        let mut config = NodeConfig::default();
+        config.raft.election_timeout = scale.of(config.raft.election_timeout);
+        config.autopilot.dead_voter_after = scale.of(config.autopilot.dead_voter_after);
+        config.request_timeout =
+            config.request_timeout.max(config.raft.election_timeout * REQUEST_ELECTION_TIMEOUTS);
+        config
+    }
+
+    /// How far the election timeout exceeds its default. The other timeouts of failure detection follow it.
+    pub fn timeout_scale(&self) -> TimeoutScale {
+        let factor =
+            self.raft.election_timeout.as_millis() / raft::Config::default().election_timeout.as_millis();
+        TimeoutScale::new(factor.min(TimeoutScale::MAX.into()) as u32).unwrap_or_default()
+    }
+
     /// Whether this deliberate bug is enabled.
     #[cfg(feature = "mutations")]
     pub(super) fn broken(&self, rule: Mutation) -> bool {

@@ -135,7 +135,7 @@ impl Node {
             return None;
         }
         let since = self.consensus.raft.status().campaign?.since;
-        let is_lasting = self.env.now.since(since) >= ELECTION_TIME_MAX;
+        let is_lasting = self.env.now.since(since) >= self.env.config.timeout_scale().of(ELECTION_TIME_MAX);
         errors::no_majority(&self.diagnosis()?).filter(|_| is_lasting)
     }
 

@@ -99,6 +99,8 @@ pub struct Node {
     /// The last entry that the snapshot in progress covers.
     snapshot_index: Index,
     slice_at: Time,
+    /// The deadline that the driver was last given.
+    due_at: Option<Time>,
     bootstrap: Bootstrap,
     leader_requests: LeaderRequests,
     proposals: Proposals,
@@ -168,6 +170,7 @@ impl Node {
             consensus,
             snapshot_index: Index::ZERO,
             slice_at: now,
+            due_at: None,
             bootstrap: Bootstrap::new(stored.cluster),
             leader_requests: LeaderRequests::default(),
             proposals: Proposals::default(),
@@ -192,6 +195,7 @@ impl Node {
         if self.halted {
             return;
         }
+        self.allow_for_stall(now);
         self.env.now = self.env.now.max(now);
         self.take(input, ready);
         self.consensus.raft.tick(self.env.now);
@@ -201,6 +205,18 @@ impl Node {
         self.show(ready);
         ready.replies.iter().for_each(|(id, _)| drop(self.env.clients.remove(id)));
         ready.deadline = self.deadline();
+        self.due_at = ready.deadline.as_ref().map(|deadline| deadline.at.max(self.env.now));
+    }
+
+    /// A missed deadline shows that the machine is busy. After a suspension, in contrast, the others have moved on.
+    fn allow_for_stall(&mut self, now: Time) {
+        let config = &self.env.config;
+        let delay = now.since(self.due_at.unwrap_or(now));
+        if delay >= config.raft.heartbeat_interval / 4
+            && delay < config.timeout_scale().of(base::limits::SUSPENSION_MIN)
+        {
+            self.consensus.raft.stalled(now, delay);
+        }
     }
 
     pub fn id(&self) -> NodeId {

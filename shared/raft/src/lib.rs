@@ -280,6 +280,27 @@ impl Raft {
         self.reset_election_deadline();
     }
 
+    /// Reports that a busy machine has made this member miss a deadline by `delay`. Call it before the next input.
+    ///
+    /// Messages may be queued, and members on the same machine could send none. For a minute, the election timeout is therefore
+    /// at least twice the delay, within [`Config::timeout_doublings_max`]. Leases and prompt elections keep their timing.
+    pub fn stalled(&mut self, now: Time, delay: Duration) {
+        if self.config.timeout_doublings_max == 0 {
+            return;
+        }
+        self.adaptive_timeout.outlast(&self.config, now, delay);
+        self.advance_clock(now);
+
+        // The leader gets time to be heard. Without a limit, repeated stalls could put off an election for ever.
+        if let Some(contact) =
+            self.leader_contact.filter(|_| self.leader.is_some() && self.prompt_attempts == 0)
+        {
+            let timeout = self.election_timeout();
+            let grace_until = (self.now + timeout).min(contact + timeout * 3);
+            self.election_deadline = self.election_deadline.max(grace_until);
+        }
+    }
+
     /// Reports that all write batches up to and including `sequence` are durable.
     pub fn persisted(&mut self, now: Time, sequence: PersistSequence) {
         self.advance_clock(now);

@@ -15,6 +15,7 @@ use crate::os;
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Time;
+use base::time::TimeoutScale;
 use liveness::LivenessChecks;
 use parking_lot::{Mutex, MutexGuard};
 use session::cutter::Cutter;
@@ -55,6 +56,7 @@ pub struct Hub {
     /// Notified when a room may have been founded.
     changed: Notify,
     liveness: LivenessChecks,
+    timeout_scale: TimeoutScale,
 }
 
 /// An admitted node's connection to its room. Dropping it leaves the room.
@@ -77,9 +79,10 @@ impl Hub {
         chaos: Option<Arc<Chaos>>,
         is_known: bool,
         join: Vec<String>,
+        timeout_scale: TimeoutScale,
     ) -> Arc<Hub> {
         let founding_delay = if is_known && records.are_empty() { FOUNDING_DELAY } else { Duration::ZERO };
-        let config = Config { join, founding_delay, ..Config::new(gate.relay) };
+        let config = Config { join, founding_delay, timeout_scale, ..Config::new(gate.relay) };
         let started = os::now();
         let hub = Arc::new(Hub {
             broker: Mutex::new(Broker::new(config, records.records(), started)),
@@ -92,9 +95,15 @@ impl Hub {
             late: Arc::new(Semaphore::new(limits::DELAYED_KIBIBYTES_MAX)),
             changed: Notify::new(),
             liveness: LivenessChecks::default(),
+            timeout_scale,
         });
         tokio::spawn(keep_time(Arc::downgrade(&hub), started));
         hub
+    }
+
+    /// Applies to all of this relay's connections and rooms.
+    pub fn timeout_scale(&self) -> TimeoutScale {
+        self.timeout_scale
     }
 
     pub fn gate(&self) -> &Gate {

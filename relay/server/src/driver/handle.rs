@@ -8,6 +8,7 @@ use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
 use base::time::Time;
+use base::time::TimeoutScale;
 use node::api::{ErrorCode, Event, Reply, Request, RequestError};
 use node::state_machine::Author;
 use node::storage::StorageError;
@@ -35,6 +36,7 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct NodeHandle {
     pub(super) me: NodeId,
     pub(super) room: RoomName,
+    pub(crate) timeout_scale: TimeoutScale,
     pub(super) commands: mpsc::UnboundedSender<Command>,
     pub(super) requests: Arc<AtomicU64>,
     pub(super) request_permits: Arc<Semaphore>,
@@ -191,7 +193,7 @@ impl NodeHandle {
 
     /// Prepares to stop by transferring leadership, if this node has it. Gives up after a short timeout.
     pub async fn leave(&self, returns: bool) {
-        let time_max = if returns { TRANSFER_TIMEOUT } else { LEAVE_TIMEOUT };
+        let time_max = if returns { self.timeout_scale.of(TRANSFER_TIMEOUT) } else { LEAVE_TIMEOUT };
         let _late_or_stopped = tokio::time::timeout(time_max, self.request(Request::Leave { returns })).await;
     }
 
@@ -203,10 +205,10 @@ impl NodeHandle {
 
     /// Waits until the node has had no leader for so long that others may have made changes without it.
     pub async fn cut_off(&self) -> RequestError {
+        let time_max = self.timeout_scale.of(limits::WATCH_LEADERLESS_MAX);
         let mut leaderless_since = self.leaderless_since.clone();
         loop {
-            let deadline =
-                leaderless_since.borrow_and_update().map(|since| since + limits::WATCH_LEADERLESS_MAX);
+            let deadline = leaderless_since.borrow_and_update().map(|since| since + time_max);
             tokio::select! {
                 biased;
                 () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => break,
@@ -264,6 +266,7 @@ impl NodeHandle {
         NodeHandle {
             me,
             room: RoomName::default(),
+            timeout_scale: TimeoutScale::default(),
             commands,
             requests: Arc::default(),
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),

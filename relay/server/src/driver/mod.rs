@@ -140,11 +140,12 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     let clock = Clock::start();
     let claim = transport::claim(stored.cluster, succession);
     let (seed, at) = (random_bytes(), clock.now());
+    let scale = config.timeout_scale();
     let start = Start { me, profile, config, stored, seed, at };
     let recording = record.map(|options| Recording::begin(options, &start)).transpose()?;
     let node = start.node()?;
     tokio::spawn(disk::report_free_space(storage.meter.clone(), storage.completions.clone()));
-    let transport = transport::start(way, identity, folder, node.introduction().clone(), claim);
+    let transport = transport::start(way, identity, folder, node.introduction().clone(), claim, scale);
     Ok(Runner::start(node, recording, clock, storage, transport, pool, completed))
 }
 

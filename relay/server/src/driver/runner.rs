@@ -121,6 +121,7 @@ impl Runner {
         let handle = NodeHandle {
             me: node.id(),
             room: transport.room.clone(),
+            timeout_scale: transport.timeout_scale,
             commands: command_sender,
             requests: Arc::new(AtomicU64::new(1)),
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),

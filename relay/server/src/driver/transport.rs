@@ -5,6 +5,7 @@ pub(crate) mod dial;
 mod known;
 
 use base::ids::{ClusterId, RoomName};
+use base::time::TimeoutScale;
 use connector::Connector;
 use node::Outgoing;
 use node::wire::fragment::Fingerprint;
@@ -59,6 +60,7 @@ pub enum Way {
 #[derive(Debug)]
 pub(super) struct Transport {
     pub room: RoomName,
+    pub timeout_scale: TimeoutScale,
     events: mpsc::Receiver<TransportEvent>,
     link: Arc<Uplink>,
     pub connection: watch::Receiver<Connection>,
@@ -159,6 +161,7 @@ pub(super) fn start(
     folder: PathBuf,
     profile: Profile,
     claim: Claim,
+    timeout_scale: TimeoutScale,
 ) -> Transport {
     let room = match &way {
         Way::Hosted { room, .. } => room.clone(),
@@ -178,9 +181,10 @@ pub(super) fn start(
         events: event_sender,
         connection: connection_sender,
         was_admitted: false,
+        timeout_scale,
     };
     let task = tokio::spawn(connector.run(way));
-    Transport { room, events, link, connection, connected: false, task }
+    Transport { room, timeout_scale, events, link, connection, connected: false, task }
 }
 
 impl Transport {

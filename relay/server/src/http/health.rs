@@ -76,7 +76,7 @@ pub async fn ready(State(state): State<Shared>) -> Result<Json<Ready>, (StatusCo
 
 async fn check(node: &NodeHandle, state: &Shared) -> Result<(), NotReady> {
     let not_ready = |reason, remedy, code| Err(NotReady { ready: false, reason, remedy, code });
-    let mut view = match tokio::time::timeout(ANSWER_TIMEOUT, node.cluster()).await {
+    let mut view = match tokio::time::timeout(node.timeout_scale.of(ANSWER_TIMEOUT), node.cluster()).await {
         Ok(Ok(view)) => view,
         // The message says why the node has stopped, and what to do.
         Ok(Err(error)) if node.has_ended() => return not_ready(error.message, None, None),

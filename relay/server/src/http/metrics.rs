@@ -146,7 +146,9 @@ const OF_A_NODE: [Metric<Measured>; 26] = [
     ),
 )]
 pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters) -> Response {
-    let measure = async |node: &NodeHandle| timeout(ANSWER_TIMEOUT, node.measure()).await.ok().flatten();
+    let measure = async |node: &NodeHandle| {
+        timeout(node.timeout_scale.of(ANSWER_TIMEOUT), node.measure()).await.ok().flatten()
+    };
     let measured = join_all(state.nodes.iter().map(measure)).await;
     let numbers = (1..=measured.len()).map(|number| format!("node=\"{number}\""));
     let nodes: Vec<(String, Option<Measured>)> = numbers.zip(measured).collect();

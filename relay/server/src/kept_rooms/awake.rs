@@ -57,6 +57,7 @@ type Started = Option<Result<NodeHandle, String>>;
 pub struct Lease {
     held: Arc<()>,
     node: watch::Receiver<Started>,
+    wake_timeout: Duration,
 }
 
 #[derive(Debug, Default)]
@@ -75,7 +76,7 @@ impl Lease {
     /// The handle and its clones keep the room awake, too.
     pub async fn node(&self) -> Result<NodeHandle, RoomError> {
         let mut node = self.node.clone();
-        let started = timeout(WAKE_TIMEOUT, node.wait_for(Option::is_some)).await;
+        let started = timeout(self.wake_timeout, node.wait_for(Option::is_some)).await;
         let started = started.ok().and_then(|started| started.ok()?.clone());
         let started = started.unwrap_or_else(|| Err("it waits for the other relays".to_owned()));
         started.map(|node| node.holding(self.held.clone())).map_err(RoomError::Asleep)
@@ -83,12 +84,12 @@ impl Lease {
 }
 
 impl Awake {
-    pub fn lease(&mut self, purpose: Purpose) -> Lease {
+    pub fn lease(&mut self, purpose: Purpose, wake_timeout: Duration) -> Lease {
         self.was_used |= purpose == Purpose::Use;
         if !self.is_wanted && purpose != Purpose::OtherRelay {
             self.notify();
         }
-        Lease { held: self.held[purpose as usize].clone(), node: self.node.subscribe() }
+        Lease { held: self.held[purpose as usize].clone(), node: self.node.subscribe(), wake_timeout }
     }
 
     pub fn notify(&self) {
@@ -280,7 +281,9 @@ impl Task {
             Some(_) if (is_new || is_found) && !hub.is_kept(room) => hub.reserve(room),
             Some(node) if hub.is_kept(room) => {
                 let is_starting = self.started.borrow().is_none();
-                if is_starting && (has_waited(ELECTION_TIME_MAX) || is_serving(node).await) {
+                if is_starting
+                    && (has_waited(node.timeout_scale.of(ELECTION_TIME_MAX)) || is_serving(node).await)
+                {
                     self.started.send_replace(Some(Ok(node.clone())));
                 }
             }
@@ -297,7 +300,8 @@ impl Task {
         // A linearizable read shows that the node has the whole log.
         is_counting(Some(&node)).await?;
         let quorum = node.cluster().await.ok()?.quorum;
-        let has_voters = quorum.online == quorum.voters || self.since.elapsed() >= REPLACING_TIME;
+        let has_voters =
+            quorum.online == quorum.voters || self.since.elapsed() >= node.timeout_scale.of(REPLACING_TIME);
         let measures = node.measures().await.filter(|_| has_voters)?;
         let risks = measures.safety.risks(Outage::Wipe, &BTreeSet::new(), &[]);
         let is_complete =
@@ -316,13 +320,15 @@ async fn is_serving(node: &NodeHandle) -> bool {
 }
 
 async fn is_counting(node: Option<&NodeHandle>) -> Option<bool> {
-    let jobs = timeout(ANSWER_TIMEOUT, node?.jobs()).await.ok()?.ok()?;
+    let node = node?;
+    let jobs = timeout(node.timeout_scale.of(ANSWER_TIMEOUT), node.jobs()).await.ok()?.ok()?;
     Some(jobs.iter().any(|job| job.state == JobState::Running))
 }
 
 /// The number and the bytes of the texts.
 async fn size(node: Option<&NodeHandle>) -> Option<(u64, u64)> {
-    let texts = timeout(ANSWER_TIMEOUT, node?.documents()).await.ok()?.ok()?;
+    let node = node?;
+    let texts = timeout(node.timeout_scale.of(ANSWER_TIMEOUT), node.documents()).await.ok()?.ok()?;
     Some((texts.len() as u64, texts.iter().map(|text| text.bytes).sum()))
 }
 

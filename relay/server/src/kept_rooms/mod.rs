@@ -139,6 +139,10 @@ impl KeptRooms {
         !self.hosting.observer
     }
 
+    fn wake_timeout(&self) -> Duration {
+        self.hub.timeout_scale().of(WAKE_TIMEOUT)
+    }
+
     pub fn read<T>(&self, read: impl FnOnce(&Registry) -> T) -> T {
         read(&self.state.lock().index.registry)
     }
@@ -186,7 +190,7 @@ impl KeptRooms {
             return Err(RoomError::TooMany(self.rooms_max()));
         }
         let room = registry::new_id(&name);
-        let lease = self.change(|state| self.wake(state, &room).lease(Purpose::Use));
+        let lease = self.change(|state| self.wake(state, &room).lease(Purpose::Use, self.wake_timeout()));
         let created = lease.node().await.and_then(|node| {
             let record = Record { name, created_at: os::now(), used_at: os::now(), ..Record::default() };
             self.update(Registry { rooms: [(room.clone(), record)].into(), ..Registry::default() })?;
@@ -200,7 +204,7 @@ impl KeptRooms {
                 sleep(WAKE_POLL_INTERVAL).await;
             }
         };
-        let _still_joining = timeout(WAKE_TIMEOUT, spread).await;
+        let _still_joining = timeout(self.wake_timeout(), spread).await;
         Ok(room)
     }
 
@@ -217,7 +221,12 @@ impl KeptRooms {
     /// Wakes the room, if it is a kept one.
     pub fn lease(self: &Arc<Self>, room: &RoomName, purpose: Purpose) -> Option<Lease> {
         let mut state = self.state.lock();
-        state.index.registry.rooms.contains_key(room).then(|| self.wake(&mut state, room).lease(purpose))
+        state
+            .index
+            .registry
+            .rooms
+            .contains_key(room)
+            .then(|| self.wake(&mut state, room).lease(purpose, self.wake_timeout()))
     }
 
     /// Wakes the room for a member. Only the relays' nodes vote there, since no other member can be woken.

@@ -8,7 +8,6 @@ use super::{LOG, Mesh};
 use crate::driver;
 use base::backoff::Backoff;
 use base::ids::RelayId;
-use base::limits;
 use base::rng::Rng;
 use node::wire::host::is_loopback;
 use relay::broker::{MESH_VERSION, TICK};
@@ -71,7 +70,7 @@ impl Mesh {
                 sleep(TICK).await;
                 continue;
             }
-            let dialled = timeout(limits::HANDSHAKE_TIME_MAX, self.dial(&address)).await;
+            let dialled = timeout(self.handshake_time_max(), self.dial(&address)).await;
             let error = dialled.unwrap_or(Err(MeshError::Late)).err();
             if let Some(error) = &error {
                 self.failed(&address, error, last_error.as_ref() != Some(error));
@@ -119,7 +118,7 @@ impl Mesh {
             let (mut socket, _) = self.connect(address).await?;
             self.identify(&mut socket, address).await
         };
-        match timeout(limits::HANDSHAKE_TIME_MAX, identified).await.unwrap_or(Err(MeshError::Late)) {
+        match timeout(self.handshake_time_max(), identified).await.unwrap_or(Err(MeshError::Late)) {
             Ok(relay) if relay == self.me() && self.may_be_shared(address) => {}
             Ok(relay) => self.answered(address, relay),
             Err(MeshError::Rejected(rejection @ (Rejection::OtherRoom { .. } | Rejection::CopiedFolder))) => {

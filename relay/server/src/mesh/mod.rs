@@ -44,6 +44,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -153,6 +154,10 @@ impl Mesh {
         tokio::join!(self.clone().dial_all(), self.publish_details(&nodes));
     }
 
+    fn handshake_time_max(&self) -> Duration {
+        self.hub.timeout_scale().of(limits::HANDSHAKE_TIME_MAX)
+    }
+
     async fn carry(self: Arc<Mesh>, peer: Peer, address: String, socket: Socket, link: PeerLink) {
         let (relay, peer) = (peer.relay, self.register(peer));
         tracing::info!(target: LOG, %relay, address, "linked to a relay");
@@ -178,7 +183,7 @@ async fn upgrade(
     Ok(limited(upgrade).on_upgrade(move |socket| async move {
         let mut socket = Socket::accepted(socket, is_encrypted);
         let answered = tokio::select! {
-            answered = timeout(limits::HANDSHAKE_TIME_MAX, mesh.answer(&mut socket)) => answered,
+            answered = timeout(mesh.handshake_time_max(), mesh.answer(&mut socket)) => answered,
             () = share.evicted() => return,
         };
         drop(share);

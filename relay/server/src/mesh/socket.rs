@@ -101,9 +101,10 @@ impl Socket {
 
 async fn read(incoming: &mut Incoming, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Result<(), MeshError> {
     let malformed = |error: &dyn std::fmt::Display| MeshError::Malformed(error.to_string());
+    let silence_max = mesh.hub.timeout_scale().of(limits::SILENCE_MAX);
     let mut joiner = Joiner::default();
     loop {
-        let next = timeout(limits::SILENCE_MAX, incoming.next()).await.map_err(|_| MeshError::Late)?;
+        let next = timeout(silence_max, incoming.next()).await.map_err(|_| MeshError::Late)?;
         let bytes = match next.ok_or(MeshError::Broken)? {
             Payload::Binary(bytes) => bytes,
             Payload::Text(details) => {

@@ -9,6 +9,7 @@ use super::{invite, local_network, signals, size};
 use ::relay::tls::TlsError;
 use base::ids::RoomName;
 use base::limits;
+use base::time::TimeoutScale;
 use clap::{Args as _, FromArgMatches as _};
 use node::NodeConfig;
 use node::program::Level;
@@ -217,6 +218,14 @@ pub struct NodeArguments {
     /// Keep the cluster at this protocol level, so that you can return to an earlier version [default: the newest level]
     #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u8).range(i64::from(Level::FIRST.get())..=i64::from(Level::NEWEST.get())))]
     level_max: Option<u8>,
+    /// Wait this many times as long (1 to 10) before a silent member or relay counts as failed. For slow or busy machines
+    #[arg(long, value_name = "FACTOR", env = "WORDRAFT_TIMEOUT_SCALE", default_value = "1", value_parser = timeout_scale)]
+    timeout_scale: TimeoutScale,
+}
+
+fn timeout_scale(factor: &str) -> Result<TimeoutScale, String> {
+    let scale = factor.parse().ok().and_then(TimeoutScale::new);
+    scale.ok_or_else(|| format!("use a whole number from 1 to {}", TimeoutScale::MAX))
 }
 
 impl NodeArguments {
@@ -235,7 +244,7 @@ impl NodeArguments {
         NodeConfig {
             store_bytes_max: store_max.unwrap_or(limits::UNBOUNDED),
             level_max: self.level_max.and_then(Level::spoken).unwrap_or(Level::NEWEST),
-            ..NodeConfig::default()
+            ..NodeConfig::with_timeout_scale(self.timeout_scale)
         }
     }
 }

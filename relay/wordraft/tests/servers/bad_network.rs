@@ -14,6 +14,7 @@ fn rounds() -> usize {
 #[test]
 #[ignore = "needs user namespaces: cargo xtask test operations"]
 fn keys_stay_linearizable_in_a_network_that_does_its_worst() {
+    testkit::use_default_timeouts();
     if !is_inside() {
         return run_inside(keys_stay_linearizable_in_a_network_that_does_its_worst);
     }

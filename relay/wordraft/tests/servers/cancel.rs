@@ -7,7 +7,7 @@ use bytes::Bytes;
 use node::api::{ErrorCode, Reply, Request};
 use node::compute::{self, Blocks, Function, TaskOutput};
 use node::state_machine::{Job, JobKind, JobOptions, JobState, Retention};
-use node::{BlockName, ComputeError, NodeConfig};
+use node::{BlockName, ComputeError};
 use server::driver::{NodeHandle, RunTask};
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -56,7 +56,7 @@ fn reduce_for_ever(
 
 async fn start(relay: &TestRelay, run_task: RunTask) -> (NodeHandle, TempDir) {
     let address = kit::address(&format!("http://127.0.0.1:{}", relay.port()));
-    kit::member(address, NodeConfig::default(), run_task).await
+    kit::member(address, kit::config(), run_task).await
 }
 
 async fn add(node: &NodeHandle, text: String) -> DocumentId {

@@ -67,6 +67,7 @@ async fn watches_end_without_a_leader_unless_they_are_stale() {
 #[test]
 #[ignore = "needs user namespaces: cargo xtask test operations"]
 fn watches_reads_and_writes_leave_a_relay_that_is_cut_off() {
+    testkit::use_default_timeouts();
     if !is_inside() {
         return run_inside(watches_reads_and_writes_leave_a_relay_that_is_cut_off);
     }

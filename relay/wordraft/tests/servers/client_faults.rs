@@ -122,6 +122,7 @@ impl Cell {
 #[test]
 #[ignore = "needs the packages and user namespaces: cargo xtask test packages"]
 fn all_clients_behave_alike_under_each_fault() {
+    testkit::use_default_timeouts();
     if !is_inside() {
         return run_inside(all_clients_behave_alike_under_each_fault);
     }

@@ -27,7 +27,7 @@ async fn join(relay: RelayAddress, directory: &Path) -> NodeHandle {
         threads: Some(1),
         record: None,
         voter: true,
-        config: NodeConfig::default(),
+        config: kit::config(),
     };
     start_node(options).await.unwrap()
 }
@@ -241,7 +241,7 @@ fn assert_exact(result: &JobResult, reference: &Reference) {
 }
 
 fn small_tasks() -> NodeConfig {
-    NodeConfig { task_bytes: 1 << 20, ..NodeConfig::default() }
+    NodeConfig { task_bytes: 1 << 20, ..kit::config() }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

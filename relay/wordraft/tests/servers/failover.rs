@@ -36,6 +36,7 @@ impl Server {
 
 #[tokio::test]
 async fn writes_continue_after_the_leader_is_killed() {
+    testkit::use_default_timeouts();
     let relay = TestRelay::start(0).await;
     let mut servers = Vec::new();
     for name in NAMES {

@@ -4,7 +4,6 @@ use crate::kit::{TIMEOUT, TestRelay};
 use crate::peer::{Peer, Read, profile};
 use base::ids::RoomName;
 use futures_util::StreamExt as _;
-use node::NodeConfig;
 use node::program::Level;
 use node::wire::session::{ClientFrame, Kind, Profile, RelayFrame};
 use server::driver::{NodeOptions, RelayAddress, start_node};
@@ -60,7 +59,7 @@ async fn a_node_answers_a_relay_that_closes() {
         threads: Some(1),
         record: None,
         voter: true,
-        config: NodeConfig::default(),
+        config: crate::kit::config(),
     });
     let node = node.await.unwrap();
     let (stream, _) = listener.accept().await.unwrap();

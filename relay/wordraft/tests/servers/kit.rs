@@ -1,6 +1,7 @@
 //! Relays and nodes in the test's own process.
 
 use base::ids::RoomName;
+use base::time::TimeoutScale;
 use node::NodeConfig;
 use server::driver::{ComputePool, DataDirectory, Launch, NodeHandle, RelayAddress, RunTask, Way, launch};
 use server::host::{self, RelayOptions, RunningRelay};
@@ -75,6 +76,10 @@ pub async fn member(relay: RelayAddress, config: NodeConfig, run_task: RunTask) 
     (node.await.unwrap(), data)
 }
 
+pub fn config() -> NodeConfig {
+    NodeConfig::with_timeout_scale(TimeoutScale::new(testkit::timeout_scale()).expect("it is in range"))
+}
+
 pub fn options(nodes: usize, directory: &Path) -> RelayOptions {
     testkit::os::allow_open_files();
     RelayOptions {
@@ -93,6 +98,6 @@ pub fn options(nodes: usize, directory: &Path) -> RelayOptions {
         chaos: false,
         domain: None,
         threads: Some(2),
-        config: NodeConfig::default(),
+        config: config(),
     }
 }

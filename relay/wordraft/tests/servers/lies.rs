@@ -2,7 +2,6 @@
 //! gets into a result, and the liars are named.
 
 use base::ids::RoomName;
-use node::NodeConfig;
 use node::compute::faulty::FaultyCounter;
 use serde_json::Value;
 use server::driver::{ComputePool, DataDirectory, Launch, RelayAddress, Way, launch};
@@ -55,7 +54,7 @@ async fn lie(name: &str, relay: &str) {
         ),
         record: None,
         voter: true,
-        config: NodeConfig::default(),
+        config: crate::kit::config(),
         observer: false,
     });
     let end = node.await.expect("a node that starts").ended().await;

@@ -67,6 +67,7 @@ async fn others_wait_and_a_lost_lock_ends_the_command_with_its_children() {
 #[test]
 #[ignore = "needs user namespaces: cargo xtask test operations"]
 fn holders_never_overlap_while_leaders_fail() {
+    testkit::use_default_timeouts();
     if !is_inside() {
         return run_inside(holders_never_overlap_while_leaders_fail);
     }

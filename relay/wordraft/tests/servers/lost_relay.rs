@@ -2,7 +2,6 @@
 
 use crate::kit::{self, TIMEOUT, TestRelay};
 use base::ids::NodeId;
-use node::NodeConfig;
 use node::api::{ClusterView, Consistency, Event, Happening, Reply, Request, What};
 use node::state_machine::KeyChange;
 use server::driver::{NodeHandle, NodeOptions, RelayAddress, start_node};
@@ -26,7 +25,7 @@ async fn start_in(folder: &Path, relay: &RelayAddress, name: &str) -> NodeHandle
         threads: Some(1),
         record: None,
         voter: true,
-        config: NodeConfig::default(),
+        config: kit::config(),
     };
     start_node(options).await.unwrap()
 }
@@ -126,15 +125,11 @@ async fn nothing_is_read_or_stored_in_a_new_room_while_a_server_with_data_waits_
     }
 }
 
-/// A relay gives its node half a second, which a busy disk can use up. Without a transfer no attempt can succeed, since nobody is
-/// elected once the relay is gone.
+/// Nobody is elected once the relay is gone.
 #[tokio::test]
 async fn a_relay_that_stops_hands_leadership_over_first() {
-    until("a successor", TIMEOUT, async || {
-        let (stopped, elected) = elections_while_the_leader_stops().await;
-        if elected.iter().any(|leader| *leader != stopped) { Ok(()) } else { Err(elected) }
-    })
-    .await;
+    let (stopped, elected) = elections_while_the_leader_stops().await;
+    assert!(elected.iter().any(|leader| *leader != stopped), "{elected:?}");
 }
 
 async fn elections_while_the_leader_stops() -> (NodeId, Vec<NodeId>) {

@@ -6,7 +6,6 @@ use crate::peer::Peer;
 use crate::prometheus::{Look, assert_alerts, promtool, rules};
 use bytes::Bytes;
 use futures_util::future::join_all;
-use node::NodeConfig;
 use node::api::Request;
 use node::compute::faulty::FaultyCounter;
 use node::state_machine::KeyChange;
@@ -327,7 +326,7 @@ async fn a_member_counts_wrong() {
     let server = http(&relay);
     let lie: RunTask =
         |function, inputs, blocks, clock| FaultyCounter(0).run(function, inputs, blocks, clock);
-    let (liar, _data) = kit::member(relay.address(), NodeConfig::default(), lie).await;
+    let (liar, _data) = kit::member(relay.address(), kit::config(), lie).await;
     let before = see(&server, "three voters", is_well).await;
     // Whoever takes too long is not waited for, and so not found out.
     let after = until("a member in quarantine", TIMEOUT, async || {

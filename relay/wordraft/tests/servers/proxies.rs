@@ -10,7 +10,7 @@ use node::compute::{self, Blocks, Function, TaskOutput};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::Credential;
 use node::wire::session::Refusal;
-use node::{BlockName, ComputeError, NodeConfig};
+use node::{BlockName, ComputeError};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
 use server::driver::{
@@ -83,7 +83,7 @@ impl Site {
             pool: Arc::new(ComputePool::with(1, run_task).unwrap()),
             record: None,
             voter: true,
-            config: NodeConfig::default(),
+            config: crate::kit::config(),
             observer: false,
         });
         (node.await.unwrap(), data)

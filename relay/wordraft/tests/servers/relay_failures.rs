@@ -10,6 +10,7 @@ use testkit::{Network, TestNode, Text, until, wordraft};
 #[test]
 #[ignore = "needs user namespaces: cargo xtask test operations"]
 fn writes_continue_through_every_failure_of_one_machine() {
+    testkit::use_default_timeouts();
     if !is_inside() {
         return run_inside(writes_continue_through_every_failure_of_one_machine);
     }

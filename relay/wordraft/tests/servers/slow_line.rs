@@ -31,6 +31,7 @@ async fn term(cluster: &Cluster) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "waits for a slow connection: cargo xtask test rounds"]
 async fn a_member_on_a_slow_line_does_not_disturb_the_others() {
+    testkit::use_default_timeouts();
     let relay = TestRelay::start(3).await;
     let line = SlowLine::start(relay.port(), BAD).await;
     let mut slow = TestNode::start_with(&line.link(), "Slow Snail", &["--http", "127.0.0.1:0"]);
@@ -77,6 +78,7 @@ async fn a_member_on_a_slow_line_does_not_disturb_the_others() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "waits for a slow connection: cargo xtask test rounds"]
 async fn a_member_returns_after_its_line_or_process_stalled() {
+    testkit::use_default_timeouts();
     let relay = TestRelay::start(3).await;
     let good = Quality { bits_per_second: 100_000_000, delay: Duration::from_millis(1), one_lost_of: 0 };
     let line = SlowLine::start(relay.port(), good).await;

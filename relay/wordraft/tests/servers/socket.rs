@@ -283,6 +283,7 @@ async fn a_duplicate_identity_is_refused_while_the_first_is_connected() {
 /// The first connection hangs: no word, no pong, and its end is never told.
 #[tokio::test]
 async fn a_connection_that_hangs_makes_way_within_seconds() {
+    testkit::use_default_timeouts();
     let relay = TestRelay::start(0).await;
     let (mut watcher, _) = Peer::enter(&relay, 9).await;
     let (hung, _) = Peer::enter(&relay, 1).await;
@@ -302,6 +303,7 @@ async fn a_connection_that_hangs_makes_way_within_seconds() {
 
 #[tokio::test]
 async fn a_node_that_answers_pings_and_says_nothing_is_shown_hidden_until_it_speaks() {
+    testkit::use_default_timeouts();
     let relay = TestRelay::start(0).await;
     let (mut watcher, _) = Peer::enter(&relay, 9).await;
     let (mut quiet, _) = Peer::enter(&relay, 1).await;
@@ -426,4 +428,15 @@ async fn a_stopping_relay_says_so() {
     relay.shutdown().await;
     let frame = peer.read().await;
     assert_refused(frame, peer.read().await, &Refusal::ShuttingDown);
+}
+
+#[tokio::test]
+async fn a_late_hello_ends_the_connection_without_a_refusal() {
+    testkit::use_default_timeouts();
+    let relay = TestRelay::start(0).await;
+    let mut peer = Peer::dial(&relay, 1).await;
+    let _never_sent = peer.hello_frame(None).await;
+
+    let end = peer.read().await;
+    assert!(matches!(end, Read::Gone), "{end:?}");
 }

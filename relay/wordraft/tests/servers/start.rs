@@ -1,7 +1,6 @@
 //! What keeps a relay or a node from starting, in words that help.
 
 use crate::kit::{self, TestRelay, options};
-use node::NodeConfig;
 use node::api::{Reply, Request, RoleView};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::Credential;
@@ -22,7 +21,7 @@ fn node_options(relay: RelayAddress, directory: &std::path::Path) -> NodeOptions
         threads: Some(1),
         record: None,
         voter: true,
-        config: NodeConfig::default(),
+        config: kit::config(),
     }
 }
 

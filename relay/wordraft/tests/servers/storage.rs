@@ -143,7 +143,7 @@ async fn assert_no_orphan_is_left(relay: &TestRelay, mut servers: Vec<Server>) {
             threads: Some(1),
             record: None,
             voter: true,
-            config: NodeConfig { orphan_age: base::time::Duration::from_secs(2), ..NodeConfig::default() },
+            config: NodeConfig { orphan_age: base::time::Duration::from_secs(2), ..crate::kit::config() },
         };
         nodes.push(start_node(options).await.expect("a node on the same disk"));
     }

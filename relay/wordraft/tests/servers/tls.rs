@@ -3,7 +3,6 @@
 use crate::kit::{TIMEOUT, TestRelay};
 use crate::relay_secrets::{cluster, make_new_secret};
 use crate::relay_settings::{restart, see_logged, see_problem, see_three_in_order};
-use node::NodeConfig;
 use node::wire::fragment::{Fingerprint, Fragment};
 use relay::tls::{Source, trust};
 use reqwest::{Client, StatusCode, header, redirect};
@@ -33,7 +32,7 @@ async fn node(relay: &TestRelay, authority: Fingerprint, directory: &Path) -> No
         threads: Some(1),
         record: None,
         voter: true,
-        config: NodeConfig::default(),
+        config: crate::kit::config(),
     };
     start_node(options).await.unwrap()
 }

@@ -195,8 +195,9 @@ fn unresponsive(env: &Env, campaign: &Campaign) -> Option<Trouble> {
         |node: &NodeId| campaign.answers.get(node).map_or(campaign.since, |it| it.at.max(campaign.since));
     let voters = &env.membership.voters;
     let online = voters.iter().copied().filter(|voter| env.is_online(*voter));
+    let silence_max = env.config.timeout_scale().of(REPORT_AFTER * 2);
     let (silent, answering): (Vec<NodeId>, Vec<NodeId>) =
-        online.partition(|voter| *voter != env.me && env.now.since(heard_at(voter)) >= REPORT_AFTER * 2);
+        online.partition(|voter| *voter != env.me && env.now.since(heard_at(voter)) >= silence_max);
     let needed = majority(voters.len());
     if answering.len() >= needed {
         return None;

@@ -119,7 +119,8 @@ impl Gossip {
         note_full(env, env.me, &own);
         self.statuses.retain(|node, _| env.is_online(*node) || env.membership.contains(*node));
         env.health().full.retain(|node| self.statuses.contains_key(node));
-        let is_unresponsive = |heard_at| env.now.since(heard_at) >= limits::UNRESPONSIVE_AFTER;
+        let silence_max = env.config.timeout_scale().of(limits::UNRESPONSIVE_AFTER);
+        let is_unresponsive = |heard_at| env.now.since(heard_at) >= silence_max;
         let peers = consensus.status().peers.iter();
         env.health().unresponsive =
             peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();

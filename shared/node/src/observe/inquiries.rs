@@ -21,6 +21,7 @@ pub(crate) struct Inquiries {
 struct Inquiry {
     request: RequestId,
     asked_at: Time,
+    ends_at: Time,
     awaited: BTreeSet<NodeId>,
     answers: Vec<MemberAnswer>,
 }
@@ -40,7 +41,8 @@ impl Inquiries {
             ready.control(*node, &PeerMessage::Gossip(Gossip::Ask(ticket)));
         }
         let answers = vec![MemberAnswer { node: env.me, after: Duration::ZERO, view: own }];
-        self.open.insert(ticket, Inquiry { request, asked_at: env.now, awaited, answers });
+        let ends_at = env.now + env.config.timeout_scale().of(ANSWER_TIME_MAX);
+        self.open.insert(ticket, Inquiry { request, asked_at: env.now, ends_at, awaited, answers });
     }
 
     pub fn answered(&mut self, env: &Env, from: NodeId, ticket: Ticket, view: OwnView) {
@@ -53,8 +55,7 @@ impl Inquiries {
     }
 
     pub fn advance(&mut self, now: Time, ready: &mut Ready) {
-        let ended =
-            |_: &Ticket, inquiry: &mut Inquiry| inquiry.awaited.is_empty() || inquiry.ends_at() <= now;
+        let ended = |_: &Ticket, inquiry: &mut Inquiry| inquiry.awaited.is_empty() || inquiry.ends_at <= now;
         for (_, Inquiry { request, answers, .. }) in self.open.extract_if(.., ended) {
             ready.replies.push((request, Ok(Reply::Answers(answers))));
         }
@@ -65,12 +66,6 @@ impl Inquiries {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        self.open.values().map(Inquiry::ends_at).min()
-    }
-}
-
-impl Inquiry {
-    fn ends_at(&self) -> Time {
-        self.asked_at + ANSWER_TIME_MAX
+        self.open.values().map(|inquiry| inquiry.ends_at).min()
     }
 }

@@ -4,7 +4,7 @@ use super::requests::add_document;
 use crate::testing::Cluster;
 use crate::{Input, NodeConfig};
 use base::limits;
-use base::time::Duration;
+use base::time::{Duration, TimeoutScale};
 use raft::Role;
 
 /// The node distrusts its stale state before handling any input, with or without `Input::Woke`.
@@ -57,4 +57,61 @@ fn a_follower_that_woke_waits_for_its_leader_before_campaigning() {
     cluster.thaw(sleeper);
     cluster.run_for(Duration::from_secs(1));
     assert_eq!(cluster.status(sleeper).leader, cluster.leader());
+}
+
+/// Stalls all servers together, as if they shared a process, and returns whether their leader survives it.
+fn keeps_its_leader(config: NodeConfig, seed: u64, stall: Duration) -> bool {
+    let (mut cluster, servers) = Cluster::of_servers_with(config, seed, 3);
+    let leader = cluster.leader().expect("a leader");
+    let term = cluster.status(leader).term;
+
+    for server in &servers {
+        cluster.freeze(*server);
+    }
+    cluster.run_for(stall);
+    for server in &servers {
+        cluster.handle(*server, Input::Deadline);
+        cluster.thaw(*server);
+    }
+
+    cluster.run_for(Duration::from_secs(5));
+    cluster.leader() == Some(leader) && cluster.status(leader).term == term
+}
+
+#[test]
+fn servers_that_stall_together_keep_their_leader() {
+    for millis in [310, 450, 700, 1200, 1900] {
+        assert!(
+            keeps_its_leader(NodeConfig::default(), millis, Duration::from_millis(millis)),
+            "{millis} ms"
+        );
+    }
+}
+
+#[test]
+fn scaled_timeouts_outlast_longer_stalls() {
+    let stall = Duration::from_secs(6);
+    let scaled = NodeConfig::with_timeout_scale(TimeoutScale::new(4).expect("in range"));
+    assert!(keeps_its_leader(scaled, 327, stall));
+    assert!(!keeps_its_leader(NodeConfig::default(), 327, stall));
+}
+
+#[test]
+fn followers_that_keep_stalling_still_replace_a_silent_leader() {
+    let (mut cluster, mut followers) = Cluster::of_servers(328, 3);
+    let former = cluster.leader().expect("a leader");
+    followers.retain(|server| *server != former);
+    cluster.freeze(former);
+
+    for _ in 0..12 {
+        for follower in &followers {
+            cluster.freeze(*follower);
+        }
+        cluster.run_for(Duration::from_millis(700));
+        for follower in &followers {
+            cluster.thaw(*follower);
+        }
+        cluster.run_for(Duration::from_millis(100));
+    }
+    assert!(followers.iter().any(|follower| cluster.status(*follower).role == Role::Leader));
 }

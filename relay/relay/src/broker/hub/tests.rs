@@ -17,7 +17,14 @@ fn admitted(number: u8, claim: Claim) -> Admitted {
 }
 
 fn hub_in(directory: &std::path::Path, is_known: bool) -> Arc<Hub> {
-    Hub::new(RoomRecords::open(directory).unwrap(), Gate::default(), None, is_known, Vec::new())
+    Hub::new(
+        RoomRecords::open(directory).unwrap(),
+        Gate::default(),
+        None,
+        is_known,
+        Vec::new(),
+        Default::default(),
+    )
 }
 
 /// The number of in-memory clusters on record.

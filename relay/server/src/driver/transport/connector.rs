@@ -8,6 +8,7 @@ use base::backoff::Backoff;
 use base::ids::RoomName;
 use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
+use base::time::TimeoutScale;
 use node::wire::identity::Identity;
 use node::wire::session::{Claim, Refusal, RelayFrame, Welcome};
 use relay::broker::hub::Hub;
@@ -26,6 +27,7 @@ pub(super) struct Connector {
     pub connection: watch::Sender<Connection>,
     /// A relay has admitted this process before.
     pub was_admitted: bool,
+    pub timeout_scale: TimeoutScale,
 }
 
 impl Connector {
@@ -155,7 +157,7 @@ impl Connector {
     async fn run_remote(&mut self, address: &RelayAddress, relays: &mut RelayList) -> Result<(), LinkError> {
         let introduction = self.link.next_introduction();
         let (mut sink, mut stream, welcome) =
-            dial::connect(address, relays, &self.identity, introduction).await?;
+            dial::connect(address, relays, &self.identity, introduction, self.timeout_scale).await?;
         self.link.outbox.clear();
         relays.connected();
         let (node, cluster, relay) = (self.identity.id(), welcome.cluster, relays.current());

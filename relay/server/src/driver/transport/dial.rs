@@ -4,6 +4,7 @@ use super::{Introduction, LinkError, RelayAddress, TransportEvent, Uplink};
 use base::codec::DecodeError;
 use base::limits;
 use base::relay_list::RelayList;
+use base::time::TimeoutScale;
 use bytes::Bytes;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
@@ -31,6 +32,7 @@ pub(crate) type Raw = WebSocketStream<MaybeTlsStream<TcpStream>>;
 pub(super) struct Stream {
     socket: SplitStream<Raw>,
     joiner: Joiner,
+    scale: TimeoutScale,
 }
 
 /// The sending half, with the protocol version that the relay reads.
@@ -45,20 +47,21 @@ pub(super) async fn connect(
     relays: &RelayList,
     identity: &Identity,
     introduction: Introduction,
+    scale: TimeoutScale,
 ) -> Result<(Sink, Stream, Welcome), LinkError> {
     let late = |_| LinkError::Unreachable("it does not answer in time".to_owned());
     let path = format!("/ws/{}?session={SESSION_VERSION}", address.room);
     let attempt = async {
-        let dialled = timeout(relays.timeout(), dial(relays.current(), &path, address.authority));
+        let dialled = timeout(scale.of(relays.timeout()), dial(relays.current(), &path, address.authority));
         let (socket, stream) = dialled.await.map_err(late)??.split();
         let mut sink = Sink { socket, version: SESSION_VERSION };
-        let mut stream = Stream { socket: stream, joiner: Joiner::default() };
+        let mut stream = Stream { socket: stream, joiner: Joiner::default(), scale };
         match handshake(&mut sink, &mut stream, address, identity, introduction).await {
             Ok(welcome) => Ok((sink, stream, welcome)),
             Err(trouble) => Err(sink.leave(trouble).await),
         }
     };
-    timeout(limits::HANDSHAKE_TIME_MAX, attempt).await.map_err(late)?
+    timeout(scale.of(limits::HANDSHAKE_TIME_MAX), attempt).await.map_err(late)?
 }
 
 async fn handshake(
@@ -162,7 +165,7 @@ async fn next(stream: &mut Stream) -> Result<RelayFrame, LinkError> {
 /// The library answers the relay's pings. They reset the timeout, like any message.
 async fn next_message(stream: &mut Stream) -> Result<Bytes, LinkError> {
     loop {
-        match timeout(limits::SILENCE_MAX, stream.socket.next()).await {
+        match timeout(stream.scale.of(limits::SILENCE_MAX), stream.socket.next()).await {
             Err(_) => return Err(LinkError::Silent),
             Ok(None | Some(Err(_))) => return Err(LinkError::Broken),
             Ok(Some(Ok(Message::Binary(bytes)))) => return Ok(bytes),
