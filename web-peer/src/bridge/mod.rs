@@ -141,9 +141,19 @@ pub enum Connection {
     /// The relay has refused this node permanently. The reason says what to do.
     Refused {
         reason: String,
-        /// The relay is newer than this page.
-        outdated: bool,
+        remedy: Remedy,
     },
+}
+
+/// What a refused visitor needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Remedy {
+    /// A join code, or another link.
+    Invitation,
+    /// The relay is newer than this page.
+    NewPage,
+    /// Neither would help.
+    Unknown,
 }
 
 /// The origins of the cluster's relays.

@@ -5,7 +5,7 @@ use super::export::save;
 use super::model::{Action, Model, Problem};
 use super::place::{self, RoomAddress};
 use super::{ask, cluster, lifecycle, person, relays, script, storage, table, watcher};
-use crate::bridge::{Client, Connection, Notice, Start};
+use crate::bridge::{Client, Connection, Notice, Remedy, Start};
 use crate::files::TextsOfJob;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::{join3, select};
@@ -130,7 +130,7 @@ impl Controller {
             }
             Action::Notice(Notice::Relays(now)) => relays::set_current(&now.current),
             Action::Notice(Notice::Connection(Connection::Connected)) => place::is_up_to_date(),
-            Action::Notice(Notice::Connection(Connection::Refused { outdated: true, .. })) => {
+            Action::Notice(Notice::Connection(Connection::Refused { remedy: Remedy::NewPage, .. })) => {
                 place::reload_outdated();
             }
             Action::Notice(Notice::Stopped | Notice::Failed(_)) => {

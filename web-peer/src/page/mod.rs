@@ -61,7 +61,7 @@ mod word_lists;
 
 pub use lazy::{Part, Render};
 
-use crate::bridge::{Connection, Notice};
+use crate::bridge::{Connection, Notice, Remedy};
 use controller::Controller;
 use futures_util::future::join;
 use lazy::{Lazy, Loader};
@@ -141,7 +141,7 @@ fn App() -> Html {
 fn refusal(model: &UseReducerHandle<Model>) -> Option<Html> {
     match model.connection.as_ref().filter(|_| model.end.is_none()) {
         // The relay no longer has this page's parts.
-        Some(Connection::Refused { reason, outdated: true }) => Some(html! {
+        Some(Connection::Refused { reason, remedy: Remedy::NewPage }) => Some(html! {
             <section class="notice" id="refused" role="alert"><h2>{ "This page is out of date" }</h2><p>{ reason }</p></section>
         }),
         _ => model.is_outside().then(

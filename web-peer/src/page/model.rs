@@ -508,12 +508,7 @@ impl Model {
                 self.fields.remove(&id);
             }
             Event::Happened(Happening { what: What::LevelRaised { .. }, .. }) if self.is_new_cluster() => {}
-            Event::Happened(happening) => {
-                self.note_deletion(&happening.what);
-                self.happened += 1;
-                self.happenings.push_front(happening);
-                self.happenings.truncate(HAPPENINGS_MAX);
-            }
+            Event::Happened(happening) => self.add_to_timeline(happening),
             Event::Fields(texts) => self.fields.extend(texts),
             Event::JobForgotten(id) => {
                 self.jobs.remove(&id);
@@ -521,6 +516,25 @@ impl Model {
             }
             Event::Fatal(message) => self.end(End::Failed(message)),
         }
+    }
+
+    fn add_to_timeline(&mut self, happening: Happening) {
+        // A term is won only once. If its leader is reported again, this node had merely lost contact with it.
+        if let What::LeaderElected { node: leader, term: current, .. } = happening.what {
+            let is_loss = |earlier: &Happening| matches!(earlier.what, What::LeaderLost { .. });
+            if let Some(index) = self.happenings.iter().position(is_loss)
+                && matches!(self.happenings[index].what, What::LeaderLost { node, term, .. } if node == leader && term == current)
+            {
+                self.happenings.remove(index);
+                self.happened -= 1;
+                return;
+            }
+        }
+
+        self.note_deletion(&happening.what);
+        self.happened += 1;
+        self.happenings.push_front(happening);
+        self.happenings.truncate(HAPPENINGS_MAX);
     }
 
     /// A new cluster steps through all protocol levels before it stores anything, which is not an upgrade.

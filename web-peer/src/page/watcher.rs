@@ -4,7 +4,7 @@ use super::answer::{Stop, next_piece, reason_of};
 use super::model::Action;
 use super::place::RoomAddress;
 use super::relays;
-use crate::bridge::{Connection, Notice, Relays};
+use crate::bridge::{Connection, Notice, Relays, Remedy};
 use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
 use base::time::Duration;
@@ -43,16 +43,22 @@ pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
         let trouble = match follow(&place, &mut list, &dispatch).await {
             Ok(()) if place.has_ended() => {
                 let reason = "Ask the person who shared it for a new one.".to_owned();
-                return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
+                return dispatch(
+                    Notice::Connection(Connection::Refused { reason, remedy: Remedy::Invitation }).into(),
+                );
             }
             Ok(()) => "the relay ended the connection".to_owned(),
             Err(StreamError::Broken(reason)) => reason,
             Err(StreamError::Refused(reason)) => {
-                return dispatch(Notice::Connection(Connection::Refused { reason, outdated: false }).into());
+                return dispatch(
+                    Notice::Connection(Connection::Refused { reason, remedy: Remedy::Invitation }).into(),
+                );
             }
             Err(StreamError::Outdated) => {
                 let reason = "the page is older than the relay: reload it".to_owned();
-                return dispatch(Notice::Connection(Connection::Refused { reason, outdated: true }).into());
+                return dispatch(
+                    Notice::Connection(Connection::Refused { reason, remedy: Remedy::NewPage }).into(),
+                );
             }
         };
         if list.failed(Failure::Unreachable) != Some(Duration::ZERO) {

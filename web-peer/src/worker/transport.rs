@@ -3,7 +3,7 @@
 use super::clock::{after, scope};
 use super::signal::{Signal, Signals};
 use super::socket::Socket;
-use crate::bridge::{Connection, Relays};
+use crate::bridge::{Connection, Relays, Remedy};
 use base::codec::DecodeError;
 use base::ids::{ClusterId, RoomName};
 use base::limits;
@@ -188,7 +188,7 @@ impl Link {
                 let reason = format!("{url} is not a valid relay address ({error:?})");
                 if self.relays.others().is_empty() {
                     self.state = State::Ended;
-                    self.news = Some(Connection::Refused { reason, outdated: false });
+                    self.news = Some(Connection::Refused { reason, remedy: Remedy::Unknown });
                 } else {
                     self.state = State::Waiting(self.timer(Duration::ZERO, LinkEvent::Closed { reason }));
                 }
@@ -309,9 +309,9 @@ impl Link {
             }
             (None, Some(Refusal::OtherCluster { .. })) => return LinkOutcome::OtherCluster,
             (None, refusal) => {
-                let outdated = refusal.as_ref().is_some_and(Refusal::is_for_old_nodes);
+                let remedy = refusal.as_ref().map_or(Remedy::Unknown, remedy_for);
                 let reason = refusal.as_ref().map_or(reason, Refusal::to_string);
-                self.news = Some(Connection::Refused { reason, outdated });
+                self.news = Some(Connection::Refused { reason, remedy });
             }
         }
         if was_up { LinkOutcome::Lost } else { LinkOutcome::Nothing }
@@ -327,5 +327,17 @@ impl Link {
     fn timer(&self, delay: Duration, what: LinkEvent) -> Timeout {
         let (connection, signals) = (self.connection, self.signals.clone());
         after(delay, move || signals.send(Signal::Link(LinkSignal { connection, what })))
+    }
+}
+
+fn remedy_for(refusal: &Refusal) -> Remedy {
+    match refusal {
+        Refusal::SecretNeeded
+        | Refusal::WrongSecret
+        | Refusal::OnlyWatches
+        | Refusal::Expired { .. }
+        | Refusal::Blocked => Remedy::Invitation,
+        _ if refusal.is_for_old_nodes() => Remedy::NewPage,
+        _ => Remedy::Unknown,
     }
 }

@@ -68,3 +68,34 @@ async fn a_private_window_without_files_can_delete_its_data() {
     tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", TIMEOUT).await;
     assert_eq!(tab.run("return sessionStorage.length").await, 0);
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_tab_that_stalls_during_its_handshake_joins_afterwards() {
+    testkit::use_default_timeouts();
+    let relay = TestRelay::start(1).await;
+    let browser = Browser::start().await;
+    // Starts the real loader in a worker that blocks before its first message to the relay.
+    let script = "self.Worker = class extends Worker { constructor(url) {
+        const stalling = `const { importScripts: load, fetch: get } = self, { send } = WebSocket.prototype;
+            self.importScripts = (name) => load(new URL(name, '${location.origin}'));
+            self.fetch = (name) => get(new URL(name, '${location.origin}'));
+            WebSocket.prototype.send = function (bytes) {
+                for (const end = Date.now() + 6000; Date.now() < end;);
+                new BroadcastChannel('stall').postMessage(true);
+                WebSocket.prototype.send = send;
+                this.send(bytes);
+            };
+            importScripts('${url}')`;
+        super(url.includes('worker') ? URL.createObjectURL(new Blob([stalling])) : url);
+    } };
+    (self.stalls = new BroadcastChannel('stall')).onmessage = () => self.hasStalled = true;";
+    let tab = browser.open("about:blank").await;
+    tab.dev_tools("Page.setBypassCSP", json!({ "enabled": true })).await;
+    tab.dev_tools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": script })).await;
+
+    tab.goto(&relay.link()).await;
+    tab.until("self.hasStalled", TIMEOUT).await;
+    tab.joined().await;
+    tab.screenshot("after a stall").await;
+}

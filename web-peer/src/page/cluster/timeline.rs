@@ -244,4 +244,18 @@ mod tests {
         let shown: Vec<&What> = by_time(&model).iter().map(|line| &line.happening.what).collect();
         assert_eq!(shown, [1, 0, 4, 3].map(|at| &events[at].1));
     }
+
+    #[wasm_bindgen_test]
+    fn a_leader_that_is_heard_again_in_its_term_has_won_no_election() {
+        let node = base::ids::NodeId::from_bytes([1; 10]);
+        let elected = |term| What::LeaderElected { node, name: "Ash".to_owned(), term, after_micros: 0 };
+        let lost = |term| What::LeaderLost { node, name: "Ash".to_owned(), term };
+        let events = [elected(6), lost(6), elected(6), lost(6), elected(6), lost(6), elected(7)];
+        let actions =
+            events.map(|what| Notice::Event(Event::Happened(Happening { at: Time::ZERO, what })).into());
+
+        let model = Rc::new(Model::default()).reduce(Action::Batch(actions.into()));
+        let shown: Vec<What> = lines(&model).map(|line| line.happening.what.clone()).collect();
+        assert_eq!(shown, [elected(7), lost(6), elected(6)]);
+    }
 }

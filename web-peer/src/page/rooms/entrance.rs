@@ -7,13 +7,25 @@ use super::super::model::ModelProps;
 use super::super::place::{self, RoomAddress};
 use super::super::{link, person};
 use super::{list, use_work};
-use crate::bridge::Connection;
+use crate::bridge::{Connection, Remedy};
 use api::{JoinRequest, Joined};
 use node::wire::fragment::Pass;
 use yew::prelude::*;
 
 #[component]
 pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
+    if let Some(Connection::Refused { reason, remedy: Remedy::Unknown }) = &model.connection
+        && !is_deleted(reason)
+    {
+        return html! {
+            <section class="notice" id="refused" role="alert">
+                <h2>{ "This tab can’t join the room" }</h2>
+                <p>{ sentence(reason.clone()) }</p>
+                <p>{ "Reload the page to try again." }</p>
+            </section>
+        };
+    }
+
     let refusal = match (&model.connection, RoomAddress::here()) {
         (Some(Connection::Refused { reason, .. }), Ok(place)) => explain(reason, &place),
         _ => None,
@@ -34,10 +46,14 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
     }
 }
 
+fn is_deleted(reason: &str) -> bool {
+    reason.to_lowercase().contains(base::ROOM_DELETED)
+}
+
 fn explain(reason: &str, place: &RoomAddress) -> Option<[String; 2]> {
     let ask = "Ask the person who invited you for a new link or code.";
     Some(match place.pass() {
-        _ if reason.to_lowercase().contains(base::ROOM_DELETED) => {
+        _ if is_deleted(reason) => {
             ["This room was deleted", "Someone who managed it has deleted it, with its texts."]
                 .map(String::from)
         }
