@@ -22,7 +22,7 @@ impl<T: Transport> Room<'_, T> {
         let (mut documents, mut described, mut warnings, mut first_refusal) =
             (Vec::new(), Vec::new(), Vec::new(), None);
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
-            let stored = match self.client.when_ready(|| self.upload(input, &name)).await {
+            let stored = match self.upload(input, &name).await {
                 Err(error) if error.is(code::UNREADABLE_FILE) => {
                     warnings.push(left_out(&name, &error.message, &error.hint));
                     first_refusal.get_or_insert(Error {
@@ -54,7 +54,7 @@ impl<T: Transport> Room<'_, T> {
         for texts in described.chunks(DESCRIBED_MAX) {
             let request =
                 Request::new(Method::PATCH, "documents").json(&Description { texts: texts.to_vec() });
-            self.client.when_ready(|| self.client.fetch::<Described>(request.clone())).await?;
+            self.client.fetch::<Described>(request).await?;
         }
         warnings.extend(self.earlier_versions(&documents).await?);
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })

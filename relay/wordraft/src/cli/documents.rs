@@ -268,7 +268,7 @@ async fn rename(client: &Client, which: &str, name: String, output: &mut Output)
     let (document, renaming) = (only_one(client, which).await?, Renaming { name });
     let rename = async |id: DocumentId| {
         let request = Request::new(Method::PATCH, format!("documents/{id}")).json(&renaming);
-        client.when_ready(|| client.fetch::<DocumentView>(request.clone())).await
+        client.fetch::<DocumentView>(request).await
     };
     // A copy that kept its name would count as another text.
     let copies = chosen(client, which, Some(which.parse::<DocumentId>().is_err())).await?;
@@ -290,12 +290,8 @@ async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Fa
 
 /// Deletes a text, and the results of its counts unless they are to be kept.
 pub async fn delete(client: &Client, document: DocumentId, keep_results: bool) -> Result<(), api::Error> {
-    let path = format!("documents/{document}");
-    if !keep_results {
-        return client.delete(&path).await;
-    }
-    let path = format!("{path}?keep_results=true");
-    client.when_ready(|| client.delete(&path)).await
+    let query = if keep_results { "?keep_results=true" } else { "" };
+    client.delete(&format!("documents/{document}{query}")).await
 }
 
 pub async fn delete_all(

@@ -76,7 +76,7 @@ pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Desc
     for texts in texts.chunk_by(fits) {
         let description = Description { texts: texts.to_vec() };
         let request = Request::new(Method::PATCH, "documents").json(&description);
-        let told: Described = client.when_ready(|| client.fetch(request.clone())).await?;
+        let told: Described = client.fetch(request).await?;
         described += told.described;
     }
     Ok(Described { described })

@@ -15,10 +15,7 @@ impl<T: Transport> Client<T> {
         let request = Request::new(Method::POST, "jobs")
             .header(idempotency::HEADER, &self.unique_name())
             .json(submission);
-        let send = || self.fetch(request.clone());
-        // Only n-grams need a level that a new cluster may not have reached.
-        let Submitted { id } =
-            if submission.options.sequence > 1 { self.when_ready(send).await? } else { send().await? };
+        let Submitted { id } = self.fetch(request).await?;
         Ok(id)
     }
 

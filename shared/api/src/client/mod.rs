@@ -5,6 +5,7 @@
 //! | a relay refuses the connection, has no leader, or has another secret | sends the request to another |
 //! | it dies, hangs or times out during a read, or a change with an idempotency key | the same |
 //! | the same, during any other change | reports that the change may have happened |
+//! | the cluster is not ready, as just after its start | repeats the request for 20 seconds |
 //! | no relay can serve | fails, except in uploads, watches and locks that have begun: those wait |
 
 mod events;
@@ -134,6 +135,13 @@ impl<T: Transport> Client<T> {
 
     /// Sends a request, and turns an error status into an error.
     pub async fn send(&self, request: Request) -> Result<Response<T>, Error> {
+        if request.is_urgent {
+            return self.send_now(&request).await;
+        }
+        self.when_ready(|| self.send_now(&request)).await
+    }
+
+    async fn send_now(&self, request: &Request) -> Result<Response<T>, Error> {
         let mut refusals = 0;
         loop {
             match self.exchange(request.clone()).await?.checked().await {

@@ -14,11 +14,12 @@ pub struct Request {
     pub(super) path: String,
     pub(super) headers: HeaderMap,
     pub(super) body: Bytes,
+    pub(super) is_urgent: bool,
 }
 
 impl Request {
     pub fn new(method: Method, path: impl Into<String>) -> Request {
-        Request { method, path: path.into(), headers: HeaderMap::new(), body: Bytes::new() }
+        Request { method, path: path.into(), headers: HeaderMap::new(), body: Bytes::new(), is_urgent: false }
     }
 
     pub fn get(path: impl Into<String>) -> Request {
@@ -27,6 +28,11 @@ impl Request {
 
     pub fn for_key(method: Method, key: &Key) -> Request {
         Request::new(method, key_path(key))
+    }
+
+    /// Does not wait for the cluster to be ready, because the caller has its own deadline.
+    pub(super) fn urgent(self) -> Request {
+        Request { is_urgent: true, ..self }
     }
 
     /// Appends a struct or a list of pairs, without the values that are `None`.

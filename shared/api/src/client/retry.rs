@@ -2,9 +2,10 @@
 
 use super::{Client, Transport};
 use crate::{Cause, Error, code};
-use base::time::Duration;
+use base::time::{Duration, Time};
 
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+const WAITING_FOR_CLUSTER: &str = "waiting for the cluster to be ready";
 
 /// Longer than a new cluster takes to agree on its protocol level.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -21,9 +22,15 @@ impl<T: Transport> Client<T> {
     ) -> Result<R, Error> {
         let (transport, time_max) = (&self.0.transport, self.0.timeouts.retry);
         let (mut failing_since, mut refusals) = (None, 0);
+        let mut not_ready_since = None;
         loop {
             let error = match request().await {
                 Err(error) if self.moves_for_secret(&error, &mut refusals) => continue,
+                Err(error) if self.may_become_ready(&error, &mut not_ready_since) => {
+                    waiting(Some(WAITING_FOR_CLUSTER));
+                    transport.sleep(RETRY_DELAY).await;
+                    continue;
+                }
                 Err(error) if error.is_temporary() => error,
                 answer => {
                     waiting(None);
@@ -41,7 +48,7 @@ impl<T: Transport> Client<T> {
                 return Err(Error { message, ..error });
             }
             waiting(Some(match error.cause {
-                Cause::Relay(_) => "waiting for the cluster to be ready",
+                Cause::Relay(_) => WAITING_FOR_CLUSTER,
                 _ => "waiting for the relay to return",
             }));
             transport.sleep(RETRY_DELAY).await;
@@ -53,14 +60,19 @@ impl<T: Transport> Client<T> {
         &self,
         request: impl Fn() -> F,
     ) -> Result<R, Error> {
-        let transport = &self.0.transport;
-        let start = transport.now();
+        let mut not_ready_since = None;
         loop {
             match request().await {
-                Err(error) if error.is(code::NOT_READY) && transport.now().since(start) < LEVEL_TIMEOUT => {}
+                Err(error) if self.may_become_ready(&error, &mut not_ready_since) => {}
                 answer => return answer,
             }
-            transport.sleep(LEVEL_DELAY).await;
+            self.0.transport.sleep(LEVEL_DELAY).await;
         }
+    }
+
+    /// Counts from the first refusal, since a long upload may learn of the level only at its end.
+    fn may_become_ready(&self, error: &Error, since: &mut Option<Time>) -> bool {
+        let now = self.0.transport.now();
+        error.is(code::NOT_READY) && now.since(*since.get_or_insert(now)) < LEVEL_TIMEOUT
     }
 }

@@ -449,3 +449,19 @@ fn a_lock_is_given_up_before_its_key_can_expire() {
         assert!(lease.check().is_err());
     });
 }
+
+#[test]
+fn requests_and_uploads_wait_for_a_cluster_that_has_just_started() {
+    for (refusals, succeeds) in [(12, true), (usize::MAX, false)] {
+        let answer = move |_: &Seen, earlier: &[Seen]| {
+            if earlier.len() < refusals { refusal(503, code::NOT_READY, "") } else { reply(201, added("")) }
+        };
+        run(async {
+            let (uploader, _) = client("a", answer);
+            assert_eq!(uploader.upload(file("rows")).await.is_ok(), succeeds);
+
+            let (reader, _) = client("a", answer);
+            assert_eq!(reader.get::<Value>("words").await.is_ok(), succeeds);
+        });
+    }
+}
