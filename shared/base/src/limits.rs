@@ -644,6 +644,9 @@ pub const HEADER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How long the body of a rejected upload is drained, so that the client can read the error.
 pub const LINGER_TIME_MAX: Duration = Duration::from_secs(5);
 
+/// The value of a text's field.
+pub const FIELD_VALUE_BYTES_MAX: usize = 256;
+
 /// Files that one server reads concurrently for HTTP clients, each in its own thread or process.
 pub const FILES_READ_MAX: usize = 128;
 

@@ -47,6 +47,8 @@ pub struct Hidden {
     /// The phrases as they were written.
     phrases: Vec<String>,
     split: Vec<String>,
+    /// The words of the phrases that were written without a space, such as `e-mail`.
+    compound_words: BTreeSet<Vec<u8>>,
     patterns: Vec<Query>,
 }
 
@@ -68,7 +70,7 @@ impl Hidden {
     /// Adds a user's list, which can have comments, phrases and wildcards.
     ///
     /// Spaces separate words, as in `the and of`, unless at least half of the entries are single words. Then `New York` is a phrase,
-    /// and hides neither of its words.
+    /// and hides neither of its words. `e-mail` was meant as a word, so it also hides `e` and `mail` in tables of single words.
     pub fn add_list(&mut self, mode: Mode, text: &str) {
         let words = |entry: &str| as_counted(mode, entry).split(|byte| *byte == b' ').count();
         // In a list of lines, a comma can be part of a word: `1,000`.
@@ -87,6 +89,9 @@ impl Hidden {
             } else if may_be_phrase && has_phrases {
                 self.insert(mode, &as_counted(mode, entry));
                 self.phrases.push(entry.to_owned());
+                if !entry.contains(char::is_whitespace) {
+                    self.add_compound(mode, entry);
+                }
             } else {
                 self.add(mode, entry.as_bytes());
                 self.split.extend(may_be_phrase.then(|| entry.to_owned()));
@@ -94,7 +99,13 @@ impl Hidden {
         }
     }
 
-    /// The entries of a user's list that have several words, and so hide no single word.
+    fn add_compound(&mut self, mode: Mode, entry: &str) {
+        let mut words = Hidden::default();
+        words.add(mode, entry.as_bytes());
+        self.compound_words.extend(words.entries);
+    }
+
+    /// The entries of a user's list that have several words. Those with a space hide no single word.
     pub fn phrases(&self) -> &[String] {
         &self.phrases
     }
@@ -122,6 +133,10 @@ impl Hidden {
         if self.is_empty() {
             return false;
         }
+        if !self.compound_words.is_empty() && self.compound_words.contains(&*with_one_apostrophe(entry)) {
+            return true;
+        }
+
         let has = |part: &[u8]| self.entries.contains(&*with_one_apostrophe(part));
         let mut spaces = (0..entry.len()).filter(|at| entry[*at] == b' ');
         let is_listed = match self.phrases.is_empty() {
@@ -219,5 +234,16 @@ mod tests {
             ["the", "The", "THE", "Bill", "bill"].map(|it| hidden.hides(it.as_bytes())),
             [true, true, true, true, false]
         );
+    }
+
+    #[test]
+    fn an_entry_without_a_space_hides_its_words_but_no_other_phrase() {
+        let mut hidden = Hidden::default();
+        hidden.add_list(Mode::Words, "the\nof\nwell-known\ne-mail\n");
+        for entry in ["well", "known", "e", "mail", "well known", "by e mail"] {
+            assert!(hidden.hides(entry.as_bytes()), "{entry}");
+        }
+        assert!(!hidden.hides(b"royal mail"));
+        assert_eq!(hidden.phrases(), ["well-known", "e-mail"]);
     }
 }

@@ -30,8 +30,12 @@ impl Hiding {
         let lists = self.stop_words.iter().filter_map(|language| stop_list(language));
         lists.for_each(|list| hidden.add(mode, list.as_bytes()));
         hidden.add_list(mode, &String::from_utf8_lossy(&self.own_words()?));
+
+        let (phrases, compounds): (Vec<_>, Vec<_>) =
+            hidden.phrases().iter().cloned().partition(|entry| entry.contains(char::is_whitespace));
         for (entries, effect) in [
-            (hidden.phrases(), "that phrase, but none of its words"),
+            (&phrases[..], "that phrase, but none of its words"),
+            (&compounds[..], "each of them in a word list"),
             (hidden.split_entries(), "each of them, because most entries have several"),
         ] {
             let [first, others @ ..] = entries else { continue };

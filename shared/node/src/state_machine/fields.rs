@@ -12,7 +12,7 @@ use words::lowercase_of;
 /// The maximum number of fields per text.
 pub const FIELDS_MAX: usize = 32;
 pub const FIELD_NAME_BYTES_MAX: usize = 64;
-pub const FIELD_VALUE_BYTES_MAX: usize = 256;
+pub const FIELD_VALUE_BYTES_MAX: usize = base::limits::FIELD_VALUE_BYTES_MAX;
 
 /// One text's fields, by name.
 pub type TextFields = BTreeMap<String, String>;

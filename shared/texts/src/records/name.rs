@@ -41,6 +41,15 @@ impl Name {
             || self.key.starts_with('.') && self.is(&format!(".{path}"))
     }
 
+    /// Narrows matching columns to those that are spelt exactly as typed, if there are any: `Text` is not `text` in a table with both.
+    pub fn prefer_exact(&self, names: &[String], found: &mut Vec<usize>) {
+        let is_exact =
+            |at: &usize| names[*at].rsplit('.').zip(self.typed.rsplit('.')).all(|(key, typed)| key == typed);
+        if found.len() > 1 && found.iter().any(is_exact) {
+            found.retain(is_exact);
+        }
+    }
+
     /// Whether it is a path with this key in it.
     pub fn passes(&self, key: &str) -> bool {
         self.key.split('.').any(|own| own.eq_ignore_ascii_case(key))
@@ -54,7 +63,8 @@ impl Name {
     /// The columns with this name, or else with this label, or else the one with this number.
     pub fn select(&self, names: &[String], labels: &[String]) -> Vec<usize> {
         let among = |names: &[String]| {
-            let found: Vec<usize> = (0..names.len()).filter(|at| self.is(&names[*at])).collect();
+            let mut found: Vec<usize> = (0..names.len()).filter(|at| self.is(&names[*at])).collect();
+            self.prefer_exact(names, &mut found);
             Some(found).filter(|found| !found.is_empty())
         };
         let by_number = || Vec::from_iter(self.index().filter(|at| *at < names.len()));

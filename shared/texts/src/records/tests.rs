@@ -208,7 +208,44 @@ mod nested {
         assert_eq!(check("a.json", posts, "post.text", "late"), []);
         assert!(matches!(check("a.json", posts, "text", "cook|late")[..], [Note::SeveralColumns { .. }]));
         check("a.json", r#"[{"text": "mine", "quoted": {"text": "theirs"}}]"#, "text", "mine");
-        assert_eq!(fields("a.json", r#"[{"text": "a", "by": {"name": "Ann"}}]"#, "text"), ["by.name=Ann"]);
+    }
+
+    #[test]
+    fn a_nested_value_is_a_field_by_its_path_and_by_its_parent() {
+        let record = r#"{"text": "a", "by": {"name": "Ann", "id": 7}, "tags": [{"tag": "x"}, {"tag": "y"}]}"#;
+        for file in [format!("[{record}]"), format!(r#"[{{"post": {record}}}]"#)] {
+            assert_eq!(fields("a.json", file, "text"), ["by.name=Ann by.id=7 by=7 Ann tags=x y"]);
+        }
+
+        let long = "x".repeat(limits::FIELD_VALUE_BYTES_MAX + 1);
+        let file = format!(r#"[{{"text": "a", "id": 1, "tags": [{{"tag": "{long}"}}]}}]"#);
+        assert_eq!(fields("a.json", file, "text"), ["id=1"]);
+    }
+
+    #[test]
+    fn a_selected_object_keeps_its_prose_but_not_its_labels() {
+        for (object, expected) in [
+            (r#"{"title": "Storm warning", "text": "stay home"}"#, "Storm warning stay home"),
+            (r#"{"lead": "A storm is near", "text": "stay home"}"#, "A storm is near stay home"),
+            (r#"{"text": "stay home", "languageCode": "en", "start": 515}"#, "stay home"),
+            (r#"{"role": "user", "content": "stay home"}"#, "stay home"),
+            (r#"{"content_type": "text", "parts": ["stay home"]}"#, "stay home"),
+            (r#"{"rendered": "stay home", "protected": false}"#, "stay home"),
+        ] {
+            check("a.json", format!(r#"[{{"article": {object}}}]"#), "article", expected);
+        }
+    }
+
+    #[test]
+    fn the_exact_spelling_decides_between_columns_that_differ_in_case() {
+        for (name, table) in
+            [("a.csv", "Text,text\nupper,lower\n"), ("a.jsonl", r#"{"Text": "upper", "text": "lower"}"#)]
+        {
+            assert_eq!(check(name, table, "Text", "upper"), []);
+            assert_eq!(check(name, table, "text", "lower"), []);
+            check(name, table, "2", "lower");
+            assert!(matches!(check(name, table, "TEXT", "upper|lower")[..], [Note::SeveralColumns { .. }]));
+        }
     }
 
     #[test]

@@ -14,6 +14,9 @@ const LIST_BYTES_HELD: usize = 32 << 20;
 const PATH_BYTES_MAX: usize = 400;
 /// An object with this many objects in it is a table, whatever their keys are.
 const KEYED_RECORDS_MIN: usize = 20;
+const PROSE_KEYS: &str = "title subtitle headline heading subject summary abstract description body caption";
+/// Under other keys. Names and dates have fewer.
+const PROSE_WORDS_MIN: usize = 4;
 
 pub type Members = Vec<(String, Value)>;
 
@@ -50,7 +53,11 @@ impl Value {
                 let is_text =
                     |key: &str| matches!(key, "" | "text" | "content" | "parts" | "value" | "rendered");
                 if members.iter().any(|(key, _)| is_text(key)) {
-                    members.retain(|(key, _)| is_text(key));
+                    // An XML element, a field of WordPress, or a part of a message.
+                    let is_wrapper = members
+                        .iter()
+                        .any(|(key, _)| matches!(key.as_str(), "" | "rendered" | "role" | "type"));
+                    members.retain(|(key, value)| is_text(key) || !is_wrapper && is_prose(key, value));
                 } else if members.iter().any(|(key, _)| key == "type") {
                     // Not the address or the bytes of a picture.
                     let is_label =
@@ -63,6 +70,31 @@ impl Value {
         let texts = values.into_iter().map(Value::into_text).filter(|text| !text.is_empty());
         texts.collect::<Vec<_>>().join("\n")
     }
+
+    /// Appends all the values in it, in the order of their keys. Returns whether they fit into a field.
+    fn join_into(&self, field: &mut String) -> bool {
+        match self {
+            Value::Text(text) if field.len() + text.len() > limits::FIELD_VALUE_BYTES_MAX => false,
+            Value::Text(text) => {
+                field.extend([text, " "]);
+                true
+            }
+            Value::List(items) => items.iter().all(|item| item.join_into(field)),
+            Value::Object(members) => {
+                let mut sorted = Vec::from_iter(members);
+                sorted.sort_by_key(|(key, _)| key);
+                sorted.iter().all(|(_, value)| value.join_into(field))
+            }
+        }
+    }
+}
+
+/// Whether a member next to an object's text was written by its author, unlike a language code, a date or a position.
+fn is_prose(key: &str, value: &Value) -> bool {
+    let words = value.as_str().unwrap_or_default().split_whitespace();
+    let mut words = words.filter(|word| word.starts_with(char::is_alphabetic));
+    PROSE_KEYS.split(' ').any(|known| known.eq_ignore_ascii_case(key))
+        || words.nth(PROSE_WORDS_MIN - 1).is_some()
 }
 
 /// Whether a list is one message in parts, such as `{"type": "text", "text": "Hi"}`.
@@ -78,6 +110,8 @@ struct Flat {
     cells: Vec<String>,
     selected: Vec<usize>,
     tables: Vec<(String, Vec<Value>)>,
+    /// The objects and lists in it, each with its values joined.
+    parents: Vec<(String, String)>,
 }
 
 pub struct Tree<'a, 'b> {
@@ -173,14 +207,19 @@ impl<'a, 'b> Tree<'a, 'b> {
         chats::adapt(&mut members, |key| self.wants(&Tree::join(path, key)));
         let mut flat = Flat::default();
         self.flatten(path, "", members, &mut flat)?;
-        let Flat { mut names, cells, mut selected, tables } = flat;
+        let Flat { mut names, cells, mut selected, tables, parents } = flat;
         // Of `text` and `retweeted_status.text`, only the first is this record's.
         let depth = |at: &usize| names[*at].matches('.').count();
         let least = selected.iter().map(depth).min();
         selected.retain(|at| Some(depth(at)) == least);
+        if let Some(wanted) = self.numbered.as_ref().or(self.records.wanted) {
+            wanted.prefer_exact(&names, &mut selected);
+        }
         selected.iter().for_each(|at| self.records.has_read(&Tree::join(path, &names[*at])));
         let text = selected.first().map(|at| cells[*at].as_str());
+        let mut siblings = Vec::new();
         if let [at] = selected[..] {
+            siblings = siblings_of(&names[at], parents);
             shorten_siblings(&mut names, at);
         }
         if !names.is_empty() {
@@ -195,7 +234,7 @@ impl<'a, 'b> Tree<'a, 'b> {
                 self.has_rows = false;
             }
             self.count += usize::from(records.is_wanted());
-            records.record(self.count, &cells)?;
+            records.nested_record(self.count, &cells, &siblings)?;
         }
         for (name, items) in tables {
             let path = Tree::join(path, &name);
@@ -221,6 +260,13 @@ impl<'a, 'b> Tree<'a, 'b> {
             };
             let is_wanted = self.wants(&Tree::join(path, &Tree::join(prefix, &key)));
             let is_element = |value: &Value| value.member("").is_some();
+            if value.is_container() && !is_wanted && self.records.out.has_fields() {
+                let mut joined = String::new();
+                if value.join_into(&mut joined) {
+                    flat.parents.push((name.clone(), joined));
+                }
+            }
+
             match value {
                 Value::Object(members) if !is_wanted && self.is_keyed_table(&members) => {
                     flat.tables.push((name, members.into_iter().map(|(_, record)| record).collect()));
@@ -271,6 +317,16 @@ impl<'a, 'b> Tree<'a, 'b> {
         }
         found * 2 > text.len()
     }
+}
+
+/// The members of the object that contains `column`, named by their keys alone.
+fn siblings_of(column: &str, members: Vec<(String, String)>) -> Vec<(String, String)> {
+    let prefix = column.rfind('.').map_or("", |end| &column[..=end]);
+    let sibling = |(path, value): (String, String)| {
+        let key = path.strip_prefix(prefix).filter(|key| !key.contains('.'))?;
+        Some((key.to_owned(), value))
+    };
+    members.into_iter().filter_map(sibling).collect()
 }
 
 /// Names the columns beside `tweet.text` without `tweet.`.
