@@ -2,7 +2,7 @@
 
 use crate::http::keep_alive::UNBUFFERED;
 use crate::http::origin::Admission;
-use crate::http::{ApiResult, Reason, access, body, cross_origin, events, page};
+use crate::http::{ApiResult, Delivered, Reason, access, body, cross_origin, events, page};
 use crate::keep_alive::{self, Idle, IsEventStream};
 use crate::quotas;
 use axum::Router;
@@ -13,7 +13,7 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::serve::Listener;
 use base::limits;
-use futures_util::StreamExt as _;
+use futures_util::{StreamExt as _, stream};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -258,14 +258,34 @@ impl Connection {
         let link_ends = credential.as_ref().and_then(access::link_expiry);
         let until_over = async move {
             tokio::select! {
-                () = sleep(link_ends.map_or(Duration::MAX, |end| end.since(os::now()))) => {}
-                () = until_stopped(&mut stopped) => {}
-                () = share.evicted() => quotas::WATCHES.record("watches"),
+                () = sleep(link_ends.map_or(Duration::MAX, |end| end.since(os::now()))) => "link_expired",
+                () = until_stopped(&mut stopped) => "stopping",
+                () = share.evicted() => {
+                    quotas::WATCHES.record("watches");
+                    api::code::BUSY
+                }
             }
         };
         response.headers_mut().extend([UNBUFFERED]);
-        Ok(response.map(|body| Body::from_stream(body.into_data_stream().take_until(until_over))))
+        let watch = response.extensions_mut().remove();
+        Ok(response.map(|body| end_early(body, until_over, watch)))
     }
+}
+
+/// Ends a stream as soon as there is a reason. A watch gets that reason as its last event.
+fn end_early(
+    body: Body,
+    reason: impl Future<Output = &'static str> + Send + 'static,
+    watch: Option<Delivered>,
+) -> Body {
+    let events = body.into_data_stream().take_until(Box::pin(reason));
+    Body::from_stream(stream::unfold((events, watch), async |(mut events, mut watch)| {
+        let event = match events.next().await {
+            Some(event) => event,
+            None => Ok(watch.take()?.last_event(events.take_result()?)),
+        };
+        Some((event, (events, watch)))
+    }))
 }
 
 fn is_endless(response: &Response) -> bool {

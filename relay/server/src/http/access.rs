@@ -100,9 +100,12 @@ impl Access {
     }
 
     /// Managers need no permit.
-    pub fn admit_upload(&self) -> ApiResult<Option<UploadPermit<'static>>> {
+    pub async fn admit_upload(&self) -> ApiResult<Option<UploadPermit<'static>>> {
+        if self.permission == Permission::Manage {
+            return Ok(None);
+        }
         let contributor = self.proven_id().map_or(Contributor::Address(self.from), Contributor::Client);
-        (self.permission < Permission::Manage).then(|| quotas::CONTRIBUTED.admit(contributor)).transpose()
+        quotas::CONTRIBUTED.admit(contributor).await.map(Some)
     }
 
     /// Whether its questions may start the counts that they need. In a kept room, a link to a result has to outlast the next text.

@@ -25,6 +25,8 @@ use serde::Deserialize;
 use std::convert::Infallible;
 use utoipa::IntoParams;
 
+const LOG: &str = "relay::server::backup";
+
 /// Show the cluster as this node sees it
 #[utoipa::path(
     get, path = "/cluster", tag = "cluster", operation_id = "show_cluster",
@@ -250,6 +252,13 @@ pub async fn backup(
             ApiError::bad_request(message).hint("use the link that the relay prints, or leave out rooms")
         );
     }
+
+    // A backup job that is older than the rooms would otherwise show its gap only at a restore.
+    let kept = state.kept_rooms.as_ref().map_or(0, |rooms| rooms.read(|registry| registry.rooms.len()));
+    if kept > 0 && !parameters.rooms && access.room == state.room {
+        tracing::warn!(target: LOG, rooms = kept, "a backup omits the kept rooms: use the relay's secret with `wordraft backup` 0.3 or later, or with rooms=true");
+    }
+
     let Backup { bytes, pieces } = collect(access.node, rooms, parameters.incomplete).await?;
     let file = [
         (header::CONTENT_TYPE, "application/octet-stream"),

@@ -92,7 +92,7 @@ pub async fn count(
     let is_proxied = access.is_proxied;
     let count = |reading| async move {
         check_announced(&headers, Some(&parameters.name))?;
-        let _permit = access.admit_upload()?;
+        let _permit = access.admit_upload().await?;
         Ok(Json(counted(&access.node, parameters, key, text(body, reading)).await?).into_response())
     };
     keep_alive::answer_change(is_proxied, count).await

@@ -149,7 +149,7 @@ pub async fn add(
 ) -> ApiResult<Response> {
     check_announced(&headers, Some(&parameters.name))?;
     let mut adding = parameters.check()?;
-    let permit = access.admit_upload()?;
+    let permit = access.admit_upload().await?;
     if sender.expects_one_text {
         adding.expect_one_text();
     }

@@ -101,10 +101,10 @@ pub enum KeyEvent {
         /// Where the watch continues.
         data: WatchPosition,
     },
-    /// The client reads too slowly, and is about to be disconnected.
+    /// Sent last, if the server ends the stream.
     Cut {
-        /// Where to resume.
-        data: WatchPosition,
+        /// Why, and where to resume.
+        data: WatchEnd,
     },
 }
 
@@ -127,4 +127,13 @@ pub struct Removed {
 pub struct WatchPosition {
     /// The watch reports changes after this version.
     pub version: Version,
+}
+
+/// The data of the event `cut`.
+#[derive(Serialize, ToSchema)]
+pub struct WatchEnd {
+    /// Resume the watch after this version.
+    pub version: Version,
+    /// Such as `too_slow`, `no_quorum`, `stopping`, `link_expired` or `busy`. Later releases may add others.
+    pub reason: String,
 }

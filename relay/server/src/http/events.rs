@@ -158,7 +158,7 @@ impl ClusterWatch {
             let view = tokio::select! {
                 event = next_event(&self.access.node, &mut self.events) => match event {
                     Ok(Event::Cluster(view)) => Some(*view),
-                    Ok(event) => match to_sse(event) {
+                    Ok(event) => match to_sse(event, &self.sender) {
                         Some(item) => return Some((Ok(item), self)),
                         None => None,
                     },
@@ -198,12 +198,16 @@ pub async fn next_event(node: &NodeHandle, events: &mut Receiver<Event>) -> Resu
     }
 }
 
-fn to_sse(happened: Event) -> Option<sse::Event> {
+fn to_sse(happened: Event, sender: &Sender) -> Option<sse::Event> {
     match happened {
         Event::Progress(jobs) => {
             Some(event("progress", &jobs.iter().map(view::progress).collect::<Vec<_>>()))
         }
-        Event::Job(job) => Some(event("job", &view::job(&job))),
+        Event::Job(job) => {
+            let mut view = view::job(&job);
+            view.mode = sender.mode(view.mode);
+            Some(event("job", &view))
+        }
         Event::DocumentAdded(document) => Some(event("document", &view::document(&document))),
         Event::DocumentRemoved(id) => Some(event("removed", &Removed { document: id })),
         Event::JobForgotten(id) => Some(event("forgotten", &Forgotten { job: id })),

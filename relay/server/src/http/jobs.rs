@@ -100,15 +100,19 @@ pub async fn submit(
 pub async fn show(
     access: Access,
     Id(job): Id<JobId>,
+    sender: Sender,
     Query(parameters): Query<ShowParameters>,
 ) -> ApiResult<Json<JobView>> {
     check_top(parameters.top)?;
     let job = access.shown(access.node.job(job).await?);
     let waiting_for = access.node.cluster().await?.waiting_for(&job);
     let mut view = JobView { waiting_for, ..view::job(&job) };
+    view.mode = sender.mode(view.mode);
     if let JobState::Done(result) = &job.state {
         let top = if access.check_table(&job).is_ok() { parameters.top } else { 0 };
-        view.result = Some(report(&access.node, &job, result, top).await?);
+        let mut report = report(&access.node, &job, result, top).await?;
+        report.mode = sender.mode(report.mode);
+        view.result = Some(report);
     }
     Ok(Json(view))
 }

@@ -74,6 +74,7 @@ pub(crate) use error::ApiResult;
 pub use error::{ApiError, Reason};
 pub use faults::FaultList;
 pub use idempotency::IdempotencyKey;
+pub(crate) use kv::watch::Delivered;
 pub use kv::{CHANGED_BY_HEADER, TTL_HEADER};
 pub use uploads::OpenUploads;
 

@@ -31,7 +31,7 @@ pub async fn run(
     let client = client::of(&global.relay)?;
     let cleanup = Arc::new(Cleanup::default());
     let (interrupted, on_signal) = (client.clone(), cleanup.clone());
-    let forget = arguments.forget;
+    let CountOptions { forget, forget_all, .. } = arguments;
     signals::exit_on_signal(global.json, move || async move {
         let running = *on_signal.job.lock();
         if let Some(job) = running {
@@ -40,10 +40,19 @@ pub async fn run(
         if forget {
             on_signal.forget(&interrupted).await;
         }
+        if forget_all && let Err(failure) = on_signal.forget_all(&interrupted).await {
+            tracing::warn!("{failure}");
+        }
     });
     let counted = run_on_cluster(&client, &arguments, sequence, &cleanup, output).await;
     if forget {
         cleanup.forget(&client).await;
+    }
+    if forget_all && let Err(failure) = cleanup.forget_all(&client).await {
+        if counted.is_ok() {
+            return Err(failure);
+        }
+        tracing::warn!("{failure}");
     }
     counted
 }
@@ -52,15 +61,37 @@ pub async fn run(
 #[derive(Default)]
 struct Cleanup {
     job: Mutex<Option<JobId>>,
-    /// The job has finished. Its result outlives the texts.
-    has_result: Mutex<bool>,
+    /// The job, once it has finished. Its result can outlive the texts.
+    result: Mutex<Option<JobId>>,
     documents: Mutex<Vec<DocumentId>>,
 }
 
 impl Cleanup {
+    /// Deletes the result and the texts. Whoever asks for this must learn if anything is left.
+    async fn forget_all(&self, client: &Client) -> Result<(), Failure> {
+        // A job that may still be running has to be cancelled first.
+        let running = *self.job.lock();
+        let mut paths = Vec::from_iter(running.map(|job| format!("jobs/{job}")));
+        paths.extend(running.or(*self.result.lock()).map(|job| format!("jobs/{job}?forget=true")));
+        paths.extend(self.documents.lock().iter().map(|document| format!("documents/{document}")));
+
+        let mut outcome = Ok(());
+        for path in paths {
+            if let Err(error) = client.delete(&path).await
+                && !error.is(code::NOT_FOUND)
+            {
+                let message = format!("the texts or the result could not be deleted: {}", error.message);
+                let hint = "delete what is left with `wordraft documents rm` and `wordraft jobs rm`";
+                outcome = Err(Failure::from(api::Error { message, ..error }).hint(hint));
+            }
+        }
+        outcome
+    }
+
     /// Deletes the temporary texts. If that fails, they expire after a day.
     async fn forget(&self, client: &Client) {
-        let (documents, has_result) = (self.documents.lock().clone(), *self.has_result.lock());
+        let documents = self.documents.lock().clone();
+        let has_result = self.result.lock().is_some();
         let mut is_result_lost = false;
         for document in documents {
             let mut deleted = documents::delete(client, document, has_result).await;
@@ -218,7 +249,7 @@ async fn wait_for_job(client: &Client, id: JobId, cleanup: &Cleanup) -> Result<(
         .await;
     bar.finish_and_clear();
     check_done(ended?)?;
-    *cleanup.has_result.lock() = true;
+    *cleanup.result.lock() = Some(id);
     *cleanup.job.lock() = None;
     Ok(())
 }

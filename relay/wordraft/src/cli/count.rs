@@ -42,7 +42,7 @@ pub struct CountOptions {
     #[arg(required_unless_present = "documents", value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Count stored texts instead: ids, names, or conditions such as 'author=Jane Austen & year<1815'
-    #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "encoding", "column", "sheet", "rows", "taken_as"])]
+    #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "forget_all", "encoding", "column", "sheet", "rows", "taken_as"])]
     pub documents: Option<String>,
     /// Word rules. Options follow `words`, separated by commas
     #[arg(long, default_value_t, value_parser = ModeParser)]
@@ -76,6 +76,9 @@ pub struct CountOptions {
     /// Delete the texts after counting. The result stays; `wordraft jobs rm` deletes it
     #[arg(long, help_heading = PLACE, conflicts_with = "local")]
     pub forget: bool,
+    /// Delete both the texts and the result after counting
+    #[arg(long, help_heading = PLACE, conflicts_with_all = ["local", "keep", "forget"])]
+    pub forget_all: bool,
     #[command(flatten, next_help_heading = "How files are read")]
     pub reading: Reading,
 }

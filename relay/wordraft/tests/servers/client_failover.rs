@@ -49,10 +49,10 @@ async fn watches_end_without_a_leader_unless_they_are_stale() {
     let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
     let room = machines[0].room();
     let open = async |path| room.request(reqwest::Method::GET, path).send().await.unwrap();
-    let mut stream = open("keys/events").await;
+    let stream = open("keys/events").await;
     machines[1..].iter_mut().for_each(|machine| machine.process().kill());
-    let ended = async { while stream.chunk().await.unwrap().is_some() {} };
-    tokio::time::timeout(TIMEOUT, ended).await.expect("the stream ends");
+    let events = tokio::time::timeout(TIMEOUT, stream.text()).await.expect("the stream ends").unwrap();
+    assert!(events.contains("event: cut") && events.ends_with("\"reason\":\"no_quorum\"}\n\n"), "{events}");
     for path in [
         "keys/changes?after=1&wait=1",
         "keys/events?after=1",
@@ -88,4 +88,17 @@ fn watches_reads_and_writes_leave_a_relay_that_is_cut_off() {
         shows(&mut watch, "= again").await;
         assert_eq!(wordraft(&["kv", "get", "started", "--relay", &link], b"").await.output(), "again");
     });
+}
+
+#[tokio::test]
+#[cfg_attr(windows, ignore = "needs Unix signals")]
+async fn a_stopping_relay_tells_a_watch_where_to_resume() {
+    let [mut machine] = start_all([Machine::local()]).await;
+    let request = machine.room().request(reqwest::Method::GET, "keys/events?after=0");
+    let mut stream = request.send().await.unwrap();
+    while !String::from_utf8_lossy(&stream.chunk().await.unwrap().unwrap()).contains("event: put") {}
+
+    machine.process().terminate().await;
+    let events = stream.text().await.unwrap();
+    assert!(events.ends_with("event: cut\ndata: {\"version\":1,\"reason\":\"stopping\"}\n\n"), "{events}");
 }

@@ -325,3 +325,11 @@ async fn two_hundred_sleeping_rooms_hold_no_thread_or_file() {
         println!("woken in {:?}", started.elapsed());
     }
 }
+
+#[tokio::test]
+async fn a_backup_without_the_kept_rooms_is_logged() {
+    let [mut relay] = start().await;
+    create(&relay, "7b").await;
+    relay.room().get("backup").await.unwrap().ok();
+    relay.process().logged("a warning", |line| line.find("omits the kept rooms")).await;
+}

@@ -1,4 +1,4 @@
-//! Scripts that were written for 603609b still work, or have an option that makes them work.
+//! Scripts that were written for earlier releases still work, or have an option that makes them work.
 
 use base::time::Duration;
 use serde_json::Value;
@@ -155,4 +155,33 @@ async fn a_renamed_text_keeps_its_id_fields_and_results() {
         text["name"] = "Sky".into();
     }
     assert_eq!((list("documents").await, list("jobs").await), (texts, jobs));
+}
+
+#[tokio::test]
+async fn forget_all_leaves_neither_text_nor_result() {
+    let relay = TestRelay::start(1).await;
+    let link = relay.link();
+    let table =
+        run(&link, &["ngrams", "-", "--length", "3", "--csv", "--forget-all"], "a private sentence").await;
+    assert!(table.output().contains("a private sentence,1"), "{table:?}");
+
+    for kind in ["documents", "jobs"] {
+        assert_eq!(run(&link, &[kind, "ls", "--json"], "").await.json()[kind], Value::Array(Vec::new()));
+    }
+}
+
+#[tokio::test]
+async fn the_option_social_is_hidden_from_clients_that_cannot_parse_it() {
+    let relay = TestRelay::start(1).await;
+    let report =
+        run(&relay.link(), &["count", "-", "--json", "--mode", "words,case,social"], "#sea").await.json();
+    let job = format!("jobs/{}", report["job"].as_str().expect("a job"));
+
+    for (client, mode) in [("wordraft/0.2.0", "words,case"), ("wordraft/0.3.0", "words,case,social")] {
+        for (path, field) in [("jobs", "/jobs/0/mode"), (&job, "/mode"), (&job, "/result/mode")] {
+            let request = relay.room().request(reqwest::Method::GET, path).header("user-agent", client);
+            let answer = testkit::Answer::of(request).await.unwrap().json();
+            assert_eq!(answer.pointer(field).unwrap(), mode, "{client}: {path}");
+        }
+    }
 }

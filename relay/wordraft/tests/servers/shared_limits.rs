@@ -109,3 +109,13 @@ async fn a_long_poll_without_changes_moves_past_those_of_other_keys() {
         serde_json::json!({"changes": [], "version": now, "missed": false})
     );
 }
+
+#[tokio::test]
+async fn a_contributor_can_send_many_small_texts_at_once() {
+    let [machine] = start_all([Machine::local()]).await;
+    let link = wordraft(&["link", "--contribute", "--relay", &machine.link()], b"").await.output();
+    let room = testkit::Http::with_token(&machine.room().url(""), link.trim().split_once('#').unwrap().1);
+
+    let upload = async |number| room.post("documents", format!("text {number}")).await.unwrap().status;
+    assert_eq!(futures_util::future::join_all((0..96).map(upload)).await, [201; 96]);
+}

@@ -1,7 +1,7 @@
 //! Encodes the server-sent events of a watch. A value is encoded once, and all its watchers share the result.
 
 use crate::api::{KeyChange, view};
-use crate::http::event_schemas::WatchPosition;
+use crate::http::event_schemas::{WatchEnd, WatchPosition};
 use crate::quotas;
 use base::limits;
 use bytes::Bytes;
@@ -75,8 +75,8 @@ pub fn position(name: &str, version: Version) -> Bytes {
 }
 
 /// It has no id, so the client resumes after the last change that it received.
-pub fn cut(version: Version) -> Bytes {
-    encode("cut", &WatchPosition { version }, None).into()
+pub fn cut(version: Version, reason: &str) -> Bytes {
+    encode("cut", &WatchEnd { version, reason: reason.to_owned() }, None).into()
 }
 
 /// An id without data is no event, but it moves the position from which a client resumes.

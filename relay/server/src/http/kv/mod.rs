@@ -273,7 +273,15 @@ pub async fn list(
     let (needs_leader, consistency) = (consistency.is_some(), consistency.unwrap_or_default());
     if watch {
         let after = last_event(&headers)?.or(after);
-        return watch::stream(access.node, prefix, values, consistency, after, needs_leader).await;
+        return watch::stream(
+            access.node,
+            prefix,
+            values,
+            consistency,
+            after,
+            watch::Route::List { needs_leader },
+        )
+        .await;
     }
     let query = KeyQuery { prefix, after: cursor, limit, values };
     let KeyPage { keys, next, version } = access.node.keys(query, consistency).await?;

@@ -21,10 +21,12 @@ use base::time::Duration;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use node::api::{Consistency, KeyQuery};
 use node::state_machine::Version;
+use parking_lot::Mutex;
 use relay::os;
 use serde::Deserialize;
 use std::convert::Infallible;
 use std::pin::pin;
+use std::sync::Arc;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 use utoipa::IntoParams;
@@ -55,7 +57,8 @@ pub struct WatchParameters {
 
 /// Watch keys
 ///
-/// Sends `watching` first, then `put`, `delete` and `expire`. The stream stays open: use `curl -N` to see events as
+/// Sends `watching` first, then `put`, `delete` and `expire`, and `cut` if the server ends the stream.
+/// The stream stays open: use `curl -N` to see events as
 /// they arrive. Clients that cannot read a stream can use `GET keys/changes`.
 #[utoipa::path(
     get, path = "/keys/events", tag = "keys", operation_id = "watch_keys",
@@ -74,7 +77,7 @@ pub async fn events(
     headers: HeaderMap,
 ) -> ApiResult<Response> {
     check_prefix(&prefix)?;
-    stream(access.node, prefix, values, consistency, last_event(&headers)?.or(after), true).await
+    stream(access.node, prefix, values, consistency, last_event(&headers)?.or(after), Route::Events).await
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -161,28 +164,62 @@ async fn start(node: &NodeHandle, consistency: Consistency, after: Option<Versio
     }
 }
 
-/// Starts a stream of [`KeyEvent`]. Unless it `needs_leader`, only its first version is as consistent as requested.
+/// The route by which a watch was requested.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Route {
+    Events,
+    /// `kv?watch=true`. The packages resume it by themselves, and pass each event on to programs that expect `cut` only if they
+    /// are too slow. Unless it `needs_leader`, only its first version is as consistent as requested.
+    List {
+        needs_leader: bool,
+    },
+}
+
+/// The version of the last event that a client was given. With it, the listener can say why it ends a stream.
+#[derive(Clone)]
+pub struct Delivered(Arc<Mutex<Version>>);
+
+impl Delivered {
+    pub fn last_event(&self, reason: &str) -> Bytes {
+        frames::cut(*self.0.lock(), reason)
+    }
+}
+
+/// Starts a stream of [`KeyEvent`].
 pub async fn stream(
     node: NodeHandle,
     prefix: String,
     values: bool,
     consistency: Consistency,
     after: Option<Version>,
-    needs_leader: bool,
+    route: Route,
 ) -> ApiResult<Response> {
+    let needs_leader = route != Route::List { needs_leader: false };
     let later = if needs_leader { consistency } else { Consistency::Stale };
     let after = start(&node, if after.is_some() { later } else { consistency }, after).await?;
     let consistency = later;
     // Back-pressure: one event is buffered here, and the rest of its page in the feeding task.
     let (reader, events) = mpsc::channel(1);
     let stall_max = limits::WATCH_STALL_MAX;
-    tokio::spawn(Watch { node, prefix, values, consistency, after, sent: after, stall_max, reader }.feed());
+    tokio::spawn(
+        Watch { node, prefix, values, consistency, after, sent: after, stall_max, reader }.feed(route),
+    );
+
     let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
-    Ok((headers, as_body(events)).into_response())
+    let delivered = Delivered(Arc::new(Mutex::new(after)));
+    let mut response = (headers, as_body(events, delivered.clone())).into_response();
+    if route == Route::Events {
+        response.extensions_mut().insert(delivered);
+    }
+    Ok(response)
 }
 
-fn as_body(mut events: mpsc::Receiver<Bytes>) -> Body {
-    Body::from_stream(stream::poll_fn(move |context| events.poll_recv(context)).map(Ok::<_, Infallible>))
+fn as_body(mut events: mpsc::Receiver<(Version, Bytes)>, delivered: Delivered) -> Body {
+    let deliver = move |(version, frame)| {
+        *delivered.0.lock() = version;
+        Ok::<Bytes, Infallible>(frame)
+    };
+    Body::from_stream(stream::poll_fn(move |context| events.poll_recv(context)).map(deliver))
 }
 
 /// Validates the version to resume from, asking the leader if this node lags. A version that does not exist comes from
@@ -215,7 +252,7 @@ struct Watch {
     /// The last version sent to the client.
     sent: Version,
     stall_max: Duration,
-    reader: mpsc::Sender<Bytes>,
+    reader: mpsc::Sender<(Version, Bytes)>,
 }
 
 /// Why a stream ends.
@@ -223,14 +260,14 @@ struct Watch {
 enum End {
     Disconnected,
     TooSlow,
-    /// The node has stopped, is overloaded, or has no leader.
-    NoAnswer,
+    /// The node has stopped, is overloaded, or has no leader, as this error code says.
+    NoAnswer(&'static str),
 }
 
 impl Watch {
-    async fn feed(mut self) {
+    async fn feed(mut self, route: Route) {
         let Err(end) = self.follow().await;
-        self.finish(end).await;
+        self.finish(end, route).await;
     }
 
     async fn follow(&mut self) -> Result<Infallible, End> {
@@ -239,7 +276,7 @@ impl Watch {
             let changes =
                 next_changes(&self.node, &self.prefix, self.after, self.consistency, KEEP_ALIVE_INTERVAL);
             let changes = tokio::select! {
-                changes = changes => changes.map_err(|_| End::NoAnswer)?,
+                changes = changes => changes.map_err(|error| End::NoAnswer(error.code()))?,
                 () = self.reader.closed() => return Err(End::Disconnected),
             };
             match changes {
@@ -263,17 +300,20 @@ impl Watch {
 
     /// Sends an event. Times out if the client stalls, because the pending events hold memory.
     async fn send(&mut self, version: Version, frame: Bytes) -> Result<(), End> {
-        let sent = tokio::time::timeout(self.stall_max, self.reader.send(frame)).await;
+        let sent = tokio::time::timeout(self.stall_max, self.reader.send((version, frame))).await;
         sent.map_err(|_| End::TooSlow)?.map_err(|_| End::Disconnected)?;
         self.sent = version;
         Ok(())
     }
 
     /// If the client does not read this either, the listener closes its connection.
-    async fn finish(self, end: End) {
-        if end == End::TooSlow {
-            let _gone = self.reader.send(frames::cut(self.sent)).await;
-        }
+    async fn finish(self, end: End, route: Route) {
+        let reason = match end {
+            End::TooSlow => "too_slow",
+            End::NoAnswer(code) if route == Route::Events => code,
+            End::NoAnswer(_) | End::Disconnected => return,
+        };
+        let _disconnected = self.reader.send((self.sent, frames::cut(self.sent, reason))).await;
     }
 }
 
@@ -310,10 +350,10 @@ mod tests {
             reader,
         };
         assert_eq!(watch.follow().await, Err(End::TooSlow));
-        let body = as_body(events);
-        let ((), read) = tokio::join!(watch.finish(End::TooSlow), axum::body::to_bytes(body, 1 << 20));
-        let expected =
-            "event: watching\ndata: {\"version\":7}\nid: 7\n\nevent: cut\ndata: {\"version\":7}\n\n";
+        let body = as_body(events, Delivered(Arc::new(Mutex::new(after))));
+        let ((), read) =
+            tokio::join!(watch.finish(End::TooSlow, Route::Events), axum::body::to_bytes(body, 1 << 20));
+        let expected = "event: watching\ndata: {\"version\":7}\nid: 7\n\nevent: cut\ndata: {\"version\":7,\"reason\":\"too_slow\"}\n\n";
         assert_eq!(read.unwrap(), expected);
     }
 }

@@ -70,7 +70,7 @@ pub async fn put(
     let (node, key) = (access.node.clone(), IdempotencyKey::new("the name of an upload", &name)?);
     let uploads = state.uploads.of(access.room.clone());
     // The task that stores an open upload has its permit already.
-    let permit = if part.first > 0 && uploads.is_open(&name) { None } else { access.admit_upload()? };
+    let permit = if part.first > 0 && uploads.is_open(&name) { None } else { access.admit_upload().await? };
     let store = move |parameters: AddParameters, file: File| async move {
         let _permit = permit;
         documents::store(&node, parameters.check()?, &key, "uploads", file.into_stream()).await
