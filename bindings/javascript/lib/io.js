@@ -84,13 +84,32 @@ export class Operation {
   }
 }
 
+/** A smaller step of the date is a correction of the clock. */
+const SUSPENSION_MIN_MS = 2000;
+
+/**
+ * A monotonic clock in milliseconds. `performance.now()` alone stands still while the machine sleeps and locks expire.
+ * @returns {() => number}
+ */
+function clockWithSleep() {
+  let origin = Date.now() - performance.now();
+  let slept = 0;
+  return () => {
+    const awake = performance.now();
+    const step = Date.now() - awake - origin;
+    origin += step;
+    if (step >= SUSPENSION_MIN_MS) slept += step;
+    return awake + slept;
+  };
+}
+
 export function host({ authority, has_token }) {
   const hints = ["check the link, and that the relay is running"];
   if (authority) hints.push("Trust its certificate first: in Node, name its /wordraft.pem in NODE_EXTRA_CA_CERTS");
   else if (globalThis.location && !has_token) hints.push("Pages of other sites need a room with a secret");
   return {
     begin: () => new Operation(),
-    now: () => performance.now(),
+    now: clockWithSleep(),
     random: () => crypto.getRandomValues(new Uint8Array(16)),
     hint: hints.join(". "),
   };

@@ -9,7 +9,6 @@ use futures_util::lock::Mutex;
 use pyo3::prelude::*;
 use pyo3::types::PyTuple;
 use std::sync::Arc;
-use std::time::Instant;
 
 struct Answer(Table);
 
@@ -30,9 +29,7 @@ pub struct Client(client::Client<Http>);
 impl Client {
     #[new]
     fn new(py: Python<'_>, link: &str, timeout: f64) -> PyResult<Client> {
-        Address::client(link, Http(Instant::now()), Some(timeout))
-            .map(Client)
-            .map_err(|error| exception(py, error))
+        Address::client(link, Http, Some(timeout)).map(Client).map_err(|error| exception(py, error))
     }
 
     fn ask(&self, function: String, sides: Vec<Option<String>>, options: String) -> Task {

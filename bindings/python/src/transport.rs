@@ -9,10 +9,8 @@ use pyo3::IntoPyObjectExt as _;
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use std::task::Poll;
-use std::time::Instant;
 
-/// Has the origin of its clock.
-pub struct Http(pub Instant);
+pub struct Http;
 
 /// Receives the outcome of a step from its thread.
 #[pyclass]
@@ -60,7 +58,7 @@ impl Transport for Http {
     }
 
     fn now(&self) -> Time {
-        Time::ZERO + self.0.elapsed()
+        Time::ZERO + local::time_with_sleep()
     }
 
     async fn sleep(&self, time: Duration) {

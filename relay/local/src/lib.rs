@@ -1,6 +1,8 @@
 #![doc = include_str!("../README.md")]
 #![warn(missing_docs)]
 
+#[cfg(any(unix, windows))]
+mod clock;
 mod corpus;
 mod count;
 mod error;
@@ -15,6 +17,8 @@ mod pieces;
 mod read_at;
 mod stop_words;
 
+#[cfg(any(unix, windows))]
+pub use clock::time_with_sleep;
 pub use corpus::value_of;
 pub use count::Counts;
 pub use error::{Error, ErrorKind, Note, Refused};

@@ -56,20 +56,8 @@ impl Clock {
 
 impl Reading {
     fn now() -> Reading {
-        Reading { with_sleep: time_with_sleep(), monotonic: Instant::now() }
+        Reading { with_sleep: local::time_with_sleep(), monotonic: Instant::now() }
     }
-}
-
-#[cfg(target_os = "linux")]
-fn time_with_sleep() -> Duration {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);
-    Duration::new(time.tv_sec.unsigned_abs(), u32::try_from(time.tv_nsec).unwrap_or_default())
-}
-
-/// Falls back to the wall clock, so setting that forward looks like a suspension.
-#[cfg(not(target_os = "linux"))]
-fn time_with_sleep() -> Duration {
-    os::now().since(Time::ZERO)
 }
 
 #[cfg(test)]

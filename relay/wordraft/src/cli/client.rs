@@ -12,7 +12,6 @@ use node::wire::invitation::Permission;
 use server::http::{KEY_HEADER, NAME_HEADER};
 use server::person;
 use std::error::Error;
-use tokio::time::Instant;
 
 pub type Client = api::client::Client<Http>;
 pub type Response = api::client::Response<Http>;
@@ -21,7 +20,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub struct Http {
     client: reqwest::Client,
-    started: Instant,
 }
 
 /// Makes a client. It connects with its first request.
@@ -50,7 +48,7 @@ pub fn of(link: &Link) -> Result<Client, Failure> {
         .or_else(|error| if is_plain { builder().tls_certs_only([]).build() } else { Err(error) });
     let client = built
         .map_err(|error| Failure::failed(format!("no connection can be made: {}", root_cause(&error))))?;
-    Ok(Client::new(Http { client, started: Instant::now() }, link.into(), Timeouts::default()))
+    Ok(Client::new(Http { client }, link.into(), Timeouts::default()))
 }
 
 /// Headers that identify the user. Only contributors need a persistent key.
@@ -92,7 +90,7 @@ impl Transport for Http {
     }
 
     fn now(&self) -> Time {
-        Time::ZERO + self.started.elapsed()
+        Time::ZERO + local::time_with_sleep()
     }
 
     async fn sleep(&self, time: Duration) {

@@ -1,5 +1,7 @@
 //! `wordraft lock`: runs a command while it holds a [`Lease`].
 
+mod group;
+
 use super::client::{self, Http};
 use super::failure::Failure;
 use super::output::printable;
@@ -7,13 +9,11 @@ use super::{Global, kv, signals};
 use api::Ttl;
 use api::client::Lease;
 use base::key::{Key, Version};
+use group::Group;
 use server::person;
 use std::ffi::OsString;
-use std::io::IsTerminal as _;
-use std::process::{ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::time::Duration;
-use tokio::process::{Child, Command};
-use tokio::time::timeout;
 
 /// Run a command while holding a lock
 ///
@@ -54,96 +54,26 @@ pub async fn run(global: &Global, arguments: Arguments) -> Result<(), Failure> {
         token = lease.acquire(timeout.map(|Ttl(time)| time), waiting) => token.map_err(Failure::from),
         _ = signals::received() => Err(Failure::interrupted()),
     };
-    let ended = async { supervise(&lease, acquired?, &command).await }.await;
+    let ended = async { supervise(&lease, acquired?, &command, lease.interval()).await }.await;
     // Even after a failure, a write may have succeeded.
     lease.release().await;
     std::process::exit(exit_code(ended?))
 }
 
-async fn supervise(lease: &Lease<Http>, token: Version, command: &[OsString]) -> Result<ExitStatus, Failure> {
-    let mut group = Group::start(command, token)?;
+/// `grace`: how long the command's children may take to stop after a signal, once the command itself has ended.
+async fn supervise(
+    lease: &Lease<Http>,
+    token: Version,
+    command: &[OsString],
+    grace: Duration,
+) -> Result<ExitStatus, Failure> {
+    let mut group = Group::start(command, token, grace)?;
     let lost = tokio::select! {
         status = group.wait() => return status,
         lost = lease.keep() => lost,
     };
     group.stop(lease.time_left()).await;
     Err(Failure::conflict(format!("{}. The command was ended", lost.message)).hint(lost.hint))
-}
-
-/// The command with its children. Dropping it kills those that are left, since they would run without the lock.
-struct Group {
-    child: Child,
-    #[cfg(unix)]
-    id: Option<rustix::process::Pid>,
-}
-
-impl Group {
-    fn start(words: &[OsString], token: Version) -> Result<Group, Failure> {
-        let mut command = Command::new(&words[0]);
-        command.args(&words[1..]).env("WORDRAFT_LOCK_TOKEN", token.to_string()).kill_on_drop(true);
-        #[cfg(unix)]
-        command.process_group(0);
-        // Outside the terminal's own process group, reading from it would suspend the command.
-        if std::io::stdin().is_terminal() {
-            command.stdin(Stdio::null());
-        }
-        let shell = if cfg!(windows) { "cmd /c \"LINE\"" } else { "sh -c 'LINE'" };
-        let child = command.spawn().map_err(|error| {
-            Failure::failed(format!("{} cannot be started: {error}", printable(&words[0].to_string_lossy())))
-                .hint(format!("for a line of the shell, use: -- {shell}"))
-        })?;
-        Ok(Group {
-            #[cfg(unix)]
-            id: child.id().and_then(|id| rustix::process::Pid::from_raw(id.try_into().ok()?)),
-            child,
-        })
-    }
-
-    /// Passes on the signals that would end this process. The lock is kept until the command has finished.
-    async fn wait(&mut self) -> Result<ExitStatus, Failure> {
-        loop {
-            tokio::select! {
-                status = self.child.wait() => {
-                    return status.map_err(|error| Failure::failed(format!("the command cannot be awaited: {error}")));
-                }
-                name = signals::received_from_terminal() => self.signal(name),
-            }
-        }
-    }
-
-    async fn stop(mut self, time: Duration) {
-        self.signal("SIGTERM");
-        let _killed_anyway = timeout(time, self.child.wait()).await;
-    }
-
-    #[cfg(unix)]
-    fn signal(&mut self, name: &str) {
-        use rustix::process::{Signal, kill_process_group};
-        let signal = match name {
-            "SIGINT" => Signal::INT,
-            "SIGHUP" => Signal::HUP,
-            "SIGQUIT" => Signal::QUIT,
-            "SIGKILL" => Signal::KILL,
-            _ => Signal::TERM,
-        };
-        let _all_have_ended = self.id.map(|id| kill_process_group(id, signal));
-    }
-
-    /// The console sends Ctrl-C to the command itself. Windows has no other way to ask it to stop.
-    #[cfg(windows)]
-    fn signal(&mut self, name: &str) {
-        if let Some(id) = self.child.id().filter(|_| name != "SIGINT") {
-            let with_children = ["/F", "/T", "/PID", &id.to_string()];
-            let _best_effort = std::process::Command::new("taskkill").args(with_children).output();
-            let _has_ended = self.child.start_kill();
-        }
-    }
-}
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        self.signal("SIGKILL");
-    }
 }
 
 /// As in a shell: 128 and the signal's number, if one has ended the command.

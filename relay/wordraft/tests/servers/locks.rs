@@ -124,3 +124,28 @@ async fn fail_leader(machines: &mut [Machine; 3], round: u64, file: &Path) {
         _ => victim.host().cut_from(&[]),
     }
 }
+
+#[tokio::test]
+#[cfg_attr(windows, ignore = "needs Unix: sh")]
+async fn the_programs_of_a_script_get_time_to_stop_even_if_they_are_suspended() {
+    let [machine] = start_all([Machine::local()]).await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let program = r#"trap 'sleep 0.3; echo clean >> "$0"; exit' TERM; echo held >> "$0"; kill -STOP 0"#;
+    let mut command = std::process::Command::new(testkit::wordraft_binary());
+    command.args(["lock", "job", "--relay", &machine.link(), "--ttl", "2m", "--", "sh", "-c"]);
+    command.args([r#"sh -c "$0" "$1"; echo done"#, program]).arg(file.path());
+    let mut holder = testkit::Process::start("lock", command);
+
+    until_longer(file.path(), 0).await;
+    holder.terminate().await;
+    assert_eq!(lines(file.path()), ["held", "clean"]);
+}
+
+#[tokio::test]
+#[cfg_attr(windows, ignore = "needs Unix: sh")]
+async fn a_command_that_waits_for_the_terminal_is_ended_and_frees_the_lock() {
+    let [machine] = start_all([Machine::local()]).await;
+    let run = locked(&machine.link(), &[], "kill -TTIN 0", Path::new("sh")).await;
+    assert!(run.code == Some(1) && run.stderr.contains("tried to use the terminal"), "{run:?}");
+    assert_eq!(machine.room().get("kv/job").await.unwrap().status, 404);
+}

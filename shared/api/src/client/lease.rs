@@ -18,6 +18,9 @@ const TTL_MIN: Duration = Duration::from_secs(3);
 /// Between two attempts while the cluster is unavailable.
 const PAUSE: Duration = Duration::from_millis(200);
 
+/// Timers stand still while the machine is suspended, so a holder reads the clock this often.
+const SLEEP_MAX: Duration = Duration::from_secs(1);
+
 pub struct Lease<T> {
     client: Client<T>,
     key: Key,
@@ -84,7 +87,9 @@ impl<T: Transport> Lease<T> {
     pub async fn keep(&self) -> Error {
         let why = loop {
             let Some(held) = *self.held.lock() else { break "it was not acquired".to_owned() };
-            self.client.0.transport.sleep(self.until_interval(1)).await;
+            while !self.until_interval(1).is_zero() {
+                self.client.0.transport.sleep(self.until_interval(1).min(SLEEP_MAX)).await;
+            }
             match self.client.timeout(self.until_interval(4), self.renew(held.version)).await {
                 Some(Ok(renewed)) => *self.held.lock() = Some(renewed),
                 Some(Err(error)) => break error.message,
@@ -119,7 +124,8 @@ impl<T: Transport> Lease<T> {
         Error::new(code::CONFLICT, format!("the lock was lost: {why}"), hint)
     }
 
-    fn interval(&self) -> Duration {
+    /// The time between two renewals.
+    pub fn interval(&self) -> Duration {
         self.ttl / 6
     }
 
@@ -193,7 +199,8 @@ impl<T: Transport> Lease<T> {
     }
 
     async fn holder(&self) -> Result<Holder, Error> {
-        let (response, value) = match self.client.download(Request::for_key(Method::GET, &self.key)).await {
+        let request = Request::for_key(Method::GET, &self.key).urgent();
+        let (response, value) = match self.client.download(request).await {
             Err(error) if error.is(code::NOT_FOUND) => return Ok(Holder::Nobody),
             found => found?,
         };
@@ -206,7 +213,8 @@ impl<T: Transport> Lease<T> {
 
     /// `None` if the key does not have the expected version.
     async fn write(&self, expected: Option<Version>) -> Result<Option<Held>, Error> {
-        let request = Request::for_key(Method::PUT, &self.key).only_if(expected).body(self.value.clone());
+        let request =
+            Request::for_key(Method::PUT, &self.key).urgent().only_if(expected).body(self.value.clone());
         let since = self.client.0.transport.now();
         match self.client.fetch(request.query(&[("ttl", format!("{}ms", self.ttl.as_millis()))])).await {
             Ok(KeyChanged { version, .. }) => Ok(Some(Held { version, since })),

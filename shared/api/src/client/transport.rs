@@ -25,7 +25,7 @@ pub trait Transport {
     /// The next piece, or `None` at the end.
     fn read(&self, body: &mut Self::Body) -> impl Future<Output = Result<Option<Bytes>, Broken>>;
 
-    /// From a monotonic clock with any origin.
+    /// From a monotonic clock with any origin. It must keep running while the machine is suspended, since locks expire meanwhile.
     fn now(&self) -> Time;
 
     fn sleep(&self, time: Duration) -> impl Future<Output = ()>;
