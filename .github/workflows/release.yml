@@ -29,7 +29,7 @@ jobs:
           python-version: "3.13"
       - run: rustup update stable --no-self-update
       - run: cargo xtask release
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.system }}
           path: target/publish
@@ -42,7 +42,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           path: systems
       - name: Check the files, and create the draft

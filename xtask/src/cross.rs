@@ -8,6 +8,9 @@ use std::process::Command;
 
 pub const ARM: Target = Target("aarch64-unknown-linux-gnu");
 pub const MACOS: Target = Target("aarch64-apple-darwin");
+/// Statically linked, for Alpine and for images without a C library.
+pub const STATIC: Target = Target("x86_64-unknown-linux-musl");
+pub const STATIC_ARM: Target = Target("aarch64-unknown-linux-musl");
 pub const WINDOWS: Target = Target("x86_64-pc-windows-gnu");
 
 /// The oldest glibc that Rust supports, and that of manylinux2014. A static glibc would crash in another version's NSS modules,
@@ -40,13 +43,13 @@ impl Target {
         if self.is_windows() { "wordraft.exe" } else { "wordraft" }
     }
 
-    /// Zig has the headers and symbols of every glibc, and the C headers of macOS.
+    /// Zig has the headers and symbols of every glibc and of musl, and the C headers of macOS.
     fn needs_zig(self) -> bool {
-        self.has_glibc() || self == MACOS && !cfg!(target_os = "macos")
+        self.0.contains("linux") || self == MACOS && !cfg!(target_os = "macos")
     }
 
     fn needs_qemu(self) -> bool {
-        self == ARM && !cfg!(target_arch = "aarch64")
+        [ARM, STATIC_ARM].contains(&self) && !cfg!(target_arch = "aarch64")
     }
 
     fn needs_wine(self) -> bool {

@@ -14,7 +14,7 @@ use trial::Installation;
 
 /// The system that builds the packages that are the same everywhere, and can build archives for [`FOREIGN`].
 const MAIN: Target = Target("x86_64-unknown-linux-gnu");
-const FOREIGN: [Target; 2] = [cross::ARM, cross::WINDOWS];
+const FOREIGN: [Target; 4] = [cross::STATIC, cross::ARM, cross::STATIC_ARM, cross::WINDOWS];
 
 /// Parses `--target TRIPLE…`.
 pub fn further_targets(arguments: &[String]) -> Result<Vec<Target>, String> {
@@ -29,7 +29,13 @@ pub fn further_targets(arguments: &[String]) -> Result<Vec<Target>, String> {
 pub fn release(workspace: &Workspace, further: &[Target]) -> anyhow::Result<()> {
     let host = Target::host(workspace)?;
     ensure!(further.is_empty() || host == MAIN, "--target works only on x86-64 Linux");
-    let targets = [&[host], further].concat();
+    let mut targets = [&[host], further].concat();
+    for (with_glibc, without) in [(MAIN, cross::STATIC), (cross::ARM, cross::STATIC_ARM)] {
+        if targets.contains(&with_glibc) && !targets.contains(&without) {
+            targets.push(without);
+        }
+    }
+
     // Any questions come before the long builds.
     targets.iter().try_for_each(|target| target.install(workspace))?;
     let publish = workspace.emptied("publish")?;

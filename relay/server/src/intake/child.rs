@@ -1,7 +1,7 @@
 //! A reader process. One thread reads the files that arrive on standard input, and another enforces the limits.
 
-use super::events;
-use super::protocol::{self, FromReader, OUT_OF_MEMORY, OUT_OF_TIME, ToReader};
+use super::protocol::{self, FromReader, NO_FREE_MEMORY, OUT_OF_MEMORY, OUT_OF_TIME, ToReader};
+use super::{events, free_memory};
 use base::limits;
 use bytes::{Buf as _, Bytes};
 use parking_lot::Mutex;
@@ -19,6 +19,9 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A reader that needs more counts towards [`limits::LARGE_FILES_MAX`]. Most documents need a tenth of it.
 const SMALL_BYTES_MAX: u64 = 64 << 20;
+
+/// A large reader gives up when less is left, so that the server keeps running.
+const FREE_BYTES_MIN: u64 = 96 << 20;
 
 struct Reader {
     /// Standard output, without its buffering by lines.
@@ -80,6 +83,9 @@ impl Reader {
             if memory > limits::READER_MEMORY_BYTES_MAX {
                 exit(OUT_OF_MEMORY);
             }
+            if memory > SMALL_BYTES_MAX && free_memory::bytes().is_some_and(|free| free < FREE_BYTES_MIN) {
+                exit(NO_FREE_MEMORY);
+            }
             if processor_time() > *self.deadline.lock() {
                 exit(OUT_OF_TIME);
             }
@@ -129,6 +135,5 @@ fn processor_time() -> Duration {
 /// Resident memory without the program's own code. `RLIMIT_AS` would count the address space that allocators merely reserve.
 fn private_memory() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let kilobytes = status.split_once("RssAnon:")?.1.split_whitespace().next()?;
-    Some(kilobytes.parse::<u64>().ok()? << 10)
+    Some(free_memory::number_after(&status, "RssAnon:")? << 10)
 }

@@ -7,6 +7,8 @@
 mod child;
 mod events;
 #[cfg(target_os = "linux")]
+mod free_memory;
+#[cfg(target_os = "linux")]
 mod parent;
 #[cfg(target_os = "linux")]
 mod protocol;

@@ -1,6 +1,6 @@
 //! Has a file read by a child process, and turns that process's death into a refusal of the file.
 
-use super::protocol::{self, File, FromReader, OUT_OF_MEMORY, OUT_OF_TIME, ToReader};
+use super::protocol::{self, File, FromReader, NO_FREE_MEMORY, OUT_OF_MEMORY, OUT_OF_TIME, ToReader};
 use super::{Cause, Event, Refusal, Source, Task, Unreadable};
 use base::limits;
 use parking_lot::Mutex;
@@ -143,7 +143,9 @@ fn cause_of(status: ExitStatus) -> Unreadable {
                 (limits::READER_TIME_BASE.as_secs(), limits::READER_TIME_PER_MEGABYTE.as_secs());
             too_much(format!("{base} s of processor time plus {each} s for each MB"))
         }
-        (_, Some(Signal::KILL)) => too_much("the server's free memory".to_owned()),
+        (Some(NO_FREE_MEMORY), _) | (_, Some(Signal::KILL)) => {
+            too_much("the server's free memory".to_owned())
+        }
         (Some(_), _) | (_, Some(Signal::TERM)) => no_reader(status),
         _ => Refusal::damaged("file", "its reader crashed, probably because it is nested too deeply").into(),
     }

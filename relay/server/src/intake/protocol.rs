@@ -13,6 +13,7 @@ pub const ARGUMENT: &str = "--internal-file-reader";
 /// The exit codes of a reader that has exceeded a limit.
 pub const OUT_OF_MEMORY: i32 = 71;
 pub const OUT_OF_TIME: i32 = 72;
+pub const NO_FREE_MEMORY: i32 = 73;
 
 const VERSION: u8 = 1;
 
