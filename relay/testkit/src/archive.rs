@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::BufReader;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// An uncompressed archive of these names and contents.
@@ -57,4 +57,15 @@ pub fn pack(folder: &Path, archive: &Path) {
     let options = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--sparse", "-cJf"];
     let packed = Command::new("tar").args(options).arg(archive).arg("-C").arg(folder).arg(".").status();
     assert!(packed.expect("tar is installed").success());
+}
+
+/// Under `cargo xtask store`: the program of the release.
+pub fn released_program() -> PathBuf {
+    std::env::var_os("RELEASED").expect("RELEASED names a program").into()
+}
+
+/// Under `cargo xtask store`: the archive for the release's store of this kind.
+pub fn new_store(kind: &str) -> PathBuf {
+    let commit = std::env::var("RELEASE").expect("RELEASE is a commit");
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../wordraft/tests/stores/{kind}/{commit}.tar.xz"))
 }

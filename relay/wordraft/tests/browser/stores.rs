@@ -1,11 +1,13 @@
 //! What a tab of an earlier release stored opens whole: `tests/stores/tabs` has the files of one for each release, and what its page said.
 //!
+//! `tests/stores/visitors` has what a browser remembers of a kept room: the room, the person's name and a draft.
+//!
 //! `cargo xtask store COMMIT` makes the next one.
 
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use testkit::cluster::TIMEOUT;
-use testkit::{Browser, TestRelay, Text, archive};
+use testkit::{Browser, Tab, TestRelay, Text, archive};
 
 /// All files of the browser's private file system.
 const READ_FILES: &str = "
@@ -46,36 +48,108 @@ const LOOK: &str = "
 
 const COUNTED: &str = "document.querySelector('#job[data-state=done] #total-words')";
 
+const DRAFT: &str = "Mi verano fue más largo que";
+
+fn archives(kind: &str) -> Vec<PathBuf> {
+    let stores = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stores").join(kind);
+    let archives: Vec<_> =
+        stores.read_dir().expect("stores of releases").map(|file| file.expect("a file").path()).collect();
+    assert!(!archives.is_empty());
+    archives
+}
+
+/// Starts the relay of an archive, and a blank tab with the stored data. Returns what the page had shown.
+async fn restore(browser: &Browser, store: &Path, nodes: usize) -> (TestRelay, Tab, Value) {
+    let data = tempfile::tempdir().expect("a directory for a test can be made");
+    archive::unpack(store, data.path());
+    let saved = std::fs::read(data.path().join("tab.json")).expect("what the tab had");
+    let mut saved: Value = serde_json::from_slice(&saved).expect("what the tab had");
+
+    let relay = TestRelay::start_in(data, &testkit::cli::wordraft_binary(), nodes, &[]).await;
+    let tab = browser.open(&relay.http().url("livez")).await;
+    tab.run_with(WRITE_FILES, vec![saved["files"].take()]).await;
+    let write_storage =
+        "Object.assign(localStorage, arguments[0]); Object.assign(sessionStorage, arguments[1])";
+    tab.run_with(write_storage, vec![saved["local"].take(), saved["session"].take()]).await;
+    (relay, tab, saved["page"].take())
+}
+
+/// Packs the relay's folder with all that the browser has stored.
+async fn save(mut relay: TestRelay, tab: &Tab, page: Value, kind: &str) {
+    tab.goto(&relay.http().url("livez")).await;
+    let saved = json!({
+        "page": page,
+        "files": tab.run(READ_FILES).await,
+        "local": tab.run("return { ...localStorage }").await,
+        "session": tab.run("return { ...sessionStorage }").await,
+    });
+    relay.stop().await;
+
+    std::fs::write(relay.data().join("tab.json"), saved.to_string())
+        .expect("the folder of a test can be written");
+    archive::pack(relay.data(), &archive::new_store(kind));
+}
+
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test"]
 async fn the_store_of_a_tab_of_every_release_opens_whole() {
-    let stores = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stores/tabs");
     let browser = Browser::start().await;
-    let mut opened = 0;
-    for entry in stores.read_dir().expect("stores of releases") {
-        let data = tempfile::tempdir().expect("a directory for a test can be made");
-        archive::unpack(&entry.expect("a file").path(), data.path());
-        let saved = std::fs::read(data.path().join("tab.json")).expect("what the tab had");
-        let saved: Value = serde_json::from_slice(&saved).expect("what the tab had");
-        let relay = TestRelay::start_in(data, &testkit::cli::wordraft_binary(), 0, &[]).await;
-        let tab = browser.open(&format!("http://127.0.0.1:{}/livez", relay.port())).await;
-        tab.run_with(WRITE_FILES, vec![saved["files"].clone()]).await;
+    for store in archives("tabs") {
+        let (relay, tab, page) = restore(&browser, &store, 0).await;
         tab.goto(&relay.link()).await;
         tab.joined().await;
         tab.until(COUNTED, TIMEOUT).await;
-        assert_eq!(tab.run(LOOK).await, saved["page"]);
-        opened += 1;
+        assert_eq!(tab.run(LOOK).await, page);
+        tab.close().await;
     }
-    assert!(opened > 0);
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test"]
+async fn the_rooms_the_name_and_the_draft_of_every_release_are_remembered() {
+    let browser = Browser::start().await;
+    for store in archives("visitors") {
+        let (relay, tab, path) = restore(&browser, &store, 1).await;
+        tab.goto(&relay.http().url("join")).await;
+        tab.until("document.querySelector('#my-rooms')?.innerText.includes('Español 7b')", TIMEOUT).await;
+
+        tab.goto(&relay.http().url(path.as_str().expect("the room's path"))).await;
+        tab.until(&format!("document.querySelector('#pasted')?.value == '{DRAFT}'"), TIMEOUT).await;
+        tab.until("document.querySelector('.paste input').value == 'Zoë'", TIMEOUT).await;
+    }
+}
+
+/// A pupil who has joined a kept room by its code, and has begun to type.
+#[tokio::test]
+#[ignore = "it makes a store: cargo xtask store COMMIT"]
+async fn a_store_is_made_by_a_visitor() {
+    let relay = TestRelay::start_program(&archive::released_program(), 1, &[]).await;
+    let rooms = async |verb| {
+        testkit::wordraft(&["rooms", verb, "Español 7b", "--json", "--relay", &relay.link()], b"")
+            .await
+            .json()
+    };
+    rooms("create").await;
+    let code = rooms("code").await;
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.http().url("join")).await;
+    tab.type_into("#join-code", code["code"].as_str().expect("a code")).await;
+    tab.type_into("#join-name", "Zoë\u{e007}").await;
+    tab.joined().await;
+    tab.click("#paste").await;
+    tab.type_into("#pasted", DRAFT).await;
+    tab.until("localStorage['wordraft rooms'] && sessionStorage['wordraft draft']", TIMEOUT).await;
+
+    let path = tab.run("return location.pathname").await;
+    save(relay, &tab, path, "visitors").await;
 }
 
 /// A tab that is a cluster by itself.
 #[tokio::test]
 #[ignore = "it makes a store: cargo xtask store COMMIT"]
 async fn a_store_is_made() {
-    let [program, archive] =
-        ["RELEASED", "STORE"].map(|name| PathBuf::from(std::env::var_os(name).expect(name)));
-    let mut relay = TestRelay::start_program(&program, 0, &[]).await;
+    let relay = TestRelay::start_program(&archive::released_program(), 0, &[]).await;
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
@@ -84,10 +158,5 @@ async fn a_store_is_made() {
     tab.until(COUNTED, TIMEOUT).await;
     tab.run("return wordraft.putAll([['colour', 'red'], ['empty', ''], ['colour', 'green 👍🏽']])").await;
     let page = tab.run(LOOK).await;
-    tab.goto(&format!("http://127.0.0.1:{}/livez", relay.port())).await;
-    let saved = json!({ "page": page, "files": tab.run(READ_FILES).await });
-    relay.stop().await;
-    std::fs::write(relay.data().join("tab.json"), saved.to_string())
-        .expect("the folder of a test can be written");
-    archive::pack(relay.data(), &archive);
+    save(relay, &tab, page, "tabs").await;
 }

@@ -1,9 +1,11 @@
 //! What earlier releases stored opens whole: `tests/stores/servers` has a small cluster of each, made by its own commands, with questions and
 //! the answers that it gave, and from 4b76708 on with a backup. `tests/stores/relays` has linked relays, and invitations to their room.
+//! `tests/stores/rooms` has kept rooms.
 //!
 //! `cargo xtask store COMMIT` makes the next one.
 
 mod relays;
+mod rooms;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,7 +13,7 @@ use std::ffi::OsStr;
 use std::fmt::Debug;
 use std::fs::DirEntry;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use tempfile::TempDir;
 use testkit::cluster::TIMEOUT;
 use testkit::{TestNode, TestRelay, Text, archive, until, wordraft, wordraft_binary};
@@ -43,11 +45,6 @@ fn unpacked(kind: &str) -> Vec<(String, TempDir)> {
     stores
 }
 
-/// The program of the release, and the archive to write.
-fn release_and_archive() -> [PathBuf; 2] {
-    ["RELEASED", "STORE"].map(|name| PathBuf::from(std::env::var_os(name).expect(name)))
-}
-
 fn text(path: &Path) -> &str {
     path.to_str().expect("a path is a text")
 }
@@ -62,7 +59,7 @@ async fn the_store_of_every_release_opens_whole() {
     for (release, data) in unpacked("servers") {
         let questions = questions_in(data.path());
         let relay = TestRelay::start_in(data, &wordraft_binary(), NODES, &[]).await;
-        check_answers(&release, &relay, questions).await;
+        check_answers(&release, &relay.link(), questions).await;
     }
 }
 
@@ -84,14 +81,14 @@ async fn the_backup_of_every_release_is_restored_whole() {
             list.as_object_mut().expect("a list of keys").remove("version");
             question.output = list.to_string();
         }
-        check_answers(&release, &relay, questions).await;
+        check_answers(&release, &relay.link(), questions).await;
     }
 }
 
-async fn check_answers(release: &str, relay: &TestRelay, questions: Vec<Question>) {
+async fn check_answers(release: &str, link: &str, questions: Vec<Question>) {
     assert!(questions.len() > 5, "{release}");
     for question in questions {
-        let output = ask(&relay.link(), &wordraft_binary(), &question.command).await;
+        let output = ask(link, &wordraft_binary(), &question.command).await;
         let is_same = match serde_json::from_str(&question.output) {
             Ok(before) => has_all(&serde_json::from_str(&output).expect("JSON, as before"), &before),
             Err(_) => output == question.output,
@@ -135,7 +132,7 @@ async fn ask(link: &str, program: &Path, command: &[impl AsRef<OsStr> + Debug]) 
 #[tokio::test]
 #[ignore = "it makes a store: cargo xtask store COMMIT"]
 async fn a_store_is_made() {
-    let [program, archive] = release_and_archive();
+    let program = archive::released_program();
     let mut relay = TestRelay::start_program(&program, NODES, &["--store-max", "100MB"]).await;
     relay.cluster().see_voters(NODES).await;
     let link = relay.link();
@@ -186,10 +183,10 @@ async fn a_store_is_made() {
     let questions = serde_json::to_string_pretty(&questions).expect("questions are JSON");
     std::fs::write(relay.data().join("questions.json"), questions)
         .expect("the folder of a test can be written");
-    archive::pack(relay.data(), &archive);
+    archive::pack(relay.data(), &archive::new_store("servers"));
 }
 
-/// Texts with fields and records, counts of n-grams and with word options, and a deleted result.
+/// Texts with fields and records, counts of n-grams and with word options, a deleted result, a renamed text, and a result without its text.
 async fn add_and_delete(run: &impl AsyncFn(&[&str]) -> String) {
     let folder = tempfile::tempdir().expect("a directory for a test can be made");
     let file = folder.path().join("notes.csv");
@@ -200,6 +197,10 @@ async fn add_and_delete(run: &impl AsyncFn(&[&str]) -> String) {
     let deleted = run(&["documents", "add", "--name", "deleted.csv", text(&file)]).await;
     run(&["count", "--documents", deleted.trim()]).await;
     run(&["documents", "rm", deleted.trim()]).await;
+
+    run(&["count", "--documents", added.trim(), "--mode", "words,social"]).await;
+    run(&["documents", "rename", added.trim(), "renamed notes"]).await;
+    run(&["count", "--forget", "--column", "1", text(&file)]).await;
 }
 
 async fn change_keys(relay: &TestRelay) {

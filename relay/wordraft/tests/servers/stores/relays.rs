@@ -1,6 +1,6 @@
 //! Linked relays and their node find each other by the folders that a release wrote, and its invitations still work.
 
-use super::{ask, release_and_archive, text, unpacked};
+use super::{ask, text, unpacked};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fs;
@@ -104,11 +104,10 @@ fn move_to_free_ports(data: &Path, recorded: &[String; 3]) -> [String; 3] {
     addresses
 }
 
-/// Writes the archive to the folder `relays`, next to that of `STORE`.
 #[tokio::test]
 #[ignore = "it makes a store: cargo xtask store COMMIT"]
 async fn a_store_is_made() {
-    let [program, of_servers] = release_and_archive();
+    let program = archive::released_program();
     let folder = tempfile::tempdir().expect("a directory for a test can be made");
     let (data, addresses) = (folder.path(), [(); 3].map(|()| free_address()));
     let all = link(&addresses.join(","));
@@ -131,6 +130,5 @@ async fn a_store_is_made() {
     let notes = serde_json::to_vec_pretty(&Notes { addresses, relays: ids, invitations }).expect("JSON");
     fs::write(data.join("notes.json"), notes).expect("our own folder");
     fs::write(data.join("secret"), SECRET).expect("our own folder");
-    let stores = of_servers.parent().expect("STORE is in a folder").with_file_name("relays");
-    archive::pack(data, &stores.join(of_servers.file_name().expect("STORE is a file")));
+    archive::pack(data, &archive::new_store("relays"));
 }
