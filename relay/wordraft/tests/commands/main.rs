@@ -17,6 +17,7 @@ mod open;
 mod processes;
 mod questions;
 mod recording;
+mod released_answers;
 mod sample;
 mod signals;
 mod tables;

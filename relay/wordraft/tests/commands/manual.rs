@@ -61,7 +61,7 @@ async fn run(line: &str, relay: &TestRelay, folder: &Path) -> String {
 }
 
 /// Splits at spaces outside single quotes, and rejects characters that a reader's shell would interpret.
-fn split(line: &str) -> Vec<&str> {
+pub fn split(line: &str) -> Vec<&str> {
     let mut arguments = Vec::new();
     for (piece, is_quoted) in line.split('\'').zip([false, true].into_iter().cycle()) {
         if is_quoted {

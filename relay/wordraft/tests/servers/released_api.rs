@@ -5,6 +5,7 @@ mod listing;
 
 use listing::Listing;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use testkit::TestRelay;
 
 #[tokio::test]
@@ -28,7 +29,12 @@ fn only_incompatible_changes_of_a_schema_are_breaks() {
         "id": {"type": "string"}, "state": {"type": "string", "enum": ["done"]},
     }});
     for (pointer, value, expected) in [
-        ("/properties/state/enum", json!(["done", "failed"]), None),
+        ("/properties/state/enum", json!(["done", "failed"]), Some(".state: string is only \"done\"")),
+        (
+            "/properties",
+            json!({"id": {"type": "string"}, "state": released["properties"]["state"], "new": {}}),
+            None,
+        ),
         (
             "/properties/state/enum",
             json!(["failed"]),
@@ -174,7 +180,29 @@ impl<'a> Lister<'a> {
                 lines.push(line);
             }
         }
+
+        if direction == Direction::Response {
+            self.freeze_values(&lines, &parts);
+        }
         lines
+    }
+
+    /// A generated client rejects a whole response if it does not know one value. Streams are exempt for the names of their events,
+    /// which clients have to ignore if they are new.
+    fn freeze_values(&mut self, lines: &[Vec<String>], parts: &[&'a Value]) {
+        let Some(line) = lines.iter().min() else { return };
+        let is_event = line.last().is_some_and(|text| text.starts_with("text/event-stream"));
+
+        let mut values = BTreeSet::new();
+        for part in parts {
+            values.extend(items(&part["enum"]).iter().map(Value::to_string));
+            if parts.len() > 1 && !is_event {
+                values.extend(self.tag(part).map(|tag| tag.trim().to_owned()));
+            }
+        }
+        if !values.is_empty() {
+            self.listing.add(line, format!("is only {}", Vec::from_iter(values).join(", ")));
+        }
     }
 
     /// The field that identifies a variant, such as the name of an event.
