@@ -1,6 +1,6 @@
 //! Builds the page (Wasm modules and assets) into `dist/`, and installs the Wasm target if it is missing.
 
-use crate::workspace::{NOT_INCREMENTAL, Step, Workspace, check, note};
+use crate::workspace::{AS_FOR_TESTS, Step, Workspace, check, note};
 use crate::{apt, os};
 use anyhow::Context;
 use std::io;
@@ -13,8 +13,6 @@ use wasm_build::{
 
 /// The profile of the page that `run`, the first tier of tests and trunk share.
 const DEV_PROFILE: &str = "dev";
-/// The file that a preview lacks.
-const FILE_WORKER: &str = "files_loader.js";
 
 /// Finds a toolchain that compiles to Wasm, or installs one.
 pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
@@ -57,23 +55,18 @@ pub fn build_dev(workspace: &Workspace, sites: &[Site]) -> anyhow::Result<()> {
     build_sites(workspace, DEV_PROFILE, sites).map(drop)
 }
 
-/// Whether the unoptimised application has been built with its file worker. A preview would then be no sooner.
-pub fn has_file_worker(workspace: &Workspace) -> bool {
-    assembled(workspace, DEV_PROFILE).join(FILE_WORKER).is_file()
-}
-
 fn assembled(workspace: &Workspace, profile: &str) -> PathBuf {
     workspace.target().join(format!("{profile}-files"))
 }
 
 fn build_sites(workspace: &Workspace, profile: &str, sites: &[Site]) -> anyhow::Result<WasmTarget> {
     let target = ensure_target(workspace)?;
-    let mut tool = workspace.native(&["build", "--quiet", "--bin", "page"]);
-    check(tool.args(RELEASE_TOOL.iter().filter(|_| profile == RELEASE_PROFILE)).envs(NOT_INCREMENTAL))?;
+    let mut tool = workspace.native(&["build", AS_FOR_TESTS, "--quiet", "--bin", "page"]);
+    check(tool.args(RELEASE_TOOL.iter().filter(|_| profile == RELEASE_PROFILE)))?;
     let (built, dist) = (assembled(workspace, profile), workspace.root().join("dist"));
     for site in sites {
         let step = Step::begin("Page", &format!("compiling the {} to Wasm, into dist/", site.name()));
-        check(workspace.wasm_cargo(&target, &site.build_modules(profile)).envs(NOT_INCREMENTAL))
+        check(&mut workspace.wasm_cargo(&target, &site.build_modules(profile)))
             .context("the page's code could not be built")?;
         assemble(workspace, profile, *site, &built).context("the page's files could not be assembled")?;
         mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
@@ -91,8 +84,7 @@ fn assemble(workspace: &Workspace, profile: &str, site: Site, built: &Path) -> a
     let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
     let compiled = site.modules(profile).into_iter().map(|name| modules.join(name).with_extension("wasm"));
     let mut inputs = compiled.chain(sources).chain([tool.clone()]);
-    let is_preview = site == Site::Application && !folder.join(FILE_WORKER).is_file();
-    if !is_preview && inputs.all(|input| modified(&input) < modified(&folder.join("index.html"))) {
+    if inputs.all(|input| modified(&input) < modified(&folder.join("index.html"))) {
         return Ok(());
     }
     // The application's folder contains the lab's, which stays.

@@ -6,7 +6,7 @@ mod example_room;
 mod server;
 
 use crate::background::{self, Background};
-use crate::workspace::{NOT_INCREMENTAL, Step, Workspace, check, note, seconds};
+use crate::workspace::{AS_FOR_TESTS, Step, Workspace, check, note, seconds};
 use crate::{example, os, page};
 use anyhow::{Context, bail};
 use server::{Ended, Server};
@@ -71,8 +71,8 @@ pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
 fn build_program(workspace: &Workspace) -> anyhow::Result<()> {
     let step = Step::begin("Program", "one binary with the relay, the node and the command line");
     // The page's assembler keeps the second processor busy at the end.
-    let mut build = workspace.native(&["build", "--bin", "wordraft", "--bin", "page"]);
-    check(build.envs(NOT_INCREMENTAL)).context("the program could not be built")?;
+    let mut build = workspace.native(&["build", AS_FOR_TESTS, "--bin", "wordraft", "--bin", "page"]);
+    check(&mut build).context("the program could not be built")?;
     // The READMEs of earlier releases name this path, so scripts may use it. Those releases had no xtask for Windows.
     if cfg!(unix) {
         os::link_file(workspace.program(), workspace.emptied("quick")?.join("wordraft"))?;
@@ -92,8 +92,7 @@ fn serve(
     if server.stop_asked() {
         return Ok(None);
     }
-    let site = if page::has_file_worker(workspace) { Site::Application } else { Site::Preview };
-    page::build_dev(workspace, &[site])?;
+    page::build_dev(workspace, &[Site::Application])?;
     announce(workspace, server, if has_example { example::ANSWER } else { "" }, started.elapsed());
 
     let mut rest = background::xtask(workspace, &["page", "--dev", "--lab"])?;
@@ -104,8 +103,8 @@ fn serve(
         return Ok(Some(ended));
     }
     match rest.finish() {
-        Ok(_) => println!("The lab and the readers for documents are ready."),
-        Err(error) => eprintln!("The rest of the page could not be built: {error:#}"),
+        Ok(_) => println!("The lab is ready."),
+        Err(error) => eprintln!("The lab could not be built: {error:#}"),
     }
     Ok(None)
 }
@@ -139,7 +138,7 @@ fn announce(workspace: &Workspace, server: &Server, answer: &str, elapsed: Durat
         println!("In other terminals, first:  {}", os::export_line("WORDRAFT_RELAY", link));
     }
     println!("To add a server:  {program} node");
-    println!("Ctrl-C stops everything. The lab and the readers for documents follow within two minutes.");
+    println!("Ctrl-C stops everything. The lab follows within a few minutes.");
     // Show the link now, even if the output is redirected.
     let _ = std::io::stdout().flush();
 }

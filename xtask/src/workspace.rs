@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 pub const NATIVE: [&str; 6] =
     ["--locked", "--workspace", "--exclude", "web-*", "--no-default-features", "--features=wordraft/page"];
 
-/// Incremental caches make a first build a fifth slower, and take gigabytes. Only our own crates have them.
-pub const NOT_INCREMENTAL: [(&str, &str); 1] = [("CARGO_INCREMENTAL", "0")];
+/// Builds programs as `cargo test` does, so that `run` and `test` compile our crates only once.
+pub const AS_FOR_TESTS: &str = "--profile=test";
 
 pub struct Workspace {
     root: PathBuf,
@@ -76,9 +76,7 @@ impl Workspace {
         let found = if cfg!(windows) { self.which(&program) } else { None };
         let mut command = Command::new(found.map_or(program, PathBuf::into_os_string));
         command.current_dir(&self.root).env("PATH", self.search_path());
-        if is_ci() {
-            command.envs(NOT_INCREMENTAL);
-        }
+        command.envs(compiler_settings());
         let is_private = |name: &str| {
             name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "CARGO_BIN_NAME"
         };
@@ -124,6 +122,19 @@ impl Workspace {
         std::env::join_paths(std::iter::once(tools).chain(std::env::split_paths(&inherited)))
             .unwrap_or(inherited)
     }
+}
+
+/// The variables that make builds faster, unless the user has set them.
+fn compiler_settings() -> Vec<(&'static str, &'static str)> {
+    // Incremental caches make a first build a fifth slower, and take gigabytes.
+    let mut settings = vec![("CARGO_INCREMENTAL", "0")];
+    if Path::new("/sys/kernel/mm/transparent_hugepage").exists() {
+        // With huge pages, rustc needs about a seventh less time in a virtual machine.
+        settings.push(("MALLOC_CONF", "thp:always"));
+    }
+
+    settings.retain(|(name, _)| std::env::var_os(name).is_none());
+    settings
 }
 
 /// Runs a command, and returns an error that names it if it fails.

@@ -13,9 +13,7 @@ use web_sys::{Blob, MessageEvent, Worker};
 
 /// The script that loads the worker for files.
 const FILES_SCRIPT: &str = "/files_loader.js";
-/// A page without `readers` is the preview of `cargo xtask run`, which builds the worker next.
-const NOT_DOWNLOADED: &str =
-    if cfg!(feature = "readers") { "the download failed" } else { "it is still being built" };
+const NOT_DOWNLOADED: &str = "the download failed";
 
 const SLICE_BYTES: usize = 1 << 20;
 
@@ -181,7 +179,6 @@ fn not_loaded(name: &str, why: &str) -> Found {
     // Browsers load workers only from the page's own origin.
     match super::relays::moved_to() {
         Some(relay) => refused(name, message, &format!("open {relay}, and add the file there")),
-        None if !cfg!(feature = "readers") => refused(name, message, "add the file again in a minute"),
         None => refused(name, message, "check that the relay is reachable, and add the file again"),
     }
 }

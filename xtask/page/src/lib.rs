@@ -13,14 +13,14 @@ use std::path::Path;
 use wasm_bindgen_cli_support::Bindgen;
 
 /// Writes the application into `out`. Reads the compiled modules from `modules`, and everything else from the current directory.
-pub fn application(modules: &Path, out: &Path, without: Option<&str>) -> anyhow::Result<()> {
-    Site { modules, sources: Path::new(""), out, base: "/", without, split_suffix: "_split" }.build()
+pub fn application(modules: &Path, out: &Path) -> anyhow::Result<()> {
+    Site { modules, sources: Path::new(""), out, base: "/", split_suffix: "_split" }.build()
 }
 
 /// Like [`application`], but writes the lab into the folder `lab` of `out`.
 pub fn lab(modules: &Path, out: &Path) -> anyhow::Result<()> {
     let (sources, out) = (Path::new("web-peer/lab"), &out.join("lab"));
-    Site { modules, sources, out, base: "/lab/", without: None, split_suffix: "" }.build()
+    Site { modules, sources, out, base: "/lab/", split_suffix: "" }.build()
 }
 
 /// An `index.html`, and where its files go.
@@ -30,8 +30,6 @@ struct Site<'a> {
     out: &'a Path,
     /// The URL of `out`.
     base: &'a str,
-    /// A worker that is not compiled yet.
-    without: Option<&'a str>,
     /// A release splits the module that has the application's name with this suffix.
     #[cfg_attr(not(feature = "release"), expect(dead_code))]
     split_suffix: &'a str,
@@ -72,7 +70,6 @@ impl Site<'_> {
                 Vec::new()
             }
             Entry::Application { binary } => self.application(binary)?,
-            Entry::Worker { binary } if self.without == Some(binary) => Vec::new(),
             Entry::Worker { binary } => {
                 bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| {
                     it.no_modules(true).map(drop)

@@ -1,16 +1,15 @@
-//! `page preview|application|lab MODULES OUT`
+//! `page application|lab MODULES OUT`
 
 use anyhow::bail;
 use std::path::Path;
 
-const USAGE: &str = "Usage: page preview|application|lab MODULES OUT    (in the folder with index.html)";
+const USAGE: &str = "Usage: page application|lab MODULES OUT    (in the folder with index.html)";
 
 fn main() -> anyhow::Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [site, modules, out] = arguments.as_slice() else { bail!("{USAGE}") };
     match site.as_str() {
-        "preview" => page::application(Path::new(modules), Path::new(out), Some("files")),
-        "application" => page::application(Path::new(modules), Path::new(out), None),
+        "application" => page::application(Path::new(modules), Path::new(out)),
         "lab" => page::lab(Path::new(modules), Path::new(out)),
         _ => bail!("{USAGE}"),
     }

@@ -117,8 +117,6 @@ impl WasmTarget {
 /// The parts of the page. Each needs its own cargo call: cargo unifies features, and only the lab may have `mutations`.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Site {
-    /// The application without its file worker, which compiles sooner.
-    Preview,
     Application,
     Lab,
 }
@@ -130,7 +128,6 @@ impl Site {
     /// The first argument of `xtask/page`.
     pub fn name(self) -> &'static str {
         match self {
-            Site::Preview => "preview",
             Site::Application => "application",
             Site::Lab => "lab",
         }
@@ -143,8 +140,7 @@ impl Site {
         build.extend(["--package", "web-peer"]);
         build.extend(self.modules(profile).into_iter().flat_map(|binary| ["--bin", binary]));
         build.extend(match self {
-            Site::Preview => &["--no-default-features"][..],
-            Site::Application => &[],
+            Site::Application => &[][..],
             Site::Lab if profile == RELEASE_PROFILE => &["--package", "web-lab", "--features=web-lab/split"],
             Site::Lab => &["--package", "web-lab"],
         });
@@ -154,7 +150,6 @@ impl Site {
     pub fn modules(self, profile: &str) -> Vec<&'static str> {
         let application = if profile == RELEASE_PROFILE { "app_split" } else { "app" };
         match self {
-            Site::Preview => [&[application][..], &WORKERS].concat(),
             Site::Application => [&[application, "files"][..], &WORKERS].concat(),
             Site::Lab => vec!["lab"],
         }
