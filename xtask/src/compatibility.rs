@@ -1,12 +1,14 @@
 //! Compares the libraries with the listings of the last release in `xtask/compatibility`, and records a new release.
 //!
-//! The commands and the HTTP API are compared by ordinary tests, whose names contain [`TESTS`].
+//! The commands, their answers and the HTTP API are compared by ordinary tests, whose names contain [`TESTS`].
 
+mod exhaustive;
 mod listing;
 mod rust_api;
 mod rust_program;
 mod rust_syntax;
 
+use crate::test::{filters, lints};
 use crate::workspace::{self, Workspace, note, output_of, printed_by};
 use anyhow::{Error, bail, ensure};
 use listing::Listing;
@@ -26,11 +28,24 @@ pub fn check(workspace: &Workspace) -> anyhow::Result<()> {
 /// Replaces all listings with those of `commit`, which must be checked out, and must not break the previous release.
 pub fn record(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
     let mut diff = workspace.command("git");
-    if output_of(diff.args(["diff", "--quiet", commit, "--", "shared", "relay", "bindings"])).is_none() {
+    if output_of(diff.args([
+        "diff",
+        "--quiet",
+        commit,
+        "--",
+        "shared",
+        "relay",
+        "bindings",
+        ":!*/tests/*",
+        ":!relay/testkit",
+    ]))
+    .is_none()
+    {
         bail!("the source code is not that of {commit}: check that commit out, and try again");
     }
-    let mut tests = workspace.native(&["test", "--bins", "--test", "servers"]);
-    workspace::check(tests.args(["--", TESTS]).env(listing::RECORD, commit))?;
+    let mut tests = workspace.native(&["test", "--bins", "--test", "servers", "--test", "commands"]);
+    filters::add(&mut tests, &[], &[TESTS])?;
+    workspace::check(tests.env(listing::RECORD, commit))?;
     python(workspace, Some(commit))?;
     javascript(workspace, Some(commit))?;
     rust(workspace, Some(commit))?;
@@ -61,7 +76,11 @@ fn javascript(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()>
 
 /// The lines of this listing must still compile. Only recording needs rustdoc's JSON, whose format is unstable.
 fn rust(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
-    let (file, libraries) = (file(workspace, "rust.txt"), rust_program::libraries(workspace)?);
+    let messages = lints::clippy_native(workspace)?;
+    exhaustive::list(&messages).guard(&file(workspace, "exhaustive.txt"), commit).map_err(Error::msg)?;
+
+    let file = file(workspace, "rust.txt");
+    let libraries = rust_program::libraries(&messages);
     let released = Listing::read(&file).map_err(Error::msg)?;
     listing::report(&file, &rust_program::errors(workspace, &libraries, &released)?).map_err(Error::msg)?;
     let Some(commit) = commit else { return Ok(()) };

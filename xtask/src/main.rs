@@ -35,11 +35,11 @@ Usage: cargo xtask COMMAND [--yes]
 Outside CI, commands ask before they install a system package. --yes allows it in advance.
 
   run [--nodes N] [--port P]   build, start a relay with nodes, count the example, print the link
-  test                         the first tier: format, clippy, units, real processes, the main paths in Chromium
+  test                         the first tier: format, units, real processes, the main paths in Chromium
   test --changed [COMMIT]      only what the changes since COMMIT can affect (default: uncommitted changes)
-  test SUITE...                only these slow suites; docs/testing.md lists them
+  test SUITE...                only these slow suites, or shards such as browser:2; docs/testing.md lists them
   test --all                   the first tier and all slow suites
-  test --recent --elapsed S    for CI, S seconds after its start: the slow suites that fit, most recently changed first
+  test --turn --elapsed S      for CI, S seconds after its start: the slow suites whose turn it is
   check                        static checks only: format, linters, compatibility, documentation, dependencies
   clippy                       only clippy, for the native code and the page
   tools                        only install the Wasm target, trunk and wasm-bindgen
@@ -48,7 +48,7 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   sim [ARGS]                   run a release build of the simulator (for example: sim --seeds 1000)
   upgrade-test [--rounds N]    test a rolling upgrade from the latest release, under load
   store COMMIT                 save small samples that a release's own code writes, for the compatibility tests
-  record COMMIT                list the commands, routes and functions of the release that is checked out
+  record COMMIT                list the commands, answers, routes and functions of the release that is checked out
   fuzz [TARGET] [--seconds N]  fuzz the decoders and the counter, ten minutes per target
   compilers                    check that builds from two compilers count alike
   bench raft [--rounds N]      the consensus core compared with raft-rs

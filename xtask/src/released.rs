@@ -1,6 +1,7 @@
 //! Builds earlier releases from the Git history, to test upgrades and old stores.
 
 use crate::release::file_ending;
+use crate::test::filters;
 use crate::workspace::{Step, Workspace, check, note};
 use crate::{os, test_tools};
 use anyhow::{Context, bail};
@@ -8,7 +9,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 
 /// The latest commit that counts as released.
-const LATEST: &str = "4b76708";
+const LATEST: &str = "7be82918";
 const DRIVER_TEST: &str = "relay/raft-driver/tests/stores.rs";
 
 /// Repeatedly upgrades a cluster from the latest release to the working tree.
@@ -24,10 +25,8 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser", "--test", "servers"];
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
     let step = Step::begin("Upgrades", "a rolling upgrade from the latest release, under load");
-    command
-        .args(["--", "--include-ignored", "--nocapture", "upgrade::", "upgraded"])
-        .env("RELEASED", released)
-        .env("ROUNDS", rounds);
+    filters::add(&mut command, &["--include-ignored", "--nocapture"], &["upgrade::", "upgraded"])?;
+    command.env("RELEASED", released).env("ROUNDS", rounds);
     check(command.envs(chromium.variables()))?;
     step.done();
     Ok(())
@@ -39,13 +38,13 @@ pub fn keep_store(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
     let chromium = test_tools::chromium(workspace)?;
     let step =
         Step::begin("Stores", "texts, counts and keys, as servers and a tab of this release store them");
-    for (kind, test) in [("servers", "servers"), ("tabs", "browser")] {
-        let store = workspace.root().join(format!("relay/wordraft/tests/stores/{kind}/{commit}.tar.xz"));
+    for test in ["servers", "browser"] {
         let mut command = workspace.native(&["test", "--test", test]);
-        command.args(["--", "--ignored", "a_store_is_made"]).env("RELEASED", &released).env("STORE", &store);
+        filters::add(&mut command, &["--ignored"], &["a_store_is_made"])?;
+        command.env("RELEASED", &released).env("RELEASE", commit);
         check(command.envs(chromium.variables()))?;
-        note(&store.display().to_string());
     }
+    note("relay/wordraft/tests/stores");
     // These two samples are written by libraries, so their tests run in the release's own tree.
     let source = source(workspace, commit);
     std::fs::copy(workspace.root().join(DRIVER_TEST), source.join(DRIVER_TEST))?;

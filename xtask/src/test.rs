@@ -3,6 +3,7 @@
 //! The run continues after a failed check or test. It stops after a failed build, since later steps would repeat the error.
 
 mod changes;
+pub mod filters;
 mod first_tier;
 pub mod lints;
 mod packages;
@@ -10,6 +11,7 @@ mod platforms;
 mod programs;
 mod suites;
 mod tally;
+mod turns;
 
 use crate::workspace::{Workspace, check};
 use crate::{page, test_tools};
@@ -17,7 +19,7 @@ use changes::Changes;
 use programs::Programs;
 use std::process::ExitCode;
 use std::time::Duration;
-use suites::{SUITES, Suite};
+use suites::{SUITES, Shard};
 use tally::Tally;
 
 /// The manual's pictures in `target/screenshots`. In `docs`, their names have no prefix.
@@ -36,9 +38,9 @@ pub enum Selection {
     All,
     /// The tests that the changes since this commit can affect.
     Changed(String),
-    Suites(Vec<&'static Suite>),
-    /// The slow suites that fit into CI's time, of which this much has passed.
-    Recent(Duration),
+    Suites(Vec<Shard>),
+    /// The slow suites whose turn it is in CI, which began this long ago.
+    Turn(Duration),
     /// Everything that runs no code.
     Static,
 }
@@ -51,13 +53,13 @@ impl Selection {
             ["--all"] => Selection::All,
             ["--changed"] => Selection::Changed("HEAD".to_owned()),
             ["--changed", commit] if !commit.starts_with('-') => Selection::Changed(commit.to_owned()),
-            ["--recent", "--elapsed", seconds] => Selection::Recent(Duration::from_secs(
+            ["--turn" | "--recent", "--elapsed", seconds] => Selection::Turn(Duration::from_secs(
                 seconds.parse().map_err(|_| format!("--elapsed takes seconds, not \"{seconds}\""))?,
             )),
             _ if arguments.iter().any(|argument| argument.starts_with('-')) => {
                 return Err(format!("test does not take \"{}\"", arguments.join(" ")));
             }
-            _ => Selection::Suites(arguments.into_iter().map(suites::named).collect::<Result<_, _>>()?),
+            _ => Selection::Suites(arguments.into_iter().map(Shard::parse).collect::<Result<_, _>>()?),
         })
     }
 }
@@ -98,7 +100,7 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
         }
         Selection::All => {
             // Any questions come first, so that the rest can run unattended.
-            let suites = suites::prepare(run, SUITES.iter());
+            let suites = suites::prepare(run, SUITES.iter().map(Shard::whole));
             first_tier::run(run, &Changes::Everything)?;
             suites.into_iter().try_for_each(|suite| suite.run(run))
         }
@@ -111,15 +113,17 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
                     suites::names(affected)
                 ));
             }
-            first_tier::run(run, &changes)
+            first_tier::run(run, &changes)?;
+            lints::rust(run)
         }
         Selection::Suites(suites) => suites::run_each(run, suites.iter().copied()),
-        Selection::Recent(elapsed) => suites::run_recent(run, *elapsed),
+        Selection::Turn(elapsed) => turns::run(run, *elapsed),
         Selection::Static => {
-            lints::skip_wasm_if_unavailable(run, "Clippy, Wasm")?;
             run.tally.check("Format", "checking with rustfmt", || lints::format(run.workspace));
-            run.tally.check("Clippy", "warnings are errors", || lints::clippy(run.workspace));
-            suites::run_each(run, SUITES.iter().filter(|suite| suites::STATIC.contains(&suite.name)))
+            suites::run_each(
+                run,
+                SUITES.iter().filter(|suite| suites::STATIC.contains(&suite.name)).map(Shard::whole),
+            )
         }
     }
 }
@@ -129,9 +133,8 @@ pub fn screenshots(workspace: &Workspace) -> anyhow::Result<()> {
     let chromium = test_tools::chromium(workspace)?;
     page::build_dev(workspace, &wasm_build::Site::ALL)?;
     let mut test = workspace.native(&["test", "--test", "browser"]);
-    check(
-        test.args(["--", "--ignored", "--test-threads=1", "readme::", "manual::"]).envs(chromium.variables()),
-    )?;
+    filters::add(&mut test, &["--ignored", "--test-threads=1"], &["readme::", "manual::"])?;
+    check(test.envs(chromium.variables()))?;
     for taken in SCREENSHOTS {
         let (_test, kept) = taken.split_once('-').expect("each has a prefix");
         std::fs::copy(
@@ -151,6 +154,8 @@ mod tests {
         let error =
             |line: &str| Selection::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).err();
         assert_eq!(error("browser model"), None);
+        assert_eq!(error("browser:4"), None);
+        assert_eq!(error("browser:5").unwrap(), "the suite browser has the shards 1 to 4, not \"5\"");
         assert_eq!(error("--changed HEAD~2"), None);
         assert_eq!(error("--all browser").unwrap(), "test does not take \"--all browser\"");
         assert_eq!(error("--changed --all").unwrap(), "test does not take \"--changed --all\"");

@@ -15,6 +15,24 @@ const FORMAT: (u64, &str) = (57, "1.95");
 /// Traits that programs do not name.
 const INTERNAL_TRAITS: [&str; 3] = ["Drop", "StructuralPartialEq", "TrivialClone"];
 
+/// The protocol's messages may gain variants: a driver passes them on without looking.
+const OPEN_ENUMS: [&str; 11] = [
+    "node::api::Reply",
+    "node::api::Request",
+    "node::state_machine::Change",
+    "node::state_machine::Command",
+    "node::wire::peer::BlockMessage",
+    "node::wire::peer::Gossip",
+    "node::wire::peer::PeerMessage",
+    "node::wire::peer::Proposal",
+    "node::wire::peer::TaskMessage",
+    "session::frames::ClientFrame",
+    "session::frames::RelayFrame",
+];
+
+/// The listing is compiled with the feature `mutations`, which gives these one more field.
+const WITH_MUTATION: [&str; 2] = ["node::NodeConfig", "raft::Config"];
+
 pub fn list(workspace: &Workspace, libraries: &BTreeMap<String, Library>) -> anyhow::Result<Listing> {
     let crates = document(workspace, libraries)?;
     let mut exports = Vec::new();
@@ -136,7 +154,7 @@ impl Lister {
             match kind {
                 "module" => {}
                 "trait" => self.of_trait(syntax, &line, content),
-                _ => self.of_type(syntax, &line, content),
+                _ => self.of_type(syntax, &line, export.item),
             }
         } else if let Some((module, name)) = export.path.rsplit_once("::") {
             let line = self.listing.add(&[], module);
@@ -159,13 +177,17 @@ impl Lister {
         (line, Syntax { this, ..syntax.clone() })
     }
 
-    fn of_type(&mut self, syntax: &Syntax, line: &[String], content: &Value) {
+    fn of_type(&mut self, syntax: &Syntax, line: &[String], item: &Value) {
+        let (_, content) = variant(&item["inner"]);
         if let Some(generics) = syntax.generics(&content["generics"]) {
             let this = format!("{}{}", line[0], generics.0.replace("const ", "").replace(":usize", ""));
             let (line, syntax) = self.scope(syntax, line, this, generics);
             for member in fields(&syntax, "", &content["kind"]).into_iter().chain(variants(&syntax, content))
             {
                 self.listing.add(&line, member);
+            }
+            if let Some(patterns) = exhaustive_match(syntax.documentation, &line[0], item) {
+                self.listing.add(&line, patterns);
             }
         }
         let mut traits: BTreeMap<Vec<String>, BTreeSet<String>> = BTreeMap::new();
@@ -264,6 +286,45 @@ fn variants(syntax: &Syntax, content: &Value) -> Vec<String> {
         }
     };
     offered(syntax.documentation, &content["variants"]).flat_map(lines).collect()
+}
+
+/// The patterns that stop compiling if the type gains a field or a variant. `None` if programs cannot write any.
+fn exhaustive_match(documentation: &Value, path: &str, item: &Value) -> Option<String> {
+    let (kind, content) = variant(&item["inner"]);
+    if kind == "struct" {
+        let mutation = if WITH_MUTATION.contains(&path) { ",mutation" } else { "" };
+        return Some(format!("matches {{{}{mutation}}}", all_fields(documentation, item)?));
+    }
+
+    let mut patterns = Vec::new();
+    for member in offered(documentation, &content["variants"]) {
+        let fields = all_fields(documentation, member).unwrap_or_else(|| "..".to_owned());
+        patterns.push(format!("::{}{{{fields}}}", member["name"].as_str()?));
+    }
+    let depends_on_processor = patterns.len() < items(&content["variants"]).len();
+    if OPEN_ENUMS.contains(&path) || is_non_exhaustive(item) || depends_on_processor {
+        patterns.push("_".to_owned());
+    }
+    Some(format!("matches {}", patterns.join(" | ")))
+}
+
+/// The fields of a struct or a variant, as in a pattern. `None` if a pattern needs `..`.
+fn all_fields(documentation: &Value, owner: &Value) -> Option<String> {
+    let (form, content) = variant(&variant(&owner["inner"]).1["kind"]);
+    if is_non_exhaustive(owner) || content["has_stripped_fields"] == true {
+        return None;
+    }
+
+    let mut names = Vec::new();
+    for id in items(if form == "tuple" { content } else { &content["fields"] }) {
+        let name = item(documentation, id)["name"].as_str()?;
+        names.push(if form == "tuple" { format!("{name}:_") } else { name.to_owned() });
+    }
+    Some(names.join(","))
+}
+
+fn is_non_exhaustive(item: &Value) -> bool {
+    has_attribute(item, "non_exhaustive")
 }
 
 /// The smallest implementation of a trait. It takes types and constants from `This`, which is any other implementation.

@@ -9,6 +9,7 @@
 //! | `::NAME: T` | a constant, or a variant without fields |
 //! | `::name<T>(A, B) -> R where P` | a function, or a tuple variant |
 //! | `.field: T`, `::Variant.field: T` | a field |
+//! | `matches {a,b}`, `matches ::A{} \| ::B{0:_}` | all fields, or all variants with their fields |
 //! | `implements A+B` | traits |
 //! | `can be implemented where P {ITEMS}` | the required items of a trait |
 //! | `impl<T> for TYPE where P` | what `Self` is in the lines nested in it |
@@ -16,8 +17,7 @@
 //! `, `, `: ` and ` -> ` never occur inside a type, and `_` is a type that has no public name.
 
 use super::listing::Listing;
-use crate::test::lints::{DENY_WARNINGS, clippy_native};
-use crate::workspace::{Workspace, printed_by};
+use crate::workspace::Workspace;
 use anyhow::{Context, ensure};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,11 +41,9 @@ pub struct Library {
     metadata: PathBuf,
 }
 
-/// The checked libraries and their dependencies, by the name of the crate. Nothing is rebuilt after clippy has run.
-pub fn libraries(workspace: &Workspace) -> anyhow::Result<BTreeMap<String, Library>> {
-    let mut clippy = clippy_native(workspace);
-    let messages = printed_by(clippy.arg("--message-format=json-render-diagnostics").args(DENY_WARNINGS))?;
-    let library = |message: Value| {
+/// The libraries that clippy has checked, and their dependencies, by the name of the crate.
+pub fn libraries(messages: &[Value]) -> BTreeMap<String, Library> {
+    let library = |message: &Value| {
         // What a build script or a macro depends on also has an .rlib.
         let [file] = message["filenames"].as_array()?.as_slice() else { return None };
         let is_library = message["target"]["kind"][0] == "lib" && message["profile"]["test"] == false;
@@ -53,7 +51,7 @@ pub fn libraries(workspace: &Workspace) -> anyhow::Result<BTreeMap<String, Libra
         let library = Library { package_id: message["package_id"].as_str()?.to_owned(), metadata };
         Some((message["target"]["name"].as_str()?.to_owned(), library))
     };
-    Ok(messages.lines().filter_map(|line| library(serde_json::from_str(line).ok()?)).collect())
+    messages.iter().filter_map(library).collect()
 }
 
 /// The lines that do not compile, each with the compiler's first error.
@@ -120,6 +118,11 @@ fn function(line: &[String]) -> Option<String> {
         // A bound cannot leave out the lifetime of a reference.
         let traits = traits.replace('&', "&'static ").replace("&'static '", "&'");
         (format!("(it: Self) -> impl {traits}"), "it".to_owned())
+    } else if let Some(patterns) = member.strip_prefix("matches ") {
+        let arm =
+            |pattern| if pattern == "_" { "_ => {}".to_owned() } else { format!("{path}{pattern} => {{}}") };
+        let arms: String = patterns.split(" | ").map(arm).collect();
+        ("(it: &Self)".to_owned(), format!("match it {{ {arms} }}"))
     } else if let Some((name, rest)) = member.split_once('(').filter(|_| kind.is_empty()) {
         let (name, own) = name.split_at(name.find('<').unwrap_or(name.len()));
         generics.extend(parameters(own));

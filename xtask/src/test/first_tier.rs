@@ -1,13 +1,13 @@
 //! The first tier: the checks and tests that need only Rust and Chromium.
 //!
-//! Tests with processes and browsers mostly wait, so the page is built during the former, and clippy runs during the latter.
+//! Tests with processes mostly wait, so the page is built while they run.
 
 use super::changes::Changes;
 use super::programs::{Program, Programs};
-use super::{Run, lints};
+use super::{Run, filters, lints};
 use crate::background::{self, Background};
-use crate::test_tools;
 use crate::workspace::{Workspace, check};
+use crate::{page, test_tools};
 
 /// The packages that only read texts and answer questions. Their changes do not affect how a cluster or a tab behaves.
 const TEXT_CODE: [&str; 8] = [
@@ -33,17 +33,17 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         run.tally.remark("Not affected, and not run: the tests in Chromium.".to_owned());
     }
 
-    lints::skip_wasm_if_unavailable(run, "Clippy, Wasm")?;
+    // This may have to ask, which the build in the background cannot.
+    page::ensure_target(workspace)?;
     let find_chromium =
         || run.tally.check("Chromium", "finding it and its driver", || test_tools::chromium(workspace));
     let chromium = affects_tabs.then(find_chromium).flatten();
     run.tally.check("Format", "checking with rustfmt", || lints::format(workspace));
     let programs = run.programs()?;
-    let start =
-        |name, arguments| Background::start(workspace, name, background::xtask(workspace, arguments)?);
-    let page = chromium.is_some().then(|| start("page", &["page", "--dev"])).transpose()?;
-    // The two would wait for each other's lock on the target folder.
-    let clippy = page.is_none().then(|| start("clippy", &["clippy"])).transpose()?;
+    let mut page = None;
+    if chromium.is_some() {
+        page = Some(Background::start(workspace, "page", background::xtask(workspace, &["page", "--dev"])?)?);
+    }
 
     let is_affected = |program: &Program| match program.name.as_str() {
         "servers" => affects_cluster,
@@ -52,15 +52,17 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     native_tests(run, &programs, is_affected);
     if !affects_cluster && changes.affect("relay/server") {
         let why = "questions define routes too";
-        run.tally.tests("Released API", why, programs.matching(workspace, "servers", "released_api::"));
+        run.tally.tests("Released API", why, [programs.matching(workspace, "servers", "released_api::")?]);
     }
+    run.tally.check("Filters", "each in docs/testing.md must match a test", || {
+        filters::check_manual(workspace, &programs)
+    });
     if changes.affect("proofs/simulator") {
         run.tally
             .check("Simulator", "the saved seeds and 55 others", || simulate(workspace, ["40", "10", "5"]));
     }
 
     let has_page = page.is_some_and(|page| run.tally.background("Page", page));
-    let clippy = clippy.map_or_else(|| start("clippy", &["clippy"]), Ok)?;
     if let Some(chromium) = chromium.filter(|_| has_page) {
         let tests = programs.ignored(workspace, None).map(|mut tests| {
             tests.envs(chromium.variables()).env_remove("AXE");
@@ -68,7 +70,6 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         });
         run.tally.tests("Tabs", "the main paths in real tabs; screenshots in target/screenshots", tests);
     }
-    run.tally.background("Clippy", clippy);
     run.tally.tests("Examples", "those in the documentation", Programs::examples(workspace, changes));
     Ok(())
 }

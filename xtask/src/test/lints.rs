@@ -3,10 +3,14 @@
 use super::Run;
 use crate::workspace::{Workspace, check};
 use crate::{bench, fuzz, page, test_tools, tools};
-use std::process::Command;
+use anyhow::{Context as _, ensure};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::process::{Command, Stdio};
 use wasm_build::{WASM_TARGET, WasmTarget};
 
 pub const DENY_WARNINGS: [&str; 3] = ["--", "-D", "warnings"];
+const EXHAUSTIVE_LINTS: [&str; 2] = ["clippy::exhaustive_enums", "clippy::exhaustive_structs"];
 const WASM: [&str; 7] =
     ["--locked", "--package", "web-*", "--package", "wordraft-javascript", "--target", WASM_TARGET];
 
@@ -16,13 +20,32 @@ pub fn format(workspace: &Workspace) -> anyhow::Result<()> {
     check(&mut workspace.cargo(&["fmt", "--check", "--manifest-path", fuzz::MANIFEST]))
 }
 
-pub fn clippy_native(workspace: &Workspace) -> Command {
-    workspace.native(&["clippy", "--all-targets"])
+/// Fails on any warning. Returns cargo's messages, from which the suite `compatibility` takes the libraries and their exhaustive types.
+pub fn clippy_native(workspace: &Workspace) -> anyhow::Result<Vec<Value>> {
+    let mut clippy = workspace.native(&["clippy", "--all-targets", "--keep-going", "--message-format=json"]);
+    clippy.args(DENY_WARNINGS).args(EXHAUSTIVE_LINTS.map(|lint| format!("--force-warn={lint}")));
+    let output = clippy.stderr(Stdio::inherit()).output().context("cannot start clippy")?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let messages: Vec<Value> = printed.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+
+    // A library and its tests have the same findings.
+    let findings = messages.iter().filter(|message| !is_about_exhaustive_type(message));
+    let findings: BTreeSet<&str> =
+        findings.filter_map(|message| message["message"]["rendered"].as_str()).collect();
+    for finding in findings {
+        eprint!("{finding}");
+    }
+    ensure!(output.status.success(), "clippy ended with {}", output.status);
+    Ok(messages)
+}
+
+pub fn is_about_exhaustive_type(message: &Value) -> bool {
+    EXHAUSTIVE_LINTS.iter().any(|lint| message["message"]["code"]["code"] == *lint)
 }
 
 /// The page's code compiles only for its own target, so this takes two calls.
 pub fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
-    check(clippy_native(workspace).args(DENY_WARNINGS))?;
+    clippy_native(workspace)?;
     for_wasm(workspace, || {
         check(workspace.cargo(&["clippy", "--all-targets"]).args(WASM).args(DENY_WARNINGS))
     })
@@ -38,15 +61,24 @@ fn for_wasm(workspace: &Workspace, run: impl FnOnce() -> anyhow::Result<()>) -> 
 }
 
 /// Reports what [`for_wasm`] is going to leave out.
-pub fn skip_wasm_if_unavailable(run: &mut Run, title: &str) -> anyhow::Result<()> {
+fn skip_wasm_if_unavailable(run: &mut Run, title: &str) -> anyhow::Result<()> {
     if !has_wasm_library(run.workspace)? {
         run.tally.skip(title, "this compiler has no precompiled standard library for Wasm");
     }
     Ok(())
 }
 
-/// Everything that the first tier does not lint.
-pub fn others(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
+/// Not in the first tier: it takes minutes, and the new lints of a later Rust would fail a newcomer's first run.
+pub fn rust(run: &mut Run) -> anyhow::Result<()> {
+    skip_wasm_if_unavailable(run, "Clippy, Wasm")?;
+    run.tally.check("Clippy", "warnings are errors", || clippy(run.workspace));
+    Ok(())
+}
+
+pub fn all(run: &mut Run) -> anyhow::Result<()> {
+    rust(run)?;
+
+    let Run { workspace, tally, .. } = run;
     tally.check("Python", "checking with ruff and mypy", || python(workspace));
     tally.check("JavaScript", "checking with Biome and tsc", || javascript(workspace));
     if let Err(error) = tools::actionlint(workspace) {
@@ -79,7 +111,7 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
             .args(biome)
             .arg("--config-path")
             .arg(package)
-            .args(["xtask/compatibility", "web-peer/translation.js"]),
+            .args(["xtask/compatibility/exports.mjs", "web-peer/translation.js"]),
     )?;
     check(tool("tsc").args(super::packages::TSC).arg("bindings/javascript/lib/index.d.ts"))
 }

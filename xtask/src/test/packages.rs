@@ -10,6 +10,9 @@ use std::process::Command;
 
 pub const TSC: [&str; 6] = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022"];
 
+/// For the relays that the packages' tests start, as in `relay/testkit`.
+const SLOW_FAILURE_DETECTION: [(&str, &str); 1] = [("WORDRAFT_TIMEOUT_SCALE", "4")];
+
 pub fn test(run: &mut Run) -> anyhow::Result<()> {
     // The packages are tested against the program.
     let programs = run.programs()?;
@@ -78,7 +81,7 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     )?;
     let tool = |name| {
         let mut command = workspace.command(test_tools::python_tool(workspace, name));
-        command.env("WORDRAFT", workspace.program());
+        command.env("WORDRAFT", workspace.program()).envs(SLOW_FAILURE_DETECTION);
         command.env("PYTHONPATH", &installed).env("PYTHONDONTWRITEBYTECODE", "1");
         command
     };
@@ -98,6 +101,7 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
     let folder = workspace.emptied("package-tests/javascript")?;
     let there = |program| {
         let mut command = workspace.command(program);
+        command.envs(SLOW_FAILURE_DETECTION);
         command.current_dir(&folder).env("WORDRAFT", workspace.program()).env("CHROMIUM", &chromium.browser);
         command
     };

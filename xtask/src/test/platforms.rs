@@ -1,8 +1,8 @@
 //! The suites for the systems that CI does not run on.
 
-use super::Run;
 use super::lints::DENY_WARNINGS;
 use super::programs::SLOW_PACKAGES;
+use super::{Run, filters};
 use crate::cross::{self, ARM, MACOS, Target, WINDOWS};
 use crate::workspace::{NATIVE, Workspace, check};
 use std::process::Command;
@@ -36,7 +36,7 @@ pub fn arm(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
         "--profile",
         "dev",
     ]);
-    tests.args(["--", "engine::", "random_texts_have_one_table_each"]);
+    filters::add(&mut tests, &[], &["engine::", "random_texts_have_one_table_each"])?;
     tally.tests("ARM64", "the NEON engine must give the digests of x86-64", [tests]);
     Ok(())
 }

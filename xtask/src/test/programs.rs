@@ -7,7 +7,7 @@
 //! We start the programs ourselves, because cargo would wait for the builds that run meanwhile.
 
 use super::changes::Changes;
-use super::suites;
+use super::{filters, suites};
 use crate::workspace::{Workspace, printed_by};
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
@@ -73,10 +73,24 @@ impl Programs {
     }
 
     /// The tests of one program whose names contain `filter`.
-    pub fn matching(&self, workspace: &Workspace, name: &str, filter: &str) -> Option<Command> {
-        let mut command = self.0.iter().find(|program| program.name == name)?.command(workspace);
-        command.arg(filter);
-        Some(command)
+    pub fn matching(&self, workspace: &Workspace, name: &str, filter: &str) -> anyhow::Result<Command> {
+        let program = self.0.iter().find(|program| program.name == name);
+        let mut command =
+            program.with_context(|| format!("there is no test program {name}"))?.command(workspace);
+        filters::check(command.arg(filter), &[filter])?;
+        Ok(command)
+    }
+
+    /// Keeps every `count`th ignored test, beginning with the one at `index`.
+    pub fn shard(mut self, index: usize, count: usize) -> Programs {
+        for program in &mut self.0 {
+            for tests in program.suites.values_mut() {
+                *tests = tests.drain(..).skip(index).step_by(count).collect();
+            }
+            // Without names, a program would run all its ignored tests.
+            program.suites.retain(|_, tests| !tests.is_empty());
+        }
+        self
     }
 
     /// The ignored tests of a slow suite, or of the first tier.
@@ -119,6 +133,8 @@ impl Program {
             reasons.args(["--format=pretty", "--color=never", "--exact"]).args(names);
             let reasons = printed_by(&mut reasons)?;
             program.suites = suites_in(&reasons)?;
+            // Shards need the same order in every run.
+            program.suites.values_mut().for_each(|tests| tests.sort());
             program.for_other_systems = for_other_systems_in(&reasons);
         }
         Ok(program)
@@ -197,6 +213,22 @@ mod tests {
                 suites_in(&format!("test a::b ... ignored, slow: cargo xtask test {suite}")).unwrap_err();
             assert!(error.to_string().starts_with("the test a::b: "), "{error}");
         }
+    }
+
+    #[test]
+    fn each_test_is_in_exactly_one_shard() {
+        let programs = Programs(vec![Program {
+            package: String::new(),
+            name: String::new(),
+            is_integration_test: true,
+            path: PathBuf::new(),
+            suites: [(None, ["a", "b", "c"].map(String::from).to_vec())].into(),
+            for_other_systems: Vec::new(),
+        }]);
+        let tests =
+            |index, count| Some(programs.clone().shard(index, count).0[0].suites.get(&None)?.concat());
+        assert_eq!([tests(0, 2).unwrap(), tests(1, 2).unwrap()], ["ac", "b"]);
+        assert_eq!(tests(3, 4), None);
     }
 
     /// A dependency with other features is compiled again, and so is everything that uses it.

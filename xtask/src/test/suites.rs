@@ -1,20 +1,13 @@
 //! The slow suites: what each needs, what can break it, and how long it takes.
 
-use super::{Run, first_tier, lints, packages, platforms};
+use super::{Run, filters, first_tier, lints, packages, platforms};
 use crate::test_tools as install;
-use crate::workspace::{Workspace, check, output_of};
+use crate::workspace::{Workspace, check};
 use crate::{api_clients, bench, compatibility, cross, page, tools, trunk};
 use anyhow::ensure;
-use std::cmp::Reverse;
-use std::time::{Duration, Instant};
+use std::fmt;
 use wasm_build::{Site, WASM_TARGET};
 
-/// CI's limit, less a reserve for suites that take longer than expected.
-const CI_TIME: Duration = Duration::from_secs(42 * 60);
-/// How long CI takes before it chooses suites, on the machine where [`Suite::minutes`] were measured.
-const CI_TIME_BEFORE: Duration = Duration::from_secs(20 * 60);
-/// The suites that `.ci/run` always runs.
-const ALWAYS: [&str; 2] = ["lint", "compatibility"];
 /// The suites that run no code of ours.
 pub const STATIC: [&str; 4] = ["lint", "compatibility", "documentation", "dependencies"];
 
@@ -22,6 +15,11 @@ pub const STATIC: [&str; 4] = ["lint", "compatibility", "documentation", "depend
 const WASM_TEST_SECONDS: &str = "180";
 /// The benchmark packages that have tests. Clippy checks the rest, whose dependencies take minutes to build.
 const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
+
+/// A longer suite is split, so that each shard fits into one run of CI on a slow machine.
+const SHARD_MINUTES_MAX: u64 = 10;
+/// Each shard of a suite has to build its page.
+const RELEASED_PAGE_MINUTES: u64 = 6;
 
 pub struct Suite {
     pub name: &'static str,
@@ -50,9 +48,9 @@ pub static SUITES: [Suite; 20] = [
     Suite {
         name: "lint",
         inputs: &[".github", "benches", "bindings", "ruff.toml", "xtask/compatibility"],
-        minutes: 2,
+        minutes: 6,
         install: &[install::python_tools, install::javascript_tools],
-        steps: Steps::Other(lints::others),
+        steps: Steps::Other(lints::all),
     },
     Suite {
         name: "compatibility",
@@ -232,7 +230,7 @@ pub static SUITES: [Suite; 20] = [
     },
 ];
 
-pub fn named(name: &str) -> Result<&'static Suite, String> {
+fn named(name: &str) -> Result<&'static Suite, String> {
     let suite = SUITES.iter().find(|suite| suite.name == name);
     suite.ok_or_else(|| format!("there is no suite \"{name}\"; choose from {}", names(&SUITES)))
 }
@@ -251,63 +249,86 @@ pub fn names<'a>(suites: impl IntoIterator<Item = &'a Suite>) -> String {
 }
 
 /// Installs what the suites need, and returns those that can run.
-pub fn prepare<'a>(run: &mut Run, suites: impl Iterator<Item = &'a Suite>) -> Vec<&'a Suite> {
+pub fn prepare(run: &mut Run, shards: impl Iterator<Item = Shard>) -> Vec<Shard> {
     let Run { workspace, tally, .. } = run;
-    let is_ready = |suite: &&Suite| {
+    let is_ready = |Shard { suite, .. }: &Shard| {
         let install = || suite.install.iter().try_for_each(|install| install(workspace));
         let title = format!("Tools for {}", suite.name);
         suite.install.is_empty() || tally.check(&title, "installing what is missing", install).is_some()
     };
-    suites.filter(is_ready).collect()
+    shards.filter(is_ready).collect()
 }
 
-pub fn run_each<'a>(run: &mut Run, suites: impl Iterator<Item = &'a Suite>) -> anyhow::Result<()> {
-    let mut wanted: Vec<_> = suites.collect();
-    for suite in prepare(run, wanted.clone().into_iter()) {
-        suite.run(run)?;
-        wanted.retain(|other| other.name != suite.name);
+pub fn run_each(run: &mut Run, shards: impl Iterator<Item = Shard>) -> anyhow::Result<()> {
+    let mut wanted: Vec<_> = shards.collect();
+    for shard in prepare(run, wanted.clone().into_iter()) {
+        shard.run(run)?;
+        wanted.retain(|other| other.suite.name != shard.suite.name);
     }
-    ensure!(wanted.is_empty(), "these suites lack their tools, and did not run: {}", names(wanted));
+    let missing = names(wanted.iter().map(|shard| shard.suite));
+    ensure!(missing.is_empty(), "these suites lack their tools, and did not run: {missing}");
     Ok(())
-}
-
-/// Runs the suites that fit into CI's time, those with the most recently changed inputs first, and names the others.
-pub fn run_recent(run: &mut Run, elapsed: Duration) -> anyhow::Result<()> {
-    let mut suites: Vec<_> = SUITES.iter().filter(|suite| !ALWAYS.contains(&suite.name)).collect();
-    // Among equals the longest comes first, since it would not fit later.
-    suites.sort_by_cached_key(|suite| Reverse((last_change(run.workspace, suite.inputs), suite.minutes)));
-    let (started, mut left_out) = (Instant::now(), Vec::new());
-    for suite in suites {
-        if fits(suite.minutes, elapsed, started.elapsed()) {
-            prepare(run, [suite].into_iter()).into_iter().try_for_each(|suite| suite.run(run))?;
-        } else {
-            left_out.push(suite);
-        }
-    }
-    if !left_out.is_empty() {
-        run.tally.remark(format!("Left out for lack of time: cargo xtask test {}", names(left_out)));
-    }
-    Ok(())
-}
-
-/// A machine that was slow `before` the suites will be as slow in them.
-fn fits(minutes: u64, before: Duration, since: Duration) -> bool {
-    let slowness = before.div_duration_f64(CI_TIME_BEFORE).max(1.0);
-    before + since + Duration::from_secs(minutes * 60).mul_f64(slowness) <= CI_TIME
-}
-
-/// The time of the last commit that changed these paths.
-fn last_change(workspace: &Workspace, paths: &[&str]) -> Option<u64> {
-    output_of(workspace.command("git").args(["log", "-1", "--format=%ct", "--"]).args(paths))?.parse().ok()
 }
 
 impl Suite {
-    pub fn run(&self, run: &mut Run) -> anyhow::Result<()> {
-        let (page, what) = match &self.steps {
+    pub fn shards(&'static self) -> impl Iterator<Item = Shard> {
+        let setup = self.setup_minutes();
+        let count = match self.steps {
+            Steps::Tests(..) => (self.minutes - setup).div_ceil(SHARD_MINUTES_MAX - setup) as usize,
+            Steps::Other(_) => 1,
+        };
+        (0..count).map(move |index| Shard { suite: self, index, count })
+    }
+
+    fn setup_minutes(&self) -> u64 {
+        if matches!(self.steps, Steps::Tests(Page::Released, _)) { RELEASED_PAGE_MINUTES } else { 0 }
+    }
+}
+
+/// A suite, or an equal share of its tests, such as `browser:2`.
+#[derive(Clone, Copy)]
+pub struct Shard {
+    pub suite: &'static Suite,
+    index: usize,
+    count: usize,
+}
+
+impl fmt::Display for Shard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.count == 1 {
+            f.write_str(self.suite.name)
+        } else {
+            write!(f, "{}:{}", self.suite.name, self.index + 1)
+        }
+    }
+}
+
+impl Shard {
+    pub fn whole(suite: &'static Suite) -> Shard {
+        Shard { suite, index: 0, count: 1 }
+    }
+
+    pub fn parse(argument: &str) -> Result<Shard, String> {
+        let Some((name, number)) = argument.split_once(':') else { return named(argument).map(Shard::whole) };
+        let suite = named(name)?;
+        let shard = suite.shards().find(|shard| number.parse() == Ok(shard.index + 1));
+        shard.ok_or_else(|| {
+            format!("the suite {name} has the shards 1 to {}, not \"{number}\"", suite.shards().count())
+        })
+    }
+
+    pub fn minutes(self) -> u64 {
+        let setup = self.suite.setup_minutes();
+        setup + (self.suite.minutes - setup).div_ceil(self.count as u64)
+    }
+
+    pub fn run(self, run: &mut Run) -> anyhow::Result<()> {
+        let (page, what) = match &self.suite.steps {
             Steps::Other(steps) => return steps(run),
             Steps::Tests(page, what) => (page, what),
         };
-        let (workspace, programs) = (run.workspace, run.programs()?);
+        let workspace = run.workspace;
+        let programs = run.programs()?.shard(self.index, self.count);
         match page {
             Page::None => {}
             Page::Unoptimised => {
@@ -319,8 +340,8 @@ impl Suite {
                     .must("Released page", "optimised for size, and split", || page::build(workspace))?;
             }
         }
-        let mut tests: Vec<_> = programs.ignored(workspace, Some(self.name)).collect();
-        if self.name == "browser" {
+        let mut tests: Vec<_> = programs.ignored(workspace, Some(self.suite.name)).collect();
+        if self.suite.name == "browser" {
             // The main paths again: the first tier has neither this page nor axe.
             tests.extend(programs.ignored(workspace, None));
             let axe = install::axe(workspace)?;
@@ -328,7 +349,7 @@ impl Suite {
                 command.env("AXE", &axe);
             }
         }
-        run.tally.tests(&format!("Suite {}", self.name), what, tests);
+        run.tally.tests(&format!("Suite {self}"), what, tests);
         Ok(())
     }
 }
@@ -379,7 +400,7 @@ fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
         ])
     };
     let mut tests = cargo("test");
-    tests.args(["--", "columnar", "packed_text"]);
+    filters::add(&mut tests, &[], &["columnar", "packed_text"])?;
     tally.tests("Parquet and Arrow", "their readers, which the first tier leaves out", [tests]);
     tally.check("Clippy", "on those readers", || check(cargo("clippy").args(["--", "--deny", "warnings"])));
     Ok(())
@@ -421,7 +442,11 @@ mod tests {
     #[test]
     fn ci_and_the_manual_name_the_suites() {
         let read = |file| std::fs::read_to_string(Workspace::find(false).unwrap().root().join(file)).unwrap();
-        assert!(read(".ci/run").contains(&format!("cargo xtask test {}\n", ALWAYS.join(" "))));
+        let workflow = read(".github/workflows/test.yml");
+        for shard in SUITES.iter().flat_map(Suite::shards) {
+            assert!(workflow.contains(&format!(" - {shard}\n")), "the workflow has no job for {shard}");
+        }
+
         let manual = read("docs/testing.md");
         for Suite { name, minutes, .. } in &SUITES {
             assert!(
@@ -432,11 +457,9 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_machine_starts_fewer_suites() {
-        let minutes = |minutes: u64| Duration::from_secs(minutes * 60);
-        let spare = (CI_TIME - CI_TIME_BEFORE).as_secs() / 60;
-        assert!(fits(spare, CI_TIME_BEFORE, minutes(0)));
-        assert!(!fits(spare, CI_TIME_BEFORE, minutes(1)));
-        assert!(!fits(spare - 2, CI_TIME_BEFORE + minutes(2), minutes(0)));
+    fn every_shard_fits_into_one_run() {
+        for shard in SUITES.iter().flat_map(Suite::shards) {
+            assert!(shard.minutes() <= SHARD_MINUTES_MAX, "split {shard}");
+        }
     }
 }

@@ -106,7 +106,11 @@ impl Tally {
             }
             counts += result;
         }
-        self.record(title, counts, step.elapsed());
+        if counts.passed + counts.failed == 0 {
+            self.fail(title, &anyhow::anyhow!("no test has run"), step.elapsed());
+        } else {
+            self.record(title, counts, step.elapsed());
+        }
         step.done();
     }
 
