@@ -7,11 +7,12 @@ use crate::{packages, page, tools};
 use anyhow::{Context, bail};
 use std::path::{Path, PathBuf};
 
-const ARCHIVE_FILES: [&str; 7] = [
+const ARCHIVE_FILES: [&str; 8] = [
     "README.md",
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
     "CHANGELOG.md",
+    "SECURITY.md",
     "docs",
     "LICENSE-MIT",
     "LICENSE-APACHE",
