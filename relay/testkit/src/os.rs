@@ -86,8 +86,11 @@ mod unix {
         }
     }
 
+    /// In a container without an init process, a killed orphan remains as a zombie.
     pub fn is_alive(pid: u32) -> bool {
-        process::test_kill_process(native_pid(pid)).is_ok()
+        let is_zombie =
+            fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| stat.contains(") Z "));
+        process::test_kill_process(native_pid(pid)).is_ok() && !is_zombie
     }
 
     /// The permission bits, such as `0o600`.

@@ -60,6 +60,14 @@ impl Member {
         }
     }
 
+    async fn assert_shows_slow_count(&self, job: &str, text: &Text) {
+        self.tab.load_cluster_view().await;
+        let title = format!("document.querySelector('#parts[data-job=\"{job}\"][data-state=done] h3')");
+        self.tab
+            .until(&format!("{title}?.textContent.includes(' {} words')", thousands(text.total)), TIMEOUT)
+            .await;
+    }
+
     /// The complete table as a person gets it, by the button under the result.
     async fn downloaded_csv(&self) -> String {
         let file =
@@ -338,7 +346,7 @@ async fn a_job_outlives_the_relay() {
     for tab in &tabs {
         tab.tab.until("document.querySelector('#connection.good')", TIMEOUT).await;
         cluster.see_member(&tab.name).await;
-        tab.assert_shows(&job, &text).await;
+        tab.assert_shows_slow_count(&job, &text).await;
     }
     cluster.see_member("Outpost").await;
 }
@@ -371,7 +379,7 @@ async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
         let after = cluster.job(&job).await.map(|job| job["state"].clone());
         let result = cluster.assert_exact(&job, &text).await;
         for tab in &tabs {
-            tab.assert_shows(&job, &text).await;
+            tab.assert_shows_slow_count(&job, &text).await;
         }
         println!("round {round}: exact after {} s, disturbed while {after:?}", result["seconds"]);
 
@@ -382,37 +390,24 @@ async fn joining_and_leaving_tabs_do_not_disturb_the_others() {
     assert_no_errors(&browser).await;
 }
 
-/// Drops a text, and returns its job while that runs. Servers cannot be held at a gate, so if they have finished before the test
-/// sees the job, it drops another text.
-async fn running_count(cluster: &Cluster, tab: &Member, first_seed: u64) -> (String, Text) {
-    for seed in first_seed..first_seed + 10 {
-        let text = Text::generate(50_000_000, seed);
-        tab.drop_text(&text).await;
-        let job = job_of(cluster, &text).await;
-        if job["state"] == "running" {
-            return (job["id"].as_str().expect("an id is a text").to_owned(), text);
-        }
-        assert_eq!(job["state"], "done", "{job}");
+/// Starts a slow count, since servers cannot be held at a gate. The page takes the stored text with its own sample's name and size.
+async fn running_count(cluster: &Cluster, member: &Member, seed: u64) -> (String, Text) {
+    let room = cluster.room();
+    let earlier = room.get("documents").await.expect("an answer").ok().json();
+    for document in earlier["documents"].as_array().expect("a list") {
+        let id = document["id"].as_str().expect("an id is a text");
+        room.delete(&format!("documents/{id}")).await.expect("an answer").ok();
     }
-    panic!("ten counts ended before they could be disturbed");
-}
 
-/// The job over a text that was just dropped, as soon as the cluster knows it.
-async fn job_of(cluster: &Cluster, text: &Text) -> Value {
-    let documents = |list: &Value| -> Option<String> {
-        let mut documents = list["documents"].as_array()?.iter();
-        let document = documents.find(|document| document["name"] == text.name())?;
-        Some(document["id"].as_str()?.to_owned())
-    };
-    until("the job", TIMEOUT, async || {
-        let list = |path: &'static str| async move {
-            cluster.room().get(path).await.map(|answer| answer.json()).map_err(|error| error.to_string())
-        };
-        let document = documents(&list("documents").await?).ok_or("no document yet")?;
-        let jobs = list("jobs").await?;
-        let mut jobs = jobs["jobs"].as_array().ok_or("no list")?.iter();
-        let job = jobs.find(|job| job["documents"][0] == document).ok_or("no job yet")?;
-        Ok::<_, String>(job.clone())
-    })
-    .await
+    let text = Text::generate(16_000_000, seed).padded_to(16 << 20);
+    let content = std::fs::read(text.path()).expect("the file is the test's");
+    room.post("documents?name=Generated%20words", content).await.expect("an answer").ok();
+    // A linearizable read makes the tab catch up.
+    member.tab.run("return wordraft.get('any').then(() => true)").await;
+
+    member.tab.until("document.querySelector('#slow-count:enabled')", TIMEOUT).await;
+    member.tab.run("document.querySelector('#slow-count').click()").await;
+    member.tab.until("document.querySelector('#parts[data-state=running]')", TIMEOUT).await;
+    let job = member.tab.run("return document.querySelector('#parts').dataset.job").await;
+    (job.as_str().expect("an id is a text").to_owned(), text)
 }

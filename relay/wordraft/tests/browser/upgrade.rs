@@ -150,6 +150,7 @@ fn released() -> PathBuf {
 #[tokio::test]
 #[ignore = "it needs an earlier release: cargo xtask upgrade-test"]
 async fn an_upgrade_does_not_disturb_open_tabs() {
+    testkit::use_default_timeouts();
     let rounds = std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(20);
     let (old, new) = (released(), wordraft_binary());
     for round in 1..=rounds {

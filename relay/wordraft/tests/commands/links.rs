@@ -29,6 +29,7 @@ fn wordraft(link: &str) -> Command {
 fn start(data: &Path, listen: &str, more: &[&str]) -> Relay {
     let mut command = wordraft("http://127.0.0.1:1");
     command.args(["relay", "--json", "--nodes", "1", "--listen", listen, "--data"]).arg(data).args(more);
+    command.envs(testkit::timeout_variable());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let mut line = String::new();
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();

@@ -25,6 +25,7 @@ impl Process {
             .args(arguments)
             .arg("--json")
             .env("RUST_LOG", "warn")
+            .envs(testkit::timeout_variable())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn()

@@ -55,6 +55,7 @@ enum Body {
 
 impl World {
     pub async fn start(servers: &[&str], tabs: usize) -> World {
+        testkit::use_default_timeouts();
         let relay = TestRelay::start_with(0, &["--chaos"]).await;
         let mut members = Vec::new();
         for name in servers {
