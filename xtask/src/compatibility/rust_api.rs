@@ -15,6 +15,9 @@ const FORMAT: (u64, &str) = (57, "1.95");
 /// Traits that programs do not name.
 const INTERNAL_TRAITS: [&str; 3] = ["Drop", "StructuralPartialEq", "TrivialClone"];
 
+/// Only the names of these traits are listed. The first changes with a feature, and the second has a blanket implementation.
+const NAMED_TRAITS: [&str; 2] = ["questions::Registry", "questions::Spool"];
+
 /// The protocol's messages may gain variants: a driver passes them on without looking.
 const OPEN_ENUMS: [&str; 11] = [
     "node::api::Reply",
@@ -153,6 +156,7 @@ impl Lister {
             let line = self.listing.add(&[], &export.path);
             match kind {
                 "module" => {}
+                "trait" if NAMED_TRAITS.contains(&export.path.as_str()) => {}
                 "trait" => self.of_trait(syntax, &line, content),
                 _ => self.of_type(syntax, &line, export.item),
             }

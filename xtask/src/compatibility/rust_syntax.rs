@@ -39,6 +39,7 @@ fn foreign(path: &str) -> Option<String> {
             let is_in_prelude = PRELUDE.split(' ').any(|known| known == name) && !is_alias;
             if is_in_prelude { name.to_owned() } else { format!("std::{module}::{name}") }
         }
+        ["redb", .., name @ ("FileBackend" | "InMemoryBackend")] => format!("redb::backends::{name}"),
         ["tokio", module, .., name] => format!("tokio::{module}::{name}"),
         ["serde_core", "de", .., name] => format!("serde::de::{name}"),
         ["serde_core", .., name] => format!("serde::{name}"),

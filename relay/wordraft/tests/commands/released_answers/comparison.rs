@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 const VARYING: &str = "added_at added_by submitted_at submitted_by changed_by kv.by created_at used_at until seconds \
     cursor link links listen http address digest machine index term rooms.room rooms.code rooms.deleted kept.awake \
     program.version program.to status.level backup.program backup.bytes backup.rooms restore.program restore.bytes restore.rooms \
-    workers.name leader.name members.name members.bytes members.chunks last commit applied threads busy scrubbed \
+    workers.name leader.name members.name members.bytes members.chunks last commit applied threads busy scrubbed results \
     message hint formulas against_stop against_wipe problems";
 
 /// These only have to exist, since they are null until a member has measured them.
