@@ -18,7 +18,7 @@ use testkit::{Cluster, TestNode, TestRelay, until};
 
 const NAMES: [&str; 3] = ["Ash", "Birch", "Cedar"];
 
-/// `ROUNDS=100 cargo test -p wordraft --test servers storage::servers_are_killed -- --nocapture` kills that often.
+/// `ROUNDS=100 cargo test -p wordraft --test servers storage::acknowledged_texts -- --nocapture` kills that often.
 fn rounds() -> usize {
     std::env::var("ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(3)
 }
