@@ -67,7 +67,7 @@ struct Cleanup {
 }
 
 impl Cleanup {
-    /// Deletes the result and the texts. Whoever asks for this must learn if anything is left.
+    /// Deletes the result and the texts. Fails if anything is left, since the texts may be private.
     async fn forget_all(&self, client: &Client) -> Result<(), Failure> {
         // A job that may still be running has to be cancelled first.
         let running = *self.job.lock();
