@@ -43,22 +43,16 @@ pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
         let trouble = match follow(&place, &mut list, &dispatch).await {
             Ok(()) if place.has_ended() => {
                 let reason = "Ask the person who shared it for a new one.".to_owned();
-                return dispatch(
-                    Notice::Connection(Connection::Refused { reason, remedy: Remedy::Invitation }).into(),
-                );
+                return dispatch(refused(reason, Remedy::Invitation));
             }
             Ok(()) => "the relay ended the connection".to_owned(),
             Err(StreamError::Broken(reason)) => reason,
             Err(StreamError::Refused(reason)) => {
-                return dispatch(
-                    Notice::Connection(Connection::Refused { reason, remedy: Remedy::Invitation }).into(),
-                );
+                return dispatch(refused(reason, Remedy::Invitation));
             }
             Err(StreamError::Outdated) => {
                 let reason = "the page is older than the relay: reload it".to_owned();
-                return dispatch(
-                    Notice::Connection(Connection::Refused { reason, remedy: Remedy::NewPage }).into(),
-                );
+                return dispatch(refused(reason, Remedy::NewPage));
             }
         };
         if list.failed(Failure::Unreachable) != Some(Duration::ZERO) {
@@ -66,6 +60,10 @@ pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
             TimeoutFuture::new(PAUSE.as_millis() as u32).await;
         }
     }
+}
+
+fn refused(reason: String, remedy: Remedy) -> Action {
+    Notice::Connection(Connection::Refused { reason, remedy }).into()
 }
 
 async fn follow(

@@ -14,8 +14,7 @@ use crate::broker::{Admitted, Broker, Config, ConnectionId, Gate, MeshStatus, Re
 use crate::os;
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
-use base::time::Time;
-use base::time::TimeoutScale;
+use base::time::{Time, TimeoutScale};
 use liveness::LivenessChecks;
 use parking_lot::{Mutex, MutexGuard};
 use session::cutter::Cutter;

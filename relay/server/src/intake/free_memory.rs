@@ -43,12 +43,8 @@ mod tests {
             ("/", "", 3000),
             ("/system.slice/wordraft.service", "system.slice/", 3000),
         ] {
-            let read = |path: &Path| match path
-                .to_str()
-                .unwrap()
-                .replace(&format!("/sys/fs/cgroup/{limited}"), "")
-                .as_str()
-            {
+            let folder = format!("/sys/fs/cgroup/{limited}");
+            let read = |path: &Path| match path.to_str().unwrap().trim_start_matches(&folder) {
                 "/proc/meminfo" => "MemTotal:  20 kB\nMemAvailable:   8 kB\nSwapFree: 1 kB\n".to_owned(),
                 "/proc/self/cgroup" => format!("0::{group}\n"),
                 "memory.max" => "5000\n".to_owned(),

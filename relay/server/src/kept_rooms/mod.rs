@@ -221,12 +221,10 @@ impl KeptRooms {
     /// Wakes the room, if it is a kept one.
     pub fn lease(self: &Arc<Self>, room: &RoomName, purpose: Purpose) -> Option<Lease> {
         let mut state = self.state.lock();
-        state
-            .index
-            .registry
-            .rooms
-            .contains_key(room)
-            .then(|| self.wake(&mut state, room).lease(purpose, self.wake_timeout()))
+        if !state.index.registry.rooms.contains_key(room) {
+            return None;
+        }
+        Some(self.wake(&mut state, room).lease(purpose, self.wake_timeout()))
     }
 
     /// Wakes the room for a member. Only the relays' nodes vote there, since no other member can be woken.

@@ -273,15 +273,8 @@ pub async fn list(
     let (needs_leader, consistency) = (consistency.is_some(), consistency.unwrap_or_default());
     if watch {
         let after = last_event(&headers)?.or(after);
-        return watch::stream(
-            access.node,
-            prefix,
-            values,
-            consistency,
-            after,
-            watch::Route::List { needs_leader },
-        )
-        .await;
+        let route = watch::Route::List { needs_leader };
+        return watch::stream(access.node, prefix, values, consistency, after, route).await;
     }
     let query = KeyQuery { prefix, after: cursor, limit, values };
     let KeyPage { keys, next, version } = access.node.keys(query, consistency).await?;
