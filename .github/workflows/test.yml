@@ -68,6 +68,9 @@ jobs:
           - browser:2
           - browser:3
           - browser:4
+          - browser:5
+          - browser:6
+          - browser:7
           - firefox
           - packages
           - windows

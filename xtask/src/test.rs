@@ -154,8 +154,8 @@ mod tests {
         let error =
             |line: &str| Selection::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).err();
         assert_eq!(error("browser model"), None);
-        assert_eq!(error("browser:4"), None);
-        assert_eq!(error("browser:5").unwrap(), "the suite browser has the shards 1 to 4, not \"5\"");
+        assert_eq!(error("browser:7"), None);
+        assert_eq!(error("browser:8").unwrap(), "the suite browser has the shards 1 to 7, not \"8\"");
         assert_eq!(error("--changed HEAD~2"), None);
         assert_eq!(error("--all browser").unwrap(), "test does not take \"--all browser\"");
         assert_eq!(error("--changed --all").unwrap(), "test does not take \"--changed --all\"");

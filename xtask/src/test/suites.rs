@@ -17,7 +17,7 @@ const WASM_TEST_SECONDS: &str = "180";
 const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
 
 /// A longer suite is split, so that each shard fits into one run of CI on a slow machine.
-const SHARD_MINUTES_MAX: u64 = 10;
+const SHARD_MINUTES_MAX: u64 = 8;
 /// Each shard of a suite has to build its page.
 const RELEASED_PAGE_MINUTES: u64 = 6;
 
@@ -182,7 +182,7 @@ pub static SUITES: [Suite; 20] = [
     Suite {
         name: "firefox",
         inputs: &["index.html", "relay/wordraft/tests/browser/firefox.rs", "web-peer/src/worker"],
-        minutes: 9,
+        minutes: 8,
         install: &[install::firefox],
         steps: Steps::Tests(Page::Released, "joining, counting, asking and reloading"),
     },
