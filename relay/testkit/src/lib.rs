@@ -11,7 +11,6 @@ pub mod cli;
 pub mod cluster;
 pub mod gate;
 pub mod http;
-pub mod json;
 pub mod line;
 pub mod machine;
 pub mod network;

@@ -4,7 +4,7 @@
 
 mod comparison;
 
-use comparison::mask;
+use comparison::{differences, mask};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -12,7 +12,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use tempfile::TempDir;
-use testkit::json::differences;
 use testkit::machine::start_all;
 use testkit::{Machine, wordraft_binary};
 use tokio::io::{AsyncBufReadExt as _, BufReader};

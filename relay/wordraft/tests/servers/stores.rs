@@ -16,7 +16,6 @@ use std::io;
 use std::path::Path;
 use tempfile::TempDir;
 use testkit::cluster::TIMEOUT;
-use testkit::json::differences;
 use testkit::{TestNode, TestRelay, Text, archive, until, wordraft, wordraft_binary};
 
 const NODES: usize = 3;
@@ -90,14 +89,24 @@ async fn check_answers(release: &str, link: &str, questions: Vec<Question>) {
     assert!(questions.len() > 5, "{release}");
     for question in questions {
         let output = ask(link, &wordraft_binary(), &question.command).await;
-        let command = &question.command;
-        if let Ok(before) = serde_json::from_str::<Value>(&question.output) {
-            let now = serde_json::from_str(&output).expect("JSON, as before");
-            let changes = differences(&before, &now);
-            assert!(changes.is_empty(), "{release}: {command:?}: {changes:#?}");
-        } else {
-            assert_eq!(output, question.output, "{release}: {command:?}");
+        let is_same = match serde_json::from_str(&question.output) {
+            Ok(before) => has_all(&serde_json::from_str(&output).expect("JSON, as before"), &before),
+            Err(_) => output == question.output,
+        };
+        assert!(is_same, "{release}: {:?}\n{output}\n{}", question.command, question.output);
+    }
+}
+
+/// Later releases may say more.
+fn has_all(now: &Value, before: &Value) -> bool {
+    match (now, before) {
+        (Value::Object(now), Value::Object(before)) => {
+            before.iter().all(|(name, value)| now.get(name).is_some_and(|now| has_all(now, value)))
         }
+        (Value::Array(now), Value::Array(before)) => {
+            now.len() == before.len() && now.iter().zip(before).all(|(now, before)| has_all(now, before))
+        }
+        _ => now == before,
     }
 }
 

@@ -1,7 +1,6 @@
 //! Which parts of an answer must stay the same.
 
 use serde_json::{Value, json};
-use testkit::json::differences;
 
 /// Only the types of these fields are compared: they depend on the run or the machine, or are sentences for people. `a.b` is the
 /// field `b` in the field or command `a`.
@@ -13,6 +12,9 @@ const VARYING: &str = "added_at added_by submitted_at submitted_by changed_by kv
 
 /// These only have to exist, since they are null until a member has measured them.
 const OPTIONAL: [&str; 5] = ["speed", "disk_free", "scrubbed_at", "clock_ahead_seconds", "warning"];
+
+/// The last digits of a logarithm depend on the system.
+const TOLERANCE: f64 = 1e-9;
 
 /// Replaces ids and varying values with placeholders. `parent` is the field or command that the value belongs to.
 pub fn mask(value: &mut Value, parent: &str) {
@@ -52,6 +54,38 @@ fn type_of(value: &Value) -> &'static str {
         Value::Array(_) => "<array>",
         Value::Object(_) => "<object>",
     }
+}
+
+/// Each difference begins with its JSON pointer.
+pub fn differences(before: &Value, now: &Value) -> Vec<String> {
+    let mut found = Vec::new();
+    compare("", before, Some(now), &mut found);
+    found
+}
+
+fn compare(pointer: &str, before: &Value, now: Option<&Value>, found: &mut Vec<String>) {
+    match (before, now) {
+        (Value::Object(before), Some(Value::Object(now))) => {
+            for (name, field) in before {
+                compare(&format!("{pointer}/{name}"), field, now.get(name), found);
+            }
+        }
+        (Value::Array(before), Some(Value::Array(now))) if before.len() == now.len() => {
+            for (index, item) in before.iter().enumerate() {
+                compare(&format!("{pointer}/{index}"), item, now.get(index), found);
+            }
+        }
+        (_, Some(now)) if before == now || are_close(before, now) => {}
+        (_, Some(now)) => found.push(format!("{pointer} was {before}, and is {now}")),
+        (_, None) => found.push(format!("{pointer} is missing")),
+    }
+}
+
+fn are_close(before: &Value, now: &Value) -> bool {
+    let float = |value: &Value| value.as_f64().filter(|_| value.is_f64());
+    float(before)
+        .zip(float(now))
+        .is_some_and(|(before, now)| (before - now).abs() <= TOLERANCE * before.abs().max(1.0))
 }
 
 #[test]
