@@ -60,6 +60,7 @@ jobs:
           - columnar
           - stems
           - rounds
+          - rooms
           - operations
           - api
           - trunk

@@ -69,7 +69,7 @@ impl Property {
             Workload(_) => CORRECTNESS,
             NoRecovery(_) | Livelock { .. } => LIVENESS,
             MemoryVotes { .. } => VOTERS,
-            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } | RoomLost { .. } => ROOM,
+            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } | RoomLost { .. } | Room(..) => ROOM,
             TextLost { .. } | MachineMajority { .. } => REDUNDANCY,
             TwoSeats { .. } => CONNECTIONS,
             Forged { .. } => SENDERS,
@@ -166,6 +166,7 @@ fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<
                 "{node} is refused for good, because another cluster has taken the room from the one with the data."
             )
         }
+        Room(room, violation) => format!("The kept room {room} {violation}."),
         TextLost { .. } => "The last copy of a part of a stored text has been deleted.".to_owned(),
         MachineMajority { votes, voters } => {
             format!("One machine now has {votes} of the {voters} votes, which were spread over three.")

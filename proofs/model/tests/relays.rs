@@ -22,6 +22,7 @@ fn rules_that_are_switched_off_are_noticed() {
         (Mutation::OwnLinkFounds, own_link()),
         (Mutation::FoundsUnasked, restore_twice()),
         (Mutation::ConfirmsUnrecorded, competing_founders()),
+        (Mutation::DeletesAlone, deletion()),
     ];
     let mut missed = Vec::new();
     for (mutation, mut scenario) in rules {

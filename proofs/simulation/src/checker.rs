@@ -4,7 +4,7 @@
 //! dissertation). Each node is compared with a global log of all entries seen committed anywhere.
 
 use crate::disk::Disk;
-use base::ids::{ClusterId, Hash, NodeId};
+use base::ids::{ClusterId, Hash, NodeId, RoomName};
 use node::Inspection;
 use raft::{Entry, Index, Payload, Role, Term};
 use std::collections::BTreeMap;
@@ -51,6 +51,8 @@ pub enum Violation {
     Forged { from: NodeId, to: NodeId },
     #[error("a relay keeps the earlier connection of {node:?}, although it knows of a later one")]
     TwoSeats { node: NodeId },
+    #[error("the kept room {0} {1}")]
+    Room(RoomName, RoomViolation),
     #[error("{node:?} gave up: {message}")]
     Fatal { node: NodeId, message: String },
     #[error("{node:?} does not start from what its disk holds: {message}")]
@@ -65,6 +67,24 @@ pub enum Violation {
     NoRecovery(String),
     #[error("the cluster is still busy after {steps} events")]
     Livelock { steps: u64 },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RoomViolation {
+    #[error("is denied by a relay, although its creation was acknowledged")]
+    Denied,
+    #[error("is deleted, although nobody has asked its relays for that")]
+    Destroyed,
+    #[error("was deleted before a majority of the relays had recorded that")]
+    DeletedAlone,
+    #[error("has acknowledged an essay that only one of three relays had")]
+    WroteAlone,
+    #[error("lacks an acknowledged essay, or has one whose deletion was acknowledged")]
+    WrongEssays,
+    #[error("has lost its majority or an essay with a disk that it could supposedly lose")]
+    Wiped,
+    #[error("has gone to a recovered copy, although its other voters were well")]
+    Taken,
 }
 
 /// One checker per cluster: a founder that crashes before it notifies the relay can leave an orphaned cluster.

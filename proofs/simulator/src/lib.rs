@@ -10,6 +10,7 @@
 
 mod faults;
 mod faulty;
+mod kept;
 mod keys;
 mod memory;
 mod network;

@@ -1,5 +1,6 @@
 //! The state of the simulated operator. `world::operating` carries out its [procedures](crate::procedures).
 
+use crate::kept::RoomsBackup;
 use crate::procedures::{Procedure, Setup, Step};
 use base::ids::NodeId;
 use base::rng::Rng;
@@ -24,6 +25,8 @@ pub struct Operator {
     pub calm: u32,
     /// No fault strikes before this time.
     pub spared_until: Time,
+    /// No relay fails during the current procedure.
+    pub spares_relays: bool,
     pub procedure: Option<Procedure>,
     pub steps: VecDeque<Step>,
     pub completed: BTreeMap<Procedure, u64>,
@@ -53,6 +56,7 @@ pub struct Backup {
     pub machine: StateMachine,
     pub index: Index,
     pub blocks: Vec<(BlockName, Bytes)>,
+    pub rooms: RoomsBackup,
 }
 
 impl Operator {
@@ -63,6 +67,7 @@ impl Operator {
             calm: if is_present { [2, 4, 8][rng.below(3) as usize] } else { 1 },
             rng,
             spared_until: Time::ZERO,
+            spares_relays: false,
             procedure: None,
             steps: VecDeque::new(),
             completed: BTreeMap::new(),

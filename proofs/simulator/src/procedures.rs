@@ -34,12 +34,20 @@ pub enum Procedure {
     Recover,
     /// A mistake, which makes a second cluster.
     RecoverCutOff,
+    /// The log of a kept room is damaged on one machine, while another is due for replacement.
+    RepairRoom,
+    /// All folders of a kept room but one are lost.
+    RecoverRoom,
+    /// A mistake: the room's other voters are well.
+    RecoverHealthyRoom,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub enum Step {
     /// `wordraft safe-to … --wait`.
     AwaitPermission(Outage, usize),
+    /// Waits until the main room can lose this machine, and the status says "can lose 1" of the kept rooms.
+    AwaitTolerance(usize),
     /// SIGTERM.
     HandOver(usize),
     /// Waits for the end of a handover.
@@ -69,6 +77,27 @@ pub enum Step {
     RecoverCutOff(usize),
     /// Waits until the status reports `two_clusters`.
     AwaitRival,
+    Room(RoomStep),
+}
+
+/// A step that concerns a kept room.
+#[derive(Clone, Copy, Debug)]
+pub enum RoomStep {
+    /// No relay fails for the rest of the procedure. One that did could rightly be taken for lost, or forget the damage.
+    AwaitCalm,
+    DamageLog(usize),
+    /// Asks `wordraft safe-to wipe` a few times.
+    ReplaceIfPermitted {
+        machine: usize,
+        attempts: u32,
+    },
+    Recover {
+        machine: usize,
+        is_mistake: bool,
+    },
+    /// Moves a failed node's folder away, and waits until the room is well.
+    Repair(usize),
+    DeleteAtRival,
 }
 
 impl Setup {
@@ -116,7 +145,7 @@ impl Procedure {
                 machines.iter().flat_map(replace).collect()
             }
             Procedure::LoseDisk => {
-                let lost = vec![Step::AwaitPermission(Outage::Stop, one), Step::Stop(one)];
+                let lost = vec![Step::AwaitTolerance(one), Step::Stop(one)];
                 [lost, start_empty(one, is_alone, rng)].concat()
             }
             Procedure::Add if machines.len() < 5 => vec![Step::Add, Step::Start(unused)],
@@ -150,6 +179,7 @@ impl Procedure {
                     Step::Stop(one),
                     Step::RecoverCutOff(one),
                     Step::Start(one),
+                    Step::Room(RoomStep::DeleteAtRival),
                     Step::AwaitRival,
                     pause(rng),
                     Step::AwaitRival,
@@ -157,7 +187,39 @@ impl Procedure {
                 ];
                 [mistake, start_empty(one, is_alone, rng)].concat()
             }
+            Procedure::RepairRoom | Procedure::RecoverRoom | Procedure::RecoverHealthyRoom => {
+                self.steps_for_room(&machines, rng)
+            }
         }
+    }
+
+    pub fn draw_for_room(rng: &mut Rng) -> Procedure {
+        [Procedure::RepairRoom, Procedure::RecoverRoom, Procedure::RecoverHealthyRoom, Procedure::LoseDisk]
+            [rng.below(4) as usize]
+    }
+
+    fn steps_for_room(self, machines: &[usize], rng: &mut Rng) -> Vec<Step> {
+        let machine = machines[0];
+        let mut steps = vec![Step::Room(RoomStep::AwaitCalm), Step::AwaitPermission(Outage::Wipe, machine)];
+        if self == Procedure::RepairRoom {
+            let replace = RoomStep::ReplaceIfPermitted { machine: machines[1], attempts: 30 };
+            steps.extend([
+                Step::Room(RoomStep::DamageLog(machine)),
+                Step::Pause(Duration::from_secs(1)),
+                Step::Room(replace),
+            ]);
+        } else {
+            let recover = RoomStep::Recover { machine, is_mistake: self == Procedure::RecoverHealthyRoom };
+            steps.extend([
+                Step::Stop(machine),
+                pause(rng),
+                Step::Room(recover),
+                Step::CutOff(machine, millis(rng, 6000)),
+                Step::Start(machine),
+            ]);
+        }
+        steps.push(Step::Room(RoomStep::Repair(machine)));
+        steps
     }
 }
 

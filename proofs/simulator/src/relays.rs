@@ -85,6 +85,7 @@ pub struct End {
 pub enum Output {
     ToMember { node: NodeId, attempt: Attempt, frame: Result<RelayFrame, Refusal> },
     ToRelay { from: usize, to: usize, link: u64, message: Message },
+    Report { from: usize, to: usize, link: u64, report: Box<rooms::Report> },
 }
 
 #[derive(Clone, Default)]
@@ -157,6 +158,7 @@ impl Relays {
             };
             let config = Config {
                 timeout_scale: Default::default(),
+                main_room: Default::default(),
                 me: RelayId::random(rng),
                 join: join.iter().map(usize::to_string).collect(),
                 founding_delay: if are_several && rng.below(2) == 0 {

@@ -1,10 +1,11 @@
 //! Mutation tests for the simulator: rules that are broken on purpose, and the violations that each must cause.
 
+use crate::kept::ERASURE;
 use crate::stores;
 use crate::world::mesh::SHARED_VOTES;
 use node::NodeConfig;
 use raft::Mutation;
-use simulation::checker::Violation;
+use simulation::checker::{RoomViolation, Violation};
 use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -51,6 +52,10 @@ enum Rule {
     OfflineMachines,
     /// An operator is allowed to wipe the last copy of a text.
     Judgement,
+    /// A rule of the kept rooms, and the promise that it keeps.
+    Rooms(rooms::Mutation, RoomViolation),
+    /// A room that has slept keeps the blocks of deleted texts.
+    Leftovers,
 }
 
 const ALL: &[Sabotage] = &[
@@ -89,6 +94,18 @@ const ALL: &[Sabotage] = &[
     broken("links-unrecorded", Rule::Broker(broker::Mutation::LinksUnrecorded), 300),
     broken("serves-unsettled", Rule::Broker(broker::Mutation::ServesUnsettled), 100),
     broken("own-link-founds", Rule::Broker(broker::Mutation::OwnLinkFounds), 200),
+    broken("leftovers-stay", Rule::Leftovers, 100),
+    broken(
+        "tolerance-ignores-rooms",
+        Rule::Rooms(rooms::Mutation::ToleranceIgnoresRooms, RoomViolation::Wiped),
+        200,
+    ),
+    broken("failed-copies-count", Rule::Rooms(rooms::Mutation::FailedCopiesCount, RoomViolation::Wiped), 200),
+    broken("writes-alone", Rule::Rooms(rooms::Mutation::WritesAlone, RoomViolation::WroteAlone), 200),
+    broken("denies-unasked", Rule::Rooms(rooms::Mutation::DeniesUnasked, RoomViolation::Denied), 100),
+    broken("trusts-other-cluster", Rule::Broker(broker::Mutation::TrustsOtherCluster), 200),
+    broken("sleepers-are-lost", Rule::Broker(broker::Mutation::SleepersAreLost), 200),
+    broken("deletes-alone", Rule::Broker(broker::Mutation::DeletesAlone), 200),
 ];
 
 const fn safety(name: &'static str, mutation: Mutation, seeds_max: u64) -> Sabotage {
@@ -123,7 +140,8 @@ impl Sabotage {
             Rule::Machines => config.mutation = Some(node::Mutation::VotesInOneProcess),
             Rule::OfflineMachines => config.mutation = Some(node::Mutation::OfflineMachinesIgnored),
             Rule::Judgement => config.mutation = Some(node::Mutation::CopiesIgnored),
-            Rule::Verification | Rule::Storage(_) | Rule::Broker(_) => {}
+            Rule::Leftovers => config.mutation = Some(node::Mutation::LeftoversStay),
+            Rule::Verification | Rule::Storage(_) | Rule::Broker(_) | Rule::Rooms(..) => {}
         }
     }
 
@@ -141,6 +159,23 @@ impl Sabotage {
         }
     }
 
+    pub(crate) fn of_rooms(self) -> Option<rooms::Mutation> {
+        match self.rule {
+            Rule::Rooms(mutation, _) => Some(mutation),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn needs_rooms(self) -> bool {
+        use broker::Mutation::{DeletesAlone, SleepersAreLost, TrustsOtherCluster};
+        matches!(
+            self.rule,
+            Rule::Rooms(..)
+                | Rule::Leftovers
+                | Rule::Broker(DeletesAlone | SleepersAreLost | TrustsOtherCluster)
+        )
+    }
+
     pub fn needs_several_relays(self) -> bool {
         matches!(self.rule, Rule::Broker(_) | Rule::Machines)
     }
@@ -152,7 +187,7 @@ impl Sabotage {
             Rule::Broker(AdoptsAnySuccessor | LinksUnrecorded | ServesUnsettled | OwnLinkFounds)
                 | Rule::OfflineMachines
                 | Rule::Judgement
-        )
+        ) || self.needs_rooms()
     }
 
     pub fn verifies_reads(self) -> bool {
@@ -161,7 +196,12 @@ impl Sabotage {
 
     /// Whether this violation is the expected effect of the broken rule.
     pub fn shows_in(self, violation: &Violation) -> bool {
+        let is_of_room = |expected| matches!(violation, Violation::Room(_, found) if *found == expected);
         match self.rule {
+            Rule::Rooms(_, expected) => is_of_room(expected),
+            Rule::Leftovers => {
+                matches!(violation, Violation::NoRecovery(missing) if missing.starts_with(ERASURE))
+            }
             Rule::Safety(_) => !matches!(violation, Violation::NoRecovery(_) | Violation::Livelock { .. }),
             Rule::Reads(_) | Rule::Keys(_) => {
                 matches!(violation, Violation::Keys(_) | Violation::NotLinearizable(_))
@@ -179,6 +219,9 @@ impl Sabotage {
                 broker::Mutation::AdoptsAnySuccessor => {
                     matches!(violation, Violation::RoomLost { .. })
                 }
+                broker::Mutation::DeletesAlone => is_of_room(RoomViolation::DeletedAlone),
+                broker::Mutation::TrustsOtherCluster => is_of_room(RoomViolation::Destroyed),
+                broker::Mutation::SleepersAreLost => is_of_room(RoomViolation::Taken),
                 // An empty cluster answers a read before it acknowledges a write.
                 broker::Mutation::LinksUnrecorded
                 | broker::Mutation::ServesUnsettled

@@ -1,11 +1,12 @@
 //! One simulation run: derives a cluster and its configuration from a seed, and runs the event loop.
 
 use crate::faulty::FaultyMembers;
+use crate::kept::KeptRooms;
 use crate::keys::{Clients, Judgement, Turn};
 use crate::memory::MemoryTabs;
 use crate::network::{FrameId, Network};
 use crate::operator::Operator;
-use crate::procedures::Procedure;
+use crate::procedures::{Procedure, Setup};
 use crate::relays::Relays;
 use crate::sabotage::Sabotage;
 use crate::stores::Disks;
@@ -31,6 +32,7 @@ mod failover;
 mod foreign_version;
 mod freezing;
 mod inject;
+mod keeping;
 mod lifecycle;
 pub(crate) mod mesh;
 mod old_log;
@@ -102,6 +104,8 @@ pub struct Verdict {
     pub failover_max: Duration,
     /// How often the operator has completed each procedure.
     pub procedures: BTreeMap<Procedure, u64>,
+    /// Requests about kept rooms that were acknowledged.
+    pub room_answers: u64,
     pub transcript: String,
     /// Each process's, for `wordraft replay`.
     pub recordings: Vec<Recording>,
@@ -121,6 +125,7 @@ impl Verdict {
         self.key_unknowns += other.key_unknowns;
         self.undecided += other.undecided;
         self.frames_ignored += other.frames_ignored;
+        self.room_answers += other.room_answers;
         self.gaps += other.gaps;
         self.failovers += other.failovers;
         self.failover_max = self.failover_max.max(other.failover_max);
@@ -163,7 +168,11 @@ impl fmt::Display for Verdict {
             )?;
         }
         if !self.procedures.is_empty() {
-            write!(f, ", procedures of the operator {:?}", self.procedures)?;
+            write!(
+                f,
+                ", {} answers about kept rooms, procedures of the operator {:?}",
+                self.room_answers, self.procedures
+            )?;
         }
         Ok(())
     }
@@ -195,6 +204,7 @@ pub fn run(options: Options) -> Verdict {
         gaps: u64::from(!world.told_in_full),
         failovers: world.failover.iter().count() as u64,
         failover_max: world.failover.unwrap_or_default(),
+        room_answers: world.kept.map_or(0, |kept| kept.acknowledged),
         procedures: world.operator.completed,
         transcript: world.transcript.take(),
         recordings,
@@ -206,6 +216,7 @@ pub(crate) struct World {
     network: Network,
     relays: Relays,
     operator: Operator,
+    kept: Option<KeptRooms>,
     /// The cluster that has acknowledged stored data, or that the operator has put in its place.
     acknowledging: Option<ClusterId>,
     failover: Option<Duration>,
@@ -287,6 +298,14 @@ pub(crate) enum Due {
     TroubleOver,
 }
 
+/// They need a relay on each machine. A broken rule of the main room is found sooner without them.
+fn kept_rooms(options: Options, operator: &Operator, config: &NodeConfig) -> Option<KeptRooms> {
+    let has_rooms =
+        operator.setup == Some(Setup::Recommended) && options.sabotage.is_none_or(Sabotage::needs_rooms);
+    has_rooms
+        .then(|| KeptRooms::new(options.seed, config.clone(), options.sabotage.and_then(Sabotage::of_rooms)))
+}
+
 /// A frozen process.
 struct Sleep {
     /// Its clock stands still, too.
@@ -333,14 +352,16 @@ impl World {
         engine.record = options.record;
         engine.verifies_reads = options.sabotage.is_none_or(Sabotage::verifies_reads);
         let mutation = options.sabotage.and_then(Sabotage::of_broker);
+        let operator = Operator::of_seed(options.seed, has_operator);
         World {
+            kept: kept_rooms(options, &operator, &engine.config),
             engine,
             network: Network::new(),
             relays: match has_operator {
                 true => Relays::none(options.seed, mutation),
                 false => Relays::of_seed(options.seed, several_relays, mutation),
             },
-            operator: Operator::of_seed(options.seed, has_operator),
+            operator,
             acknowledging: None,
             failover: None,
             workload: Workload::new(faulty.verify),
@@ -415,6 +436,7 @@ impl World {
 
     /// Processes one event. Breaks when the cluster has recovered and passed the final checks.
     fn step(&mut self) -> Result<ControlFlow<()>, Violation> {
+        self.run_kept_rooms()?;
         let due =
             self.engine.advance().ok_or_else(|| Violation::NoRecovery("any further event".to_owned()))?;
         self.happen(due)?;

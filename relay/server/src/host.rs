@@ -3,22 +3,17 @@
 mod files;
 mod settings;
 
-pub use crate::kept_rooms::RoomLimits;
+pub use crate::room_host::RoomLimits;
 pub use crate::secret::SecretError;
 
-use crate::driver::{self, Connection, DataDirectory, DataError, NodeHandle, StartError};
-use crate::event_log;
-use crate::hosting::Hosting;
+use crate::driver::{self, DataDirectory, DataError, NodeHandle, StartError};
 use crate::http::origin::{Admission, PublicUrl};
 use crate::http::tls_onboarding;
 use crate::http::{self, AppState, OpenUploads};
-use crate::kept_rooms::registry::Index;
-use crate::kept_rooms::{self, KeptRooms};
 use crate::listener::{Routes, Server, Tls};
 use crate::memcached;
 use crate::mesh::{self, Mesh, MeshOptions};
-use crate::observer::OnDemandNode;
-use crate::other_rooms::OtherRooms;
+use crate::room_host::{self, Hosting, RoomHost};
 use crate::secret::Secrets;
 use axum::Router;
 use base::ids::{ClusterId, RoomName};
@@ -36,7 +31,7 @@ use relay::os;
 use relay::tls::{self, Certificates, TlsError};
 use std::io;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinHandle;
@@ -106,9 +101,7 @@ pub struct RunningRelay {
     /// The address for memcached clients.
     pub memcached: Option<SocketAddr>,
     memcached_listener: Option<memcached::Listener>,
-    observer: OnDemandNode,
-    other_rooms: OtherRooms,
-    kept_rooms: Arc<KeptRooms>,
+    rooms: Arc<RoomHost>,
     hub: Arc<Hub>,
     room: RoomName,
     mesh_task: JoinHandle<()>,
@@ -161,16 +154,15 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         (secrets.token(), mesh.scheme, mesh.machine, certificates.is_some());
     let chaos = options.chaos.then(|| Arc::new(Chaos::new(os::random_bytes()).capturing(room.clone())));
     let gate = Gate::new(token.clone(), mesh::id_of(&identity));
-    let hub =
-        Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins, config.timeout_scale());
+    let scale = config.timeout_scale();
+    let hub = Hub::new(records, gate, chaos.clone(), listen.port() != 0, join.origins, room.clone(), scale);
 
     let (place, http) = origins(public_url.as_ref(), scheme, addr);
-    let other_rooms = OtherRooms::new(hub.clone(), directory.path().join("observers"), config.clone());
-    let observer = OnDemandNode::new(hub.clone(), room.clone(), data.join("guest"), config.clone())?;
     let hosting = Hosting::new(http, domain, options.threads, config, nodes.is_empty())?;
-    let kept_rooms = open_kept_rooms(&hub, &data, options.room_limits, hosting.clone())?;
-    let mesh = Mesh::new(mesh, hub.clone(), kept_rooms.clone());
-    let nodes = start_nodes(&nodes, &hub, &room, hosting).await?;
+    let rooms = RoomHost::open(hub.clone(), room.clone(), data.clone(), options.room_limits, hosting)
+        .map_err(|source| HostError::KeptRooms { path: room_host::files::of_index(&data), source })?;
+    let mesh = Mesh::new(mesh, hub.clone(), rooms.clone());
+    let nodes = rooms.start(&nodes).await?;
 
     let authority = certificates.as_ref().and_then(Certificates::fingerprint);
     let entrance = Entrance { place, room: room.clone(), authority };
@@ -179,10 +171,8 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
     let lab_link = chaos.as_ref().map(|_| crate::http::lab::teachers_link(&link, token.as_ref()));
     let state = AppState {
         nodes: nodes.clone(),
-        observer: Some(observer.clone()),
         room: room.clone(),
-        other_rooms: Some(other_rooms.clone()),
-        kept_rooms: Some(kept_rooms.clone()),
+        rooms: Some(rooms.clone()),
         token,
         chaos,
         hub: Some(hub.clone()),
@@ -208,9 +198,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         has_tls,
         memcached,
         memcached_listener,
-        observer,
-        other_rooms,
-        kept_rooms,
+        rooms,
         hub,
         room,
         server,
@@ -285,7 +273,7 @@ fn serve(
         Arc::new(Admission { has_secret: state.token.is_some(), public_url, hub: Some(hub.clone()) });
     let authority = certificates.as_ref().and_then(Certificates::authority);
     let issuer = authority.map(|authority| http::certificate::router(authority, secrets.clone()));
-    let sockets = crate::socket::router(hub.clone(), mesh.kept_rooms.clone());
+    let sockets = crate::socket::router(hub.clone(), mesh.rooms.clone());
     let common = http::router(state).merge(sockets).merge(issuer.unwrap_or_default());
     let tls = certificates.as_ref().map(|it| with_tls(it, name, common.clone().merge(mesh.router(false))));
     let router = common.merge(mesh.router(tls.is_some()));
@@ -311,12 +299,7 @@ impl RunningRelay {
             node.leave(true).await;
         }
         self.server.finish().await;
-        for node in &self.nodes {
-            node.shutdown().await;
-        }
-        self.observer.shutdown().await;
-        self.other_rooms.shutdown().await;
-        self.kept_rooms.shutdown().await;
+        self.rooms.shutdown().await;
         self.hub.shut_down();
         self.mesh_task.abort();
         self.server.drain().await;
@@ -337,44 +320,6 @@ pub(crate) async fn listen(address: SocketAddr) -> io::Result<(TcpListener, Sock
     let listener = socket.listen(limits::CONNECTIONS_MAX)?;
     let addr = listener.local_addr()?;
     Ok((listener, addr))
-}
-
-fn open_kept_rooms(
-    hub: &Arc<Hub>,
-    data: &Path,
-    limits: RoomLimits,
-    mut hosting: Hosting,
-) -> Result<Arc<KeptRooms>, HostError> {
-    hosting.config.store_bytes_max = hosting.config.store_bytes_max.min(limits.store_bytes_max);
-    let folder = data.join(kept_rooms::FOLDER);
-    let path = Index::path(&folder);
-    KeptRooms::open(hub.clone(), folder, limits, hosting)
-        .map_err(|source| HostError::KeptRooms { path, source })
-}
-
-async fn start_nodes(
-    folders: &[PathBuf],
-    hub: &Arc<Hub>,
-    room: &RoomName,
-    hosting: Hosting,
-) -> Result<Vec<NodeHandle>, HostError> {
-    let mut nodes = Vec::with_capacity(folders.len());
-    for (number, folder) in folders.iter().enumerate() {
-        let threads = share(hosting.threads, folders.len(), number);
-        let node = Hosting { threads, ..hosting.clone() }.launch(hub, room, folder).await?;
-        event_log::start(&node, &nodes, true);
-        // Nodes connect in turn, so that one with data claims the room before an empty one founds a new cluster.
-        let mut connection = node.connection();
-        let _stopped =
-            connection.wait_for(|now| *now != Connection::Connecting { trouble: None }).await.is_err();
-        nodes.push(node);
-    }
-    Ok(nodes)
-}
-
-/// Divides `threads` evenly among `count` nodes, with at least one for each.
-fn share(threads: usize, count: usize, number: usize) -> usize {
-    (threads / count + usize::from(number < threads % count)).max(1)
 }
 
 /// Plain HTTP gets a redirect to HTTPS, or a page that explains how to trust the relay called `name`.
@@ -428,13 +373,5 @@ mod tests {
         };
         let ((), answer) = tokio::join!(relay.shutdown(), rest);
         assert!(answer.starts_with("HTTP/1.1 201 "), "{answer}");
-    }
-
-    #[test]
-    fn every_node_gets_at_least_one_thread() {
-        let shares =
-            |threads, count| (0..count).map(|number| share(threads, count, number)).collect::<Vec<_>>();
-        assert_eq!(shares(8, 3), [3, 3, 2]);
-        assert_eq!(shares(2, 3), [1, 1, 1]);
     }
 }

@@ -7,7 +7,7 @@
 //! - [`service`] wraps a node's requests in typed calls, and [`api`] has their JSON.
 //! - [`backup`] and [`recovery`] make a new cluster from a file, or from one server's data.
 //! - [`http`] and [`memcached`] serve clients, [`socket`] serves members, and `mesh` links to other relays.
-//! - [`host`] runs a relay with its nodes, and [`standalone`] a single node.
+//! - [`host`] runs a relay, `room_host` its nodes, and [`standalone`] a single node.
 //!
 //! Each module that logs names its target in a constant `LOG`. Operators filter by targets, so they stay when code moves.
 
@@ -22,22 +22,19 @@ pub mod driver;
 mod event_log;
 mod fair_share;
 pub mod host;
-mod hosting;
 pub mod http;
 pub mod intake;
 mod keep_alive;
-mod kept_rooms;
 mod listener;
 mod long_work;
 pub mod machine;
 pub mod memcached;
 mod memory;
 mod mesh;
-mod observer;
-mod other_rooms;
 pub mod person;
 mod quotas;
 pub mod recovery;
+mod room_host;
 mod secret;
 pub mod service;
 pub mod socket;

@@ -4,11 +4,12 @@ pub use crate::backup::Missing;
 
 use crate::driver::idle::{IdleError, IdleNode};
 use crate::driver::{DataDirectory, DataError};
-use crate::kept_rooms::{self, registry};
+use crate::room_host::files;
 use base::ids::{ClusterId, RoomName};
 use node::block::BlockName;
 use relay::broker::rooms::{RoomRecords, RoomRecordsError};
-use relay::os::random_bytes;
+use relay::os::{folder_of, random_bytes};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -95,13 +96,14 @@ impl Recovery {
     /// The kept rooms that this relay lacks, in whole or in part.
     pub fn incomplete_rooms(&self) -> Vec<RoomName> {
         let Some((_, directory)) = &self.relay else { return Vec::new() };
-        let folder = directory.path().with_file_name(kept_rooms::FOLDER);
+        let data = folder_of(directory.path());
         let is_complete = |room: &RoomName| {
-            IdleNode::open(&folder.join(room.as_str()))
+            IdleNode::open(&files::of_room(data, room))
                 .is_ok_and(|node| missing(&node).is_ok_and(|it| it.is_empty()))
         };
-        let rooms = registry::Index::read(&folder).unwrap_or_default().registry.rooms;
-        rooms.into_keys().filter(|room| !is_complete(room)).collect()
+        let mut index = files::read_index(data).unwrap_or_default();
+        index.compare_with(&files::folders(data).unwrap_or_default());
+        index.labels().map(|(room, _)| room.clone()).filter(|room| !is_complete(room)).collect()
     }
 
     #[doc(hidden)] // The released name.
@@ -116,7 +118,7 @@ impl Recovery {
         // The survivor is changed last, so that an interrupted recovery can be repeated.
         others.into_iter().try_for_each(IdleNode::step_back)?;
         if let Some((mut records, directory)) = relay {
-            recover_kept_rooms(&directory.path().with_file_name(kept_rooms::FOLDER), &mut records)?;
+            recover_kept_rooms(folder_of(directory.path()), &mut records)?;
             let all = records.all();
             let mut rooms: Vec<&RoomName> =
                 all.iter().filter(|(_, owner)| *owner == survivor.cluster).map(|(room, _)| room).collect();
@@ -138,20 +140,27 @@ fn missing(node: &IdleNode) -> Result<Missing, DataError> {
 }
 
 /// Their other voters were on the relays that are lost.
-fn recover_kept_rooms(folder: &Path, files: &mut RoomRecords) -> Result<(), RecoveryError> {
-    let rooms = registry::stored_in(folder)
-        .map_err(|source| RecoveryError::Unreadable { path: folder.into(), source })?;
-    for room in rooms {
+fn recover_kept_rooms(data: &Path, saved: &mut RoomRecords) -> Result<(), RecoveryError> {
+    let folders = files::folders(data)
+        .map_err(|source| RecoveryError::Unreadable { path: data.join(files::FOLDER), source })?;
+    let mut recovered = BTreeSet::new();
+    for room in folders.keys() {
         // `incomplete_rooms` has reported those that cannot be read.
-        let Ok(node) = IdleNode::open(&folder.join(room.as_str())) else { continue };
+        let Ok(node) = IdleNode::open(&files::of_room(data, room)) else { continue };
+        recovered.insert(room.clone());
         if node.known.membership.all_voters() != [node.node].into() {
-            let (cluster, mut records) = (ClusterId::from_bytes(random_bytes()), files.records());
-            records.recover(&room, cluster, node.cluster);
-            files.write(&records).map_err(RecoveryError::Unrecorded)?;
+            let cluster = ClusterId::from_bytes(random_bytes());
+            let mut records = saved.records();
+            records.recover(room, cluster, node.cluster);
+            saved.write(&records).map_err(RecoveryError::Unrecorded)?;
             node.succeed(cluster)?;
         }
     }
-    Ok(())
+
+    // The relay reports a damaged index when it starts.
+    let Ok(mut index) = files::read_index(data) else { return Ok(()) };
+    index.recover(&recovered);
+    files::write_index(data, &index).map_err(RecoveryError::Unrecorded)
 }
 
 /// The data directories of a relay's nodes.

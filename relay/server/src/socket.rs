@@ -2,7 +2,7 @@
 
 use crate::fair_share::{FairShare, Share};
 use crate::http::{ApiError, ApiResult, origin};
-use crate::kept_rooms::{KeptRooms, Purpose};
+use crate::room_host::RoomHost;
 use api::code;
 use axum::Router;
 use axum::extract::rejection::{PathRejection, QueryRejection};
@@ -43,7 +43,7 @@ const CLOSE_REASON_BYTES_MAX: usize = 123;
 const QUEUE_TIME_MAX: Duration = Duration::from_secs(1);
 const QUEUE_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-type Relay = (Arc<Hub>, Arc<KeptRooms>);
+type Relay = (Arc<Hub>, Arc<RoomHost>);
 
 type Stream = SplitStream<WebSocket>;
 
@@ -72,7 +72,7 @@ enum End {
 }
 
 /// The routes of the socket, to be merged into the relay's.
-pub(crate) fn router(hub: Arc<Hub>, rooms: Arc<KeptRooms>) -> Router {
+pub(crate) fn router(hub: Arc<Hub>, rooms: Arc<RoomHost>) -> Router {
     let handshakes = Arc::new(FairShare::new(limits::HANDSHAKES_MAX));
     Router::new().route("/ws/{room}", any(upgrade)).with_state(((hub, rooms), handshakes))
 }
@@ -148,7 +148,7 @@ async fn serve(
         let lease = rooms.admit(&room, &mut admitted).await.map_err(End::Refused)?;
         let attachment = hub.attach_once(&room, admitted).await.map_err(End::Refused)?;
         // A new relay may have learned of the room meanwhile.
-        Ok((attachment, lease.or_else(|| rooms.lease(&room, Purpose::Use))))
+        Ok((attachment, lease.or_else(|| rooms.lease_if_kept(&room))))
     };
     let end = match attached.await {
         Ok((attachment, _lease)) => carry(&attachment, &mut sink, &mut stream, scale).await,

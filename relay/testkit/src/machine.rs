@@ -7,6 +7,7 @@ use crate::network::Host;
 use crate::port::reserve_port;
 use crate::process::Process;
 use serde_json::Value;
+use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -24,6 +25,8 @@ pub struct Machine {
     pub address: SocketAddr,
     /// The program that it runs from its next start on.
     pub program: PathBuf,
+    /// The same for its environment.
+    pub variables: Vec<(&'static str, OsString)>,
     process: Option<Process>,
     host: Option<Host>,
     arguments: Vec<String>,
@@ -53,6 +56,7 @@ impl Machine {
         Machine {
             address,
             program: wordraft_binary(),
+            variables: Vec::new(),
             process: None,
             host,
             arguments: Vec::new(),
@@ -102,7 +106,7 @@ impl Machine {
             .map_or_else(|| Command::new(&self.program), |host| host.command(&self.program));
         let address = self.address.to_string();
         command.args(["relay", "--listen", &address, "--machine", &address, "--data"]).arg(&self.data);
-        command.args(&self.arguments).env("NO_COLOR", "1");
+        command.args(&self.arguments).env("NO_COLOR", "1").envs(self.variables.clone());
         self.process = Some(Process::start(&address, command));
     }
 

@@ -26,6 +26,15 @@ pub fn exe(name: &str) -> String {
     format!("{name}{}", std::env::consts::EXE_SUFFIX)
 }
 
+/// The environment in which Debian's libfaketime sets a process's time of day. Its timers keep running as before.
+pub fn faketime() -> Vec<(&'static str, std::ffi::OsString)> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let mut found = std::env::split_paths(&path).map(|folder| folder.join("libfaketimeMT.so.1"));
+    let library =
+        found.find(|library| library.is_file()).expect("`cargo xtask test` puts it into target/tools/bin");
+    vec![("LD_PRELOAD", library.into()), ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into())]
+}
+
 pub fn write_at(mut file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
     file.seek(SeekFrom::Start(offset))?;
     file.write_all(bytes)

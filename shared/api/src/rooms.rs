@@ -19,6 +19,9 @@ pub struct RoomView {
     pub name: String,
     /// `null` for the main room, and for rooms that only their members store.
     pub kept: Option<KeptView>,
+    /// What endangers this kept room, as a sentence. For the main room, what endangers the worst kept room.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 /// What a relay knows about a kept room without waking it.

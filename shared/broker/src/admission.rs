@@ -6,7 +6,7 @@ use crate::{Broker, ConnectionId, Evidence, Link, Message, Seat, protocol};
 use base::ids::{ClusterId, NodeId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
-use session::frames::{Attempt, Claim, Class, Kind, Profile, Refusal, RelayFrame, Welcome};
+use session::frames::{Attempt, Claim, Class, Eligibility, Kind, Profile, Refusal, RelayFrame, Welcome};
 use session::invitation::Permission;
 use std::collections::BTreeSet;
 
@@ -121,6 +121,11 @@ impl Broker {
             return Err(Refusal::Founding);
         }
         let Some(room) = room else { return Ok(()) };
+        // The driver has not known that the room is kept. It takes the member's vote at the next attempt.
+        let could_vote = profile.address.is_some() && profile.eligibility > Eligibility::Never;
+        if could_vote && room.owner.is_some_and(Owner::is_listed) {
+            return Err(Refusal::Founding);
+        }
         if room.blocked.1.contains(node) {
             return Err(Refusal::Blocked);
         }
@@ -185,7 +190,8 @@ impl Broker {
         if let Claim::Successor { former, voters, .. } = claim
             && *former == owner.cluster
         {
-            return self.check_lost(name, room, *former, voters).map(|()| Verdict::Joins(claimant));
+            self.check_lost(name, room, *former, voters)?;
+            return Ok(Verdict::Joins(if owner.is_listed() { claimant.listed() } else { claimant }));
         }
         let missed_takeover = owner.former == Some(own) && room.in_memory().is_some();
         let is_here = |by: &NodeId| *by == node || room.members.contains_key(by);
@@ -216,7 +222,9 @@ impl Broker {
                 self.is_deciding(name) || accepted.is_some_and(|owner| owner.former == Some(former));
             return Err(if is_open { Refusal::Founding } else { Refusal::NotLost { room: former } });
         }
-        let sees_all = self.now.since(self.started) >= ARRIVAL_MAX && !self.ledger.misses_a_link();
+        let sees_all = self.now.since(self.started) >= ARRIVAL_MAX
+            && !self.ledger.misses_a_link()
+            && !self.may_have_sleeping_voters(name, room);
         if sees_all && !self.ledger.is_disputed(name) { Ok(()) } else { Err(Refusal::Founding) }
     }
 

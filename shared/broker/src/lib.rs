@@ -9,6 +9,7 @@
 
 mod admission;
 mod ledger;
+mod listing;
 mod mesh;
 mod message;
 mod ownership;
@@ -20,6 +21,7 @@ mod tests;
 
 pub use admission::Admitted;
 pub use ledger::{Owner, Records, RelayRecord, Stage};
+pub use listing::{Listing, RelayOfCluster};
 pub use mesh::{MeshStatus, RelayState, RelayStatus};
 pub use message::{Evidence, MESH_VERSION, Message, Seat};
 pub use ownership::Replacement;
@@ -55,6 +57,8 @@ pub struct ConnectionId(u64);
 #[derive(Clone, Debug)]
 pub struct Config {
     pub me: RelayId,
+    /// Relays with different clusters in this room take no decisions from each other.
+    pub main_room: RoomName,
     /// The addresses in `--join`. A new relay founds nothing before it has reached all of them.
     pub join: Vec<String>,
     /// No founding is confirmed until the relay could decide for this long, because members that it has no record of may be reconnecting.
@@ -84,12 +88,19 @@ pub enum Mutation {
     ServesUnsettled,
     /// An empty relay that has reached only itself founds a cluster.
     OwnLinkFounds,
+    /// A relay deletes a room without a majority.
+    DeletesAlone,
+    /// A relay adopts the decisions of one that has another cluster in the main room.
+    TrustsOtherCluster,
+    /// A recovered node takes a kept room whose voters are only asleep.
+    SleepersAreLost,
 }
 
 impl Config {
     pub fn new(me: RelayId) -> Config {
         Config {
             me,
+            main_room: RoomName::default(),
             join: Vec::new(),
             founding_delay: Duration::ZERO,
             timeout_scale: TimeoutScale::default(),
@@ -122,6 +133,8 @@ pub struct Broker {
     addresses: Vec<String>,
     /// The relay is shutting down. A node that joined now would find its room empty, and found another cluster.
     closed: bool,
+    /// See [`Broker::take_changes`].
+    has_changes: bool,
     dropped_frames: u64,
     slow_readers: u64,
 }
@@ -153,6 +166,7 @@ impl Broker {
             unlinked_at: BTreeMap::new(),
             addresses: Vec::new(),
             closed: false,
+            has_changes: true,
             dropped_frames: 0,
             slow_readers: 0,
         }

@@ -35,6 +35,7 @@ impl Broker {
         if self.closed {
             return replacements;
         }
+        self.has_changes = true;
         let report = self.ledger.saved(records);
         let changed: Vec<RoomName> = report.rooms().cloned().collect();
         self.send_to_all(&Message::Report(report));
@@ -56,12 +57,6 @@ impl Broker {
 
     pub(crate) fn propose(&mut self, name: &RoomName, owner: Option<Owner>) {
         self.ledger.propose(name, owner, self.now);
-    }
-
-    /// Ends a room, and refuses its name from now on. This needs no agreement, because no other cluster can follow. The driver repeats
-    /// it after each start.
-    pub fn delete_room(&mut self, name: &RoomName) {
-        self.ledger.delete(name);
     }
 
     /// The founder has the new cluster on disk.

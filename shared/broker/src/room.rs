@@ -42,6 +42,8 @@ pub(crate) struct Room {
     pub takeover_at: Option<Time>,
     /// Members that are kept out of the room, and when that list was made.
     pub blocked: (Time, BTreeSet<NodeId>),
+    /// See [`Broker::excuse`](crate::Broker::excuse).
+    pub excused: Option<BTreeSet<RelayId>>,
 }
 
 #[derive(Debug)]

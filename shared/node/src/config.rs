@@ -79,6 +79,8 @@ pub enum Mutation {
     OfflineMachinesIgnored,
     /// The judgement of safety counts only votes, and not the copies of blocks.
     CopiesIgnored,
+    /// Blocks that are found at startup are kept until the node has run for hours.
+    LeftoversStay,
 }
 
 /// A request outlasts this many election timeouts: the loss of a leader, and a split vote.

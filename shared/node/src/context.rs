@@ -34,6 +34,7 @@ pub(super) struct Context<'a> {
     pub peers: &'a Peers,
     /// The replicated state, as far as this node has applied the log.
     pub state: &'a State,
+    pub applied: Index,
     pub indexes: &'a Indexes,
     pub clock: &'a ClusterClock,
     pub leader: Option<NodeId>,
@@ -86,6 +87,8 @@ pub(super) struct Env {
     pub clients: BTreeMap<RequestId, Author>,
     pub forwarding: Forwarding,
     pub reservation: Reservation,
+    /// See [`Request::HoldWrites`](crate::api::Request::HoldWrites).
+    pub holds_writes: bool,
 }
 
 /// What gossip has found out about the members.
@@ -137,6 +140,7 @@ impl Env {
             submissions: Vec::new(),
             forwarding: Forwarding::default(),
             reservation: Reservation::default(),
+            holds_writes: false,
         }
     }
 
@@ -196,6 +200,7 @@ impl Env {
             profile: &self.profile,
             peers: &self.peers,
             state: self.machine.state(),
+            applied: self.applied,
             indexes: self.machine.indexes(),
             clock: &self.clock,
             leader: self.leader,
@@ -234,7 +239,8 @@ impl Acting<'_> {
 
     /// Whether the command may be proposed. If the room has to be reserved first, that is requested.
     pub fn admits(&mut self, command: &Command) -> bool {
-        self.0.reservation.admits(command, &self.0.config)
+        let is_held = self.holds_writes && command.is_for_members();
+        !is_held && self.0.reservation.admits(command, &self.0.config)
     }
 
     pub fn context<'a>(&'a mut self, ready: &'a mut Ready) -> Context<'a> {

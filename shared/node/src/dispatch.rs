@@ -19,10 +19,10 @@ impl Node {
             + self.requests.waiting()
             + self.membership_requests.len()
             + self.inquiries.len();
-        let begun = match waiting < limits::REQUESTS_WAITING_MAX {
-            true => self.begin(id, request, ready),
-            false => Err(errors::too_many_waiting()),
-        };
+        let is_admitted =
+            waiting < limits::REQUESTS_WAITING_MAX || matches!(request, Request::HoldWrites { .. });
+        let begun =
+            if is_admitted { self.begin(id, request, ready) } else { Err(errors::too_many_waiting()) };
         ready.replies.extend(begun.err().map(|error| (id, Err(error))));
     }
 
@@ -102,6 +102,10 @@ impl Node {
             }
             Request::Transfer { to } => self.membership_requests.transfer(env, id, to)?,
             Request::RemoveMember { node } => self.membership_requests.remove(env, id, node)?,
+            Request::HoldWrites { held } => {
+                self.env.holds_writes = held;
+                ready.replies.push((id, Ok(Reply::Done)));
+            }
             Request::Leave { returns } => {
                 self.leaving(true);
                 self.env.leaving_for_good = !returns;

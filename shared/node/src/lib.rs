@@ -8,6 +8,7 @@
 
 pub mod api;
 pub mod authorship;
+mod chores;
 pub mod compute;
 mod config;
 mod consensus;
@@ -39,6 +40,7 @@ pub mod wire;
 
 pub use crate::compute::{Function, TaskOutput};
 pub use crate::naming::friendly_name;
+pub use chores::Chores;
 #[cfg(feature = "mutations")]
 pub use config::Mutation;
 pub use config::NodeConfig;
@@ -59,6 +61,7 @@ use api::{ClusterView, Trouble};
 use base::ids::{ClusterId, NodeId};
 use base::rng::{Rng, Seed};
 use base::time::Time;
+use chores::Erasure;
 use consensus::Consensus;
 use context::{Env, Peers};
 use data::DataPlane;
@@ -116,6 +119,7 @@ pub struct Node {
     watchdog: CommitWatchdog,
     view_publisher: ViewPublisher,
     data: DataPlane,
+    erasure: Erasure,
 }
 
 /// The reason why a node cannot start from its stored state.
@@ -146,6 +150,7 @@ impl Node {
     ) -> Result<Node, NodeError> {
         let mut rng = Rng::new(seed);
         let logged = LoggedMembers::read(&stored.raft);
+        let erasure = Erasure::new(&stored.raft, now);
         let mut consensus = Consensus::new(me, &config.raft, stored.raft, rng.fork(), now)?;
         let mut profile = inputs::within_limits(profile);
         profile.voters = consensus.status().membership.voters.clone();
@@ -186,6 +191,7 @@ impl Node {
             watchdog: CommitWatchdog::default(),
             view_publisher: ViewPublisher::default(),
             data,
+            erasure,
         })
     }
 
@@ -282,6 +288,7 @@ impl Node {
             self.view_publisher.touch();
         }
         self.inquiries.advance(self.env.now, ready);
+        self.do_chores();
         if let Some(cluster) =
             self.bootstrap.cluster().filter(|_| self.connected && self.bootstrap.is_confirmed())
         {
@@ -358,6 +365,7 @@ impl Node {
         let parts = [
             (self.consensus.deadline(), DeadlineReason::Raft),
             (self.slice_deadline(), DeadlineReason::Raft),
+            (self.erasure.log_due, DeadlineReason::Raft),
             (self.duties.deadline(), DeadlineReason::Autopilot),
             (self.proposals.deadline(), DeadlineReason::Request),
             (self.requests.deadline(), DeadlineReason::Request),

@@ -9,11 +9,12 @@ use crate::membership::autopilot::majority;
 use crate::membership::machines::{self, Machine};
 use crate::program::Level;
 use crate::wire::peer::{CopyCount, IncompleteText};
-use base::ids::NodeId;
+use base::ids::{Kind, NodeId};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The facts that decide what the cluster can lose, at one moment.
-#[derive(Clone, Debug, PartialEq)]
+/// The facts that decide what the cluster can lose, at one moment. Relays save them as JSON for rooms that sleep.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Safety {
     has_leader: bool,
     /// This node has the current voters and texts. A new one knows its leader long before that.
@@ -25,10 +26,12 @@ pub struct Safety {
     /// Voters that could not help to commit now.
     behind: BTreeSet<NodeId>,
     copies: Copies,
+    /// A voter has returned, and the count of copies may be from before that.
+    awaits_recount: bool,
     has_unavailable_texts: bool,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Copies {
     NoBlocks,
     /// The leader or this node runs an earlier program.
@@ -121,7 +124,15 @@ impl Safety {
         let voters = [&env.membership.voters, &env.membership.outgoing, &env.settled.voters];
         let voters = voters.into_iter().chain(is_reported.then_some(&env.health.redundancy.next_voters));
         let online = env.peers.keys().copied().chain([env.me]);
+        let has_returned = |voter: &NodeId| {
+            let is_server = env.profile_of(*voter).is_some_and(|profile| profile.kind == Kind::Server);
+            is_server
+                && !env.health.redundancy.joined.contains(voter)
+                && !env.health.redundancy.behind.contains(voter)
+        };
         Safety {
+            awaits_recount: matches!(copies, Copies::Counted(_))
+                && env.membership.voters.iter().any(has_returned),
             has_leader: env.leader.is_some(),
             is_current: env.membership.contains(env.me)
                 && (!is_reported || env.health.redundancy.joined.contains(&env.me)),
@@ -131,6 +142,36 @@ impl Safety {
             copies,
             has_unavailable_texts: incomplete.iter().any(|text| text.missing > text.lost),
         }
+    }
+
+    /// Whether the leader has reported on the logs and the copies. That takes a second or two after an election.
+    pub fn is_known(&self) -> bool {
+        self.has_leader && self.is_current && !self.is_counting() && !self.awaits_recount
+    }
+
+    /// Whether nothing is being copied, and no change of voters is planned or under way.
+    pub fn is_settled(&self) -> bool {
+        self.is_known()
+            && self.blocks_lacking_copies() == 0
+            && self.voters.iter().all(|voters| *voters == self.voters[0])
+            && !self.behind.iter().any(|voter| self.is_online(*voter))
+    }
+
+    /// The current voters, and then those of a change that is planned or under way.
+    pub fn voters(&self) -> &[BTreeSet<NodeId>] {
+        &self.voters
+    }
+
+    /// Whether this member is connected.
+    pub fn is_online(&self, node: NodeId) -> bool {
+        self.online.contains_key(&node)
+    }
+
+    /// The same facts, if no members other than these are online.
+    pub fn among(mut self, nodes: &BTreeSet<NodeId>) -> Safety {
+        self.online.retain(|node, _| nodes.contains(node));
+        self.voters.dedup();
+        self
     }
 
     /// What has to remain for the cluster to work with all its data. Only members that are online can.
@@ -156,7 +197,7 @@ impl Safety {
     }
 
     /// How many voters, and how many machines, can fail in the worst case.
-    pub(crate) fn tolerance(&self) -> (usize, usize) {
+    pub fn tolerance(&self) -> (usize, usize) {
         let spare = |Need { members, needed, .. }: Need| {
             let machines = machines::count(members.iter().map(|node| self.online[node]));
             (members.len().saturating_sub(needed), machines::spare(&machines, needed))
@@ -211,7 +252,7 @@ impl Safety {
         match self.blocks_lacking_copies() {
             _ if self.has_unavailable_texts => Some(Risk::TextsUnavailable),
             _ if self.copies == Copies::NotReported => Some(Risk::CopiesNotReported),
-            _ if self.is_counting() => Some(Risk::CopiesUncounted),
+            _ if self.is_counting() || self.awaits_recount => Some(Risk::CopiesUncounted),
             0 => None,
             blocks => Some(Risk::CopiesMissing { blocks }),
         }

@@ -2,13 +2,14 @@
 
 use super::Node;
 use super::api::Event;
+use super::chores::READ_BARRIER;
 use super::consensus::Committed;
 use super::consensus::apply::{self, Applied, ReplicaError};
 use super::contract::Ready;
 use super::errors;
 use super::observe::{lost_entries, timeline};
 use super::proposals::at_leader::Requester;
-use super::proposals::is_too_large;
+use super::proposals::{Finished, is_too_large};
 use crate::state_machine::Change;
 use crate::wire::peer::Verdict;
 use base::time::{Duration, Time};
@@ -64,7 +65,10 @@ impl Node {
             applied,
         );
         for operation in finished {
-            self.requests.finished(&mut self.env.context(ready), operation);
+            match operation {
+                Finished::Read { request: READ_BARRIER, result, .. } => self.barrier_ended(result.is_ok()),
+                operation => self.requests.finished(&mut self.env.context(ready), operation),
+            }
         }
         self.membership_requests.advance(
             &mut self.env.acting(),
@@ -177,6 +181,7 @@ impl Node {
     fn applied(&mut self, applied: Applied, ready: &mut Ready) -> Vec<Change> {
         self.env.applied = applied.position.index;
         self.terms.applied(applied.position);
+        self.note_deletions(&applied);
         let by = applied.by.as_deref();
         timeline::applied(&self.env, Some(applied.at), by, &applied.changes, ready);
         self.timeline.keys_changed(&self.env, &applied, ready);

@@ -37,12 +37,14 @@ impl Raft {
             adaptive_timeout: _,
             required_learner,
             snapshot_not_before,
+            erase_to,
             incoming,
             verified,
             output,
         } = self;
         debug_assert!(output.is_empty(), "the output is taken first");
-        (id, priority, hard_state, log, leader, prompt_attempts, snapshot_not_before, incoming).hash(hasher);
+        (id, priority, hard_state, log, leader, prompt_attempts, snapshot_not_before, erase_to, incoming)
+            .hash(hasher);
         (learner_may_campaign, required_learner, verified).hash(hasher);
         leader_contact.map(|at| self.is_timeout_ago(at)).hash(hasher);
         let still_suspected = suspected.iter().filter(|(_, until)| self.now < **until).map(|(peer, _)| peer);

@@ -148,6 +148,8 @@ pub struct Raft {
     required_learner: Option<NodeId>,
     /// After an oversized snapshot, no new one is requested until this index has been delivered.
     snapshot_not_before: Index,
+    /// The log has to be compacted up to this entry at least, without a tail.
+    erase_to: Option<Index>,
     incoming: Option<IncomingSnapshot>,
     /// The index up to which the log is known to match the current leader's. Resets with each term and restart.
     verified: Index,
@@ -211,6 +213,7 @@ impl Raft {
             adaptive_timeout: AdaptiveTimeout::default(),
             required_learner: None,
             snapshot_not_before: Index::ZERO,
+            erase_to: None,
             incoming: None,
             verified: Index::ZERO,
             output: Output { install, state_changed: true, ..Output::default() },

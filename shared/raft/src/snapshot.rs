@@ -54,23 +54,48 @@ impl Raft {
             self.snapshot_not_before = delivered.plus(self.config.compact_after_entries as usize);
             return Err(CompactError::TooLarge { size, max });
         }
+        self.compact_log(applied, data, hash);
+        Ok(())
+    }
+
+    fn compact_log(&mut self, applied: Index, data: Bytes, hash: Hash) {
         let Config { kept_tail_entries, kept_tail_bytes, .. } = self.config;
+        let erases = self.erase_to.take_if(|index| *index <= applied).is_some();
+        let tail_entries = if erases { 0 } else { kept_tail_entries };
         if let Some((snapshot, first_kept)) =
-            self.log.compact(applied, (data, hash), kept_tail_entries, kept_tail_bytes)
+            self.log.compact(applied, (data, hash), tail_entries, kept_tail_bytes)
         {
             self.writes.compacted(snapshot, first_kept);
         }
-        Ok(())
+    }
+
+    /// Removes all delivered entries from the log, for example because they contain data that a user has deleted.
+    ///
+    /// This sets [`Output::want_snapshot`](crate::Output::want_snapshot) unless the snapshot is up to date, and the compaction keeps no tail.
+    pub fn erase_log(&mut self) {
+        let delivered = self.log.delivered();
+        self.erase_to = Some(delivered);
+        if let Some((snapshot, hash)) = self.log.snapshot()
+            && snapshot.meta.last.index == delivered
+        {
+            self.compact_log(delivered, snapshot.data.clone(), hash);
+        }
+    }
+
+    /// Whether [`Raft::erase_log`] is waiting for its snapshot.
+    pub fn is_erasing_log(&self) -> bool {
+        self.erase_to.is_some_and(|index| index > self.log.snapshot_index())
     }
 
     /// Whether the log has grown enough since the last snapshot to request another.
     pub(super) fn wants_snapshot(&self) -> bool {
         let (entries, bytes) = self.log.since_snapshot();
         let size = self.log.snapshot().map_or(0, |(snapshot, _)| snapshot.data.len() as u64);
+        let has_grown = bytes >= size.saturating_sub(SMALL_SNAPSHOT_BYTES) / EXPANSION
+            && (entries >= self.config.compact_after_entries || bytes >= self.config.compact_after_bytes);
         entries > 0
-            && bytes >= size.saturating_sub(SMALL_SNAPSHOT_BYTES) / EXPANSION
             && self.log.delivered() >= self.snapshot_not_before
-            && (entries >= self.config.compact_after_entries || bytes >= self.config.compact_after_bytes)
+            && (has_grown || self.is_erasing_log())
     }
 
     pub(super) fn check_chunk(&self, term: Term, chunk: &SnapshotChunk) -> Result<(), StepError> {

@@ -97,6 +97,11 @@ impl Program {
         Program { version: String::new(), from: Level::FIRST, to: Level::FIRST }
     }
 
+    /// Whether its uploads claim their chunks again at a member that has restarted, as they do since 0.4.0.
+    pub fn renews_claims(&self) -> bool {
+        !matches!(self.version.as_bytes(), [] | [b'0', b'.', b'1'..=b'3', b'.', ..])
+    }
+
     pub fn speaks(&self, level: Level) -> bool {
         (self.from..=self.to).contains(&level)
     }

@@ -1,14 +1,14 @@
 //! The block store, for chunks of texts, partials and parts of tables.
 //!
 //! Each block is one extent of a data file, located by an index; unindexed space is free. A write syncs the data first
-//! and the index second, so a crash in between leaves no trace.
+//! and the index second, so a crash in between leaves no trace. Free space is overwritten with zeros once the index no longer refers to it.
 //!
 //! On opening and after any index error, the index file is rebuilt from the rows known to be durable. Data from a failed
 //! sync is written again, because the page cache may show it although it never reached the disk.
 
 use super::index::{EXTENTS, Index};
-use super::space::Space;
-use super::{CopyOnWrite, IndexStorage, StorageError, guarded, legacy, lock};
+use super::space::{Space, pages};
+use super::{CopyOnWrite, IndexStorage, StorageError, erasure, guarded, legacy, lock};
 use crate::block::{BlockError, BlockName};
 use base::ids::Hash;
 use base::limits;
@@ -77,8 +77,10 @@ impl BlockStore {
             drop(former);
             let rewritten = store.restore(&mut lock(&store.index));
             match rewritten {
+                // The driver repeats an erasure that fails.
+                Ok(()) => _ = store.erase(),
                 // Blocks can be read. The next change tries again.
-                Ok(()) | Err(StorageError::Full) => {}
+                Err(StorageError::Full) => {}
                 Err(error) => return Err(error),
             }
             let inventory =
@@ -181,22 +183,57 @@ impl BlockStore {
             };
             let replaced = written.insert(name, Arc::new(Extent { start, length, checksum }));
             self.contents().retired.extend(replaced);
-            if end > self.file.len()? {
+            let file_bytes = self.file.len()?;
+            if end > file_bytes {
                 self.file.set_len(end)?;
             }
             self.file.write(start, bytes)?;
+            if start < file_bytes {
+                self.clear_padding(start, length)?;
+            }
         }
         if written.is_empty() { Ok(()) } else { Ok(self.file.sync_data()?) }
     }
 
+    /// The rest of a block's last page may be from a deleted block. Returns whether it was.
+    fn clear_padding(&self, start: u64, length: u64) -> io::Result<bool> {
+        erasure::clear(&*self.file, start + length..start + pages(length))
+    }
+
     fn truncate_free_tail(&self) -> Result<(), StorageError> {
         let mut contents = self.contents();
-        let end_before = contents.space.end();
         contents.reclaim();
-        match contents.space.end() {
-            end if end < end_before => Ok(self.file.set_len(end)?),
-            _ => Ok(()),
+        if contents.space.end() < self.file.len()? {
+            self.file.set_len(contents.space.end())?;
         }
+        Ok(())
+    }
+
+    /// Whether [`BlockStore::erase`] has work to do.
+    pub fn is_erasing(&self) -> bool {
+        let contents = self.contents();
+        contents.space.has_unerased() || !contents.retired.is_empty()
+    }
+
+    /// Overwrites a few megabytes of deleted blocks. A driver calls this between its writes, until none are left.
+    pub fn erase(&self) -> Result<(), BlockError> {
+        let mut index = lock(&self.index);
+        Ok(guarded(|| self.erase_step(&mut index))?)
+    }
+
+    fn erase_step(&self, index: &mut Index) -> Result<(), StorageError> {
+        self.restore(index)?;
+        self.truncate_free_tail()?;
+
+        let ranges = self.contents().space.take_unerased(erasure::STEP_BYTES);
+        let clear = || {
+            let mut has_written = false;
+            for range in &ranges {
+                has_written |= erasure::clear(&*self.file, range.clone())?;
+            }
+            if has_written { self.file.sync_data() } else { Ok(()) }
+        };
+        Ok(clear().inspect_err(|_| self.contents().space.return_unerased(ranges))?)
     }
 
     /// Up to `bytes_max` bytes from `offset` on, and the length of the whole block.
@@ -213,6 +250,12 @@ impl BlockStore {
         self.stream(name, |piece, _| {
             bytes.extend_from_slice(&piece[..piece.len().min(bytes_max - bytes.len())]);
         })?;
+        // This is a scrub. Releases before 0.4.0 have not cleared the padding.
+        if bytes_max == 0
+            && let Some(extent) = self.extent_of(name)
+        {
+            let _retried_by_the_next_scrub = self.clear_padding(extent.start, extent.length);
+        }
         Ok((bytes.into(), total))
     }
 
@@ -242,7 +285,7 @@ impl BlockStore {
         Ok(part.into())
     }
 
-    /// Removes blocks, ignoring unknown names.
+    /// Removes blocks, ignoring unknown names, and begins to [erase](BlockStore::erase) them.
     pub fn delete(&self, names: impl IntoIterator<Item = BlockName>) -> Result<(), BlockError> {
         let names: Vec<_> = names.into_iter().collect();
         let mut index = lock(&self.index);
@@ -264,7 +307,7 @@ impl BlockStore {
                 contents.retired.extend(removed);
             }
         }
-        self.truncate_free_tail()
+        self.erase_step(index)
     }
 
     /// Returns false on a checksum mismatch.

@@ -15,11 +15,12 @@
 //!
 //! A large generation is written as a *draft* while appends continue: before the live generation, or after a gap that leaves
 //! room for them. Recovery ignores a draft. If the draft is before the live generation, that one is then cut off in steps, since
-//! file systems take long to free much space. Zeros separate it from the log meanwhile.
+//! file systems take long to free much space. Zeros separate it from the log meanwhile. Generations that lie before the
+//! live one are overwritten only on request, because that doubles the writes.
 
 mod layout;
 
-use super::StorageError;
+use super::{StorageError, erasure};
 use layout::{
     ALIGNMENT, FILL, FRONT, Generation, HEADER_BYTES, NoRecord, SECTOR, SLOTS, Window, checksum, damaged,
     header, is_blank, read_slots, record_bytes,
@@ -55,6 +56,8 @@ pub(super) struct Journal {
     /// An abandoned draft may have left records with the next generation's number. Among remains, recovery would take them
     /// for records after a hole.
     may_have_abandoned: bool,
+    /// How far the space before the live generation has been overwritten. `None` if that is not wanted, or is done.
+    erased_to: Option<u64>,
     record: Vec<u8>,
     /// A write or sync has failed, so the file's content is unknown until it is reopened.
     failed: bool,
@@ -79,6 +82,7 @@ impl Journal {
             draft: None,
             remains: None,
             may_have_abandoned: true,
+            erased_to: None,
             record: Vec::new(),
             failed: false,
         };
@@ -93,6 +97,8 @@ impl Journal {
         journal.write_again(last, end, named_by)?;
         journal.truncate(end)?;
         journal.settle()?;
+        journal.begin_erasure();
+        journal.continue_erasure()?;
         Ok(journal)
     }
 
@@ -120,7 +126,8 @@ impl Journal {
             self.add_to_draft(body)?;
         }
         self.publish()?;
-        self.cut_remains(u64::MAX)
+        self.cut_remains(u64::MAX)?;
+        self.continue_erasure()
     }
 
     /// Starts a draft of about `bytes`, in place of any other. `reserve` more bytes fit into it, and into the live generation.
@@ -186,6 +193,7 @@ impl Journal {
             journal.live = Generation { number: journal.live.number + 1, start, base_end, settled: false };
             journal.write_slot(SLOTS[0])?;
             (journal.tail, journal.remains) = (base_end, remains);
+            journal.erased_to = journal.erased_to.and(Some(FRONT));
             if remains.is_none() {
                 journal.truncate(base_end)?;
             }
@@ -194,7 +202,25 @@ impl Journal {
     }
 
     pub fn has_remains(&self) -> bool {
-        self.remains.is_some()
+        self.remains.is_some() || self.erased_to.is_some()
+    }
+
+    /// Has the earlier generations overwritten, including the one that the next rewrite or the current draft replaces.
+    pub fn begin_erasure(&mut self) {
+        self.erased_to = Some(FRONT);
+    }
+
+    /// Overwrites a part of the earlier generations. It waits for a draft, which may lie there.
+    pub fn continue_erasure(&mut self) -> Result<(), StorageError> {
+        let Some(start) = self.erased_to.filter(|_| self.draft.is_none()) else { return Ok(()) };
+        self.guarded(|journal| {
+            let end = journal.live.start.min(start + erasure::STEP_BYTES);
+            if erasure::clear(&*journal.file, start..end)? {
+                journal.file.sync_data()?;
+            }
+            journal.erased_to = (end < journal.live.start).then_some(end);
+            Ok(())
+        })
     }
 
     /// Cuts off a part of the previous generation: enough to be done before appends like the last, of `appended` bytes, reach it.

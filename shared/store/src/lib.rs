@@ -8,6 +8,7 @@
 pub mod block;
 mod blocks;
 mod copy_on_write;
+mod erasure;
 mod index;
 mod journal;
 mod legacy;

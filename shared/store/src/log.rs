@@ -19,6 +19,19 @@ pub enum PersistOp {
     Raft(raft::StorageOp),
 }
 
+impl PersistOp {
+    /// Whether this replaces the log with a snapshot and keeps no tail. The store then overwrites the former log.
+    pub fn erases(&self) -> bool {
+        match self {
+            PersistOp::Raft(StorageOp::CompactTo { snapshot, first_kept }) => {
+                *first_kept > snapshot.meta.last.index
+            }
+            PersistOp::Raft(StorageOp::Snapshot(_)) => true,
+            PersistOp::Raft(StorageOp::HardState(_) | StorageOp::Append(_)) | PersistOp::Cluster(_) => false,
+        }
+    }
+}
+
 /// The version of the record encoding.
 const CONTENT_VERSION: u8 = 1;
 
@@ -103,6 +116,9 @@ impl LogStore {
         let (mut writes, mut compacts, mut rewrites) = (Writes::new(), false, false);
         for operation in operations {
             writes.extend(Write::of(operation));
+            if operation.erases() {
+                self.journal.begin_erasure();
+            }
             match operation {
                 PersistOp::Cluster(cluster) => self.cluster = Some(*cluster),
                 PersistOp::Raft(operation) => {
@@ -155,6 +171,7 @@ impl LogStore {
         self.compacted.truncate(self.compacted.len().saturating_sub(ENTRIES_FREED));
         self.compacted.shrink_to(2 * self.compacted.len());
         self.journal.cut_remains(appended as u64)?;
+        self.journal.continue_erasure()?;
         self.continue_compaction(SLICE_BYTES + PACE * appended)
     }
 

@@ -1,6 +1,7 @@
 //! A first-fit allocator for the extents of the data file.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// Extents are page-aligned, so that writing one needs no read-modify-write.
 const PAGE_BYTES: u64 = 4096;
@@ -10,6 +11,8 @@ const PAGE_BYTES: u64 = 4096;
 pub(super) struct Space {
     /// Free extents, as offset and length. No two are adjacent, and none reaches `end`.
     free: BTreeMap<u64, u64>,
+    /// Extents that may still contain deleted data, as far as they are free.
+    unerased: Vec<Range<u64>>,
     end: u64,
 }
 
@@ -21,6 +24,7 @@ impl Space {
         if is_free {
             if start > self.end {
                 self.free.insert(self.end, start - self.end);
+                self.unerased.push(self.end..start);
             }
             self.end = end;
         }
@@ -44,6 +48,7 @@ impl Space {
     /// Frees an extent.
     pub fn give_back(&mut self, mut start: u64, bytes: u64) {
         let mut end = start + pages(bytes);
+        self.unerased.push(start..end);
         if let Some(after) = self.free.remove(&end) {
             end += after;
         }
@@ -59,6 +64,34 @@ impl Space {
         }
     }
 
+    pub fn has_unerased(&self) -> bool {
+        !self.unerased.is_empty()
+    }
+
+    /// Returns free space that may contain deleted data, up to `bytes_max` in all. It counts as erased from now on.
+    pub fn take_unerased(&mut self, mut bytes_max: u64) -> Vec<Range<u64>> {
+        let mut taken = Vec::new();
+        while bytes_max > 0
+            && let Some(range) = self.unerased.pop()
+        {
+            // Parts of it may have been allocated again, or cut off.
+            let Some((&free, &length)) = self.free.range(..range.end).next_back() else { continue };
+            let end = range.end.min(free + length);
+            let start = range.start.max(free).max(end.saturating_sub(bytes_max));
+            if start < end {
+                taken.push(start..end);
+                bytes_max -= end - start;
+                self.unerased.push(range.start..start);
+            }
+        }
+        taken
+    }
+
+    /// An erasure has failed.
+    pub fn return_unerased(&mut self, ranges: Vec<Range<u64>>) {
+        self.unerased.extend(ranges);
+    }
+
     /// How long the file has to be.
     pub fn end(&self) -> u64 {
         self.end
@@ -66,7 +99,7 @@ impl Space {
 }
 
 /// Rounds up to whole pages. Even an empty block takes one.
-fn pages(bytes: u64) -> u64 {
+pub(super) fn pages(bytes: u64) -> u64 {
     bytes.max(1).next_multiple_of(PAGE_BYTES)
 }
 

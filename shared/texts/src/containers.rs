@@ -13,6 +13,7 @@ use crate::package::Package;
 use crate::package::names::NameDecoder;
 use crate::records::Records;
 use crate::sheets::{self, Table, biff, ods, ooxml};
+use crate::source::Seekable;
 use crate::turns::Turns;
 use crate::unpack::ExactLength;
 use crate::writer::{self, TextWriter};
@@ -38,8 +39,8 @@ impl Reader<'_> {
     }
 
     /// Reads a zip file as a document if it has the parts of a known format, and otherwise as an archive.
-    pub(crate) fn zip(&mut self, name: &str, file: &mut dyn Read) -> Result<(), Refusal> {
-        let mut package = Package::open_all(self.seekable(file)?, self.budget.clone())?;
+    pub(crate) fn zip(&mut self, name: &str, file: Seekable) -> Result<(), Refusal> {
+        let mut package = Package::open_all(file, self.budget.clone())?;
         let encoding = &Cell::new(None);
         type Parts = fn(&mut Package, &mut TextWriter<'_>) -> Result<(), Refusal>;
         let (kind, parts): (Kind, Parts) = if package.has("word/document.xml") {

@@ -74,8 +74,20 @@ pub fn promise(pass: Option<&Pass>) -> String {
 /// Saves a room's texts and fields.
 pub async fn download(place: &RoomAddress, name: &str) -> Result<(), String> {
     let broken = |_| "the download was interrupted: try again".to_owned();
-    let answer = send(place, "GET", "download", None).await?;
-    let file = JsFuture::from(answer.blob().map_err(broken)?).await.map_err(broken)?;
-    save(&format!("{name}.zip"), &file.unchecked_into());
+    let answer = send(place, "GET", "download?partial=true", None).await?;
+    let file: web_sys::Blob =
+        JsFuture::from(answer.blob().map_err(broken)?).await.map_err(broken)?.unchecked_into();
+    save(&format!("{name}.zip"), &file);
+
+    // A zip file ends with the names of its entries, and those of texts are in a folder.
+    let end = file.slice_with_f64_and_f64(-200.0, file.size()).map_err(broken)?;
+    let end = JsFuture::from(end.text()).await.map_err(broken)?.as_string().unwrap_or_default();
+    if end
+        .rsplit('/')
+        .next()
+        .is_some_and(|last| last.contains("PK\u{1}\u{2}") && last.contains("MISSING.txt"))
+    {
+        return Err("the download lacks damaged texts: its file MISSING.txt names them".to_owned());
+    }
     Ok(())
 }

@@ -83,6 +83,13 @@ impl Blocks {
         self.waiting.is_empty()
     }
 
+    /// Overwrites a few megabytes of deleted blocks, if there are any.
+    pub fn erase(&self) {
+        if self.store.is_erasing() {
+            let _tried_again = self.store.erase();
+        }
+    }
+
     pub fn is_overfull(&self) -> bool {
         self.waiting_bytes > WAITING_BYTES_MAX
     }

@@ -212,6 +212,7 @@ impl Driver {
             Signal::Deadline => {
                 self.alarm.clear();
                 self.log.compact().map_err(End::Disk)?;
+                self.blocks.erase();
                 return self.feed(Input::Deadline);
             }
             Signal::StorageTurn => {

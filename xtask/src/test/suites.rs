@@ -44,7 +44,7 @@ enum Steps {
     Other(fn(&mut Run) -> anyhow::Result<()>),
 }
 
-pub static SUITES: [Suite; 20] = [
+pub static SUITES: [Suite; 21] = [
     Suite {
         name: "lint",
         inputs: &[".github", "benches", "bindings", "ruff.toml", "xtask/compatibility"],
@@ -82,6 +82,7 @@ pub static SUITES: [Suite; 20] = [
             "shared/broker",
             "shared/node",
             "shared/raft",
+            "shared/rooms",
             "shared/session",
             "shared/store",
         ],
@@ -130,6 +131,20 @@ pub static SUITES: [Suite; 20] = [
         minutes: 2,
         install: &[],
         steps: Steps::Tests(Page::None, "long tests with real processes"),
+    },
+    Suite {
+        name: "rooms",
+        inputs: &[
+            "relay/server/src/room_host",
+            "relay/wordraft/tests/servers/kept_rooms",
+            "shared/broker",
+            "shared/node/src/data/blocks",
+            "shared/rooms",
+            "shared/store",
+        ],
+        minutes: 5,
+        install: &[install::network_tools, install::faketime],
+        steps: Steps::Tests(Page::None, "kept rooms through failures, mistakes and deletions"),
     },
     Suite {
         name: "operations",

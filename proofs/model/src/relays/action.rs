@@ -29,6 +29,8 @@ pub enum Action {
     Wipe(usize),
     /// `wordraft recover` on the relay's folder.
     Recover(usize),
+    /// `wordraft rooms rm` at this relay.
+    Delete(usize),
     Connect(usize),
     /// A client wants to write, so the node asks for the room's reservation.
     Reserve(usize),
@@ -57,6 +59,7 @@ impl fmt::Debug for Action {
             Action::Crash { relay, has_written: true } => write!(f, "r{relay} writes and crashes"),
             Action::Wipe(relay) => write!(f, "r{relay} loses its disk"),
             Action::Recover(relay) => write!(f, "r{relay}: wordraft recover"),
+            Action::Delete(relay) => write!(f, "r{relay}: wordraft rooms rm"),
             Action::Connect(node) => write!(f, "n{node} connects"),
             Action::Reserve(node) => write!(f, "n{node} asks for the reservation"),
             Action::Leave(node) => write!(f, "n{node} disconnects"),

@@ -6,7 +6,7 @@ use super::member::{Node, RECOVERED, Session, cluster};
 use super::scenario::{Budget, MINUTES, SECONDS, Scenario};
 
 const NO_FAULTS: Budget =
-    Budget { stalls: 0, connects: 2, cuts: 0, crashes: 0, wipes: 0, recoveries: 0, leaves: 0 };
+    Budget { stalls: 0, connects: 2, cuts: 0, crashes: 0, wipes: 0, recoveries: 0, deletions: 0, leaves: 0 };
 
 const VOTERS: &[u8] = &[1, 2, 3];
 
@@ -128,6 +128,34 @@ pub fn returning_tab() -> Scenario {
     in_memory().bounds(Budget { stalls: 1, leaves: 1, ..NO_FAULTS }, &[SECONDS])
 }
 
+/// A room is deleted while links are cut.
+pub fn deletion() -> Scenario {
+    Scenario::new(&[Node::empty(1, Hosted, 1).of(&[1])])
+        .linked()
+        .then(&[Connect(0)])
+        .bounds(Budget { stalls: 1, connects: 0, cuts: 1, deletions: 1, ..NO_FAULTS }, &[])
+        .goal("all relays have deleted it", |_, world| world.is_deleted_everywhere())
+}
+
+/// The relay that deletes a room loses its disk before, while or after that is decided.
+pub fn deletion_and_a_lost_disk() -> Scenario {
+    deletion().bounds(Budget { stalls: 1, connects: 0, wipes: 1, deletions: 1, ..NO_FAULTS }, &[])
+}
+
+/// Two relays delete a room at once, and a relay crashes.
+pub fn competing_deletions() -> Scenario {
+    Scenario { deleting: &[0, 2], ..deletion() }
+        .bounds(Budget { stalls: 1, connects: 0, crashes: 1, deletions: 2, ..NO_FAULTS }, &[])
+}
+
+/// A room is deleted while a recovered node asks for it.
+pub fn deletion_and_a_successor() -> Scenario {
+    let nodes = vec![Node::empty(1, Hosted, 1).of(VOTERS), Node::empty(2, Remote, 2).of(VOTERS).recovered()];
+    Scenario { nodes, ..deletion() }
+        .bounds(Budget { stalls: 1, connects: 1, deletions: 1, ..NO_FAULTS }, &[SECONDS])
+        .goal("the successor comes first", |_, world| world.is_kept_everywhere(RECOVERED))
+}
+
 pub fn all() -> Vec<(&'static str, Scenario)> {
     vec![
         ("first start", first_start()),
@@ -145,6 +173,10 @@ pub fn all() -> Vec<(&'static str, Scenario)> {
         ("empty and cut off", empty_and_cut_off()),
         ("in memory", in_memory()),
         ("returning tab", returning_tab()),
+        ("deletion", deletion()),
+        ("deletion and a lost disk", deletion_and_a_lost_disk()),
+        ("competing deletions", competing_deletions()),
+        ("deletion and a successor", deletion_and_a_successor()),
     ]
 }
 

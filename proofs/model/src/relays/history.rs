@@ -3,8 +3,9 @@
 use super::RELAYS;
 use super::member::RECOVERED;
 use super::process::View;
-use base::ids::ClusterId;
-use broker::Stage;
+use base::ids::{ClusterId, RelayId};
+use broker::{Listing, Stage};
+use std::collections::BTreeSet;
 
 /// The rules that are checked at every step of a relay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -13,6 +14,8 @@ pub enum Rule {
     OneClusterOnDisk,
     StaysReported,
     WorkEnds,
+    DeletedByMajority,
+    StaysDeleted,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Hash)]
@@ -21,6 +24,9 @@ pub struct History {
     pub first_kept: Option<ClusterId>,
     /// A recovered node has asked for the room when its relay could not reach most of the former voters.
     pub is_given_up: bool,
+    /// The relays that have voted for the room's deletion, until one has acknowledged it.
+    deleting: BTreeSet<RelayId>,
+    pub is_deleted: bool,
     pub broken: Option<Rule>,
 }
 
@@ -32,6 +38,20 @@ pub fn kept(view: &View) -> Option<ClusterId> {
 impl History {
     /// A relay has changed by itself, not by an operator's command.
     pub fn note(&mut self, before: &View, after: &View, all: [&View; RELAYS]) {
+        self.check(
+            Rule::StaysDeleted,
+            before.listing != Listing::Deleted || after.listing == Listing::Deleted,
+        );
+        if after.listing == Listing::Deleted {
+            let votes = std::mem::take(&mut self.deleting).len();
+            self.check(Rule::DeletedByMajority, self.is_deleted || votes > RELAYS / 2);
+            self.is_deleted = true;
+            return;
+        }
+        if after.listing == Listing::Deleting && !self.is_deleted {
+            self.deleting.insert(after.id);
+        }
+
         let is_succeeded = self.is_given_up && kept(after) == Some(RECOVERED);
         self.check(Rule::KeepsItsRoom, kept(before).is_none() || kept(before) == kept(after) || is_succeeded);
 

@@ -4,7 +4,7 @@ use super::RELAYS;
 use super::member::{Node, RECOVERED, node_id};
 use base::ids::{ClusterId, RelayId, RoomName};
 use base::time::{Duration, Time};
-use broker::{Broker, Config, ConnectionId, Link, Message, Offered, Owner, Records};
+use broker::{Broker, Config, ConnectionId, Link, Listing, Message, Offered, Owner, Records};
 use node::wire::session::{Class, ClientFrame, Refusal, RelayFrame};
 use std::sync::mpsc::{Receiver, Sender, channel};
 
@@ -34,6 +34,7 @@ pub enum Input {
     Founded(Node),
     Reserve(Node),
     Leave(Node),
+    Delete,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -62,6 +63,7 @@ pub struct Boot {
 pub struct View {
     pub id: RelayId,
     pub owner: Option<Owner>,
+    pub listing: Listing,
     pub is_deciding: bool,
     pub is_writing: bool,
     /// The relays that it has a link to, as far as it knows.
@@ -146,6 +148,7 @@ impl Process {
                 self.say(node, ClientFrame::Profile(node.profile()));
             }
             Input::Reserve(node) => self.say(node, ClientFrame::Reserve),
+            Input::Delete => self.broker.delete_room(&RoomName::default()),
             Input::Leave(node) => self.broker.leave(self.connection(node)),
         }
         self.writing = self.writing.take().or_else(|| self.broker.unsaved());
@@ -158,6 +161,7 @@ impl Process {
         View {
             id: self.boot.config.me,
             owner: self.broker.owner_of(&room),
+            listing: self.broker.listing(&room),
             is_deciding: self.broker.is_deciding(&room),
             is_writing: self.writing.is_some(),
             links: self.links.map(|link| link.is_some()),

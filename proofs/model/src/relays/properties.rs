@@ -8,7 +8,7 @@ use super::scenario::{Budget, MINUTES, SECONDS, Scenario};
 use super::world::{PAIRS, World};
 use base::ids::ClusterId;
 use base::time::Duration;
-use broker::TICK;
+use broker::{Listing, TICK};
 use stateright::Property;
 
 pub fn all() -> Vec<Property<Scenario>> {
@@ -17,6 +17,8 @@ pub fn all() -> Vec<Property<Scenario>> {
         always("a cluster on disk keeps its room", |_, world| world.keeps(Rule::KeepsItsRoom)),
         always("one cluster on disk", |_, world| world.keeps(Rule::OneClusterOnDisk)),
         always("two clusters stay reported", |_, world| world.keeps(Rule::StaysReported)),
+        always("a deletion needs a majority", |_, world| world.keeps(Rule::DeletedByMajority)),
+        always("a deleted room stays deleted", |_, world| world.keeps(Rule::StaysDeleted)),
         always("writes and messages end", |_, world| world.keeps(Rule::WorkEnds)),
         always("a restored cluster gets the room", |scenario, world| world.serves_only_restored(scenario)),
         always("a relay without links serves no empty cluster", |scenario, world| {
@@ -94,8 +96,11 @@ impl World {
         }
     }
 
-    /// A node is admitted to a reserved room, and any two relays have the same cluster or report each other.
+    /// A node is admitted to a reserved room, and any two relays have the same cluster or report each other. Or all have deleted it.
     fn is_settled(&self) -> bool {
+        if self.history.is_deleted || self.views().into_iter().any(|view| view.listing == Listing::Deleting) {
+            return self.is_deleted_everywhere();
+        }
         let cluster = |view: &View| view.owner.map(|owner| owner.cluster);
         let is_clear = |(one, other): (usize, usize)| {
             let (one, other) = (self.view(one), self.view(other));
@@ -107,6 +112,11 @@ impl World {
 
     pub(super) fn is_kept_everywhere(&self, cluster: ClusterId) -> bool {
         self.views().into_iter().all(|view| kept(view) == Some(cluster))
+    }
+
+    pub(super) fn is_deleted_everywhere(&self) -> bool {
+        self.views().into_iter().all(|view| view.listing == Listing::Deleted)
+            && !self.nodes.iter().any(|node| node.is_served())
     }
 
     pub(super) fn reports_two_clusters(&self) -> bool {

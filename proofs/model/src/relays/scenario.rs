@@ -34,6 +34,7 @@ pub struct Budget {
     pub crashes: u8,
     pub wipes: u8,
     pub recoveries: u8,
+    pub deletions: u8,
     /// Nodes that disconnect by themselves.
     pub leaves: u8,
 }
@@ -49,6 +50,8 @@ pub struct Scenario {
     pub budget: Budget,
     /// The relays that may be wiped or recovered.
     pub operated: &'static [usize],
+    /// The relays at which the room may be deleted.
+    pub deleting: &'static [usize],
     /// Clusters from a backup, if any. One of them must get the room.
     pub restored: Vec<ClusterId>,
     pub goals: Vec<Goal>,
@@ -67,6 +70,7 @@ impl Scenario {
             waits: &[],
             budget: Budget::default(),
             operated: &[0],
+            deleting: &[0],
             restored: Vec::new(),
             goals: Vec::new(),
             mutation: None,

@@ -10,7 +10,7 @@ use super::states::Relay;
 use base::ids::RelayId;
 use base::limits;
 use base::time::Time;
-use broker::{Config, Records, Stage};
+use broker::{Config, Listing, Records, Stage};
 use std::fmt;
 
 const START: Time = Time::from_millis(1_000_000_000);
@@ -144,6 +144,7 @@ impl World {
                 (left.crashes > 0 && view.is_writing, Action::Crash { relay, has_written: true }),
                 (left.wipes > 0 && is_operated, Action::Wipe(relay)),
                 (left.recoveries > 0 && is_operated && kept(view).is_some(), Action::Recover(relay)),
+                (left.deletions > 0 && scenario.deleting.contains(&relay), Action::Delete(relay)),
             ]);
         }
         for (index, node) in self.nodes.iter().enumerate() {
@@ -167,6 +168,7 @@ impl World {
             Action::Crash { .. } => next.left.crashes -= 1,
             Action::Wipe(_) => next.left.wipes -= 1,
             Action::Recover(_) => next.left.recoveries -= 1,
+            Action::Delete(_) => next.left.deletions -= 1,
             Action::Leave(_) => next.left.leaves -= 1,
             Action::Step(_) | Action::Resume(_) | Action::Link(..) | Action::Reserve(_) => {}
         }
@@ -226,6 +228,7 @@ impl World {
             }
             Action::Wipe(relay) => self.wipe(scenario, relay),
             Action::Recover(relay) => self.recover(scenario, relay),
+            Action::Delete(relay) => self.input(scenario, relay, Input::Delete),
             Action::Connect(node) => self.connect(scenario, node),
             Action::Reserve(node) => {
                 self.input(scenario, self.nodes[node].relay, Input::Reserve(self.nodes[node]))
@@ -357,6 +360,7 @@ impl fmt::Display for World {
                 Stage::Founding { .. } => format!("Founding {}", owner.cluster.as_bytes()[0]),
                 stage => format!("{stage:?} {}", owner.cluster.as_bytes()[0]),
             });
+            let owner = if view.listing == Listing::Deleted { "deleted" } else { &owner };
             write!(f, "{owner:13}")?;
         }
         let mut served = self.nodes.iter().enumerate().filter(|(_, node)| node.is_served());

@@ -30,6 +30,12 @@ pub(crate) enum RelayEvent {
         link: u64,
         message: Message,
     },
+    Report {
+        from: usize,
+        to: usize,
+        link: u64,
+        report: Box<rooms::Report>,
+    },
     /// One end of a link is closed, or times out.
     Unlink {
         relay: usize,
@@ -108,7 +114,16 @@ impl World {
 
     pub(super) fn relay_event(&mut self, event: RelayEvent) -> Result<(), Violation> {
         match event {
-            RelayEvent::Tick => self.tick(),
+            RelayEvent::Tick => {
+                self.tick();
+                return self.tick_kept_rooms();
+            }
+            RelayEvent::Report { from, to, link, report } => {
+                let end = self.relays.ends.get(&(to, from)).copied().filter(|end| end.link == link);
+                if let Some((end, mut keeping)) = end.zip(self.keeping()) {
+                    keeping.input(to, rooms::Input::Report(end.peer, report));
+                }
+            }
             RelayEvent::Fault => self.relay_fault(),
             RelayEvent::Start { relay } if self.operator.is_present() => return self.start_machine(relay),
             RelayEvent::Start { relay } => self.start_relay(relay),
@@ -163,6 +178,9 @@ impl World {
         }
         let link = self.relays.next_number();
         for (here, there) in [(from, to), (to, from)] {
+            if let Some(mut keeping) = self.keeping() {
+                keeping.link(here, there, link);
+            }
             let (peer, outputs) = (self.relays.all[there].config.me, self.relays.outputs.clone());
             let broker = self.relays.all[here].broker.as_mut().expect("both are running");
             let connection =
@@ -179,11 +197,11 @@ impl World {
         self.relays.stalled.get(&(from, to)).copied().unwrap_or_default()
     }
 
-    pub(super) fn post(&mut self, from: usize, to: usize, link: u64, message: Message) {
+    pub(super) fn post(&mut self, from: usize, to: usize, link: u64, arrival: RelayEvent) {
         let at = self.free_at(from, to).max(self.engine.now) + self.draw_millis(0, 2);
         if let Some(end) = self.relays.ends.get_mut(&(from, to)).filter(|end| end.link == link) {
             end.busy_until = at.max(end.busy_until);
-            self.engine.plan(end.busy_until, Due::Relay(RelayEvent::Message { from, to, link, message }));
+            self.engine.plan(end.busy_until, Due::Relay(arrival));
         }
     }
 
@@ -278,6 +296,9 @@ impl World {
         }
         let next = self.draw_millis(100, 4000) * self.operator.calm;
         self.plan(next, RelayEvent::Fault);
+        if self.operator.spares_relays {
+            return;
+        }
         let (relay, other, time) = (self.relays.pick(), self.relays.pick(), self.draw_millis(5, 7000));
         let fault = match self.relays.rng.below(16) {
             0..4 => RelayFault::Die { relay, down: time / 2, is_silent: false },
@@ -340,6 +361,9 @@ impl World {
         self.announce("relay down", || format!("The machine of relay {index} {verb}"));
         self.plan(down, RelayEvent::Start { relay: index });
         self.hosted_by(index).into_iter().for_each(|node| self.crash(node, down));
+        if let Some(mut keeping) = self.keeping() {
+            keeping.kill_relay(index);
+        }
         // A restarted machine resets the old connections.
         let noticed = if is_silent { down.min(limits::SILENCE_MAX) } else { Duration::from_millis(1) };
         for peer in 0..self.relays.all.len() {

@@ -1,6 +1,7 @@
 //! Carries out the operator's steps. The operator sees only what the product's commands would show.
 
 use super::{Due, World};
+use crate::kept::KeptRooms;
 use crate::operator::Question;
 use crate::procedures::{Procedure, Setup, Step};
 use crate::relays::FOUNDING_DELAY;
@@ -66,12 +67,15 @@ impl World {
         if let Some(procedure) = self.operator.procedure.take() {
             *self.operator.completed.entry(procedure).or_default() += 1;
         }
+        self.operator.spares_relays = false;
         let Some(setup) = self.operator.setup.filter(|_| self.troubled && self.acknowledging.is_some())
         else {
             return;
         };
         let (machines, unused) = (self.machines(), self.relays.all.len());
-        let procedure = Procedure::draw(setup, &mut self.operator.rng);
+        let rng = &mut self.operator.rng;
+        let is_for_room = self.kept.as_mut().is_some_and(|kept| rng.below(3) == 0 && kept.choose_patient());
+        let procedure = if is_for_room { Procedure::draw_for_room(rng) } else { Procedure::draw(setup, rng) };
         if procedure != Procedure::Restore || self.operator.backup.is_some() {
             self.operator.steps = procedure.steps(&machines, unused, &mut self.operator.rng).into();
             self.operator.procedure = Some(procedure).filter(|_| !self.operator.steps.is_empty());
@@ -81,7 +85,9 @@ impl World {
     /// `false`: the operator has to wait, and try again.
     fn take_step(&mut self, step: Step) -> Result<bool, Violation> {
         match step {
-            Step::AwaitPermission(outage, machine) => return Ok(self.is_safe(outage, machine)),
+            Step::AwaitPermission(outage, machine) => return Ok(self.is_safe(Some(outage), machine)),
+            Step::AwaitTolerance(machine) => return Ok(self.is_safe(None, machine)),
+            Step::Room(step) => return Ok(self.take_room_step(step)),
             Step::HandOver(machine) => {
                 self.stop_together(self.hosted_by(machine), true, Duration::from_secs(1));
             }
@@ -98,6 +104,9 @@ impl World {
                     format!("The operator takes the machine of relay {machine} away")
                 });
                 self.hosted_by(machine).into_iter().for_each(|node| self.remove(node));
+                if let Some(mut keeping) = self.keeping() {
+                    keeping.wipe(machine);
+                }
                 self.check_texts()?;
             }
             Step::Add => self.add_machine(),
@@ -181,6 +190,9 @@ impl World {
         nodes.sort_by_key(|node| self.engine.members[node].disk.cluster().is_none());
         nodes.into_iter().try_for_each(|node| self.start(node).and_then(|()| self.connect(node)))?;
         self.targeted_crash = targeted_crash;
+        if let Some(mut keeping) = self.keeping() {
+            keeping.start_relay(machine);
+        }
         Ok(())
     }
 
@@ -206,6 +218,9 @@ impl World {
     pub(super) fn wipe(&mut self, machine: usize) {
         self.announce("wiped", || format!("The machine of relay {machine} gets an empty folder"));
         self.relays.empty(machine);
+        if let Some(mut keeping) = self.keeping() {
+            keeping.wipe(machine);
+        }
         for node in self.hosted_by(machine) {
             self.remove(node);
             self.add_server(machine);
@@ -214,6 +229,7 @@ impl World {
     }
 
     fn check_texts(&self) -> Result<(), Violation> {
+        self.kept.as_ref().map_or(Ok(()), KeptRooms::check_survival)?;
         let lost = self.workload.blocks().find(|hash| !self.is_on_disk(hash));
         lost.map_or(Ok(()), |block| Err(Violation::TextLost { block }))
     }
@@ -240,8 +256,8 @@ impl World {
         id
     }
 
-    /// Gathers the same facts as `GET cluster/safety`.
-    fn is_safe(&mut self, outage: Outage, machine: usize) -> bool {
+    /// Gathers the same facts as `GET cluster/safety`. Without an `outage`, it is about an accident.
+    pub(super) fn is_safe(&mut self, outage: Option<Outage>, machine: usize) -> bool {
         let Some(Question { node, answer: Some(Reply::Answers(answers)), .. }) =
             self.ask(Request::AskMembers)
         else {
@@ -262,9 +278,9 @@ impl World {
             self.relays.all[self.operator.hosts[&node]].broker.iter().filter(|_| self.relays.are_several());
         let relays: Vec<RelayFacts> =
             broker.flat_map(|broker| broker.mesh_status(&RoomName::default()).relays).map(facts).collect();
-        let risks = process.node.safety().risks(outage, &lost, &relays);
+        let risks = process.node.safety().risks(outage.unwrap_or(Outage::Stop), &lost, &relays);
         self.transcript.line(self.engine.now, || format!("-- operator: {node} names the risks {risks:?}"));
-        risks.is_empty()
+        risks.is_empty() && self.rooms_permit(self.operator.hosts[&node], outage, machine, &lost)
     }
 
     fn remove_servers(&mut self, machine: usize) -> bool {

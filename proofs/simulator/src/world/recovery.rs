@@ -61,6 +61,9 @@ impl World {
 
     /// Adds the final state of all members and the network to the transcript, for debugging.
     pub(super) fn dump_state(&mut self) {
+        if let Some(mut keeping) = self.keeping() {
+            keeping.dump_state();
+        }
         for member in self.engine.members.values() {
             let sleeps = if self.sleepers.contains_key(&member.id) { ", frozen" } else { "" };
             let stands = member.process.as_ref().map_or("is down".to_owned(), |process| {
@@ -91,6 +94,9 @@ impl World {
     pub(super) fn what_is_missing(&mut self) -> Result<Option<String>, Violation> {
         if let Some(step) = self.operator.steps.front() {
             return Ok(Some(format!("the end of the operator's step {step:?}")));
+        }
+        if let Some(missing) = self.keeping().and_then(|keeping| keeping.missing()) {
+            return Ok(Some(missing));
         }
         let seen: Vec<_> = (self.engine.members.values())
             .filter_map(|member| Some((member.id, member.process.as_ref()?.node.inspect())))

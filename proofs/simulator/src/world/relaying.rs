@@ -1,5 +1,6 @@
 //! The members' connections to their relays: the handshake, and frames in both directions.
 
+use super::mesh::RelayEvent;
 use super::{Due, World};
 use crate::network::FrameId;
 use crate::relays::{MemberLink, Output, Seated};
@@ -135,10 +136,18 @@ impl World {
 
     /// Carries out what the brokers have queued.
     pub(super) fn drain_relays(&mut self) -> Result<(), Violation> {
+        if let Some(mut keeping) = self.keeping() {
+            keeping.run_relays()?;
+        }
         (0..self.relays.all.len()).for_each(|relay| self.save(relay));
         while let Some(output) = self.relays.outputs.pop() {
             match output {
-                Output::ToRelay { from, to, link, message } => self.post(from, to, link, message),
+                Output::ToRelay { from, to, link, message } => {
+                    self.post(from, to, link, RelayEvent::Message { from, to, link, message })
+                }
+                Output::Report { from, to, link, report } => {
+                    self.post(from, to, link, RelayEvent::Report { from, to, link, report })
+                }
                 Output::ToMember { node, attempt, frame } => {
                     if self.relays.seated(node).is_some_and(|seated| seated.attempt == attempt) {
                         self.pass_on(node, frame)?;

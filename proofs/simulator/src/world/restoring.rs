@@ -2,6 +2,7 @@
 
 use super::World;
 use super::recovery::blocks;
+use crate::kept::KeptRooms;
 use crate::operator::{Backup, Question};
 use crate::procedures::Step;
 use base::ids::{ClusterId, NodeId, RoomName};
@@ -31,7 +32,8 @@ impl World {
         let blocks: Option<Vec<_>> = blocks(machine.state()).map(BlockName::of_ref).map(read).collect();
         let Some(blocks) = blocks else { return Ok(false) };
         self.announce("backup", || "The operator takes a backup".to_owned());
-        self.operator.backup = Some(Backup { machine, index: applied, blocks });
+        let rooms = self.kept.as_ref().map(KeptRooms::back_up).unwrap_or_default();
+        self.operator.backup = Some(Backup { machine, index: applied, blocks, rooms });
         Ok(true)
     }
 
@@ -46,17 +48,20 @@ impl World {
         }
         let (cluster, state) =
             self.found(node, backup.machine, Position { term: Term::new(1), index: backup.index });
+        if let Some(kept) = &mut self.kept {
+            kept.restore(machine, cluster, backup.rooms);
+        }
         self.continue_from(cluster, &state)
     }
 
     pub(super) fn recover(&mut self, machine: usize) -> Result<(), Violation> {
-        let Some((cluster, state)) = self.run_recover(machine) else { return Ok(()) };
+        let Some((cluster, state)) = self.run_recover(machine, false) else { return Ok(()) };
         self.lose_machines(self.machines().into_iter().filter(|other| *other != machine).collect());
         self.continue_from(cluster, &state)
     }
 
     pub(super) fn recover_cut_off(&mut self, machine: usize) {
-        self.operator.rival = self.run_recover(machine).map(|_| machine);
+        self.operator.rival = self.run_recover(machine, true).map(|_| machine);
     }
 
     fn lose_machines(&mut self, machines: Vec<usize>) {
@@ -67,8 +72,9 @@ impl World {
     }
 
     /// Does what the command does to a stopped relay's folder. If it refuses or warns, the operator only starts the machine again.
-    fn run_recover(&mut self, machine: usize) -> Option<(ClusterId, State)> {
-        let Some((survivor, former, known)) = self.survivor_on(machine) else {
+    fn run_recover(&mut self, machine: usize, is_mistake: bool) -> Option<(ClusterId, State)> {
+        let has_all_rooms = self.keeping().is_none_or(|mut keeping| keeping.can_recover_relay(machine));
+        let Some((survivor, former, known)) = self.survivor_on(machine).filter(|_| has_all_rooms) else {
             (self.operator.procedure, self.operator.steps) = (None, [Step::Start(machine)].into());
             return None;
         };
@@ -80,6 +86,9 @@ impl World {
         }
         let (cluster, state) = self.found(survivor, known.machine, known.last);
         self.relays.all[machine].disk.recover(&RoomName::default(), cluster, former);
+        if let Some(mut keeping) = self.keeping() {
+            keeping.recover_relay(machine, is_mistake);
+        }
         Some((cluster, state))
     }
 

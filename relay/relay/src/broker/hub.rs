@@ -78,10 +78,11 @@ impl Hub {
         chaos: Option<Arc<Chaos>>,
         is_known: bool,
         join: Vec<String>,
+        main_room: RoomName,
         timeout_scale: TimeoutScale,
     ) -> Arc<Hub> {
         let founding_delay = if is_known && records.are_empty() { FOUNDING_DELAY } else { Duration::ZERO };
-        let config = Config { join, founding_delay, timeout_scale, ..Config::new(gate.relay) };
+        let config = Config { join, main_room, founding_delay, timeout_scale, ..Config::new(gate.relay) };
         let started = os::now();
         let hub = Arc::new(Hub {
             broker: Mutex::new(Broker::new(config, records.records(), started)),
@@ -180,28 +181,22 @@ impl Hub {
         self.broker().is_founded(room)
     }
 
-    /// Whether the room belongs to a cluster on disk, permanently.
-    pub fn is_kept(&self, room: &RoomName) -> bool {
-        self.broker().owner_of(room).is_some_and(|owner| owner.stage == super::Stage::Kept)
+    /// Lends the broker to the logic of rooms, and saves what that has proposed.
+    pub fn with_broker<T>(self: &Arc<Hub>, act: impl FnOnce(&mut Broker) -> T) -> T {
+        let result = act(&mut self.broker());
+        if !self.is_failing() {
+            self.save_soon();
+        }
+        result
     }
 
-    /// Lets the room's cluster keep it, although that has stored nothing yet.
-    pub fn reserve(self: &Arc<Hub>, room: &RoomName) {
-        self.broker().reserve(room);
-        self.save_soon();
-    }
-
-    /// See [`Broker::delete_room`].
-    pub fn delete_room(&self, room: &RoomName) {
-        self.broker().delete_room(room);
+    /// Whether the records cannot be written.
+    pub fn is_failing(&self) -> bool {
+        self.is_failing.load(Ordering::Relaxed)
     }
 
     pub fn has_members(&self, room: &RoomName) -> bool {
         self.broker().has_members(room)
-    }
-
-    pub fn has_first_release(&self, room: &RoomName) -> bool {
-        self.broker().has_first_release(room)
     }
 
     /// Waits out the delay of the main room's founding, so that a request right after the first start is answered instead of refused.
@@ -290,7 +285,7 @@ impl Hub {
 
     /// A failing disk is left to the timer, so that it does not hold up every member.
     fn save_unless_failing(&self) {
-        if !self.is_failing.load(Ordering::Relaxed) {
+        if !self.is_failing() {
             self.save();
         }
     }
@@ -327,7 +322,7 @@ async fn keep_time(hub: Weak<Hub>, started: Time) {
 
 fn log_replacement(Replacement { room, former, owner }: &Replacement) {
     let cluster = owner.cluster;
-    if let Some(by) = owner.taken_by {
+    if let Some(by) = owner.taken_by.filter(|_| !owner.is_listed()) {
         tracing::warn!(target: LOG, %room, %by, %cluster, "most voters are permanently lost: this member takes over with a new cluster");
     } else if !former.is_reserved() && owner.is_reserved() {
         tracing::warn!(target: LOG, %room, %cluster, "the previous cluster has reclaimed the room: the new one had stored nothing");

@@ -1,21 +1,26 @@
 //! Keeps the broker's [`Records`] in small JSON files that are replaced atomically.
 //!
-//! Three of them list the clusters of the rooms, as every release reads them. A relay that is linked to others also writes
+//! Three of them list the clusters of the rooms, as every release reads them, and a fourth the kept and the deleted rooms. A relay that is linked to others also writes
 //! `relays.json`, which has everything.
 
 use super::{Owner, Records, Stage};
 use crate::os;
 use base::ids::{ClusterId, RoomName};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
-use std::collections::BTreeMap;
-use std::io;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 const KEPT_FILE: &str = "rooms.json";
 const IN_MEMORY_FILE: &str = "rooms-in-memory.json";
 const UNUSED_FILE: &str = "unused-clusters.json";
+const LISTING_FILE: &str = "kept-rooms.json";
 const MESH_FILE: &str = "relays.json";
+
+/// Takes up the space that is needed to record a room's deletion on a full disk.
+const BALLAST_FILE: &str = "ballast";
+const BALLAST_BYTES: usize = 1 << 20;
 
 pub type Owners = BTreeMap<RoomName, ClusterId>;
 
@@ -26,7 +31,14 @@ pub struct RoomRecords {
     kept: Owners,
     in_memory: Owners,
     unused: Vec<ClusterId>,
+    listing: Listing,
     mesh: Option<Records>,
+}
+
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Listing {
+    listed: BTreeSet<RoomName>,
+    deleted: BTreeSet<RoomName>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -51,6 +63,7 @@ impl RoomRecords {
             kept: read(directory.join(KEPT_FILE))?,
             in_memory: read(directory.join(IN_MEMORY_FILE))?,
             unused: read(directory.join(UNUSED_FILE))?,
+            listing: read(directory.join(LISTING_FILE))?,
             mesh: read(directory.join(MESH_FILE))?,
         })
     }
@@ -75,17 +88,44 @@ impl RoomRecords {
             owners.clone().into_iter().map(move |(room, cluster)| (room, Owner::new(cluster, stage)))
         };
         let owners = with(&self.in_memory, Stage::Reserved).chain(with(&self.kept, Stage::Kept));
-        self.mesh.clone().unwrap_or_else(|| Records::lone(owners, self.unused.clone()))
+        let owners = owners.map(|(room, owner)| {
+            let owner = if self.listing.listed.contains(&room) { owner.listed() } else { owner };
+            (room, owner)
+        });
+        let mut records = self.mesh.clone().unwrap_or_else(|| Records::lone(owners, self.unused.clone()));
+        for room in &self.listing.deleted {
+            records.delete(room);
+        }
+        records
     }
 
-    /// Durably replaces the files that differ. Their order ensures that a crash in between loses no owner.
+    /// Durably replaces the files that differ.
     pub fn write(&mut self, records: &Records) -> io::Result<()> {
+        let ballast = self.directory.join(BALLAST_FILE);
+        let is_deleting = *records.deleted() != self.listing.deleted;
+        match self.write_files(records) {
+            Err(_) if is_deleting && fs::remove_file(&ballast).is_ok() => return self.write_files(records),
+            written => written?,
+        }
+
+        if !self.listing.listed.is_empty() && !ballast.exists() {
+            let _retried_by_the_next_write =
+                os::replace_file(&self.directory, BALLAST_FILE, &vec![0; BALLAST_BYTES]);
+        }
+        Ok(())
+    }
+
+    /// Their order ensures that a crash in between loses no owner.
+    fn write_files(&mut self, records: &Records) -> io::Result<()> {
         let owners = |stage| {
             let owners = records.owners().filter(|(_, owner)| owner.stage == stage);
             owners.map(|(room, owner)| (room.clone(), owner.cluster)).collect()
         };
         let mesh = (self.is_of_mesh() || records.is_of_mesh()).then(|| records.clone());
         replace(&self.directory, MESH_FILE, &mut self.mesh, mesh)?;
+        let listing =
+            Listing { listed: records.listed().cloned().collect(), deleted: records.deleted().clone() };
+        replace(&self.directory, LISTING_FILE, &mut self.listing, listing)?;
         replace(&self.directory, KEPT_FILE, &mut self.kept, owners(Stage::Kept))?;
         replace(&self.directory, IN_MEMORY_FILE, &mut self.in_memory, owners(Stage::Reserved))?;
         replace(&self.directory, UNUSED_FILE, &mut self.unused, records.unused().collect())
@@ -107,7 +147,6 @@ fn read<T: DeserializeOwned + Default>(path: PathBuf) -> Result<T, RoomRecordsEr
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
 
     #[test]
     fn a_single_relay_writes_only_the_files_of_earlier_releases() {

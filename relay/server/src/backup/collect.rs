@@ -6,8 +6,8 @@
 
 use super::format::{Manifest, Missing, RECORD_BYTES_MAX, Writer};
 use crate::driver::NodeHandle;
-use crate::kept_rooms::{KeptRooms, Purpose};
 use crate::long_work;
+use crate::room_host::RoomHost;
 use crate::service::{ServiceResult, defect, request_error};
 use base::ids::{ClusterId, Hash, RoomName};
 use bytes::Bytes;
@@ -16,6 +16,7 @@ use node::api::{ErrorCode, RequestError};
 use node::block::BlockRef;
 use node::state_machine::{JobState, State, StateMachine};
 use raft::Index;
+use rooms::{Purpose, Status};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,7 +57,7 @@ struct Snapshot {
 /// Starts a backup. If it fails later, its last record says why. `allow_incomplete`: skip blocks that no member has.
 pub(crate) async fn collect(
     node: NodeHandle,
-    rooms: Option<Arc<KeptRooms>>,
+    rooms: Option<Arc<RoomHost>>,
     allow_incomplete: bool,
 ) -> ServiceResult<Backup<impl Stream<Item = Bytes>>> {
     let permit = PERMITS.try_acquire().map_err(|_| {
@@ -66,14 +67,14 @@ pub(crate) async fn collect(
     let first = Snapshot::take(&node).await?;
     let blocks = blocks_of(first.machine.state());
     let bytes = blocks.values().map(|block| u64::from(block.bytes)).sum::<u64>() + first.bytes.len() as u64;
-    let bytes = bytes
-        + rooms.as_ref().map_or(0, |rooms| rooms.read(|it| it.rooms.values().map(|room| room.bytes).sum()));
-    let rooms = rooms.filter(|rooms| rooms.read(|registry| !registry.rooms.is_empty()));
+    let kept = rooms.map(|host| KeptRooms { index: host.read(|rooms| rooms.index().clone()), host });
+    let labels = || kept.iter().flat_map(|kept| kept.index.labels());
+    let bytes = bytes + labels().map(|(_, label)| label.bytes).sum::<u64>();
+    let (writer, header) = Writer::new(labels().next().is_some());
     let (out, mut pieces) = mpsc::channel(1);
     tokio::spawn(long_work::run_async(async move {
-        let (writer, header) = Writer::new(rooms.is_some());
         let mut collector = Collector { writer, taken: BTreeSet::new(), allow_incomplete, out };
-        if let Err(Stop::Failed(why)) = collector.run(header, rooms, &node, first).await {
+        if let Err(Stop::Failed(why)) = collector.run(header, kept, &node, first).await {
             tracing::warn!(target: LOG, why, "backup failed");
             let record = collector.writer.failure(why);
             let _disconnected = collector.send(record).await;
@@ -81,6 +82,12 @@ pub(crate) async fn collect(
         drop(permit);
     }));
     Ok(Backup { bytes, pieces: stream::poll_fn(move |context| pieces.poll_recv(context)) })
+}
+
+/// The kept rooms as of the start of a backup.
+struct KeptRooms {
+    host: Arc<RoomHost>,
+    index: rooms::Index,
 }
 
 struct Collector {
@@ -106,43 +113,50 @@ impl Collector {
     async fn run(
         &mut self,
         header: Bytes,
-        kept: Option<Arc<KeptRooms>>,
+        kept: Option<KeptRooms>,
         node: &NodeHandle,
         first: Snapshot,
     ) -> Result<(), Stop> {
         self.send([header]).await?;
-        let [rooms, incomplete_rooms] = match kept {
-            Some(kept) => self.take_rooms(&kept).await?,
+        let [rooms, incomplete_rooms] = match &kept {
+            Some(kept) => self.take_rooms(kept).await?,
             None => Default::default(),
         };
-        let manifest = Manifest { rooms, incomplete_rooms, ..self.take_cluster(node, first).await? };
+        let deleted_rooms =
+            kept.map(|kept| kept.host.read(|rooms| rooms.index().deleted().clone())).unwrap_or_default();
+        let manifest =
+            Manifest { rooms, incomplete_rooms, deleted_rooms, ..self.take_cluster(node, first).await? };
         let records = [self.writer.manifest(&manifest), self.writer.seal()];
         self.send(records.concat()).await
     }
 
     /// Wakes one room at a time. Returns those that it has written, and those that are incomplete.
-    async fn take_rooms(&mut self, kept: &Arc<KeptRooms>) -> Result<[Vec<RoomName>; 2], Stop> {
+    async fn take_rooms(&mut self, kept: &KeptRooms) -> Result<[Vec<RoomName>; 2], Stop> {
         let (mut written, mut incomplete) = (Vec::new(), Vec::new());
-        for (room, record) in kept.read(|registry| registry.rooms.clone()) {
-            let Some(lease) = kept.lease(&room, Purpose::Backup) else { continue };
+        for (room, label) in kept.index.labels() {
             let taken = async {
-                let node = lease.node().await.map_err(|error| Stop::Failed(error.to_string()))?;
+                let node = kept
+                    .host
+                    .node(room, Purpose::Backup)
+                    .await
+                    .map_err(|error| Stop::Failed(error.to_string()))?;
                 self.take_cluster(&node, Snapshot::take(&node).await?).await
             };
             match taken.await {
                 Ok(manifest) => {
-                    let records = [self.writer.manifest(&manifest), self.writer.room(&room, &record)];
+                    let records = [self.writer.manifest(&manifest), self.writer.room(room, label)];
                     self.send(records.concat()).await?;
                     self.taken.clear();
                     incomplete.extend((!manifest.missing.is_empty()).then(|| room.clone()));
-                    written.push(room);
+                    written.push(room.clone());
                 }
+                Err(Stop::Failed(_)) if kept.host.read(|rooms| rooms.status(room)) == Status::Deleted => {}
                 Err(Stop::Failed(why)) if self.allow_incomplete => {
                     tracing::warn!(target: LOG, %room, why, "a room is missing from the backup");
                     // An empty piece of state keeps the client from timing out.
                     let sign_of_life = self.writer.state(Bytes::new());
                     self.send(sign_of_life).await?;
-                    incomplete.push(room);
+                    incomplete.push(room.clone());
                 }
                 Err(Stop::Failed(why)) => return Err(Stop::Failed(format!("in the room {room}, {why}"))),
                 Err(Stop::Disconnected) => return Err(Stop::Disconnected),
@@ -256,6 +270,7 @@ pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine
         missing: Missing::default(),
         rooms: Vec::new(),
         incomplete_rooms: Vec::new(),
+        deleted_rooms: BTreeSet::new(),
     }
 }
 

@@ -6,14 +6,15 @@
 //!
 //! In version 2, kept rooms come before the main room. Each has its blocks, state and manifest, and then a record with its name.
 
-use crate::kept_rooms::registry;
 use base::ids::{ClusterId, Hash, JobId, RoomName};
 use base::limits;
 use bytes::{Bytes, BytesMut};
 use node::block::BlockRef;
 use node::state_machine::{Job, JobState, State};
 use raft::Index;
+use rooms::Label;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 const MAGIC: &[u8; 15] = b"wordraft backup";
 
@@ -50,6 +51,9 @@ pub struct Manifest {
     /// The kept rooms that it lacks, in whole or in part.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub incomplete_rooms: Vec<RoomName>,
+    /// The rooms that had been deleted. Their links stay revoked after a restore.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub deleted_rooms: BTreeSet<RoomName>,
 }
 
 /// Texts (by name) and job results with missing blocks.
@@ -82,7 +86,7 @@ pub enum Record {
     State(Bytes),
     Manifest(Manifest),
     /// The records since the previous room belong to this one.
-    Room(RoomName, registry::Record),
+    Room(RoomName, Label),
 }
 
 /// Kinds of records.
@@ -147,7 +151,7 @@ impl Writer {
         self.record(MANIFEST, Hash::of(&text), text)
     }
 
-    pub fn room(&mut self, room: &RoomName, record: &registry::Record) -> [Bytes; 2] {
+    pub fn room(&mut self, room: &RoomName, record: &Label) -> [Bytes; 2] {
         let text = Bytes::from(serde_json::to_vec(&(room, record)).unwrap_or_default());
         self.record(ROOM, Hash::of(&text), text)
     }

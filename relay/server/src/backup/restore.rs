@@ -3,7 +3,7 @@
 use super::collect::{blocks_of, manifest};
 use super::format::{Manifest, Missing, ReadError, Reader, Record};
 use crate::driver::{DataError, idle};
-use crate::kept_rooms::{self, registry};
+use crate::room_host::files;
 use base::codec::DecodeError;
 use base::ids::{ClusterId, Hash, RoomName};
 use bytes::Bytes;
@@ -12,7 +12,8 @@ use node::state_machine::StateMachine;
 use node::storage::BlockStore;
 use raft::{Position, Term};
 use relay::os::{inherit_owner, sync_folder};
-use std::collections::BTreeSet;
+use rooms::{Index, Label};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ pub struct Checked {
     pub manifest: Manifest,
     pub bytes: u64,
     main: Section,
-    rooms: Vec<(RoomName, registry::Record, Section)>,
+    rooms: Vec<(RoomName, Label, Section)>,
 }
 
 /// One room of a backup.
@@ -89,7 +90,7 @@ impl Checked {
             let move_in = || -> io::Result<()> {
                 give_to_owner(&unfinished, data)?;
                 for name in
-                    [kept_rooms::FOLDER, FIRST_NODE].into_iter().filter(|name| unfinished.join(name).exists())
+                    [files::FOLDER, FIRST_NODE].into_iter().filter(|name| unfinished.join(name).exists())
                 {
                     fs::rename(unfinished.join(name), data.join(name))?;
                 }
@@ -110,15 +111,15 @@ impl Checked {
         }
         self.file.rewind()?;
         let mut records = Records::new(&mut self.file, &mut progress);
-        let (folder, mut index) = (path.join(kept_rooms::FOLDER), registry::Index::default());
-        for (room, record, section) in self.rooms {
-            section.found(&folder.join(room.as_str()), &mut records)?;
-            index.registry.rooms.insert(room, record);
+        let mut labels = BTreeMap::new();
+        for (room, label, section) in self.rooms {
+            section.found(&files::of_room(path, &room), &mut records)?;
+            labels.insert(room, label);
         }
-        if !index.registry.rooms.is_empty() {
-            index.write(&folder).map_err(unwritable)?;
-        }
-        self.main.found(&path.join(FIRST_NODE), &mut records)
+        let main = self.main.found(&path.join(FIRST_NODE), &mut records)?;
+        files::write_index(path, &Index::restored(main, labels, self.manifest.deleted_rooms))
+            .map_err(unwritable)?;
+        Ok(main)
     }
 }
 
@@ -134,7 +135,7 @@ impl Section {
     /// Reads up to the room's manifest.
     fn check(records: &mut Records<'_>) -> Result<Section, RestoreError> {
         let (mut state, mut held) = (Vec::new(), BTreeSet::new());
-        let Manifest { cluster, index, missing, rooms, incomplete_rooms, .. } = loop {
+        let Manifest { cluster, index, missing, rooms, incomplete_rooms, deleted_rooms, .. } = loop {
             match records.next()? {
                 Some(Record::Block(hash, _)) => _ = held.insert(hash),
                 Some(Record::State(piece)) => state.extend_from_slice(&piece),
@@ -144,8 +145,13 @@ impl Section {
         };
         let error = match StateMachine::restore(&state) {
             Ok(machine) if Missing::of(machine.state(), |block| held.contains(&block.hash)) == missing => {
-                let manifest =
-                    Manifest { missing, rooms, incomplete_rooms, ..manifest(cluster, index, &machine) };
+                let manifest = Manifest {
+                    missing,
+                    rooms,
+                    incomplete_rooms,
+                    deleted_rooms,
+                    ..manifest(cluster, index, &machine)
+                };
                 return Ok(Section { manifest, machine, held });
             }
             Ok(_) => RestoreError::Incomplete,

@@ -107,6 +107,10 @@ impl DataDirectory {
         fs::metadata(path.join(LOG_FILE)).is_ok_and(|file| file.len() > 0)
     }
 
+    pub(crate) fn log_modified_at(path: &Path) -> Option<std::time::SystemTime> {
+        fs::metadata(path.join(LOG_FILE)).ok()?.modified().ok()
+    }
+
     pub(super) fn log_path(&self) -> PathBuf {
         self.path.join(LOG_FILE)
     }

@@ -16,6 +16,7 @@ use node::wire::session::Kind;
 use node::wire::session::{Profile, Refusal};
 use node::{Measures, Node, RequestId};
 use parking_lot::Mutex;
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -54,7 +55,7 @@ pub struct NodeHandle {
     /// The client to which changes are attributed. `None`: the node itself.
     pub(super) client: Option<Author>,
     /// Keeps the node's room awake.
-    pub(super) _lease: Option<Arc<()>>,
+    pub(super) _lease: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 /// The metrics of a node and its disk.
@@ -115,7 +116,7 @@ impl NodeHandle {
         NodeHandle { client, ..self }
     }
 
-    pub(crate) fn holding(self, lease: Arc<()>) -> NodeHandle {
+    pub(crate) fn holding(self, lease: Arc<dyn Any + Send + Sync>) -> NodeHandle {
         NodeHandle { _lease: Some(lease), ..self }
     }
 
@@ -171,7 +172,7 @@ impl NodeHandle {
     }
 
     /// Reads from the node between two inputs. `None` if it has stopped.
-    async fn inspect<T: Send + 'static>(&self, read: fn(&Node) -> T) -> Option<T> {
+    pub(crate) async fn inspect<T: Send + 'static>(&self, read: fn(&Node) -> T) -> Option<T> {
         let (answer, answered) = oneshot::channel();
         self.commands.send(Command::Inspect(Box::new(move |node| drop(answer.send(read(node)))))).ok()?;
         answered.await.ok()
@@ -180,6 +181,16 @@ impl NodeHandle {
     /// Like [`NodeHandle::events`], but the first caller also gets the events since the node started.
     pub fn events_from_start(&self) -> broadcast::Receiver<Event> {
         self.first_events.lock().take().unwrap_or_else(|| self.events())
+    }
+
+    /// Sends [`Request::HoldWrites`], which takes effect before any later request.
+    pub(crate) fn hold_writes(&self, held: bool) {
+        let id = RequestId(self.requests.fetch_add(1, Ordering::Relaxed));
+        let _ = self.commands.send(Command::Request {
+            id,
+            request: Request::HoldWrites { held },
+            answer: oneshot::channel().0,
+        });
     }
 
     pub fn set_profile(&self, profile: Profile) {

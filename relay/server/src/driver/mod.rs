@@ -108,6 +108,11 @@ pub async fn start_node(options: NodeOptions) -> Result<NodeHandle, StartError> 
 
 /// Opens a node's stores and starts it.
 pub async fn launch(launch: Launch) -> Result<NodeHandle, StartError> {
+    launch_with(launch, |_| ()).await
+}
+
+/// Like [`launch`]. The node handles the request that `prepare` sends before any message of a peer.
+pub(crate) async fn launch_with(launch: Launch, prepare: fn(&NodeHandle)) -> Result<NodeHandle, StartError> {
     if launch.name.as_ref().is_some_and(|name| name.len() > limits::MEMBER_NAME_BYTES_MAX) {
         return Err(StartError::NameTooLong);
     }
@@ -115,10 +120,10 @@ pub async fn launch(launch: Launch) -> Result<NodeHandle, StartError> {
         return Err(StartError::NameUnprintable);
     }
     // Opening reads and checks whole files.
-    tokio::task::spawn_blocking(move || open(launch)).await.map_err(std::io::Error::other)?
+    tokio::task::spawn_blocking(move || open(launch, prepare)).await.map_err(std::io::Error::other)?
 }
 
-fn open(launch: Launch) -> Result<NodeHandle, StartError> {
+fn open(launch: Launch, prepare: fn(&NodeHandle)) -> Result<NodeHandle, StartError> {
     let Launch { directory, way, name, http, domain, threads, pool, record, voter, config, observer } =
         launch;
     let (completions, completed) = tokio::sync::mpsc::unbounded_channel();
@@ -146,7 +151,10 @@ fn open(launch: Launch) -> Result<NodeHandle, StartError> {
     let node = start.node()?;
     tokio::spawn(disk::report_free_space(storage.meter.clone(), storage.completions.clone()));
     let transport = transport::start(way, identity, folder, node.introduction().clone(), claim, scale);
-    Ok(Runner::start(node, recording, clock, storage, transport, pool, completed))
+    let (runner, handle) = Runner::new(node, recording, clock, storage, transport, pool, completed);
+    prepare(&handle);
+    tokio::spawn(runner.run());
+    Ok(handle)
 }
 
 /// A failure domain that no other node shares.

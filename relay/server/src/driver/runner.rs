@@ -63,6 +63,7 @@ pub(super) struct Runner {
     events: broadcast::Sender<Event>,
     leaderless_since: watch::Sender<Option<tokio::time::Instant>>,
     profile: watch::Sender<Profile>,
+    end: watch::Sender<Option<NodeEnd>>,
     answers: BTreeMap<RequestId, Answer>,
     /// Writes that are not yet durable, in order.
     pending_writes: VecDeque<PendingWrite>,
@@ -104,7 +105,7 @@ impl<T: Serialize> Batch<T> {
 }
 
 impl Runner {
-    pub fn start(
+    pub fn new(
         node: Node,
         recording: Option<Recording>,
         clock: Clock,
@@ -112,7 +113,7 @@ impl Runner {
         transport: Transport,
         pool: Arc<ComputePool>,
         completed: mpsc::UnboundedReceiver<Completion>,
-    ) -> NodeHandle {
+    ) -> (Runner, NodeHandle) {
         let (command_sender, commands) = mpsc::unbounded_channel();
         let (events, first_events) = broadcast::channel(limits::EVENTS_WAITING_MAX);
         let (profile, shown_profile) = watch::channel(node.introduction().clone());
@@ -152,15 +153,16 @@ impl Runner {
             events,
             leaderless_since,
             profile,
+            end: end_sender,
             answers: BTreeMap::new(),
             pending_writes: VecDeque::new(),
             deadline: None,
         };
-        tokio::spawn(async move { end_sender.send(Some(runner.run().await)) });
-        handle
+        (runner, handle)
     }
 
-    async fn run(mut self) -> NodeEnd {
+    pub async fn run(mut self) {
+        self.command = self.commands.try_recv().ok();
         let Err(end) = self.handle_inputs().await;
         let me = self.node.id();
         match &end {
@@ -171,8 +173,9 @@ impl Runner {
             }
             failure => tracing::error!(target: LOG, node = %me, %failure, "stopped"),
         }
+        let ended = self.end.clone();
         self.close().await;
-        end
+        ended.send_replace(Some(end));
     }
 
     async fn handle_inputs(&mut self) -> Result<Infallible, NodeEnd> {

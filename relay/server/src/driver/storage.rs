@@ -18,9 +18,9 @@ use std::fs::OpenOptions;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::mpsc::UnboundedSender;
 
 const LOG: &str = "relay::driver::storage";
@@ -30,6 +30,12 @@ const LOG_GROUP_MAX: usize = 256;
 
 /// Bytes of blocks that share one sync.
 const BLOCK_GROUP_BYTES_MAX: usize = 8 << 20;
+
+/// Between two steps of an erasure, which may be waiting for a reader of the block.
+const ERASURE_PAUSE: Duration = Duration::from_millis(1);
+
+/// How long a node that stops goes on erasing. The rest follows after its next start.
+const FINAL_ERASURE_MAX: Duration = Duration::from_secs(20);
 
 /// A node's stores. Dropping it finishes the pending writes, and then unlocks the directory: the order of the fields ensures that.
 pub(super) struct Storage {
@@ -262,7 +268,7 @@ fn write_log(
 
 fn write_blocks(file: &BlockFile, queue: &Receiver<BlockWrite>) {
     // A group is what has been queued meanwhile. It ends early at a deletion, or at its size limit.
-    while let Ok(first) = queue.recv() {
+    while let Some(first) = erase_until_write(file, queue) {
         let (mut group, mut group_bytes, mut deleted) = (Vec::new(), 0, None);
         for write in std::iter::once(first).chain(queue.try_iter()) {
             match write {
@@ -281,6 +287,22 @@ fn write_blocks(file: &BlockFile, queue: &Receiver<BlockWrite>) {
             tracing::warn!(target: LOG, %error, "blocks could not be removed");
         }
     }
+}
+
+/// Erases deleted blocks, one step at least, until a write is waiting. `None` once the node has stopped.
+fn erase_until_write(file: &BlockFile, queue: &Receiver<BlockWrite>) -> Option<BlockWrite> {
+    let mut running_at = Instant::now();
+    while running_at.elapsed() < FINAL_ERASURE_MAX
+        && file.store.is_erasing()
+        && file.with(BlockStore::erase).is_ok()
+    {
+        match queue.recv_timeout(ERASURE_PAUSE) {
+            Ok(write) => return Some(write),
+            Err(RecvTimeoutError::Timeout) => running_at = Instant::now(),
+            Err(RecvTimeoutError::Disconnected) => {}
+        }
+    }
+    queue.recv().ok()
 }
 
 fn put_group(file: &BlockFile, group: Vec<(BlockName, Bytes, Answer)>) {

@@ -4,9 +4,8 @@ use super::client::Client;
 use super::error::{ApiError, ApiResult};
 use super::{AppState, Shared, origin, redirect};
 use crate::driver::NodeHandle;
-use crate::kept_rooms::Purpose;
-use crate::other_rooms::{OtherRooms, Unserved};
 use crate::quotas::{self, Contributor, UploadPermit};
+use crate::room_host::RoomError;
 use api::code;
 use axum::extract::{ConnectInfo, FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
@@ -18,6 +17,7 @@ use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
 use node::wire::minute::Minute;
 use relay::os;
+use rooms::{Purpose, Status, Unserved};
 use std::collections::HashMap;
 use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -61,6 +61,8 @@ pub struct Access {
     pub is_proxied: bool,
     pub from: IpAddr,
     pub is_kept_room: bool,
+    /// It has the relay's secret, so it may learn of other rooms.
+    pub is_operator: bool,
 }
 
 impl FromRequestParts<Shared> for Access {
@@ -78,6 +80,7 @@ impl FromRequestParts<Shared> for Access {
             node: node.for_client(client.as_ref().map(|client| client.author.clone())),
             base: format!("/api/v1/rooms/{room}"),
             is_kept_room: room != state.room && is_kept(state, &room),
+            is_operator: Operator::check(state, &parts.headers).is_ok(),
             room,
             permission,
             client,
@@ -183,7 +186,7 @@ impl FromRequestParts<Shared> for Permit {
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Permit> {
         let room: RoomName = path_parameter(parts, 0).await?;
-        check(state, &room, &parts.headers).map(|_| Permit(room))
+        check(state, &room, &parts.headers).await.map(|_| Permit(room))
     }
 }
 
@@ -212,33 +215,33 @@ impl Operator {
 }
 
 /// A request for metrics, with the room's secret or with the token for metrics alone.
-pub struct MetricsReader;
+pub struct MetricsReader {
+    /// The token is not an invitation.
+    pub is_operator: bool,
+}
 
 impl FromRequestParts<Shared> for MetricsReader {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<MetricsReader> {
-        let Some(token) = &state.token else { return Ok(MetricsReader) };
+        let Some(token) = &state.token else { return Ok(MetricsReader { is_operator: true }) };
         let hint = "send the token for metrics that is made from the room's secret";
         let checked = shown(&parts.headers).and_then(|shown| match &shown {
-            Credential::Member(given) if token.metrics().admits(given) => Ok(()),
-            _ => check_permission(token, &shown, &state.room, state).map(drop),
+            Credential::Member(given) if token.metrics().admits(given) => Ok(true),
+            _ => check_permission(token, &shown, &state.room, state)
+                .map(|_| matches!(shown, Credential::Member(_))),
         });
-        checked.map(|()| MetricsReader).map_err(|error| error.hint(hint))
+        checked.map(|is_operator| MetricsReader { is_operator }).map_err(|error| error.hint(hint))
     }
 }
 
 /// Authorises a request, and picks the node that serves it.
 async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<(NodeHandle, Permission)> {
-    let permission = check(state, room, headers)?;
+    let permission = check(state, room, headers).await?;
     if let Some(hub) = state.hub.as_ref().filter(|_| *room == state.room) {
         hub.until_founding_delay_ends(room).await;
     }
-    let node = match &state.other_rooms {
-        Some(other_rooms) if *room != state.room => node_of_other(state, other_rooms, room).await,
-        _ => node(state).await.ok_or_else(|| no_member(room)),
-    };
-    node.map(|node| (node, permission)).map_err(|error| {
+    node_in(state, room).await.map(|node| (node, permission)).map_err(|error| {
         let cluster = state.hub.as_ref().and_then(|hub| hub.cluster_of(room));
         match cluster.and_then(|cluster| HeaderValue::from_str(&cluster.to_string()).ok()) {
             Some(cluster) => error.header(CLUSTER_HEADER, cluster),
@@ -247,47 +250,36 @@ async fn admit(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult
     })
 }
 
-/// The first running node of this process, or else the observer.
+/// The node that answers for the main room.
 pub(super) async fn node(state: &AppState) -> Option<NodeHandle> {
-    let hosted = state.nodes.iter().find(|node| !node.has_ended()).cloned();
-    match (hosted, &state.observer) {
-        (None, Some(observer)) => observer.node().await,
-        (hosted, _) => hosted,
-    }
+    node_in(state, &state.room).await.ok()
 }
 
-/// Wakes the room, if the relays keep it.
-async fn node_of_other(state: &AppState, other_rooms: &OtherRooms, room: &RoomName) -> ApiResult<NodeHandle> {
-    match state.kept_rooms.as_ref().and_then(|rooms| rooms.lease(room, Purpose::Use)) {
-        Some(lease) => Ok(lease.node().await?),
-        None => observer(other_rooms, room).await,
-    }
+async fn node_in(state: &AppState, room: &RoomName) -> ApiResult<NodeHandle> {
+    let Some(rooms) = &state.rooms else {
+        return state.nodes.iter().find(|node| !node.has_ended()).cloned().ok_or_else(|| no_member(room));
+    };
+    rooms.node(room, Purpose::Use).await.map_err(|error| match error {
+        RoomError::Unserved(Unserved::Empty) => no_member(room),
+        error => error.into(),
+    })
 }
 
-fn is_kept(state: &AppState, room: &RoomName) -> bool {
-    state.kept_rooms.as_ref().is_some_and(|rooms| rooms.read(|registry| registry.rooms.contains_key(room)))
-}
-
-async fn observer(other_rooms: &OtherRooms, room: &RoomName) -> ApiResult<NodeHandle> {
-    match other_rooms.observer(room).await {
-        Ok(observer) => observer.node().await.ok_or_else(|| no_member(room)),
-        Err(Unserved::Empty) => Err(no_member(room)),
-        Err(error) => Err(no_node(format!("room \"{room}\" cannot be served: {error}"))
-            .hint("try again later, or start `wordraft node --relay LINK --http ADDRESS` and ask there")),
-    }
+pub(super) fn is_kept(state: &AppState, room: &RoomName) -> bool {
+    state.rooms.as_ref().is_some_and(|rooms| rooms.read(|rooms| rooms.index().label(room).is_some()))
 }
 
 pub(super) fn no_member(room: &RoomName) -> ApiError {
-    no_node(format!("no member is in room \"{room}\" to answer"))
-        .hint("open its link in a browser, or start `wordraft node --relay LINK`")
+    ApiError::new(
+        StatusCode::SERVICE_UNAVAILABLE,
+        code::NO_NODE,
+        format!("no member is in room \"{room}\" to answer"),
+    )
+    .hint("open its link in a browser, or start `wordraft node --relay LINK`")
 }
 
-fn no_node(message: String) -> ApiError {
-    ApiError::new(StatusCode::SERVICE_UNAVAILABLE, code::NO_NODE, message)
-}
-
-fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
-    if *room != state.room && !is_other_room(state, room, headers)? {
+async fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
+    if *room != state.room && !is_other_room(state, room, headers).await? {
         return Err(ApiError::not_found(format!("this address does not serve room \"{room}\""))
             .hint(format!("check the link; the main room here is \"{}\"", state.room)));
     }
@@ -298,18 +290,19 @@ fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permi
 }
 
 /// Clients without a link to the room do not learn that it exists.
-fn is_other_room(state: &AppState, room: &RoomName, headers: &HeaderMap) -> ApiResult<bool> {
+async fn is_other_room(state: &AppState, room: &RoomName, headers: &HeaderMap) -> ApiResult<bool> {
     let has_link = |token: &RoomToken| {
         shown(headers).is_ok_and(|shown| token.permission_of(&shown, room, os::now()) != Err(Denial::Wrong))
     };
-    if !state.token.as_ref().is_none_or(has_link) {
+    let Some(rooms) = state.rooms.as_ref().filter(|_| state.token.as_ref().is_none_or(has_link)) else {
         return Ok(false);
-    }
-    if state.kept_rooms.as_ref().is_some_and(|rooms| rooms.read(|registry| registry.deleted.contains(room))) {
+    };
+    let status = rooms.look_up(room).await?;
+    if status == Some(Status::Deleted) {
         let error = ApiError::new(StatusCode::NOT_FOUND, code::ROOM_DELETED, base::ROOM_DELETED);
         return Err(error.hint("ask the person who sent you its link"));
     }
-    Ok(is_kept(state, room) || state.other_rooms.as_ref().is_some_and(|rooms| rooms.exists(room)))
+    Ok(status.is_some())
 }
 
 /// Accepts only the room's secret, and no invitation.

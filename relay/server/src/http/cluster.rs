@@ -1,12 +1,13 @@
 //! Routes for the cluster as a whole: status, members, leadership, links and backups.
 
-use super::access::{Access, Id, Operator, Permit};
+use super::access::{Access, Id, Permit};
 use super::body::{Buffered, json};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
+use super::room_problems::{self, Audience};
 use super::{Shared, relays};
 use crate::api::{ClusterView, LinkList, MemberList, PolicyChange, RelayView, Transfer};
 use crate::backup::{Backup, collect};
@@ -14,7 +15,7 @@ use crate::driver::{NodeEnd, NodeHandle};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderName, StatusCode, header};
+use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use base::ids::NodeId;
 use futures_util::StreamExt as _;
@@ -45,7 +46,7 @@ pub async fn show(
 pub async fn complete(mut view: node::api::ClusterView, access: &Access, state: &Shared) -> ClusterView {
     let room = &access.room;
     state.hub.iter().for_each(|hub| relays::explain(&mut view, hub, room));
-    let view = ClusterView::new(view, &access.node.connected_since().await);
+    let mut view = ClusterView::new(view, &access.node.connected_since().await);
     let mut own = Vec::new();
     // The relays' settings are not the business of other rooms.
     if *room == state.room {
@@ -53,6 +54,12 @@ pub async fn complete(mut view: node::api::ClusterView, access: &Access, state: 
             own.push(node_stopped(node, &node.ended().await));
         }
         own.extend(state.mesh.iter().flat_map(|mesh| mesh.problems()));
+        own.extend(room_problems::of_all(state, &mut view.quorum, Audience::of(access.is_operator)));
+    } else {
+        // The room's own node reports the other kinds.
+        own.extend(
+            room_problems::of_room(state, room).filter(|problem| problem.code == ProblemCode::NodeStopped),
+        );
     }
     let mesh = state.hub.as_ref().map(|hub| hub.mesh_status(room));
     own.extend(mesh.iter().flat_map(|mesh| relays::problems(mesh, view.cluster.is_some())));
@@ -241,12 +248,9 @@ pub async fn backup(
     access: Access,
     Query(parameters): Query<BackupParameters>,
     State(state): State<Shared>,
-    headers: HeaderMap,
 ) -> ApiResult<Response> {
-    let rooms = state.kept_rooms.clone().filter(|_| parameters.rooms);
-    if parameters.rooms
-        && (rooms.is_none() || access.room != state.room || Operator::check(&state, &headers).is_err())
-    {
+    let rooms = state.rooms.clone().filter(|_| parameters.rooms);
+    if parameters.rooms && (rooms.is_none() || access.room != state.room || !access.is_operator) {
         let message = "a backup of all rooms needs a relay's main room, and its secret";
         return Err(
             ApiError::bad_request(message).hint("use the link that the relay prints, or leave out rooms")
@@ -254,7 +258,7 @@ pub async fn backup(
     }
 
     // A backup job that is older than the rooms would otherwise show its gap only at a restore.
-    let kept = state.kept_rooms.as_ref().map_or(0, |rooms| rooms.read(|registry| registry.rooms.len()));
+    let kept = state.rooms.as_ref().map_or(0, |rooms| rooms.judgement().rooms);
     if kept > 0 && !parameters.rooms && access.room == state.room {
         tracing::warn!(target: LOG, rooms = kept, "a backup omits the kept rooms: use the relay's secret with `wordraft backup` 0.3 or later, or with rooms=true");
     }

@@ -20,10 +20,12 @@ use node::api::{Event, stream as frames};
 use node::state_machine::{BlockRef, Document, Job, JobState};
 use node::wire::host::RELAYS_HEADER;
 use relay::broker::RelayState;
+use rooms::Judgement;
 use serde::Serialize;
 use std::convert::Infallible;
 use std::hash::{BuildHasher as _, RandomState};
 use std::mem::{Discriminant, discriminant};
+use std::sync::Arc;
 use std::sync::LazyLock;
 use std::time::Duration;
 use tokio::sync::broadcast::Receiver;
@@ -134,7 +136,7 @@ pub async fn of_cluster(
     let first = access.node.cluster().await?;
     let mut check = interval(RELAY_CHECK_INTERVAL);
     check.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut watch = ClusterWatch { access, state, sender, events, check, relays: Vec::new() };
+    let mut watch = ClusterWatch { access, state, sender, events, check, relays: Vec::new(), rooms: None };
     let first = stream::iter([Ok(watch.cluster_event(first).await)]);
     Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
 }
@@ -150,6 +152,8 @@ struct ClusterWatch {
     check: Interval,
     /// The relays in the latest `cluster` event, with their states and numbers of members.
     relays: Vec<(RelayId, Discriminant<RelayState>, usize)>,
+    /// The state of the kept rooms at that time.
+    rooms: Option<Arc<Judgement>>,
 }
 
 impl ClusterWatch {
@@ -166,7 +170,7 @@ impl ClusterWatch {
                     Err(RecvError::Lagged(_)) => self.access.node.cluster().await.ok(),
                     Err(RecvError::Closed) => return None,
                 },
-                _ = self.check.tick() => match self.current_relays() == self.relays {
+                _ = self.check.tick() => match self.current_relays() == self.relays && self.current_rooms() == self.rooms {
                     true => None,
                     false => self.access.node.cluster().await.ok(),
                 },
@@ -179,7 +183,16 @@ impl ClusterWatch {
 
     async fn cluster_event(&mut self, view: node::api::ClusterView) -> sse::Event {
         self.relays = self.current_relays();
+        self.rooms = self.current_rooms();
         event("cluster", &self.sender.cluster(cluster::complete(view, &self.access, &self.state).await))
+    }
+
+    fn current_rooms(&self) -> Option<Arc<Judgement>> {
+        self.state
+            .rooms
+            .as_ref()
+            .filter(|_| self.access.room == self.state.room)
+            .map(|rooms| rooms.judgement())
     }
 
     fn current_relays(&self) -> Vec<(RelayId, Discriminant<RelayState>, usize)> {

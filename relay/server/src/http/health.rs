@@ -1,11 +1,14 @@
 //! Liveness and readiness probes, for supervisors and load balancers.
 
+use super::access::Operator;
+use super::room_problems::{self, Audience};
 use super::{Shared, relays};
 use crate::driver::NodeHandle;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use node::api::TroubleCode;
+use rooms::{Rooms, Trouble};
 use serde::Serialize;
 use std::time::Duration;
 use utoipa::ToSchema;
@@ -51,24 +54,24 @@ pub struct NotReady {
 /// Check that the process is ready
 ///
 /// It is ready when each of its nodes has a leader and a quorum, and no other problem prevents it from serving. After its start,
-/// a node must also have received its vote and its copies of texts, so that the next machine can be replaced. A relay
-/// without nodes is always ready.
+/// a node must also have received its vote and its copies of texts, so that the next machine can be replaced. The same
+/// holds for each kept room. A relay without nodes is always ready.
 #[utoipa::path(
     get, path = "/readyz", tag = "server", operation_id = "ready",
     responses((status = 200, body = Ready), (status = 503, body = NotReady)),
 )]
-pub async fn ready(State(state): State<Shared>) -> Result<Json<Ready>, (StatusCode, Json<NotReady>)> {
+pub async fn ready(
+    State(state): State<Shared>,
+    headers: HeaderMap,
+) -> Result<Json<Ready>, (StatusCode, Json<NotReady>)> {
     for node in &state.nodes {
         check(node, &state).await.map_err(|why| (StatusCode::SERVICE_UNAVAILABLE, Json(why)))?;
     }
-    if state.kept_rooms.as_ref().is_some_and(|rooms| rooms.is_restoring()) {
-        let reason = "This relay is still receiving its copies of rooms.".to_owned();
-        let why = NotReady {
-            ready: false,
-            reason,
-            remedy: Some(WHILE_JOINING.to_owned()),
-            code: Some(TroubleCode::CatchingUp),
-        };
+    if let Some(worst) = state.rooms.as_ref().and_then(|rooms| rooms.read(Rooms::unready)) {
+        let audience = Audience::of(Operator::check(&state, &headers).is_ok());
+        let problem = room_problems::describe(&state, &worst, 1, audience);
+        let code = (worst.0 == Trouble::Copying).then_some(TroubleCode::CatchingUp);
+        let why = NotReady { ready: false, reason: problem.message, remedy: problem.remedy, code };
         return Err((StatusCode::SERVICE_UNAVAILABLE, Json(why)));
     }
     Ok(Json(Ready { ready: true, nodes: state.nodes.len() }))

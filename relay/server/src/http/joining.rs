@@ -6,9 +6,6 @@ use super::body::{Buffered, json};
 use super::error::{ApiError, ApiResult};
 use super::query::{NoParameters, Query};
 use super::rooms::kept;
-use crate::kept_rooms::RoomError;
-use crate::kept_rooms::codes::{Door, normalised};
-use crate::kept_rooms::registry::Registry;
 use api::{InvitationList, JoinCode, JoinRequest, Joined};
 use axum::Json;
 use axum::body::Bytes;
@@ -19,6 +16,8 @@ use base::ids::{Hash, RoomName};
 use base::time::Time;
 use node::wire::invitation::{Invitation, Permission};
 use node::wire::minute::Minute;
+use relay::os;
+use rooms::{Door, normalised_code};
 use serde::{Deserialize, Serialize};
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -30,6 +29,9 @@ pub struct Lifetime {
     /// Let them expire after this many days. By default, they last as long as the link that asks
     #[param(value_type = Option<u8>, minimum = 1, maximum = 255)]
     days: Option<NonZeroU8>,
+    /// Let them expire at this time, in seconds since 1970
+    #[param(minimum = 0, maximum = 4294967295_u32, format = Int64)]
+    until: Option<u32>,
 }
 
 fn expiry(headers: &HeaderMap) -> Option<Time> {
@@ -49,13 +51,14 @@ fn uncached(answer: impl Serialize) -> impl IntoResponse {
 )]
 pub async fn invitations(
     Permit(room): Permit,
-    Query(Lifetime { days }): Query<Lifetime>,
+    Query(Lifetime { days, until }): Query<Lifetime>,
     State(state): State<Shared>,
     headers: HeaderMap,
 ) -> ApiResult<impl IntoResponse> {
     let Some(token) = &state.token else { return Ok(uncached(InvitationList::default())) };
-    let wanted = days.map(|days| relay::os::now() + Duration::from_hours(24 * u64::from(days.get())));
-    let until = wanted.into_iter().chain(expiry(&headers)).min().and_then(Minute::from_time);
+    let wanted = days.map(|days| os::now() + Duration::from_hours(24 * u64::from(days.get())));
+    let until = until.map(|seconds| Time::ZERO + Duration::from_secs(seconds.into()));
+    let until = wanted.into_iter().chain(until).chain(expiry(&headers)).min().and_then(Minute::from_time);
     let own = shown(&headers)?.permission();
     let permissions = Permission::BY_ACCESS.into_iter().filter(|permission| *permission <= own);
     let invitations =
@@ -63,20 +66,19 @@ pub async fn invitations(
     Ok(uncached(InvitationList { invitations: invitations.collect() }))
 }
 
-/// Replaces the room's door if `change` returns another, and shows its code.
-fn door(
-    state: &Shared,
-    room: &RoomName,
-    change: impl FnOnce(Option<Door>) -> Option<Door>,
-) -> ApiResult<JoinCode> {
-    let current = || kept(state).map(|rooms| rooms.read(|registry| registry.doors.get(room).copied()));
-    if let Some(door) = change(current()?) {
-        let change = Registry { doors: [(room.clone(), door)].into(), ..Registry::default() };
-        kept(state)?.update(change).map_err(RoomError::from)?;
-    }
-    let code =
-        |door: Door| JoinCode { code: door.code(state.token.as_ref(), room), until: door.open_until() };
-    Ok(current()?.map(code).unwrap_or_default())
+/// Whether the door is open, and its code gives no invitation that outlasts the link that asks.
+fn is_open_to(door: Door, headers: &HeaderMap) -> bool {
+    door.open_until(os::now()).is_some() && !door.outlasts(expiry(headers))
+}
+
+fn current_code(state: &Shared, room: &RoomName, headers: &HeaderMap) -> ApiResult<JoinCode> {
+    let now = os::now();
+    let door = kept(state)?.read(|rooms| rooms.index().doors().get(room).copied());
+    let code = |door: Door| JoinCode {
+        code: door.code(state.token.as_ref(), room, now),
+        until: door.open_until(now),
+    };
+    Ok(door.filter(|door| is_open_to(*door, headers)).map(code).unwrap_or_default())
 }
 
 /// Show the join code
@@ -88,13 +90,14 @@ pub async fn code(
     Permit(room): Permit,
     _: NoParameters,
     State(state): State<Shared>,
+    headers: HeaderMap,
 ) -> ApiResult<impl IntoResponse> {
-    door(&state, &room, |_| None).map(uncached)
+    current_code(&state, &room, &headers).map(uncached)
 }
 
 /// Open the door: make a join code, unless there is one
 ///
-/// It works for an hour, at every relay.
+/// It works for an hour, at every relay. A code whose invitations would outlast the link that asks is replaced.
 #[utoipa::path(
     put, path = "/code", tag = "rooms", operation_id = "open_door",
     responses((status = 200, body = JoinCode), (status = 507, description = "`storage_full`")),
@@ -105,10 +108,11 @@ pub async fn open(
     State(state): State<Shared>,
     headers: HeaderMap,
 ) -> ApiResult<Json<JoinCode>> {
-    let open = |door: Option<Door>| {
-        door.and_then(Door::open_until).is_none().then(|| Door::opened(door, expiry(&headers)))
-    };
-    door(&state, &room, open).map(Json)
+    kept(&state)?.change_door(&room, |door| {
+        let is_open = door.is_some_and(|door| is_open_to(door, &headers));
+        (!is_open).then(|| Door::opened(door, expiry(&headers), os::now()))
+    })?;
+    current_code(&state, &room, &headers).map(Json)
 }
 
 /// Close the door: revoke the join code
@@ -123,7 +127,8 @@ pub async fn close(
     _: NoParameters,
     State(state): State<Shared>,
 ) -> ApiResult<Json<JoinCode>> {
-    door(&state, &room, |door| Some(Door::closed(door))).map(Json)
+    kept(&state)?.change_door(&room, |door| Some(Door::closed(door, os::now())))?;
+    Ok(Json(JoinCode::default()))
 }
 
 /// Exchange a join code for an invitation
@@ -143,23 +148,25 @@ pub async fn join(
     extensions: Extensions,
     Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Json<Joined>> {
-    let code =
-        normalised(&json::<JoinRequest>(body, r#"send {"code":"BCDF-GHJK"}"#)?.code).ok_or_else(|| {
+    let code = normalised_code(&json::<JoinRequest>(body, r#"send {"code":"BCDF-GHJK"}"#)?.code).ok_or_else(
+        || {
             ApiError::bad_request("a code has eight letters, without vowels or digits")
                 .hint("check it, and try again")
-        })?;
+        },
+    )?;
     let (rooms, token) = (kept(&state)?, state.token.as_ref());
     let relays = state.hub.as_ref().map_or(1, |hub| hub.mesh_status(&state.room).relays.len());
     let turn = rooms.turns.wait(source(&extensions), relays).await;
     turn.ok_or_else(|| ApiError::busy("too many people are entering codes").hint("try again in a moment"))?;
     // The time that it takes to compare hashes says nothing about the codes.
     let is_it = |own: String| Hash::of(own.as_bytes()) == Hash::of(code.as_bytes());
-    let mut doors = rooms.read(|registry| registry.doors.clone()).into_iter();
-    let (room, door) =
-        doors.find(|(room, door)| door.code(token, room).is_some_and(is_it)).ok_or_else(|| {
-            ApiError::not_found("this code is wrong, or no longer works because the door was closed")
-                .hint("check it, or ask for a new one")
-        })?;
+    let mut doors = rooms.read(|rooms| rooms.index().doors().clone()).into_iter();
+    let Some((room, door)) = doors.find(|(room, door)| door.code(token, room, os::now()).is_some_and(is_it))
+    else {
+        rooms.check_known()?;
+        let error = ApiError::not_found("this code is wrong, or no longer works because the door was closed");
+        return Err(error.hint("check it, or ask for a new one"));
+    };
     let invitation =
         token.map(|token| Invitation::new(token, &room, Permission::Contribute, door.links_until()));
     Ok(Json(Joined { room: room.to_string(), invitation: invitation.as_ref().map(Invitation::to_string) }))

@@ -1,9 +1,10 @@
-//! Prometheus metrics of the relay and this process's nodes. They contain no names, rooms or keys.
+//! Prometheus metrics of the relay and this process's nodes. They contain no names or keys, and the id of a room only while it is in trouble.
 
 use super::Shared;
 use super::access::MetricsReader;
 use super::health::ANSWER_TIMEOUT;
 use super::query::NoParameters;
+use super::room_problems::{self, Audience};
 use crate::driver::{Measured, NodeHandle};
 use crate::quotas;
 use api::ErrorResponse;
@@ -13,6 +14,7 @@ use axum::response::{IntoResponse, Response};
 use base::histogram::Histogram;
 use futures_util::future::join_all;
 use relay::broker::{MeshStatus, RelayState, Traffic};
+use rooms::{Judgement, Trouble};
 use serde_json::json;
 use tokio::time::timeout;
 
@@ -59,6 +61,29 @@ const OF_THE_MESH: [Metric<MeshStatus>; 3] = [
         (of.relays.iter().filter(|relay| relay.rival.is_some()).count() as u64).into()
     }),
 ];
+
+const OF_THE_KEPT_ROOMS: [Metric<Judgement>; 2] = [
+    gauge("kept_rooms", "Rooms that the relays keep.", |of| (of.rooms as u64).into()),
+    gauge("kept_rooms_in_trouble", "Kept rooms that lack a copy or a part of a text.", |of| {
+        (of.troubles.len() as u64).into()
+    }),
+];
+
+const OF_THE_WORST_ROOM: [Metric<Judgement>; 1] = [gauge(
+    "kept_room_trouble",
+    "1 while a kept room is in trouble, labelled with the worst room and its code.",
+    |of| {
+        let Some((trouble, room)) = of.troubles.first() else { return Value::None };
+        let code = match trouble {
+            Trouble::TextsLost => "texts_lost",
+            Trouble::Failed { .. } => "node_stopped",
+            Trouble::TextsUnavailable => "texts_unavailable",
+            Trouble::Stalled => "stalled",
+            Trouble::Copying => "copying",
+        };
+        Value::Labelled(format!("room=\"{room}\",code=\"{code}\""))
+    },
+)];
 
 const OF_ALL_NODES: [Metric<Option<Measured>>; 1] =
     [gauge("node_up", "1 while the node runs and answers.", |of| of.is_some().into())];
@@ -145,11 +170,20 @@ const OF_A_NODE: [Metric<Measured>; 26] = [
         (status = 403, body = ErrorResponse, description = "`wrong_secret`"),
     ),
 )]
-pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters) -> Response {
+pub async fn show(State(state): State<Shared>, reader: MetricsReader, _: NoParameters) -> Response {
     let measure = async |node: &NodeHandle| {
         timeout(node.timeout_scale.of(ANSWER_TIMEOUT), node.measure()).await.ok().flatten()
     };
-    let measured = join_all(state.nodes.iter().map(measure)).await;
+    let mut measured = join_all(state.nodes.iter().map(measure)).await;
+    let rooms: Vec<_> =
+        state.rooms.iter().map(|rooms| (String::new(), Judgement::clone(&rooms.judgement()))).collect();
+    // The alerts of earlier releases then cover the kept rooms, too.
+    for (Measured { node, .. }, (_, kept)) in measured.iter_mut().flatten().zip(rooms.iter().cycle()) {
+        room_problems::of_all(&state, &mut node.quorum, Audience::Others);
+        node.texts_lost += kept.texts_lost;
+        node.texts_unavailable += kept.texts_unavailable;
+    }
+
     let numbers = (1..=measured.len()).map(|number| format!("node=\"{number}\""));
     let nodes: Vec<(String, Option<Measured>)> = numbers.zip(measured).collect();
     let mut text = String::new();
@@ -160,6 +194,10 @@ pub async fn show(State(state): State<Shared>, _: MetricsReader, _: NoParameters
     write(&mut text, &OF_THE_RELAY, &relay);
     let mesh: Vec<_> = state.hub.iter().map(|hub| (String::new(), hub.mesh_status(&state.room))).collect();
     write(&mut text, &OF_THE_MESH, &mesh);
+    write(&mut text, &OF_THE_KEPT_ROOMS, &rooms);
+    if reader.is_operator {
+        write(&mut text, &OF_THE_WORST_ROOM, &rooms);
+    }
     write(&mut text, &OF_ALL_NODES, &nodes);
     let running: Vec<_> = nodes.into_iter().filter_map(|(labels, node)| Some((labels, node?))).collect();
     write(&mut text, &OF_A_NODE, &running);

@@ -36,6 +36,7 @@ mod preview;
 mod query;
 mod redirect;
 mod relays;
+mod room_problems;
 mod rooms;
 mod safety;
 mod schemas;
@@ -46,8 +47,8 @@ mod uploads;
 mod words;
 
 use crate::driver::NodeHandle;
-use crate::kept_rooms::KeptRooms;
 use crate::mesh::Mesh;
+use crate::room_host::RoomHost;
 use axum::Router;
 use axum::http::{Method, StatusCode};
 use base::ids::RoomName;
@@ -64,8 +65,6 @@ pub use crate::api::{
     DocumentList, DocumentView, JobList, JobView, KeyChanged, KeyEventView, KeyList, KeyRow, LinkList,
     Options, StateView, Submission, Transfer, Ttl, ValueView, WordList, key_path, url_part,
 };
-pub use crate::observer::OnDemandNode;
-pub use crate::other_rooms::OtherRooms;
 pub use access::CLUSTER_HEADER;
 pub use client::{KEY_HEADER, NAME_HEADER};
 pub use cluster::BYTES_HEADER;
@@ -83,12 +82,9 @@ pub use uploads::OpenUploads;
 pub struct AppState {
     /// Nodes of this process in the room. Any of them answers.
     pub nodes: Vec<NodeHandle>,
-    /// Serves requests if `nodes` is empty.
-    pub observer: Option<OnDemandNode>,
     pub room: RoomName,
     /// Set if this process is the relay.
-    pub other_rooms: Option<OtherRooms>,
-    pub(crate) kept_rooms: Option<Arc<KeptRooms>>,
+    pub(crate) rooms: Option<Arc<RoomHost>>,
     /// Verifies every request. `None` if the room has no secret.
     pub token: Option<RoomToken>,
     /// Set if the relay allows fault injection.

@@ -1,39 +1,46 @@
 //! Routes that list, create, download and delete rooms.
 
 use super::Shared;
-use super::access::{Access, Operator, Permit};
+use super::access::{Access, Operator, Permit, is_kept};
 use super::body::{Buffered, json};
 use super::description::Binary;
 use super::documents::attachment;
 use super::error::{ApiError, ApiResult};
-use super::query::NoParameters;
-use crate::kept_rooms::{KeptRooms, RoomError};
-use api::{NewRoom, ROOM_TITLE_MAX, RoomList, RoomView, code};
+use super::query::{NoParameters, Query};
+use super::room_problems::{self, Audience};
+use crate::room_host::{RoomError, RoomHost};
+use api::{KeptView, NewRoom, ROOM_TITLE_MAX, RoomList, RoomView, code};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use base::ids::RoomName;
 use futures_util::future::join_all;
+use rooms::{Label, NotCreated, Phase, Rooms};
+use serde::Deserialize;
 use std::cmp::Reverse;
 use std::sync::Arc;
+use utoipa::IntoParams;
 
-pub(super) fn kept(state: &Shared) -> ApiResult<&Arc<KeptRooms>> {
+pub(super) fn kept(state: &Shared) -> ApiResult<&Arc<RoomHost>> {
     let error = || ApiError::not_found("this server is a node, not a relay").hint("use the link of a relay");
-    state.kept_rooms.as_ref().ok_or_else(error)
+    state.rooms.as_ref().ok_or_else(error)
 }
 
 async fn view(state: &Shared, room: &RoomName) -> RoomView {
-    let Some((rooms, mut view)) =
-        state.kept_rooms.as_ref().and_then(|rooms| Some((rooms, rooms.view(room)?)))
+    let label = |rooms: &Rooms| Some((rooms.index().label(room)?.clone(), rooms.phase(room)));
+    let Some((host, (label, phase))) = state.rooms.as_ref().and_then(|host| Some((host, host.read(label)?)))
     else {
-        return RoomView { room: room.to_string(), name: room.to_string(), kept: None };
+        return RoomView { room: room.to_string(), name: room.to_string(), kept: None, warning: None };
     };
-    if let Some((kept, size)) = view.kept.as_mut().zip(rooms.size(room).await) {
-        (kept.texts, kept.bytes) = size;
-    }
-    view
+
+    let Label { created_at, used_at, name, texts, bytes, .. } = label;
+    let current = if phase.answers() { host.size(room).await } else { None };
+    let (texts, bytes) = current.unwrap_or((texts, bytes));
+    let kept = KeptView { created_at, used_at, texts, bytes, awake: phase != Phase::Sleeping };
+    let warning = room_problems::of_room(state, room).map(|problem| problem.message);
+    RoomView { room: room.to_string(), name, kept: Some(kept), warning }
 }
 
 /// List the rooms that the relays keep
@@ -44,10 +51,12 @@ async fn view(state: &Shared, room: &RoomName) -> RoomView {
     responses((status = 200, body = RoomList)),
 )]
 pub async fn list(_: Operator, _: NoParameters, State(state): State<Shared>) -> ApiResult<Json<RoomList>> {
-    let ids: Vec<RoomName> = kept(&state)?.read(|registry| registry.rooms.keys().cloned().collect());
+    kept(&state)?.check_known()?;
+    let ids: Vec<RoomName> =
+        kept(&state)?.read(|rooms| rooms.index().labels().map(|(room, _)| room.clone()).collect());
     let mut rooms = join_all(ids.iter().map(|room| view(&state, room))).await;
     rooms.sort_by_key(|room| Reverse(room.kept.as_ref().map(|kept| kept.used_at)));
-    Ok(Json(RoomList { rooms, rooms_max: kept(&state)?.rooms_max() }))
+    Ok(Json(RoomList { rooms, rooms_max: kept(&state)?.read(Rooms::rooms_max) }))
 }
 
 /// Create a room that the relays keep
@@ -72,11 +81,7 @@ pub async fn create(
         let message = format!("a room's name is one line of 1 to {ROOM_TITLE_MAX} characters");
         return Err(ApiError::bad_request(message).hint("choose another name"));
     }
-    let rooms = kept(&state)?.clone();
-    let voters = if state.mesh.as_ref().is_some_and(|mesh| mesh.rooms_behind().len() >= 3) { 3 } else { 1 };
-    // A client that disconnects must not leave half a room.
-    let created = tokio::spawn(async move { rooms.create(name, voters).await }).await;
-    let room = created.map_err(|_| ApiError::defect("the room was not created"))??;
+    let room = kept(&state)?.create(name).await?;
     Ok((StatusCode::CREATED, Json(view(&state, &room).await)))
 }
 
@@ -85,15 +90,29 @@ pub async fn create(
     get, path = "", tag = "rooms", operation_id = "show_room",
     responses((status = 200, body = RoomView)),
 )]
-pub async fn show(Permit(room): Permit, _: NoParameters, State(state): State<Shared>) -> Json<RoomView> {
-    Json(view(&state, &room).await)
+pub async fn show(
+    Permit(room): Permit,
+    _: NoParameters,
+    State(state): State<Shared>,
+    headers: HeaderMap,
+) -> Json<RoomView> {
+    let mut view = view(&state, &room).await;
+    if room == state.room
+        && let Some(node) = state.nodes.first()
+        && let Some(mut measures) = node.measures().await
+    {
+        let audience = Audience::of(Operator::check(&state, &headers).is_ok());
+        let worst = room_problems::of_all(&state, &mut measures.quorum, audience).into_iter().next();
+        view.warning = worst.map(|problem| problem.message);
+    }
+    Json(view)
 }
 
 /// Delete a kept room, with its texts, results and keys
 #[utoipa::path(
     delete, path = "", tag = "rooms", operation_id = "delete_room",
     responses(
-        (status = 204, description = "The room is deleted. Relays that are offline delete it when they return"),
+        (status = 204, description = "A majority of the relays has deleted the room. Those that are offline delete it when they return"),
         (status = 409, description = "`conflict`: it is the main room, or only its members store it"),
         (status = 507, description = "`storage_full`"),
     ),
@@ -103,42 +122,71 @@ pub async fn remove(
     _: NoParameters,
     State(state): State<Shared>,
 ) -> ApiResult<StatusCode> {
-    if kept(&state)?.view(&room).is_none() {
+    let rooms = kept(&state)?;
+    if !is_kept(&state, &room) {
         let message = format!("\"{room}\" is the main room, or only its members store it");
         return Err(ApiError::conflict(message).hint("delete its texts instead"));
     }
-    kept(&state)?.delete(&room).map_err(RoomError::from)?;
+    rooms.delete(&room).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct DownloadParameters {
+    /// Leave out the texts with lost parts, and name them in the archive's file `MISSING.txt`. Otherwise the download breaks off.
+    partial: Option<bool>,
 }
 
 /// Download the texts and their fields
 ///
 /// A zip archive. Adding it to a room restores the texts with their names and fields.
 #[utoipa::path(
-    get, path = "/download", tag = "rooms", operation_id = "download_room",
+    get, path = "/download", tag = "rooms", operation_id = "download_room", params(DownloadParameters),
     responses(
         (status = 200, body = Binary, content_type = "application/octet-stream"),
         (status = 413, description = "`too_large`: there are too many texts for one archive"),
     ),
 )]
-pub async fn download(access: Access, _: NoParameters) -> ApiResult<Response> {
+pub async fn download(
+    access: Access,
+    Query(DownloadParameters { partial }): Query<DownloadParameters>,
+) -> ApiResult<Response> {
     let file = [(header::CONTENT_DISPOSITION, attachment(&format!("{}.zip", access.room)))];
-    let archive = Body::from_stream(access.node.archive().await?);
+    let archive = Body::from_stream(access.node.archive(partial.unwrap_or_default()).await?);
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], file, archive).into_response())
 }
 
 impl From<RoomError> for ApiError {
     fn from(error: RoomError) -> ApiError {
         let (status, code, hint) = match error {
-            RoomError::TooMany(0) => {
+            RoomError::NotCreated(NotCreated::TooMany(0)) => {
                 (StatusCode::CONFLICT, code::CONFLICT, "its operator has set --nodes or --rooms-max to 0")
             }
-            RoomError::TooMany(_) => (
+            RoomError::NotCreated(NotCreated::TooMany(_)) => (
                 StatusCode::CONFLICT,
                 code::CONFLICT,
                 "delete a room, or ask its operator to raise --rooms-max",
             ),
-            RoomError::Asleep(_) => (StatusCode::SERVICE_UNAVAILABLE, code::NO_NODE, "try again in a moment"),
+            RoomError::NotCreated(NotCreated::TooFewRelays { .. }) | RoomError::NoMajority => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                code::NO_QUORUM,
+                "start the other relays. If one will not return, use `wordraft relays remove`",
+            ),
+            RoomError::Undecided => (StatusCode::SERVICE_UNAVAILABLE, code::UNKNOWN_OUTCOME, "try again"),
+            RoomError::Unknown => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                code::NO_NODE,
+                "ask another relay, or try again in a moment",
+            ),
+            RoomError::Unserved(_) => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                code::NO_NODE,
+                "try again later, or start `wordraft node --relay LINK --http ADDRESS` and ask there",
+            ),
+            RoomError::NotCreated(NotCreated::Failed(_) | NotCreated::Unfinished) | RoomError::Asleep(_) => {
+                (StatusCode::SERVICE_UNAVAILABLE, code::NO_NODE, "try again in a moment")
+            }
             RoomError::Unsaved(_) => {
                 (StatusCode::INSUFFICIENT_STORAGE, "storage_full", "check the relay's disk")
             }

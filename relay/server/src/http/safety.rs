@@ -4,6 +4,7 @@ use super::Shared;
 use super::access::Access;
 use super::error::{ApiError, ApiResult};
 use super::query::NoParameters;
+use super::room_problems::Audience;
 use crate::api::{MachineList, MachineSafety};
 use api::code;
 use axum::Json;
@@ -40,6 +41,12 @@ pub async fn show(
     let details = |relay: &RelayStatus| state.mesh.as_ref()?.details(relay.relay);
     let mut machines = machines(&view, &relays, |relay| Some(details(relay)?.machine));
     let uses_authority = state.mesh.as_ref().is_some_and(|mesh| mesh.uses_authority());
+    let is_silent = |machine: &&MachineSafety| {
+        let answered = |node: &NodeId| silent(&view, &answers).all(|silent| silent != *node);
+        !machine.members.is_empty() && !machine.members.iter().any(answered)
+    };
+    let silent_relays: Vec<RelayId> =
+        machines.iter().filter(is_silent).flat_map(|machine| machine.relays.clone()).collect();
     for machine in &mut machines {
         let facts = |relay: &RelayStatus| {
             let is_affected = machine.relays.contains(&relay.relay);
@@ -57,34 +64,26 @@ pub async fn show(
         let against =
             |outage| measures.safety.risks(outage, &lost, &relays).iter().map(ToString::to_string).collect();
         (machine.against_stop, machine.against_wipe) = (against(Outage::Stop), against(Outage::Wipe));
-        if let Some(risk) = of_kept_rooms(
-            &state,
-            &machine.relays,
-            relays.iter().filter(|it| !it.votes && !it.is_affected).count(),
-        ) {
-            machine.against_stop.push(risk.clone());
-            machine.against_wipe.push(risk);
-        }
+        let of_rooms = |outage| of_kept_rooms(&state, &access, outage, &machine.relays, &silent_relays);
+        machine.against_stop.extend(of_rooms(Outage::Stop));
+        machine.against_wipe.extend(of_rooms(Outage::Wipe));
         (machine.may_stop, machine.may_wipe) =
             (machine.against_stop.is_empty(), machine.against_wipe.is_empty());
     }
     Ok(Json(MachineList { machines }))
 }
 
-/// Sleeping rooms cannot be asked, but each relay knows which it has yet to copy.
-fn of_kept_rooms(state: &Shared, affected: &[RelayId], away: usize) -> Option<String> {
-    state.kept_rooms.as_ref().filter(|rooms| rooms.read(|registry| !registry.rooms.is_empty()))?;
-    let (own, others): (Vec<_>, Vec<_>) =
-        state.mesh.as_ref()?.rooms_behind().into_iter().partition(|(relay, _)| affected.contains(relay));
-    match others.iter().map(|(_, behind)| *behind).max() {
-        _ if own.is_empty() => None,
-        _ if others.len() <= own.len() + away => {
-            Some("Too few of the relays that keep rooms would be left.".to_owned())
-        }
-        behind => behind
-            .filter(|rooms| *rooms > 0)
-            .map(|rooms| format!("Rooms that another relay is still copying: {rooms}.")),
-    }
+/// Names the first kept room that speaks against the outage.
+fn of_kept_rooms(
+    state: &Shared,
+    access: &Access,
+    outage: Outage,
+    affected: &[RelayId],
+    silent: &[RelayId],
+) -> Option<String> {
+    let risks = state.rooms.as_ref()?.read(|rooms| rooms.risks(outage, affected, silent));
+    let (risk, room) = risks.first()?;
+    Some(format!("In {}: {risk}", Audience::of(access.is_operator).name(room, risks.len())))
 }
 
 /// Members that seem to be connected, but have not answered: their machine may have lost its power a moment ago.

@@ -6,11 +6,11 @@ use super::problems::log;
 use super::{LOG, Mesh, MeshOptions, RelayDetails};
 use crate::driver::{NodeEnd, NodeHandle};
 use crate::http::node_stopped;
-use crate::kept_rooms::{Lease, Report};
 use base::ids::{Hash, RelayId};
 use node::api::Problem;
 use parking_lot::Mutex;
 use relay::broker::TICK;
+use rooms::Report;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
@@ -36,8 +36,8 @@ pub(super) struct Peer {
     pub has_same_secret: bool,
     is_encrypted: bool,
     details: Mutex<Option<Details>>,
-    /// The rooms that it wants awake.
-    leases: Mutex<Vec<Lease>>,
+    /// What this link has carried about the rooms.
+    sent: Box<Mutex<Option<Report>>>,
 }
 
 impl Details {
@@ -55,7 +55,7 @@ impl Details {
 
 impl Peer {
     pub fn new(relay: RelayId, has_same_secret: bool, is_encrypted: bool) -> Peer {
-        Peer { relay, has_same_secret, is_encrypted, details: Mutex::default(), leases: Mutex::default() }
+        Peer { relay, has_same_secret, is_encrypted, details: Mutex::default(), sent: Box::default() }
     }
 
     pub fn problems(&self) -> Vec<Problem> {
@@ -75,14 +75,6 @@ impl Mesh {
         Some(RelayDetails { machine: details.machine, has_authority })
     }
 
-    /// For this relay and each linked one that keeps rooms: how many it has yet to copy.
-    pub fn rooms_behind(&self) -> BTreeMap<RelayId, usize> {
-        let behind =
-            |(relay, peer): (RelayId, Arc<Peer>)| Some((relay, peer.details.lock().as_ref()?.rooms.behind?));
-        let own = self.kept_rooms.reports().borrow().behind.map(|behind| (self.me(), behind));
-        self.linked_peers().into_iter().filter_map(behind).chain(own).collect()
-    }
-
     /// Whether the relays' certificates come from their own authority.
     pub fn uses_authority(&self) -> bool {
         self.options.authority.is_some()
@@ -99,7 +91,6 @@ impl Mesh {
         let mut peers = self.peers.lock();
         peers.retain(|peer| peer.strong_count() > 0);
         peers.push(Arc::downgrade(&peer));
-        self.kept_rooms.retry();
         peer
     }
 
@@ -111,8 +102,6 @@ impl Mesh {
     pub(super) async fn publish_details(&self, nodes: &[NodeHandle]) {
         let mut logged: Vec<Problem> = Vec::new();
         loop {
-            let known = self.hub.mesh_status(&self.options.room).relays;
-            self.kept_rooms.set_relays(known.iter().map(|known| known.relay).collect());
             let settings = self.unsafe_settings();
             settings.iter().filter(|setting| !logged.contains(*setting)).for_each(log);
             logged = settings;
@@ -143,7 +132,10 @@ impl Mesh {
         let authority = authority.as_ref().filter(|_| may_have_key);
         let authority_key = authority.and_then(|authority| authority.seal(secrets.key()));
         let problems = self.own_details.borrow().problems.clone();
-        let rooms = self.kept_rooms.reports().borrow().clone().into();
+        let report = self.rooms.read(rooms::Rooms::report);
+        let mut sent = peer.sent.lock();
+        let rooms = sent.as_ref().map_or_else(|| report.clone(), |sent| report.since(sent)).into();
+        *sent = Some(report);
         let details = Details { authority_key, problems, rooms, ..Details::of(&self.options) };
         serde_json::to_string(&details).unwrap_or_default()
     }
@@ -162,9 +154,7 @@ impl Mesh {
             tracing::warn!(target: LOG, relay = %peer.relay, %error, "cannot save the key of the certificate authority");
         }
         secrets.learn(&details.revoked);
-        let rooms = std::mem::take(&mut details.rooms);
-        details.rooms.behind = rooms.behind;
-        *peer.leases.lock() = self.kept_rooms.receive(*rooms);
+        self.rooms.receive(peer.relay, std::mem::take(&mut details.rooms));
         *peer.details.lock() = Some(details);
     }
 }

@@ -18,7 +18,7 @@ pub(crate) use problems::{problem, unsafe_setting};
 use crate::driver::NodeHandle;
 use crate::fair_share::FairShare;
 use crate::http::{ApiError, ApiResult};
-use crate::kept_rooms::KeptRooms;
+use crate::room_host::RoomHost;
 use crate::secret::Secrets;
 use crate::socket::{handshake_share, limited};
 use address::{Guess, OwnAddress};
@@ -83,7 +83,7 @@ pub(crate) struct RelayDetails {
 pub(crate) struct Mesh {
     options: MeshOptions,
     hub: Arc<Hub>,
-    pub kept_rooms: Arc<KeptRooms>,
+    pub rooms: Arc<RoomHost>,
     /// Tells this process from one that runs on a copy of its folder.
     run: [u8; 16],
     address: Mutex<OwnAddress>,
@@ -108,7 +108,7 @@ pub(crate) fn id_of(identity: &Identity) -> RelayId {
 }
 
 impl Mesh {
-    pub fn new(options: MeshOptions, hub: Arc<Hub>, kept_rooms: Arc<KeptRooms>) -> Arc<Mesh> {
+    pub fn new(options: MeshOptions, hub: Arc<Hub>, rooms: Arc<RoomHost>) -> Arc<Mesh> {
         let MeshOptions { scheme, listen, public, is_only_public, .. } = &options;
         let (guess, address) = match public.clone().filter(|_| *is_only_public) {
             Some(public) => (Guess::Options, public),
@@ -123,7 +123,7 @@ impl Mesh {
             own_details: watch::Sender::new(Details::of(&options)),
             options,
             hub,
-            kept_rooms,
+            rooms,
             run: random_bytes(),
             address: Mutex::new(address),
             answers: Mutex::default(),

@@ -27,11 +27,6 @@ impl Mesh {
         let names = self.names();
         let settings = self.reported_settings();
         let mut problems = self.rejections();
-        if let rooms @ 1.. = self.kept_rooms.failed() {
-            let message = format!("Rooms that this relay cannot copy: {rooms}. Its log names them.");
-            let remedy = "Start the other relays. If they are lost, recover or delete these rooms: see Rooms in the manual.";
-            problems.push(problem(ProblemCode::NodeStopped, message, remedy));
-        }
         if self.options.secrets.is_outdated() {
             let message =
                 "The secret of this relay has been revoked, but old links work here until it restarts.";
@@ -57,7 +52,7 @@ impl Mesh {
         problems
     }
 
-    fn names(&self) -> Names {
+    pub fn names(&self) -> Names {
         let relays = self.hub.mesh_status(&self.options.room).relays;
         relays.into_iter().map(|it| (it.relay, it.address.unwrap_or_else(|| it.relay.to_string()))).collect()
     }

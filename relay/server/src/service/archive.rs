@@ -6,6 +6,7 @@ use base::limits;
 use bytes::Bytes;
 use futures_util::{Stream, stream};
 use node::api::ErrorCode;
+use node::block::BlockRef;
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
 use tables::{Cell, Sheet};
@@ -13,15 +14,15 @@ use texts::room_archive::{self, Entry};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc};
 
-/// The index and the table are entries, too.
+/// The index and the table are entries, too. The list of missing texts takes the place of one.
 const TEXTS_MAX: usize = limits::ARCHIVE_ENTRIES_MAX - 2;
 
 /// Each download takes a thread.
 static DOWNLOADS: Semaphore = Semaphore::const_new(16);
 
 impl NodeHandle {
-    /// The stream ends with an error if a text cannot be read.
-    pub async fn archive(self) -> ServiceResult<impl Stream<Item = io::Result<Bytes>>> {
+    /// The stream ends with an error if a read fails. With `skips_lost`, texts with lost parts are left out instead.
+    pub async fn archive(self, skips_lost: bool) -> ServiceResult<impl Stream<Item = io::Result<Bytes>>> {
         let busy = |_| {
             request_error(ErrorCode::Busy, "too many rooms are being downloaded", "try again in a moment")
         };
@@ -43,11 +44,20 @@ impl NodeHandle {
                     texts[at].blocks.iter().map(|block| runtime.block_on(self.read_block(*block)));
                 blocks.try_for_each(|block| out.write_all(&block.map_err(io::Error::other)?))
             };
+            // An entry cannot be taken back once it has begun.
+            let is_intact = |at: usize| {
+                let is_lost = |block: &BlockRef| {
+                    runtime
+                        .block_on(self.read_block(*block))
+                        .is_err_and(|error| error.code == ErrorCode::NotFound)
+                };
+                !skips_lost || !texts[at].blocks.iter().any(is_lost)
+            };
             let (sizes, body) =
                 (texts.iter().map(|text| text.bytes), BufWriter::with_capacity(1 << 16, Pipe(&out)));
-            if let Err(error) =
-                table(&index).and_then(|table| room_archive::write(&index, &table, sizes, write_text, body))
-            {
+            if let Err(error) = table(&index).and_then(|table| {
+                room_archive::write_intact(&index, &table, sizes, is_intact, write_text, body)
+            }) {
                 let _disconnected = out.blocking_send(Err(error));
             }
             drop(permit);

@@ -186,7 +186,12 @@ fn check(path: &Path, output: &mut Output) -> Result<(), Failure> {
     if output.is_json() {
         return output.json(&described(&manifest, bytes));
     }
-    output.line(format!("{name} can be restored. It has {}.", contents(&manifest)))
+    let lack = missing(&manifest).map(|missing| format!(" It is incomplete: it lacks {missing}."));
+    output.line(format!(
+        "{name} can be restored. It has {}.{}",
+        contents(&manifest),
+        lack.unwrap_or_default()
+    ))
 }
 
 pub fn restore(arguments: RestoreArguments, output: &mut Output) -> Result<(), Failure> {

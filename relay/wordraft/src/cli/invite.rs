@@ -5,6 +5,7 @@ use super::failure::Failure;
 use super::link::Link;
 use super::output::Output;
 use super::{Global, time};
+use api::InvitationList;
 use api::client::Request;
 use node::wire::fragment::{Fragment, Pass};
 use node::wire::identity::RoomToken;
@@ -48,7 +49,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         _ if read => Permission::Read,
         _ => Permission::Manage,
     };
-    let pass = pass(&global.relay, permission, until)?;
+    let pass = pass(&global.relay, permission, until).await?;
+    let until = if let Some(Pass::Invitation(invitation)) = &pass { invitation.until() } else { until };
     let client = client::of(&global.relay)?;
     let LinkList { mut links, relays, .. } = client.fetch(Request::get("links")).await?;
     let with_pass = |link: &String| {
@@ -80,8 +82,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     Ok(())
 }
 
-/// Derives an invitation from the secret locally. The relay only verifies it.
-fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Result<Option<Pass>, Failure> {
+/// Derives an invitation from the secret locally. Without the secret, only the relay can make one.
+async fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Result<Option<Pass>, Failure> {
     let given = link.pass();
     if permission == Permission::Manage && until.is_none() {
         return Ok(given.cloned());
@@ -91,8 +93,18 @@ fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Result<Op
             let invitation = Invitation::new(&RoomToken::member(secret), link.room(), permission, until);
             Ok(Some(Pass::Invitation(invitation)))
         }
-        Some(Pass::Invitation(_)) => Err(Failure::not_allowed("this link is an invitation and cannot create other links")
-            .hint("ask a person who has the room's secret")),
+        Some(Pass::Invitation(own)) if own.permission() == Permission::Manage => {
+            if let Some(limit) = own.until().filter(|limit| until > Some(*limit)) {
+                let message = format!("this link expires on {}, and cannot create one that lasts longer", limit.in_words());
+                return Err(Failure::not_allowed(message).hint("choose an earlier time with --until"));
+            }
+            let query = until.map(|until| format!("?until={}", until.time().as_millis() / 1000)).unwrap_or_default();
+            let InvitationList { invitations } = client::of(link)?.get(&format!("invitations{query}")).await?;
+            let mut passes = invitations.iter().filter_map(|invitation| Pass::parse(invitation));
+            Ok(passes.find(|pass| pass.credential().permission() == permission))
+        }
+        Some(Pass::Invitation(_)) => Err(Failure::not_allowed("only a link that manages the room can create other links")
+            .hint("ask a person who manages it")),
         None => Err(Failure::usage("this room has no secret, so there are no such links")
             .hint("use the complete link with --relay, or --secret-file. Relays on a public address always have a secret")),
     }

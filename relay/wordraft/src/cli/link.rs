@@ -40,6 +40,11 @@ impl Link {
         Link { fragment, ..self }
     }
 
+    /// The link to another room of the same relays.
+    pub fn to_room(&self, room: RoomName) -> Link {
+        Link { room, ..self.clone() }
+    }
+
     /// Adds the hosts of another link to the same room, if it has the same scheme.
     pub fn with_hosts_of(mut self, other: &Link) -> Link {
         for origin in other.origins.iter().filter(|_| other.scheme() == self.scheme()).collect::<Vec<_>>() {

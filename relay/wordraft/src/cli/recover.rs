@@ -3,6 +3,7 @@
 use super::backup::amounts;
 use super::client;
 use super::failure::Failure;
+use super::link::Link;
 use super::output::{self, Output, printable};
 use super::relay::unusable;
 use super::size::thousands;
@@ -15,7 +16,7 @@ use server::driver::idle::{IdleError, IdleNode};
 use server::recovery::{Missing, Recovery, RecoveryError};
 use std::fmt::Write as _;
 use std::io::{self, IsTerminal as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The maximum number of texts or results listed by name.
 const NAMED_MAX: usize = 10;
@@ -34,7 +35,9 @@ pub struct Arguments {
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     let Arguments { data, yes } = arguments;
     let remains = Recovery::open(&data).map_err(refused)?;
-    check_that_it_is_lost(global, &remains.survivor).await?;
+    let kept_room = kept_room_in(&data);
+    let link = kept_room.clone().map_or_else(|| global.relay.clone(), |room| global.relay.to_room(room));
+    check_that_it_is_lost(&link, &remains.survivor).await?;
     let missing = remains.missing().map_err(|error| unusable(&error))?;
     print_message!("{}", findings(&remains.survivor, &missing, &remains.incomplete_rooms()));
     if !yes {
@@ -43,8 +46,10 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let program = if remains.is_of_relay() { "relay" } else { "node" };
     let (former, last) = (remains.survivor.cluster, remains.survivor.known.last);
     let cluster = remains.recover(global.relay.room()).map_err(refused)?;
-    if data.parent().is_some_and(|rooms| rooms.ends_with("rooms") && rooms.with_file_name("relay").is_dir()) {
-        print_message!("Done. Move this room's folder away on the other relays, and start all as before.");
+    if kept_room.is_some() {
+        print_message!(
+            "Done. Start the relay as before. `wordraft status` then says if another relay has a copy that must make way."
+        );
     } else {
         print_message!(
             "Done. Start it as before: wordraft {program} --data {} …\nOther servers and relays must join with new data folders. Tabs rejoin automatically.",
@@ -57,12 +62,19 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     }))
 }
 
+/// The room whose folder this is, if it is in that of a relay.
+fn kept_room_in(data: &Path) -> Option<RoomName> {
+    let data = data.canonicalize().ok()?;
+    data.parent().filter(|rooms| rooms.ends_with("rooms") && rooms.with_file_name("relay").is_dir())?;
+    data.file_name()?.to_str()?.parse().ok()
+}
+
 /// Refuses to recover a cluster that still has a quorum, which would cause a split brain.
-async fn check_that_it_is_lost(global: &Global, survivor: &IdleNode) -> Result<(), Failure> {
-    let view = client::of(&global.relay)?.get::<ClusterView>("cluster").await;
+async fn check_that_it_is_lost(link: &Link, survivor: &IdleNode) -> Result<(), Failure> {
+    let view = client::of(link)?.get::<ClusterView>("cluster").await;
     match view {
         Ok(view) if view.cluster == Some(survivor.cluster) && view.quorum.healthy => Err(Failure::conflict(
-            format!("the cluster at {} has a majority, so there is nothing to recover", global.relay),
+            format!("the cluster at {link} has a majority, so there is nothing to recover"),
         )
         .hint("start this server as before; it will catch up")),
         _ => Ok(()),
@@ -107,7 +119,7 @@ fn findings(survivor: &IdleNode, missing: &Missing, rooms: &[RoomName]) -> Strin
     text
 }
 
-fn few(mut names: impl Iterator<Item = String>) -> String {
+pub fn few(mut names: impl Iterator<Item = String>) -> String {
     let mut named = names.by_ref().take(NAMED_MAX).collect::<Vec<_>>().join(", ");
     named.push_str(if names.next().is_some() { ", …" } else { "" });
     named

@@ -9,10 +9,11 @@ use super::{Global, recover, signals, size, time};
 use api::client::{Method, Request};
 use api::{InvitationList, JoinCode, NewRoom, ROOMS_PATH, RoomList, RoomView, code};
 use base::ids::RoomName;
+use base::time::Time;
 use node::wire::fragment::{Fragment, Pass};
 use serde_json::json;
 use server::api::LinkList;
-use std::io::Write as _;
+use std::io::{BufReader, Write as _};
 use std::path::{Path, PathBuf};
 
 /// Create, list, download and delete the rooms that the relays keep
@@ -90,7 +91,9 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Command::Rm { which, yes } => {
             let room = rooms.find(&which).await?;
             if let Some(kept) = room.kept.as_ref().filter(|_| !yes) {
-                let texts = size::counted(kept.texts, "text");
+                // The number is unknown for a moment after the relay has lost its list of rooms.
+                let is_unknown = kept.texts == 0 && kept.created_at == Time::ZERO;
+                let texts = if is_unknown { "texts".to_owned() } else { size::counted(kept.texts, "text") };
                 print_message!("This deletes \"{}\" and its {texts}, for everyone.", printable(&room.name));
                 recover::confirm()?;
             }
@@ -175,11 +178,31 @@ impl Rooms<'_> {
         let unwritable = |error| Failure::unwritable(to, &error);
         let mut file = temporary_file(to).map_err(unwritable)?;
         let room = self.find(room).await?;
-        let mut response = self.client.send(Request::get(path(&room, "/download"))).await?;
+        let ask =
+            async |route| self.client.send(Request::get(path(&room, route))).await.map_err(Failure::from);
+        let mut response = match ask("/download?partial=true").await {
+            // Release 0.3.0 does not know the parameter.
+            Err(failure) if failure.kind == Kind::Usage => ask("/download").await?,
+            response => response?,
+        };
         while let Some(piece) = response.piece().await? {
             file.write_all(&piece).map_err(unwritable)?;
         }
+
+        let missing =
+            texts::room_archive::missing_from(BufReader::new(file.as_file())).map_err(unwritable)?;
+        // An earlier download may have what is missing now.
+        let to = if !missing.is_empty() && to.exists() { &to.with_extension("incomplete.zip") } else { to };
         server::backup::keep(file, to).map_err(unwritable)?;
+        if !missing.is_empty() {
+            let names = recover::few(missing.iter().map(|name| printable(name)));
+            let message = format!(
+                "the download lacks {}, which no relay has in full: {names}",
+                size::counted(missing.len() as u64, "text")
+            );
+            return Err(Failure::failed(message)
+                .hint(format!("{} has all other texts. A backup may have the rest", to.display())));
+        }
         print_message!("wordraft: the texts of \"{}\" are in {}", printable(&room.name), to.display());
         output.json_if_wanted(json!({"room": room.room, "file": to.display().to_string()}))
     }
@@ -189,7 +212,7 @@ fn write(list: &RoomList, output: &mut Output) -> Result<(), Failure> {
     if output.is_json() {
         return output.json(list);
     }
-    let rows = list.rooms.iter().map(|RoomView { room, name, kept }| {
+    let rows = list.rooms.iter().map(|RoomView { room, name, kept, .. }| {
         let kept = kept.as_ref();
         [
             left("name", printable(name)),
@@ -200,5 +223,11 @@ fn write(list: &RoomList, output: &mut Output) -> Result<(), Failure> {
             left("state", or_dash(kept.map(|kept| if kept.awake { "awake" } else { "asleep" }))),
         ]
     });
-    text_table::write(rows, "No further rooms. `wordraft rooms create NAME` makes one.", output)
+    text_table::write(rows, "No further rooms. `wordraft rooms create NAME` makes one.", output)?;
+    for room in &list.rooms {
+        if let Some(warning) = &room.warning {
+            output.line(format!("{}: {}", printable(&room.name), printable(warning)))?;
+        }
+    }
+    Ok(())
 }

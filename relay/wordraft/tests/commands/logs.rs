@@ -2,7 +2,7 @@
 
 use node::wire::identity::RoomToken;
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use testkit::process::port_in;
 use testkit::wait::TIMEOUT;
@@ -127,23 +127,12 @@ async fn the_journal_gets_levels_and_keeps_the_time_itself() {
     assert!(line.starts_with("<6>relay::server::relay: the relay is up addr=127.0.0.1:"), "{line}");
 }
 
-/// Debian's libfaketime. A process that loads it reads its clock's offset from a file.
-fn faketime() -> PathBuf {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|folder| folder.join("libfaketimeMT.so.1"));
-    found
-        .into_iter()
-        .find(|library| library.is_file())
-        .expect("`cargo xtask test` puts it into target/tools/bin")
-}
-
 /// A node whose clock is off by what the file `clock` says.
 fn with_clock(relay: &TestRelay, data: &Path, clock: &Path) -> Process {
     let mut command = told(&["node", "--name", "Ash", "--relay", &relay.link(), "--log-level", "info"]);
     command.arg("--data").arg(data);
-    command.env("LD_PRELOAD", faketime()).env("FAKETIME_TIMESTAMP_FILE", clock).env("FAKETIME_NO_CACHE", "1");
-    // Timers keep running as before.
-    command.env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+    command.envs(testkit::os::faketime()).env("FAKETIME_TIMESTAMP_FILE", clock).env("FAKETIME_NO_CACHE", "1");
+
     Process::start("Ash", command)
 }
 

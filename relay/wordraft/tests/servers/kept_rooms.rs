@@ -1,9 +1,14 @@
 //! Rooms that the relays keep: they sleep, wake, survive what the main room survives, and open only to their own links.
 
+mod chores;
+mod majority;
+mod safety;
+
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use testkit::cluster::TIMEOUT;
 use testkit::machine::{self, Machine, SECRET, token};
@@ -45,8 +50,15 @@ async fn create(machine: &Machine, name: &str) -> [String; 2] {
 
 /// Returns the path of its content.
 async fn add_essay(machine: &Machine, room: &str, name: &str) -> String {
-    let added = operator(machine).post(&format!("rooms/{room}/documents?as=plain&name={name}"), ESSAY).await;
-    format!("rooms/{room}/documents/{}/content", added.unwrap().ok().json()["id"].as_str().unwrap())
+    format!("{}/content", add(machine, room, name, ESSAY).await)
+}
+
+/// Returns its path.
+async fn add(machine: &Machine, room: &str, name: &str, text: &str) -> String {
+    let added = operator(machine)
+        .post(&format!("rooms/{room}/documents?as=plain&name={name}"), text.to_owned())
+        .await;
+    format!("rooms/{room}/documents/{}", added.unwrap().ok().json()["id"].as_str().unwrap())
 }
 
 async fn see(http: &Http, path: &str, holds: impl Fn(u16, &str) -> bool) {
@@ -66,6 +78,45 @@ async fn see_asleep(machine: &Machine) {
 
 async fn see_essay(machine: &Machine, path: &str) {
     see(&operator(machine), path, |_, text| text == ESSAY).await;
+}
+
+async fn see_all_asleep(machines: &[Machine]) {
+    join_all(machines.iter().map(see_asleep)).await;
+}
+
+async fn see_probe(machine: &Machine, probe: &str, expected: u16) {
+    see(&Http::new(&format!("http://{}", machine.address)), probe, |status, _| status == expected).await;
+}
+
+/// Runs a command that must fail, and returns its message.
+async fn refusal(link: &str, arguments: &[&str]) -> String {
+    let finished = wordraft(&[arguments, &["--relay", link]].concat(), b"").await;
+    assert_ne!(finished.code, Some(0), "{finished:?}");
+    finished.stderr
+}
+
+fn folder(machine: &Machine, room: &str) -> PathBuf {
+    machine.data().join("rooms").join(room)
+}
+
+/// The files below `place` that have these bytes, each with their first offset.
+fn files_with(place: &Path, part: &str) -> Vec<(PathBuf, usize)> {
+    if let Ok(entries) = std::fs::read_dir(place) {
+        return entries.flatten().flat_map(|entry| files_with(&entry.path(), part)).collect();
+    }
+    let bytes = std::fs::read(place).unwrap_or_default();
+    Vec::from_iter(memchr::memmem::find(&bytes, part.as_bytes()).map(|at| (place.to_owned(), at)))
+}
+
+fn damage(place: &Path, part: &str) {
+    let (path, at) = files_with(place, part).pop().expect("a file with these bytes");
+    testkit::os::write_at(&std::fs::File::options().write(true).open(path).unwrap(), b"?", at as u64)
+        .unwrap();
+}
+
+/// No two of its lines are the same, nor are those of two seeds.
+fn long_text(seed: &str, bytes: usize) -> String {
+    (0..bytes / 100).map(|line| format!("{seed:<49}{line:>50}\n")).collect()
 }
 
 #[tokio::test]
@@ -147,19 +198,18 @@ async fn a_backup_has_all_rooms_unless_its_link_is_for_one() {
 }
 
 #[tokio::test]
-#[ignore = "slow: cargo xtask test operations"]
+#[ignore = "slow: cargo xtask test rooms"]
 async fn a_sleeping_room_survives_the_loss_of_each_disk_in_turn_and_then_of_two() {
     let mut relays = start::<3>().await;
     let essay = add_essay(&relays[1], &create(&relays[0], "class").await[0], "verano").await;
     for lost in 0..3 {
-        join_all(relays.iter().map(see_asleep)).await;
+        see_all_asleep(&relays).await;
         relays[lost].lose_disk();
         relays[lost].restart();
-        see(&Http::new(&format!("http://{}", relays[lost].address)), "readyz", |status, _| status == 200)
-            .await;
+        see_probe(&relays[lost], "readyz", 200).await;
         machine::leader(&relays).await;
     }
-    join_all(relays.iter().map(see_asleep)).await;
+    see_all_asleep(&relays).await;
     relays.iter_mut().for_each(|relay| relay.process().kill());
     run(&relays[0].link(), &["recover", "--yes", "--data", relays[0].data().to_str().unwrap()]).await;
     relays[0].start_alone();
@@ -167,7 +217,7 @@ async fn a_sleeping_room_survives_the_loss_of_each_disk_in_turn_and_then_of_two(
 }
 
 #[tokio::test]
-#[ignore = "slow: cargo xtask test operations"]
+#[ignore = "slow: cargo xtask test rooms"]
 async fn a_sleeping_room_gives_the_vote_of_a_removed_relay_to_another() {
     let mut relays = start::<3>().await;
     let essay = add_essay(&relays[0], &create(&relays[0], "class").await[0], "verano").await;
@@ -183,7 +233,7 @@ async fn a_sleeping_room_gives_the_vote_of_a_removed_relay_to_another() {
 }
 
 #[tokio::test]
-#[ignore = "slow: cargo xtask test operations"]
+#[ignore = "slow: cargo xtask test rooms"]
 async fn a_room_whose_only_voter_is_lost_is_recovered_by_itself() {
     let ([mut first], mut second) = (start().await, Machine::local());
     second.start(&["--room-idle=1", "--join", &first.link()]);
@@ -207,19 +257,18 @@ async fn a_room_whose_only_voter_is_lost_is_recovered_by_itself() {
 async fn a_relay_that_was_away_copies_what_it_missed_and_deletes_what_was_deleted() {
     let mut relays = start::<3>().await;
     let ([stays, _], [goes, link]) = (create(&relays[0], "stays").await, create(&relays[1], "goes").await);
-    join_all(relays.iter().map(see_asleep)).await;
+    see_all_asleep(&relays).await;
     relays[2].process().kill();
     let essay = add_essay(&relays[0], &stays, "verano").await;
     run(&link, &["rooms", "rm", "goes", "--yes"]).await;
-    join_all(relays[..2].iter().map(see_asleep)).await;
+    see_all_asleep(&relays[..2]).await;
     relays[2].restart();
     let has = |relay: &Machine, file: &str, text: &str| {
         String::from_utf8_lossy(&std::fs::read(relay.data().join(file)).unwrap_or_default()).contains(text)
     };
     for relay in &relays {
         until("the same rooms on each disk", TIMEOUT, async || {
-            let has_deleted =
-                !relay.data().join("rooms").join(&goes).exists() && !has(relay, "relay/relays.json", &goes);
+            let has_deleted = !relay.data().join("rooms").join(&goes).exists();
             let facts = [has_deleted, has(relay, &format!("rooms/{stays}/blocks.data"), ESSAY)];
             (facts == [true; 2]).then_some(()).ok_or(facts)
         })
@@ -243,6 +292,45 @@ async fn a_link_gives_no_invitation_that_is_stronger_or_lasts_longer() {
             assert_eq!(given(pass, query).await, all[..=at]);
         }
     }
+}
+
+#[tokio::test]
+async fn a_link_that_manages_for_a_day_makes_links_but_does_not_learn_a_code_for_a_month() {
+    let [relay] = start().await;
+    let [_, link] = create(&relay, "class").await;
+    let for_a_day = run(&link, &["link", "--until", "1d"]).await["link"].take();
+    let for_a_day = for_a_day.as_str().unwrap();
+    let to_contribute = run(for_a_day, &["link", "--contribute"]).await["link"].take();
+    let to_contribute = to_contribute.as_str().unwrap();
+    run(to_contribute, &["documents", "ls"]).await;
+    assert!(refusal(to_contribute, &["link", "--read"]).await.contains("only a link that manages"));
+
+    let for_a_month = run(&link, &["rooms", "code", "class"]).await;
+    assert_ne!(run(for_a_day, &["rooms", "code", "class"]).await["code"], for_a_month["code"]);
+}
+
+#[tokio::test]
+async fn a_door_that_cannot_be_saved_stays_closed() {
+    let [relay] = start().await;
+    let [room, link] = create(&relay, "class").await;
+    let obstacle = relay.data().join("rooms/index.json.new");
+    until("a pause between two writes", TIMEOUT, async || std::fs::create_dir(&obstacle)).await;
+    refusal(&link, &["rooms", "code", "class"]).await;
+    assert_eq!(
+        operator(&relay).get(&format!("rooms/{room}/code")).await.unwrap().ok().json()["code"],
+        Value::Null
+    );
+}
+
+#[tokio::test]
+async fn a_lost_index_loses_no_room_and_its_texts_are_counted_again() {
+    let [mut relay] = start().await;
+    add_essay(&relay, &create(&relay, "class").await[0], "verano").await;
+    relay.process().kill();
+    std::fs::remove_file(relay.data().join("rooms/index.json")).unwrap();
+    relay.restart();
+    see_asleep(&relay).await;
+    see(&operator(&relay), "rooms", |_, list| list.contains(r#""texts":1"#)).await;
 }
 
 #[tokio::test]
@@ -285,7 +373,7 @@ async fn a_code_works_at_every_relay_while_a_client_guesses_and_until_the_door_c
 
 /// Also prints the figures of `docs/benchmarks.md`.
 #[tokio::test]
-#[ignore = "slow: cargo xtask test operations"]
+#[ignore = "slow: cargo xtask test rooms"]
 async fn two_hundred_sleeping_rooms_hold_no_thread_or_file() {
     let mut relays = [TestRelay::start(3).await, TestRelay::start_with(3, &["--room-idle=1"]).await];
     let (pids, http) = (relays.each_mut().map(|relay| relay.process().pid()), relays[1].http());
@@ -303,9 +391,8 @@ async fn two_hundred_sleeping_rooms_hold_no_thread_or_file() {
         counts.iter().all(|[without, with]| *with <= without + 3).then_some(()).ok_or(counts)
     })
     .await;
-    let number = |file: std::path::PathBuf, at| {
-        std::fs::read_to_string(file).ok()?.split(' ').nth(at)?.parse::<f64>().ok()
-    };
+    let number =
+        |file: PathBuf, at| std::fs::read_to_string(file).ok()?.split(' ').nth(at)?.parse::<f64>().ok();
     let busy = || {
         pids.map(|pid| {
             entries(pid, "task").filter_map(|task| number(task.path().join("schedstat"), 0)).sum::<f64>()

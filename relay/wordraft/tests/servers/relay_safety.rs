@@ -104,7 +104,7 @@ fn every_disk_is_replaced_in_turn_on_slow_links_under_writes_and_uploads() {
         let (_, keys, uploads) = tokio::join!(operator, write(&link, &is_done), upload(&link, &is_done));
         assert!(!uploads.is_empty());
         texts.extend(uploads);
-        assert_kept(&machines[0], &keys, &texts).await;
+        assert_kept(&machines[0].link(), &keys, &texts).await;
     });
 }
 
@@ -116,9 +116,19 @@ async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
     let (link, is_done) = (machine::link(&machines), AtomicBool::new(false));
     for machine in &mut machines {
         machine.program = std::env::var_os("RELEASED").map_or_else(wordraft_binary, PathBuf::from);
-        machine.join(&link);
+        machine.start(&["--room-idle=1", "--join", &link]);
     }
     leader(&machines).await;
+    let create = async |name| {
+        let created = run(&link, &["rooms", "create", name, "--json"]).await.json();
+        link.replace("lobby", created["room"].as_str().unwrap())
+    };
+    let busy = create("busy").await;
+    let sleeping = create("sleeping").await;
+    let deleted = create("deleted").await;
+    let essay = Text::generate(10_000, 1);
+    let essay_id = add(&sleeping, &essay).await.expect("a stored text");
+
     let operator = async {
         for (at, machine) in machines.iter_mut().enumerate() {
             machine.cluster().put("upgrading", &at.to_string()).await;
@@ -127,25 +137,33 @@ async fn three_relays_are_upgraded_one_by_one_under_writes_and_uploads() {
             machine.restart();
             until_ready(machine).await;
             machine.cluster().see("all voters", |view| view["quorum"]["online"] == 3).await;
+            if at == 0 {
+                run(&machine.link(), &["rooms", "rm", "deleted", "--yes"]).await.output();
+            }
         }
         machines[0].cluster().see_final_level().await;
         replace(&mut machines[0], &link).await;
         until_ready(&machines[0]).await;
         is_done.store(true, Ordering::Relaxed);
     };
-    let (_, keys, texts) = tokio::join!(operator, write(&link, &is_done), upload(&link, &is_done));
-    assert_kept(&machines[0], &keys, &texts).await;
+    let work = async |link| tokio::join!(write(link, &is_done), upload(link, &is_done));
+    let (_, in_main, in_busy) = tokio::join!(operator, work(&link), work(&busy));
+
+    for (link, (keys, texts)) in [(&link, in_main), (&busy, in_busy)] {
+        assert_kept(link, &keys, &texts).await;
+    }
+    assert_whole(&sleeping, &essay_id, &essay).await;
+    assert!(run(&deleted, &["documents", "ls"]).await.stderr.contains(base::ROOM_DELETED));
 }
 
-async fn assert_kept(machine: &Machine, keys: &[String], texts: &[(String, Text)]) {
+async fn assert_kept(link: &str, keys: &[String], texts: &[(String, Text)]) {
     println!("{} keys and {} texts were acknowledged", keys.len(), texts.len());
     assert!(!keys.is_empty() && !texts.is_empty());
     for (id, text) in texts {
-        assert_whole(&machine.link(), id, text).await;
+        assert_whole(link, id, text).await;
     }
-    let cluster = machine.cluster();
     for key in keys {
-        assert_eq!(cluster.get(key).await, *key);
+        assert_eq!(run(link, &["kv", "get", key]).await.output().trim_end(), key);
     }
 }
 

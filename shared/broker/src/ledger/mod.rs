@@ -9,7 +9,7 @@ mod roster;
 
 pub use records::{Owner, Records, RelayRecord, Stage};
 
-use crate::Config;
+use crate::{Config, Mutation};
 use base::ids::{ClusterId, RelayId, RoomName};
 use base::limits;
 use base::time::Time;
@@ -37,8 +37,6 @@ pub(crate) struct Ledger {
     proposals: BTreeMap<RoomName, Proposal>,
     /// When this relay last promised another one's ballot.
     promised_at: BTreeMap<RoomName, Time>,
-    /// Rooms that never get a register again.
-    deleted: BTreeSet<RoomName>,
 }
 
 /// A relay's status, and its registers that have changed. `None`: it has deleted that one.
@@ -69,6 +67,28 @@ impl Status {
 struct Reported {
     status: Status,
     registers: BTreeMap<RoomName, Register>,
+    /// Deletions that this relay has not adopted.
+    deleted: BTreeSet<RoomName>,
+}
+
+impl Reported {
+    /// Whether it has another cluster in the main room. Its other rooms may be copies of ours, from a backup or a recovery.
+    fn is_foreign(&self, own: &Records, config: &Config) -> bool {
+        let main = &config.main_room;
+        let rival =
+            self.registers.get(main).and_then(|theirs| own.register(main).chosen.rival(&theirs.chosen));
+        rival.is_some() && !config.broken(Mutation::TrustsOtherCluster)
+    }
+
+    /// Its register for the room, if that counts here.
+    fn register(&self, name: &RoomName, own: &Records, config: &Config) -> Option<Register> {
+        let counts = *name == config.main_room || !self.is_foreign(own, config);
+        self.registers.get(name).copied().filter(|_| counts)
+    }
+}
+
+fn deletion(name: &RoomName) -> (RoomName, Option<Register>) {
+    (name.clone(), Some(Register::of_deleted_room()))
 }
 
 impl Report {
@@ -80,6 +100,9 @@ impl Report {
 impl Ledger {
     pub fn new(config: Config, mut records: Records, now: Time) -> Ledger {
         records.relays.entry(config.me).or_default();
+        // An earlier release has saved the deletions that it voted for as owners.
+        let deleted = records.rooms.extract_if(.., |_, register| register.chosen.deletes());
+        records.deleted.extend(deleted.map(|(name, _)| name));
         let mut ledger = Ledger {
             unreached: config.join.iter().cloned().collect(),
             config,
@@ -91,7 +114,6 @@ impl Ledger {
             status: Status::default(),
             proposals: BTreeMap::new(),
             promised_at: BTreeMap::new(),
-            deleted: BTreeSet::new(),
         };
         ledger.advance(now);
         ledger.status = ledger.own_status();
@@ -107,15 +129,27 @@ impl Ledger {
         self.next.register(name).chosen.owner
     }
 
-    pub fn delete(&mut self, name: &RoomName) {
-        self.deleted.insert(name.clone());
-        self.proposals.remove(name);
-        self.peers.values_mut().for_each(|peer| _ = peer.registers.remove(name));
-        self.has_unsaved |= self.next.rooms.remove(name).is_some();
+    pub fn records(&self) -> &Records {
+        &self.saved
+    }
+
+    pub fn import_deletion(&mut self, name: &RoomName) {
+        self.has_unsaved |= !self.is_deleted(name);
+        self.next.delete(name);
     }
 
     pub fn is_deleted(&self, name: &RoomName) -> bool {
-        self.deleted.contains(name)
+        self.next.deleted.contains(name)
+    }
+
+    /// Whether the relay had another cluster in the main room when it was last linked.
+    pub fn is_foreign(&self, relay: RelayId) -> bool {
+        self.next.rivals.get(&relay).is_some_and(|rooms| rooms.contains_key(&self.config.main_room))
+    }
+
+    /// Whether a linked relay has reported records that count.
+    pub fn has_report_of(&self, relay: RelayId) -> bool {
+        self.peers.get(&relay).is_some_and(|peer| peer.status.is_of_mesh())
     }
 
     pub fn is_unused(&self, cluster: ClusterId) -> bool {
@@ -148,7 +182,9 @@ impl Ledger {
         let before = std::mem::replace(&mut self.saved, records);
         let names: BTreeSet<&RoomName> = before.rooms.keys().chain(self.saved.rooms.keys()).collect();
         let changed = names.into_iter().filter(|name| before.rooms.get(*name) != self.saved.rooms.get(*name));
-        let registers = changed.map(|name| (name.clone(), self.saved.rooms.get(name).copied())).collect();
+        let registers = changed.map(|name| (name.clone(), self.saved.rooms.get(name).copied()));
+        let registers =
+            registers.chain(self.saved.deleted.difference(&before.deleted).map(deletion)).collect();
         self.status = self.own_status();
         self.note_changes();
         Report { status: self.status.clone(), registers }
@@ -156,7 +192,10 @@ impl Ledger {
 
     pub fn whole_report(&self) -> Report {
         let registers = self.saved.rooms.iter().map(|(name, register)| (name.clone(), Some(*register)));
-        Report { status: self.status.clone(), registers: registers.collect() }
+        Report {
+            status: self.status.clone(),
+            registers: registers.chain(self.saved.deleted.iter().map(deletion)).collect(),
+        }
     }
 
     /// A report if the status has changed since the last one.
@@ -182,7 +221,11 @@ impl Ledger {
         let reported = self.peers.entry(relay).or_default();
         reported.status = status;
         for (name, register) in registers {
-            match register.filter(|_| !self.deleted.contains(&name)) {
+            match register.filter(|_| !self.next.deleted.contains(&name)) {
+                Some(register) if register.chosen.deletes() => {
+                    reported.deleted.insert(name.clone());
+                    reported.registers.remove(&name)
+                }
                 // Relays create rooms at the same time, so together they may exceed the limit a little.
                 Some(register) if reported.registers.len() < 2 * limits::ROOMS_MAX => {
                     reported.registers.insert(name, register)
@@ -207,16 +250,51 @@ impl Ledger {
             return;
         }
         let reported = self.peers.values().flat_map(|peer| peer.registers.keys());
-        let names: BTreeSet<RoomName> = reported.chain(self.proposals.keys()).cloned().collect();
+        let mut names: BTreeSet<RoomName> = reported.chain(self.proposals.keys()).cloned().collect();
+        // The main room comes first, because it decides whose other rooms count.
+        if let Some(main) = names.take(&self.config.main_room) {
+            self.advance_room(&main, now);
+        }
+        self.adopt_deletions();
         for name in &names {
+            self.advance_room(name, now);
+        }
+
+        // The proposer of a deletion may have died after acknowledging it. Any proposal finishes what a majority has accepted.
+        let undecided = self.next.rooms.iter().filter(|(_, register)| register.accepted.deletes());
+        let undecided: Vec<RoomName> = undecided.map(|(name, _)| name.clone()).collect();
+        for name in &undecided {
+            self.propose(name, self.next_owner(name), now);
+        }
+
+        self.note_rivals();
+        self.delete_free_rooms();
+        self.note_changes();
+        self.is_at_rest = !self.has_unsaved && self.proposals.is_empty() && undecided.is_empty();
+    }
+
+    fn advance_room(&mut self, name: &RoomName, now: Time) {
+        if !self.is_deleted(name) {
             self.absorb(name, now);
             self.pursue(name, now);
             self.learn(name);
         }
-        self.note_rivals();
-        self.delete_free_rooms();
-        self.note_changes();
-        self.is_at_rest = !self.has_unsaved && self.proposals.is_empty();
+        if self.is_deleted(name) {
+            self.proposals.remove(name);
+            for peer in self.peers.values_mut() {
+                peer.registers.remove(name);
+            }
+        }
+    }
+
+    fn adopt_deletions(&mut self) {
+        for peer in self.peers.values_mut() {
+            if peer.status.is_of_mesh() && !peer.is_foreign(&self.next, &self.config) {
+                for name in std::mem::take(&mut peer.deleted) {
+                    self.next.delete(&name);
+                }
+            }
+        }
     }
 
     /// Keeps a record of each relay with another cluster, until it has the same or is removed.

@@ -66,13 +66,16 @@ impl Ledger {
     /// The acceptor: takes over what the others have chosen, accepted and promised.
     pub(super) fn absorb(&mut self, name: &RoomName, now: Time) {
         let peers = self.peers.values().filter(|peer| peer.status.is_of_mesh());
-        for reported in peers.filter_map(|peer| peer.registers.get(name)) {
+        for peer in peers {
+            let Some(reported) = peer.register(name, &self.next, &self.config) else { continue };
             let own = self.next.register(name);
             // A cluster on disk yields only to a decision that this relay has voted for. Otherwise an operator has to choose.
             // The ballots may differ, since a proposal that has timed out is repeated.
             let has_voted = own.accepted.owner == reported.chosen.owner
                 || self.config.broken(Mutation::AdoptsAnySuccessor);
-            if own.chosen.rival(&reported.chosen).is_some() && !has_voted {
+            // Without a majority, a kept room changes its cluster only together with the main room.
+            let is_of_majority = has_voted || own.chosen.owner.is_some_and(Owner::is_listed);
+            if own.chosen.rival(&reported.chosen).is_some() && !is_of_majority {
                 continue;
             }
             if reported.chosen.replaces(&own.chosen) {
@@ -121,7 +124,8 @@ impl Ledger {
     /// The saved registers of the relays whose votes count.
     fn votes(&self, name: &RoomName) -> impl Iterator<Item = Register> {
         let own = self.saved.established.then(|| self.saved.register(name));
-        let others = self.established_peers().filter_map(move |peer| peer.registers.get(name).copied());
+        let others =
+            self.established_peers().filter_map(move |peer| peer.register(name, &self.next, &self.config));
         own.into_iter().chain(others)
     }
 

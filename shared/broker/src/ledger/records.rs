@@ -4,10 +4,14 @@ use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// How many clusters without data are remembered. Members of one that is forgotten are refused, as are those of any other cluster.
 const UNUSED_MAX: usize = limits::ROOMS_MAX;
+
+// Reserved ids mark a room as listed or as deleted. Unlike a new stage, they let relays of earlier releases take part in these decisions.
+const THE_RELAYS: NodeId = NodeId::from_bytes([0; 10]);
+const NO_CLUSTER: ClusterId = ClusterId::from_bytes([0; 10]);
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Records {
@@ -23,6 +27,9 @@ pub struct Records {
     /// The relays that have other clusters on disk than this one, with these rooms and clusters.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) rivals: BTreeMap<RelayId, BTreeMap<RoomName, ClusterId>>,
+    /// A deletion is final, so these rooms need no register.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) deleted: BTreeSet<RoomName>,
 }
 
 /// A relay as it describes itself. Relays pass these on, and the latest wins.
@@ -45,7 +52,7 @@ pub struct Owner {
     pub stage: Stage,
     /// The cluster that this one continues, after a takeover or `wordraft recover`.
     pub former: Option<ClusterId>,
-    /// The founder, after a takeover.
+    /// The founder, after a takeover. See also [`Owner::is_listed`].
     pub taken_by: Option<NodeId>,
 }
 
@@ -98,6 +105,21 @@ impl Owner {
         Owner { cluster, stage, former: None, taken_by: None }
     }
 
+    /// The successor that deletes a room.
+    pub(crate) fn tombstone(former: Option<ClusterId>) -> Owner {
+        Owner { former, ..Owner::new(NO_CLUSTER, Stage::Kept) }.listed()
+    }
+
+    /// The same cluster, in a room that the relays keep.
+    pub fn listed(self) -> Owner {
+        Owner { taken_by: Some(THE_RELAYS), ..self }
+    }
+
+    /// Whether the relays keep the room, with one node each.
+    pub fn is_listed(self) -> bool {
+        self.taken_by == Some(THE_RELAYS)
+    }
+
     /// Whether the cluster may have stored something.
     pub fn is_reserved(&self) -> bool {
         matches!(self.stage, Stage::Reserved | Stage::Kept)
@@ -109,6 +131,10 @@ impl Version {
     pub(super) fn lone(owner: Option<Owner>, by: Option<RelayId>) -> Version {
         let round = if owner.is_some_and(|owner| owner.is_reserved()) { LONE_ROUND_MAX } else { 0 };
         Version { ballot: Ballot { round, by }, owner }
+    }
+
+    pub(super) fn deletes(&self) -> bool {
+        self.owner.is_some_and(|owner| owner.is_listed() && owner.cluster == NO_CLUSTER)
     }
 
     pub(super) fn kept(&self) -> Option<Owner> {
@@ -125,12 +151,21 @@ impl Version {
     /// were started apart may meet later, so a cluster on disk also yields to nothing but its successor.
     pub(super) fn replaces(&self, old: &Version) -> bool {
         match (old.kept(), self.kept()) {
+            _ if self.deletes() => true,
             (None, None) => self.ballot > old.ballot,
             (None, Some(_)) => true,
             (Some(_), None) => false,
             (Some(own), Some(new)) if own.cluster == new.cluster => self.ballot > old.ballot,
             (Some(own), Some(new)) => new.former == Some(own.cluster),
         }
+    }
+}
+
+impl Register {
+    /// How a deleted room is reported to other relays.
+    pub(super) fn of_deleted_room() -> Register {
+        let chosen = Version { owner: Some(Owner::tombstone(None)), ..Version::default() };
+        Register { chosen, ..Register::default() }
     }
 }
 
@@ -153,6 +188,25 @@ impl Records {
         self.register(name).accepted.owner
     }
 
+    pub fn listed(&self) -> impl Iterator<Item = &RoomName> {
+        self.owners().filter(|(_, owner)| owner.is_listed()).map(|(name, _)| name)
+    }
+
+    pub fn deleted(&self) -> &BTreeSet<RoomName> {
+        &self.deleted
+    }
+
+    /// Whether this relay has voted for the room's deletion, or learned of it.
+    pub fn has_accepted_deletion(&self, name: &RoomName) -> bool {
+        self.deleted.contains(name) || self.register(name).accepted.deletes()
+    }
+
+    /// Records a deletion that has been decided.
+    pub fn delete(&mut self, name: &RoomName) {
+        self.rooms.remove(name);
+        self.deleted.insert(name.clone());
+    }
+
     pub fn unused(&self) -> impl Iterator<Item = ClusterId> {
         self.unused.iter().copied()
     }
@@ -165,7 +219,8 @@ impl Records {
     /// Gives a room to a cluster on disk that continues `former`, without asking the other relays: they are lost, and are forgotten.
     pub fn recover(&mut self, name: &RoomName, cluster: ClusterId, former: ClusterId) {
         let owner = Owner { former: Some(former), ..Owner::new(cluster, Stage::Kept) };
-        let ballot = self.register(name).promised;
+        let Register { promised: ballot, chosen, .. } = self.register(name);
+        let owner = if chosen.owner.is_some_and(Owner::is_listed) { owner.listed() } else { owner };
         self.choose(name, Version { ballot, owner: Some(owner) });
         self.relays.clear();
     }
@@ -176,6 +231,9 @@ impl Records {
 
     /// Makes a version the chosen one.
     pub(super) fn choose(&mut self, name: &RoomName, version: Version) {
+        if version.deletes() || self.deleted.contains(name) {
+            return self.delete(name);
+        }
         let register = self.rooms.entry(name.clone()).or_default();
         register.chosen = version;
         register.promised = register.promised.max(version.ballot);

@@ -415,3 +415,23 @@ fn an_earlier_program_gets_no_addresses() {
     };
     assert_eq!([true, false].map(has_addresses), [true, false]);
 }
+
+#[test]
+fn a_room_is_deleted_only_by_a_majority_and_a_relay_that_was_away_follows() {
+    let mut scene = three();
+    let room: RoomName = "class".parse().unwrap();
+    scene.room = room.clone();
+    scene.enter_as('a', member(1), server('a', "a"));
+    let listings = |scene: &mut Scene| [0, 1, 2].map(|at| scene.read().brokers[at].listing(&room));
+    scene.brokers[0].list_room(&room);
+    assert_eq!(listings(&mut scene), [Listing::Listed; 3]);
+
+    scene.cut(0, 2).cut(1, 2).brokers[2].delete_room(&room);
+    assert_eq!(listings(&mut scene), [Listing::Listed; 3]);
+    scene.brokers[1].delete_room(&room);
+    assert_eq!(listings(&mut scene), [Listing::Deleted, Listing::Deleted, Listing::Listed]);
+    assert_eq!(listings(scene.restart(0).link(0, 2)), [Listing::Deleted; 3]);
+
+    assert!(scene.at(2).admit(node('b'), fresh(2), server('b', ""), &FakeLink::default()).is_err());
+    assert_eq!(scene.clusters(), [None; 3]);
+}

@@ -167,6 +167,10 @@ pub enum Request {
     ReadEntry {
         index: Index,
     },
+    /// While `held`, this node proposes no client's change as the leader. A relay asks this while too few relays keep the room.
+    HoldWrites {
+        held: bool,
+    },
 }
 
 impl Request {
@@ -206,6 +210,7 @@ impl Request {
             | Request::TakeState
             | Request::ListFields { .. }
             | Request::ReadEntry { .. }
+            | Request::HoldWrites { .. }
             | Request::AskMembers => false,
         }
     }

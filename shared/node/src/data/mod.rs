@@ -14,6 +14,7 @@ pub(super) mod tasks;
 mod uploads;
 mod worker;
 
+use crate::Chores;
 use crate::compute::TaskOutput;
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, Deadline, DeadlineReason, RequestId, Ticket};
@@ -25,8 +26,10 @@ use crate::wire::peer::{
 };
 use base::ids::NodeId;
 use base::time::Time;
+use blocks::bookmark::{self, Bookmark};
 use blocks::census::Census;
 use blocks::holdings::HolderMap;
+use blocks::leftovers::Leftovers;
 use blocks::repair::Repair;
 use blocks::{BlockEvent, BlockResult, Blocks};
 use bytes::Bytes;
@@ -45,6 +48,7 @@ const ROUNDS_MAX: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct DataPlane {
     blocks: Blocks,
+    bookmark: Bookmark,
     uploads: Uploads,
     worker: Worker,
     cutter: Cutter,
@@ -70,8 +74,22 @@ struct LeaderState {
 }
 
 impl DataPlane {
-    pub fn new(stored: BTreeMap<BlockName, u64>, store_bytes_max: u64, now: Time) -> DataPlane {
-        DataPlane { blocks: Blocks::new(stored, store_bytes_max, now), threads: 1, ..DataPlane::default() }
+    pub fn new(mut stored: BTreeMap<BlockName, u64>, store_bytes_max: u64, now: Time) -> DataPlane {
+        let bookmark = Bookmark::new(stored.remove(&bookmark::NAME).is_some());
+        DataPlane {
+            blocks: Blocks::new(stored, store_bytes_max, now),
+            bookmark,
+            threads: 1,
+            ..DataPlane::default()
+        }
+    }
+
+    pub fn chores(&self, now: Time) -> Chores {
+        self.blocks.chores(now)
+    }
+
+    pub fn leftovers(&mut self) -> &mut Leftovers {
+        &mut self.blocks.gc.leftovers
     }
 
     /// Handles `OpenUpload`, `UploadChunk`, `KeepUpload`, `FinishUpload`, `AbortUpload` and `ReadBlock`.
@@ -174,6 +192,7 @@ impl DataPlane {
 
     /// The block store has answered.
     pub fn block_done(&mut self, context: &mut Context<'_>, ticket: Ticket, result: BlockResult) {
+        self.bookmark.operation_done(context, &mut self.blocks, ticket, &result);
         self.blocks.operation_done(context, ticket, result);
     }
 
@@ -191,7 +210,8 @@ impl DataPlane {
         if context.leader == Some(peer) {
             self.blocks.announcer.everything(context.now);
         }
-        self.uploads.peers_changed();
+        self.uploads.renew_claims(Some(peer));
+        self.peers_changed(context);
         if let Some(leading) = &mut self.leading {
             leading.scheduler.wake();
             leading.repair.schedule_full_scan(context.now);
@@ -200,8 +220,13 @@ impl DataPlane {
         }
     }
 
-    pub fn peer_left(&mut self, context: &mut Context<'_>, peer: NodeId) {
+    fn peers_changed(&mut self, context: &Context<'_>) {
         self.uploads.peers_changed();
+        self.bookmark.is_outdated |= self.blocks.gc.leftovers.peers_changed(context);
+    }
+
+    pub fn peer_left(&mut self, context: &mut Context<'_>, peer: NodeId) {
+        self.peers_changed(context);
         if let Some(leading) = &mut self.leading {
             leading.scheduler.peer_left(context, peer);
             leading.repair.schedule_full_scan(context.now);
@@ -212,6 +237,9 @@ impl DataPlane {
     /// The replicated state has changed; `context.state` is the new one.
     pub fn applied(&mut self, context: &mut Context<'_>, changes: &[Change]) {
         self.blocks.applied(context, changes);
+        if changes.iter().any(|change| matches!(change, Change::DocumentRemoved(_))) {
+            self.uploads.note_deletions(context);
+        }
         for change in changes {
             match change {
                 Change::DocumentAdded(id) => {
@@ -272,6 +300,7 @@ impl DataPlane {
     /// The whole replicated state was replaced by a snapshot.
     pub fn restored(&mut self, context: &mut Context<'_>) {
         self.blocks.restored(context);
+        self.uploads.note_deletions(context);
         if context.state.quarantined.contains(context.me) {
             self.blocks.forget_receipts(context);
         }
@@ -302,6 +331,7 @@ impl DataPlane {
     /// Runs all due work, after every input. Returns whether the cluster view needs an update.
     pub fn tick(&mut self, context: &mut Context<'_>) -> bool {
         self.threads = context.profile.threads.max(1);
+        self.bookmark.tick(context, &mut self.blocks);
         self.blocks.tick(context);
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
@@ -437,6 +467,11 @@ impl DataPlane {
     /// Leader only: the latest count of copies.
     pub fn copies(&self) -> Option<&CopyCount> {
         self.leading.as_ref()?.census.latest()
+    }
+
+    /// Leader only: whether that count includes this member. `None` before the first count.
+    pub fn has_counted(&self, node: NodeId) -> Option<bool> {
+        self.leading.as_ref()?.census.has_counted(node)
     }
 
     /// Leader only: the progress of running jobs, for gossip and local clients.

@@ -2,12 +2,13 @@
 
 use base::ids::{Kind, NodeId};
 use base::limits;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// With this many machines, votes can be spread so that none has a majority.
 pub(crate) const SHARING_MACHINES: usize = 3;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Machine {
     /// Servers with the same failure domain.
     OfServers(u64),

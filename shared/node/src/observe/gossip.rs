@@ -1,6 +1,7 @@
 //! Status dissemination: members report to the leader, which broadcasts to all, so messages grow linearly with members.
 
 use super::clocks::Clocks;
+use super::names::is_observer;
 use super::votes::VoteRecord;
 use super::{lost_entries, timeline};
 use crate::api::Event;
@@ -131,7 +132,15 @@ impl Gossip {
             let copies = data.copies().or(env.health.redundancy.copies.as_ref()).cloned();
             let status = consensus.raft.status();
             let (behind, next_voters) = (duties.behind(env, &status), duties.next_voters(env, &status));
-            let joined = duties.joined(env, &status, &next_voters);
+            let mut joined = duties.joined(env, &status, &next_voters);
+            // A count from before a server's return says nothing about the copies that it has missed.
+            let state = env.machine.state();
+            if copies.is_some() && !(state.documents.is_empty() && state.jobs.is_empty()) {
+                let before = &env.health.redundancy.joined;
+                joined.retain(|node| {
+                    is_observer(env, *node) || data.has_counted(*node).unwrap_or(before.contains(node))
+                });
+            }
             env.health().redundancy = Redundancy { behind, next_voters, joined, copies };
         }
         self.send_lost_entries(env, ready);

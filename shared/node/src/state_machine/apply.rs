@@ -61,6 +61,11 @@ impl StateMachine {
         self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash
     }
 
+    /// About the size of a snapshot.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.sums.bytes
+    }
+
     pub fn snapshot(&self) -> Vec<u8> {
         self.state.encode()
     }

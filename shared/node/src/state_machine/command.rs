@@ -258,6 +258,19 @@ impl Command {
             | Command::DeleteResults { .. } => false,
         }
     }
+
+    /// Whether it may delete a text or a result.
+    pub(crate) fn deletes(&self) -> bool {
+        match self {
+            Command::For { command, .. } => command.deletes(),
+            Command::DeleteDocument { .. }
+            | Command::DeleteDocumentOnly { .. }
+            | Command::Expire
+            | Command::DeleteResults { .. }
+            | Command::ForgetJob { .. } => true,
+            _ => false,
+        }
+    }
 }
 
 /// Returns the level needed to count in this mode.

@@ -5,6 +5,7 @@ mod authors;
 mod autopilot;
 mod bugs;
 mod chaos;
+mod chores;
 mod cluster;
 mod counts;
 mod damage;

@@ -10,7 +10,7 @@ use base::limits;
 use base::time::Duration;
 use bytes::Bytes;
 
-fn open(cluster: &mut Cluster, at: NodeId) -> UploadId {
+pub(super) fn open(cluster: &mut Cluster, at: NodeId) -> UploadId {
     let request = Request::OpenUpload { name: "a text".into(), retention: Retention::Keep, document: None };
     match cluster.ask(at, request) {
         Ok(Reply::UploadOpened { upload }) => upload,
@@ -25,19 +25,25 @@ fn code(reply: Result<Reply, crate::api::RequestError>) -> ErrorCode {
     }
 }
 
-fn finish(cluster: &mut Cluster, at: NodeId, upload: UploadId) -> Document {
+pub(super) fn finish(cluster: &mut Cluster, at: NodeId, upload: UploadId) -> Document {
     match cluster.ask(at, Request::FinishUpload { upload, origin: None }) {
         Ok(Reply::Document(document)) => *document,
         other => panic!("{other:?}"),
     }
 }
 
-fn holders(cluster: &Cluster, hash: Hash) -> Vec<NodeId> {
+pub(super) fn holders(cluster: &Cluster, hash: Hash) -> Vec<NodeId> {
     let has = |node: &NodeId| cluster.blocks_of(*node).contains_key(&BlockName::Content(hash));
     cluster.running().filter(has).collect()
 }
 
-fn stored(cluster: &mut Cluster, at: NodeId, upload: UploadId, position: u32, bytes: &'static [u8]) {
+pub(super) fn stored(
+    cluster: &mut Cluster,
+    at: NodeId,
+    upload: UploadId,
+    position: u32,
+    bytes: &'static [u8],
+) {
     let request = put_chunk(cluster, at, upload, position, Bytes::from_static(bytes));
     cluster.wait("a chunk to be stored", |cluster| cluster.is_answered(request));
     assert_eq!(cluster.reply(request), Some(Ok(Reply::Done)));

@@ -267,7 +267,7 @@ pub struct Redundancy {
     pub behind: BTreeSet<NodeId>,
     /// The voters that the autopilot is about to choose. Empty if it plans no change.
     pub next_voters: BTreeSet<NodeId>,
-    /// Servers that have caught up, and have their vote if they are to get one.
+    /// Servers that have caught up, are included in `copies`, and have their vote if they are to get one.
     pub joined: BTreeSet<NodeId>,
     /// `None` until a leader has counted them.
     pub copies: Option<CopyCount>,

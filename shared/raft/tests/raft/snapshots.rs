@@ -277,3 +277,21 @@ fn a_compaction_that_overtakes_the_writes_replaces_the_stored_log() {
     };
     assert_eq!(snapshot.meta.last, previous);
 }
+
+#[test]
+fn erasing_the_log_keeps_no_tail_and_needs_a_snapshot_only_for_new_entries() {
+    let (mut cluster, leader, behind) = one_behind();
+    let is_empty = |cluster: &Cluster| cluster.status(leader).first > cluster.status(leader).last.index;
+    assert!(!is_empty(&cluster));
+    cluster.with(leader, |raft, _| raft.erase_log());
+    assert!(is_empty(&cluster) && !cluster.nodes[&leader].wants_snapshot);
+
+    cluster.commit("one more");
+    cluster.with(leader, |raft, _| raft.erase_log());
+    assert!(cluster.nodes[&leader].wants_snapshot);
+    cluster.compact(leader);
+    assert!(is_empty(&cluster));
+
+    cluster.restart(behind);
+    cluster.run_until("it caught up", |cluster| cluster.applied(behind).len() == 31);
+}

@@ -363,3 +363,35 @@ fn survives_flipped_bits(seed: u64) -> bool {
         read_rightly || is_told
     })
 }
+
+#[test]
+fn a_deleted_block_is_erased_and_its_neighbours_survive_a_crash_at_any_sync() {
+    let [before, deleted, after] =
+        [(1, 5_000), (2, 5 << 20), (3, 5_000)].map(|(seed, bytes)| block(seed, bytes));
+    for syncs in 0..6 {
+        let disks = Disks::default();
+        let store = disks.store();
+        store.put_all([&before, &deleted, &after].map(|(name, bytes)| (*name, &bytes[..]))).unwrap();
+        [&disks.index, &disks.data][syncs as usize % 2].fail_syncs_after(syncs / 2);
+        let _failed = store.delete([deleted.0]).and_then(|()| store.erase());
+        for disk in [&disks.index, &disks.data] {
+            disk.crash(&mut Rng::from_u64(syncs));
+        }
+        drop(store);
+
+        let (store, inventory) = disks.open().unwrap();
+        if inventory.contains_key(&deleted.0) {
+            assert!(store.get(deleted.0, 0, u32::MAX).unwrap().0 == deleted.1);
+            store.delete([deleted.0]).unwrap();
+        }
+        while store.is_erasing() {
+            store.erase().unwrap();
+        }
+        for part in deleted.1.chunks(1 << 20) {
+            assert_eq!(disks.data.find(&part[..16]), None, "round {syncs}");
+        }
+        for (name, bytes) in [&before, &after] {
+            assert_eq!(store.get(*name, 0, u32::MAX).unwrap().0, bytes, "round {syncs}");
+        }
+    }
+}

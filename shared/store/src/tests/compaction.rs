@@ -145,3 +145,34 @@ fn a_crash_at_any_step_loses_no_acknowledged_write() {
     }
     assert!(interrupted > 30 && finished > 30, "{interrupted} interrupted, {finished} finished");
 }
+
+#[test]
+fn a_compaction_without_a_tail_erases_the_former_log_despite_a_crash_at_any_sync() {
+    for (bytes, syncs) in
+        [100, 2 * MEGABYTE].into_iter().flat_map(|bytes| (0..12).map(move |syncs| (bytes, syncs)))
+    {
+        let disk = MemoryDisk::new();
+        let (mut log, _, _) = open_log(&disk);
+        log.apply(&[append(&[entry(1, 2, "a secret name"), entry(2, 2, "kept")])]).unwrap();
+        assert!(disk.find(b"a secret name").is_some());
+
+        disk.fail_syncs_after(syncs);
+        let erasure =
+            StorageOp::CompactTo { snapshot: snapshot(1, vec![1; bytes]), first_kept: Index::new(2) };
+        let mut is_running = log.apply(&[PersistOp::Raft(erasure)]).is_ok();
+        while is_running && log.is_compacting() {
+            is_running = log.compact().is_ok();
+        }
+        assert!(is_running || syncs < 11, "the last round has no fault");
+        assert!(!is_running || disk.find(b"a secret name").is_none());
+        disk.crash(&mut Rng::from_u64(syncs));
+
+        let stored = open_log(&disk).2;
+        assert_eq!(stored.entries.last(), Some(&entry(2, 2, "kept")));
+        assert_eq!(
+            disk.find(b"a secret name").is_none(),
+            stored.snapshot.is_some(),
+            "{bytes} bytes, {syncs} syncs"
+        );
+    }
+}

@@ -4,6 +4,7 @@
 mod diagram;
 mod election;
 mod experiment;
+mod kept_rooms;
 mod log;
 mod slow_count;
 mod table;
@@ -46,6 +47,9 @@ pub fn Cluster(props: &ModelProps) -> Html {
     let standing = RoomAddress::here().map(|place| text::standing(model, &place)).unwrap_or_default();
     // Rows that arrive while the tab joins would push everything else down.
     let has_waited = use_lasting(true, JOINING_MS);
+    let has_server =
+        model.cluster.iter().flat_map(|view| &view.members).any(|member| member.kind == Kind::Server);
+    let warning = kept_rooms::use_warning(has_server && model.is_connected());
     let Some(view) = model.cluster.as_ref().filter(|_| has_waited || model.is_loaded) else {
         return html! { <p id="standing" key="joining">{ standing }</p> };
     };
@@ -74,7 +78,7 @@ pub fn Cluster(props: &ModelProps) -> Html {
     };
     html! {
         <>
-            { headline(model, view) }
+            { headline(model, view, warning) }
             if !place::only_watches() {
                 <experiment::Experiment model={model.clone()} />
             }
@@ -127,8 +131,9 @@ pub fn votes(member: &MemberView) -> bool {
 }
 
 /// Names the leader, or the problem. A problem replaces these lines, and never adds one.
-fn headline(model: &Model, view: &ClusterView) -> Html {
+fn headline(model: &Model, view: &ClusterView, warning: Option<String>) -> Html {
     let quorum = view.quorum;
+    let has_warning = warning.is_some();
     let is_connected = model.is_connected();
     let missing = u64::from(quorum.needed.saturating_sub(quorum.online));
     let (title, detail) = match model.leader() {
@@ -141,11 +146,13 @@ fn headline(model: &Model, view: &ClusterView) -> Html {
             "Nothing new is saved until a majority is back.".to_owned(),
         ),
         None => ("Electing a leader".to_owned(), "Changes wait until there is one.".to_owned()),
-        Some(leader) => (format!("★ {} leads", leader.name), text::tolerance(quorum)),
+        Some(leader) => {
+            (format!("★ {} leads", leader.name), warning.unwrap_or_else(|| text::tolerance(quorum)))
+        }
     };
     let seat = |at: u32| html! { <i class={classes!((at >= quorum.online).then_some("empty"), (at < quorum.needed).then_some("needed"))} /> };
     html! {
-        <div class={classes!("lead", (missing > 0 || !is_connected).then_some("troubled"))}>
+        <div class={classes!("lead", (missing > 0 || !is_connected || has_warning).then_some("troubled"))}>
             <div>
                 <h2>{ format::sentence(title) }</h2>
                 <div id="cluster-sentence" data-voters={quorum.voters.to_string()}>

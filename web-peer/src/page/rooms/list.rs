@@ -18,12 +18,19 @@ struct Row {
     name: String,
     is_visited: bool,
     kept: Option<KeptView>,
+    warning: Option<String>,
 }
 
 async fn rows(is_inside: bool) -> Option<Vec<Row>> {
     let here = RoomAddress::here().ok()?;
     let visited = |[id, pass, name, _]: room::Visited| {
-        Some(Row { place: here.other(&id, Pass::parse(&pass))?, name, is_visited: true, kept: None })
+        Some(Row {
+            place: here.other(&id, Pass::parse(&pass))?,
+            name,
+            is_visited: true,
+            kept: None,
+            warning: None,
+        })
     };
     let mut rows: Vec<Row> = room::visited().await.into_iter().filter_map(visited).collect();
     if is_inside
@@ -37,12 +44,16 @@ async fn rows(is_inside: bool) -> Option<Vec<Row>> {
                 name: view.name,
                 is_visited,
                 kept: view.kept,
+                warning: view.warning,
             })
         };
         rows = rooms.into_iter().filter_map(listed).collect();
     }
     if is_inside && rows.iter().all(|row| row.place.room != here.room) {
-        rows.insert(0, Row { name: here.room.to_string(), place: here, is_visited: false, kept: None });
+        rows.insert(
+            0,
+            Row { name: here.room.to_string(), place: here, is_visited: false, kept: None, warning: None },
+        );
     }
     Some(rows)
 }
@@ -104,6 +115,9 @@ impl Row {
                 <div>
                     <a href={format!("/r/{}", self.place.room)} {onclick} translate="no" dir="auto">{ &self.name }</a>
                     <small>{ is_here.then_some("You are here. ") }{ about }</small>
+                    if let Some(warning) = &self.warning {
+                        <small><strong>{ warning }</strong></small>
+                    }
                 </div>
                 if permission == Permission::Manage {
                     { button("Download", work.on(async move || sharing::download(&download.place, &download.name).await)) }

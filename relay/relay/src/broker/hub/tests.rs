@@ -23,6 +23,7 @@ fn hub_in(directory: &std::path::Path, is_known: bool) -> Arc<Hub> {
         None,
         is_known,
         Vec::new(),
+        RoomName::default(),
         Default::default(),
     )
 }

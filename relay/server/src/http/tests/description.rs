@@ -40,10 +40,8 @@ fn every_route_is_described() {
     let room = RoomName::default();
     let state = AppState {
         nodes: Vec::new(),
-        observer: None,
         room,
-        other_rooms: None,
-        kept_rooms: None,
+        rooms: None,
         token: None,
         chaos: None,
         hub: None,

@@ -160,6 +160,7 @@ impl FakeCluster {
             Request::Transfer { .. }
             | Request::RemoveMember { .. }
             | Request::Pardon { .. }
+            | Request::HoldWrites { .. }
             | Request::SetPolicy { .. }
             | Request::Report { .. }
             | Request::Leave { .. } => Ok(Reply::Done),

@@ -43,10 +43,8 @@ impl Server {
         let nodes = node.into_iter().collect();
         let routes = router(AppState {
             nodes,
-            observer: None,
             room: RoomName::default(),
-            other_rooms: None,
-            kept_rooms: None,
+            rooms: None,
             token,
             chaos: None,
             hub: None,

@@ -38,7 +38,13 @@ impl OpenUploads {
         if !left.is_empty() {
             let uploads = uploads.clone();
             tokio::spawn(async move {
-                sleep(spool::RETENTION).await;
+                sleep(spool::RECEIPT_RETENTION).await;
+                for path in &left {
+                    if find(path.clone()).await.is_none_or(|found| found.stored.is_some()) {
+                        uploads.forget(path, Upload::is_orphaned);
+                    }
+                }
+                sleep(spool::RETENTION - spool::RECEIPT_RETENTION).await;
                 left.iter().for_each(|path| uploads.forget(path, Upload::is_orphaned));
             });
         }
@@ -127,14 +133,22 @@ impl OpenUploads {
         tokio::spawn(async move {
             let stored = stored.await;
             result.send_replace(Some(stored.clone()));
-            if let Some(upload) = upload.upgrade().filter(|_| !is_retryable(&stored)) {
+            let is_finished = !is_retryable(&stored);
+            if let Some(upload) = upload.upgrade().filter(|_| is_finished) {
                 let finished = upload.on_disk(move |spool| spool.finish(stored.as_ref().ok()));
                 if let Err(error) = finished.await {
                     tracing::warn!(target: LOG, ?error, "cannot clean up after an upload");
                 }
             }
             // Keeps the upload for a client that missed the last response, or wants to resume.
-            sleep(spool::RETENTION).await;
+            sleep(spool::RECEIPT_RETENTION).await;
+            if is_finished
+                && let Some(upload) = uploads.all.lock().get(&path)
+                && upload.is_stored_by(&result)
+            {
+                drop(spool::remove(&path));
+            }
+            sleep(spool::RETENTION - spool::RECEIPT_RETENTION).await;
             uploads.forget(&path, |upload| upload.is_stored_by(&result));
         });
         Ok(())

@@ -18,6 +18,9 @@ const LOG: &str = "relay::http::uploads::kept";
 /// How long an upload is kept after its most recent part.
 pub const RETENTION: Duration = Duration::from_secs(10 * 60);
 
+/// How long the files of a finished upload are kept. They have the names and fields of its texts, which may be deleted meanwhile.
+pub const RECEIPT_RETENTION: Duration = Duration::from_secs(30);
+
 /// The most that a power failure can lose of a long part.
 const UNSYNCED_BYTES_MAX: u64 = 64 << 20;
 

@@ -26,12 +26,15 @@ pub(crate) struct Census {
     basis: Option<Basis>,
     tally: Option<Tally>,
     latest: Option<CopyCount>,
+    /// The members that were online for that count.
+    counted: Vec<Place>,
 }
 
 /// Everything that a count depends on.
 #[derive(Debug, PartialEq)]
 struct Basis {
     voters: BTreeSet<NodeId>,
+    online: Vec<Place>,
     keepers: Vec<Place>,
     copies: Copies,
     holdings_version: u64,
@@ -55,6 +58,10 @@ impl Census {
     /// `None` until this leader has finished its first count.
     pub fn latest(&self) -> Option<&CopyCount> {
         self.latest.as_ref()
+    }
+
+    pub fn has_counted(&self, node: NodeId) -> Option<bool> {
+        self.latest.as_ref().map(|_| self.counted.iter().any(|place| place.node == node))
     }
 
     pub fn added(&mut self, manifest: Manifest, now: Time) {
@@ -87,6 +94,7 @@ impl Census {
         if let Some((tally, basis)) = self.tally.take_if(|_| is_last).zip(self.basis.as_ref()) {
             self.not_before = Some(context.now + PAUSE + PAUSE_PER_PAGE * tally.pages);
             self.latest = Some(basis.judge(tally.blocks));
+            self.counted.clone_from(&basis.online);
         }
     }
 
@@ -97,6 +105,7 @@ impl Census {
         let (keepers, copies) = placement::keepers(context);
         let basis = Basis {
             voters: context.membership.voters.clone(),
+            online: placement::places(context),
             keepers,
             copies,
             holdings_version: map.version(),

@@ -3,16 +3,19 @@
 //! Blocks are stored before their manifest is committed, so each put records a *claim* for that manifest. The claim
 //! protects the block while the upload may still be running, even if other manifests that refer to it are deleted.
 //! Committing the manifest releases the claim; the block is then deleted with the last manifest that refers to it.
+//! A restart forgets the claims: see [`Leftovers`].
 
 use super::backlog::{PAGE, PAGE_INTERVAL, Walk};
 use super::holdings;
 use super::inventory::{Held, Inventory};
+use super::leftovers::{Leftovers, is_running};
 use crate::context::Context;
 use crate::contract::{BlockName, BlockOp};
 use crate::state_machine::{JobState, State};
 use crate::wire::peer::Manifest;
 use base::limits;
 use base::time::{Duration, Time};
+use raft::Index;
 use std::collections::BTreeSet;
 
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10 * 60);
@@ -26,25 +29,53 @@ const SWEEP_DELAY: Duration = Duration::from_secs(2);
 /// A partial used this recently may belong to a running job, even if a restart erased which one.
 const PARTIAL_IN_USE: Duration = Duration::from_secs(10 * 60);
 
+/// The cache is cleared between jobs, or else after this time.
+const CACHE_WAIT_MAX: Duration = Duration::from_secs(20);
+
 #[derive(Debug, Default)]
-pub(super) struct GarbageCollector {
+pub(crate) struct GarbageCollector {
     /// `None` before the first tick.
     due: Option<Time>,
+    /// The next sweep is for blocks that were deleted or found at startup, and not just the periodic one.
+    is_requested: bool,
     /// Since when this node has had a leader.
     led_since: Option<Time>,
     sweep: Option<Sweep>,
+    pub leftovers: Leftovers,
+    /// Since when partials may contain the words of a deleted text, and the last entry that may have deleted one.
+    cache_stale: Option<(Time, Index)>,
+    /// From the bookmark: deletions up to this entry are only being replayed.
+    pub cache_clean_to: Index,
 }
 
 impl GarbageCollector {
+    /// A text may have been deleted. Partials do not say which texts they are from, so all go that no job is using.
+    pub fn clear_cache(&mut self, context: &Context<'_>) {
+        let since = self.cache_stale.map_or(context.now, |(since, _)| since);
+        self.cache_stale = Some((since, context.applied));
+        self.soon(context.now);
+    }
+
+    /// The value for the next bookmark.
+    pub fn cache_clean_to(&self, applied: Index) -> Index {
+        if self.cache_stale.is_some() || self.sweep.is_some() { self.cache_clean_to } else { applied }
+    }
+
+    pub fn is_erasing(&self) -> bool {
+        self.is_requested || self.sweep.is_some() || self.leftovers.are_pending()
+    }
+
     /// Schedules a sweep after a manifest was deleted.
     pub fn soon(&mut self, now: Time) {
         let soon = now + SWEEP_DELAY;
         self.due = Some(self.due.map_or(soon, |due| due.min(soon)));
+        self.is_requested = true;
     }
 
     /// Schedules an immediate sweep because space is needed.
     pub fn at_once(&mut self, now: Time) {
         self.due = Some(now);
+        self.is_requested = true;
     }
 
     pub fn leader_changed(&mut self, context: &Context<'_>) {
@@ -65,12 +96,39 @@ impl GarbageCollector {
         self.sweep = None;
     }
 
+    fn begin_sweep(&mut self, context: &Context<'_>) {
+        self.is_requested = false;
+        let jobs = || context.state.jobs.values();
+        let is_counting = jobs().any(|job| job.state == JobState::Running);
+        let stale = self
+            .cache_stale
+            .take_if(|(since, _)| !is_counting || context.now.since(*since) >= CACHE_WAIT_MAX);
+        if self.cache_stale.is_some() {
+            self.soon(context.now);
+        }
+
+        // The access times of partials do not outlast a restart, but the times of the jobs do.
+        let last_job = jobs().map(|job| job.submitted_at).max().filter(|_| context.leader.is_some());
+        let is_unused = last_job.is_some_and(|at| context.now.since(at) >= limits::PARTIAL_AGE_MAX);
+        self.sweep = Some(Sweep {
+            marking: Some(Walk::default()),
+            clears_cache: is_unused || stale.is_some_and(|(_, index)| index > self.cache_clean_to),
+            frees_leftovers: self.leftovers.are_released(),
+            ..Sweep::default()
+        });
+    }
+
     /// Starts or continues a sweep if due. Returns whether any block was deleted.
     pub fn sweep(&mut self, context: &mut Context<'_>, inventory: &mut Inventory) -> bool {
+        let led_for = context.now.since(self.led_since.unwrap_or(context.now));
+        if self.leftovers.advance(context, led_for) {
+            self.at_once(context.now);
+        }
+
         let next = context.now + SWEEP_INTERVAL.min(context.config.orphan_age);
         if self.sweep.is_none() && *self.due.get_or_insert(next) <= context.now {
             self.due = Some(next);
-            self.sweep = Some(Sweep { marking: Some(Walk::default()), ..Sweep::default() });
+            self.begin_sweep(context);
         }
         let Some(sweep) = self.sweep.as_mut().filter(|sweep| sweep.next_page_at <= context.now) else {
             return false;
@@ -79,13 +137,15 @@ impl GarbageCollector {
         if !sweep.mark_page(context) {
             return false;
         }
-        let catch_up = CATCH_UP.min(context.config.orphan_age);
-        let up_to_date = self.led_since.is_some_and(|since| context.now.since(since) >= catch_up);
+        let up_to_date = self.led_since.is_some() && led_for >= CATCH_UP.min(context.config.orphan_age);
         let names = sweep.collect_page(context, inventory, up_to_date);
         let mut any = delete(context, inventory, names);
         if inventory.after(sweep.after).is_none() {
             // The next sweep may have become due meanwhile.
             self.due = self.due.max(Some(sweep.next_page_at));
+            if sweep.has_kept_leftovers {
+                self.leftovers.found(context);
+            }
             self.sweep = None;
             let excess = inventory.partial_bytes().saturating_sub(limits::PARTIALS_BYTES_MAX);
             any |= excess > 0 && evict_partials(context, inventory, excess);
@@ -103,6 +163,9 @@ struct Sweep {
     /// The last block that was examined.
     after: Option<BlockName>,
     next_page_at: Time,
+    clears_cache: bool,
+    frees_leftovers: bool,
+    has_kept_leftovers: bool,
 }
 
 impl Sweep {
@@ -128,11 +191,13 @@ impl Sweep {
         for (name, held) in inventory.all_after(self.after).take(PAGE) {
             let is_garbage = match name {
                 BlockName::Partial(_) | BlockName::Receipt(_) => {
-                    context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX
-                        && is_spare(context.state, context.now, held)
+                    let is_old = context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX;
+                    (is_old || self.clears_cache) && !is_in_use(context.state, held)
                 }
                 BlockName::Content(_) if self.referenced.contains(&name) => false,
+                BlockName::Content(_) if held.is_leftover() && self.frees_leftovers => true,
                 BlockName::Content(_) => {
+                    self.has_kept_leftovers |= held.is_leftover();
                     held.is_unclaimed()
                         || up_to_date && !held.is_claimed(context.now, context.config.orphan_age)
                 }
@@ -165,11 +230,11 @@ pub(super) fn evict_partials(context: &mut Context<'_>, inventory: &mut Inventor
 
 /// Whether no running job needs this partial.
 fn is_spare(state: &State, now: Time, held: &Held) -> bool {
-    let is_running = |manifest| match manifest {
-        Manifest::Partials(id) => state.jobs.get(&id).is_some_and(|job| job.state == JobState::Running),
-        Manifest::Document(_) | Manifest::Table(_) => false,
-    };
-    (held.is_unclaimed() || now.since(held.touched) >= PARTIAL_IN_USE) && !held.manifests().any(is_running)
+    (held.is_unclaimed() || now.since(held.touched) >= PARTIAL_IN_USE) && !is_in_use(state, held)
+}
+
+fn is_in_use(state: &State, held: &Held) -> bool {
+    held.manifests().any(|manifest| matches!(manifest, Manifest::Partials(job) if is_running(state, job)))
 }
 
 /// Selects the least recently used blocks until they add up to `excess` bytes.

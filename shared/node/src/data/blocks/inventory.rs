@@ -44,6 +44,11 @@ impl Held {
         self.claims.iter().filter_map(|claim| claim.manifest)
     }
 
+    /// Whether it was found at startup, and nothing has claimed it since.
+    pub fn is_leftover(&self) -> bool {
+        matches!(self.claims[..], [Claim { manifest: None, .. }])
+    }
+
     pub fn is_unclaimed(&self) -> bool {
         self.claims.is_empty()
     }

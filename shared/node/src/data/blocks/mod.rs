@@ -3,12 +3,14 @@
 //! All access to the store passes through here, so the inventory always matches what the store has acknowledged.
 
 pub(crate) mod backlog;
+pub(crate) mod bookmark;
 mod capacity;
 pub(crate) mod census;
 mod fetching;
 mod gc;
 pub(crate) mod holdings;
 mod inventory;
+pub(crate) mod leftovers;
 mod operations;
 pub(crate) mod placement;
 pub(crate) mod repair;
@@ -21,6 +23,7 @@ mod tests;
 pub(crate) use fetching::User;
 
 use super::uploads::ChunkId;
+use crate::Chores;
 use crate::api::{ErrorCode, Reply, RequestError};
 use crate::context::Context;
 use crate::contract::{BlockError, BlockName, BlockOp, BlockOutcome, RequestId, Ticket};
@@ -28,7 +31,7 @@ use crate::state_machine::{BlockRef, Change, JobState};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, StoreStatus};
 use base::ids::{Hash, JobId, NodeId};
 use base::limits;
-use base::time::Time;
+use base::time::{Duration, Time};
 use bytes::Bytes;
 use capacity::Capacity;
 use fetching::{Fetches, Step};
@@ -39,6 +42,9 @@ use operations::{Operation, Purpose};
 use scrub::{Damage, Scrub};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+/// A chunk that arrives later than this after its text was deleted may belong to a new upload under the same id.
+const LATE_COPY_AGE_MAX: Duration = Duration::from_secs(120);
+
 #[derive(Debug, Default)]
 pub(crate) struct Blocks {
     pub inventory: Inventory,
@@ -47,7 +53,11 @@ pub(crate) struct Blocks {
     /// The bytes of store operations in flight for peers.
     served_bytes: u64,
     fetches: Fetches,
-    gc: GarbageCollector,
+    /// The bytes received from peers since startup.
+    fetched_bytes: u64,
+    pub gc: GarbageCollector,
+    /// Blocks were found at startup. They are swept once there is a leader, and with it a state.
+    has_unswept: bool,
     scrub: Scrub,
     capacity: Capacity,
     damage: Damage,
@@ -70,8 +80,13 @@ pub(crate) enum BlockEvent {
 
 impl Blocks {
     pub fn new(stored: BTreeMap<BlockName, u64>, bytes_max: u64, now: Time) -> Blocks {
-        let (inventory, capacity) = (Inventory::new(stored, now), Capacity::new(bytes_max));
-        Blocks { inventory, capacity, fetches: Fetches::new(), ..Blocks::default() }
+        Blocks {
+            has_unswept: !stored.is_empty(),
+            inventory: Inventory::new(stored, now),
+            capacity: Capacity::new(bytes_max),
+            fetches: Fetches::new(),
+            ..Blocks::default()
+        }
     }
 
     pub fn woke(&mut self, now: Time) {
@@ -113,14 +128,21 @@ impl Blocks {
 
     /// Protects a block from garbage collection until its manifest is committed.
     pub fn claim(&mut self, context: &Context<'_>, name: BlockName, manifest: Manifest) {
+        let state = context.state;
         let has_come = match manifest {
-            Manifest::Document(id) => context.state.documents.contains_key(&id),
+            Manifest::Document(id) => {
+                state.documents.contains_key(&id)
+                    || state.removed.get(&id).is_some_and(|at| context.now.since(*at) < LATE_COPY_AGE_MAX)
+            }
             Manifest::Table(id) | Manifest::Partials(id) => {
-                context.state.jobs.get(&id).is_some_and(|job| job.state != JobState::Running)
+                state.jobs.get(&id).is_some_and(|job| job.state != JobState::Running)
             }
         };
         if !has_come {
             self.inventory.claim(name, manifest, context.now);
+        } else if holdings::refs_of(state, manifest).is_empty() {
+            // It was deleted while this copy was on its way.
+            self.gc.soon(context.now);
         }
     }
 
@@ -268,11 +290,16 @@ impl Blocks {
                     if job.is_some_and(|job| matches!(job.state, JobState::Done(_))) {
                         self.has_come(context, Manifest::Table(*id));
                     } else {
-                        self.inventory.release_all_claims(Manifest::Table(*id));
                         self.gc.soon(context.now);
                     }
+                    self.inventory.release_all_claims(Manifest::Table(*id));
                 }
-                Change::DocumentRemoved(_) | Change::JobForgotten(_) => self.gc.soon(context.now),
+                Change::DocumentRemoved(id) => {
+                    // It may have been added and deleted within one input.
+                    self.inventory.release_all_claims(Manifest::Document(*id));
+                    self.gc.clear_cache(context);
+                }
+                Change::JobForgotten(_) => self.gc.soon(context.now),
                 Change::ResultDeleted(_) => self.gc.at_once(context.now),
                 Change::DocumentsDescribed(_)
                 | Change::DocumentRenamed(_)
@@ -301,15 +328,24 @@ impl Blocks {
             let blocks = holdings::blocks_of(context.state, manifest);
             self.inventory.release_claims(blocks, manifest);
         }
+        for id in context.state.removed.keys() {
+            self.inventory.release_all_claims(Manifest::Document(*id));
+        }
+        for job in context.state.jobs.values().filter(|job| job.state != JobState::Running) {
+            self.inventory.release_all_claims(Manifest::Table(job.id));
+        }
         self.announcer.forget_receipts(|_| true);
         self.announcer.everything(context.now);
         self.gc.restart();
-        self.gc.soon(context.now);
+        self.gc.clear_cache(context);
     }
 
     pub fn leader_changed(&mut self, context: &Context<'_>) {
         self.announcer.everything(context.now);
         self.gc.leader_changed(context);
+        if context.leader.is_some() && std::mem::take(&mut self.has_unswept) {
+            self.gc.soon(context.now);
+        }
     }
 
     pub fn announcements(&mut self, context: &Context<'_>) -> Vec<Vec<(Manifest, Bytes)>> {
@@ -333,10 +369,18 @@ impl Blocks {
     pub fn status(&self) -> StoreStatus {
         StoreStatus {
             scrubbed: self.scrub.blocks,
-            scrubbed_at: self.scrub.passed_at,
+            scrubbed_at: self.scrub.position.passed_at,
             damaged: self.damage.blocks,
             repaired: self.damage.blocks_repaired,
             room: self.capacity.bytes(self.inventory.content_bytes()),
+        }
+    }
+
+    pub fn chores(&self, now: Time) -> Chores {
+        Chores {
+            is_erasing: self.gc.is_erasing(),
+            is_scrubbing: self.scrub.is_overdue(now, &self.inventory),
+            fetched_bytes: self.fetched_bytes,
         }
     }
 

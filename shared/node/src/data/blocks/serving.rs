@@ -48,6 +48,7 @@ impl Blocks {
                 }
             }
             BlockMessage::Data { ticket, total } => {
+                self.fetched_bytes += bulk.len() as u64;
                 let step = self.fetches.data(context, from, ticket, total, &bulk);
                 self.follow(context, step);
             }

@@ -28,6 +28,8 @@ pub(super) struct Chunk {
     pub bytes: Bytes,
     pub waiting: Vec<RequestId>,
     pub since: Time,
+    /// A holder may have restarted since it confirmed its copy.
+    pub needs_renewal: bool,
     holders: BTreeMap<NodeId, Holder>,
     /// The number of attempts per holder.
     asked: BTreeMap<NodeId, u32>,
@@ -73,6 +75,7 @@ impl Chunk {
             bytes,
             waiting: vec![request],
             since: now,
+            needs_renewal: false,
             holders: BTreeMap::new(),
             asked: BTreeMap::new(),
             space_at: None,

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 #[derive(Debug)]
 pub(super) struct Finishing {
     replication: Replication,
-    origin: Option<Origin>,
+    pub origin: Option<Origin>,
     /// The requests to finish the upload.
     pub waiting: Vec<RequestId>,
 }
@@ -38,9 +38,11 @@ impl Upload {
             finishing.waiting.push(id);
             return true;
         }
+        // A holder that is offline may have restarted, and deleted its copy.
         let is_thin = |holders: &[NodeId]| {
             let lacks = |voters: &BTreeSet<NodeId>| {
-                holders.iter().filter(|holder| voters.contains(holder)).count() < voters.len().div_ceil(2)
+                holders.iter().filter(|holder| voters.contains(holder) && context.is_online(**holder)).count()
+                    < voters.len().div_ceil(2)
             };
             lacks(&context.membership.voters) || lacks(&context.membership.outgoing)
         };

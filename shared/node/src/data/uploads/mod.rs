@@ -3,6 +3,7 @@
 mod chunk;
 mod finishing;
 mod refusals;
+mod renewal;
 #[cfg(test)]
 mod tests;
 
@@ -11,7 +12,8 @@ use super::results;
 use crate::api::{Reply, RequestError};
 use crate::context::Context;
 use crate::contract::{RequestId, Ticket};
-use crate::state_machine::{BlockRef, Command, Origin, Retention};
+use crate::errors;
+use crate::state_machine::{BlockRef, Command, Origin, Rejection, Retention};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
 use crate::wire::session::Class;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
@@ -19,6 +21,7 @@ use base::limits;
 use base::time::Time;
 use chunk::{Chunk, LATE_HOLDER_TIME, Next, PUT_TIMEOUT};
 use finishing::Finishing;
+use renewal::Renewal;
 use std::collections::{BTreeMap, VecDeque};
 
 #[derive(Debug, Default)]
@@ -114,7 +117,9 @@ impl Uploads {
             document,
             is_named,
             is_finished: false,
+            was_deleted: context.state.removed.contains_key(&document),
             finishing: None,
+            renewal: Renewal::default(),
         };
         self.uploads.insert(upload, opened);
         self.wake = None;
@@ -185,6 +190,14 @@ impl Uploads {
         if !upload.under_way.is_empty() || position as usize != upload.stored.len() {
             return Err(refusals::chunk_missing(position));
         }
+        if upload.was_deleted {
+            return Err(errors::rejected(Rejection::NoDocument(upload.document)));
+        }
+        if !upload.renewal.is_done() {
+            upload.renewal.waiting.push(id);
+            upload.renewal.origin = origin;
+            return Ok(None);
+        }
         let lost = |stored: &&Stored| !stored.holders.iter().any(|holder| context.is_online(*holder));
         if let Some(position) = upload.stored.values().position(|stored| lost(&stored)) {
             return Err(refusals::chunk_lost(position));
@@ -236,7 +249,9 @@ impl Uploads {
 
     fn drop_upload(&mut self, context: &mut Context<'_>, upload_id: UploadId, error: &RequestError) {
         let Some(upload) = self.uploads.remove(&upload_id) else { return };
-        for request in upload.finishing.into_iter().flat_map(|finishing| finishing.waiting) {
+        for request in
+            upload.finishing.into_iter().flat_map(|finishing| finishing.waiting).chain(upload.renewal.waiting)
+        {
             context.reply(request, Err(error.clone()));
         }
         for chunk in upload.under_way.into_values() {
@@ -259,6 +274,9 @@ impl Uploads {
             Next::Stored(holders) => {
                 let block = chunk.block;
                 upload.stored.insert(position, Stored { block, holders });
+                if chunk.needs_renewal {
+                    upload.renew(position, None);
+                }
                 self.settle(context, (upload_id, position), Ok(Reply::Done));
             }
             Next::Full if chunk.may_wait_for_space(context.now) && results::can_make_way(context) => {
@@ -305,6 +323,7 @@ impl Uploads {
         result: Result<(), BlockRefusal>,
     ) {
         let Some(Asked { chunk, at }) = self.asked.remove(&ticket) else {
+            self.renewal_answered(ticket, result.is_ok());
             return self.copy_answered(context, from, ticket, &result);
         };
         if result.is_ok() && context.now.since(at) > PUT_TIMEOUT {
@@ -346,6 +365,14 @@ impl Uploads {
         for (id, is_finished) in over {
             // Another upload of this text was faster. The state machine compares the two.
             self.end_finishing(context, id);
+            // A request that was repeated during a renewal is answered in the same way.
+            while is_finished
+                && let Some(request) =
+                    self.uploads.get_mut(&id).and_then(|upload| upload.renewal.waiting.pop())
+                && let Some(command) = self.command(context, id, None)
+            {
+                context.submit(command, Some(request));
+            }
             self.drop_upload(context, id, &refusals::name_taken());
             if is_finished {
                 self.finished.push_back((id, document));
@@ -356,9 +383,17 @@ impl Uploads {
         }
     }
 
+    /// The state forgets a deletion after some minutes, and an upload may take longer.
+    pub fn note_deletions(&mut self, context: &Context<'_>) {
+        for upload in self.uploads.values_mut() {
+            upload.was_deleted |= context.state.removed.contains_key(&upload.document);
+        }
+    }
+
     /// Extends the timeouts after this node was suspended.
     pub fn woke(&mut self, now: Time) {
         self.wake = Some(Time::ZERO);
+        self.renew_claims(None);
         for upload in self.uploads.values_mut() {
             upload.fed_at = now;
             upload.under_way.values_mut().for_each(|chunk| chunk.woke(now));
@@ -375,6 +410,7 @@ impl Uploads {
             return;
         }
         self.drop_stale(context);
+        self.advance_renewals(context);
         self.advance_finishing(context);
         let mut open = Vec::new();
         for (id, upload) in &mut self.uploads {
@@ -412,7 +448,11 @@ impl Uploads {
                 chunk.deadline().map_or(given_up, |deadline| deadline.min(given_up))
             });
             let copies = upload.finishing.as_ref().and_then(Finishing::deadline);
-            chunks.chain(copies).min().map_or(upload.gives_up_at(), |first| first.min(upload.gives_up_at()))
+            chunks
+                .chain(copies)
+                .chain(upload.renewal.deadline())
+                .min()
+                .map_or(upload.gives_up_at(), |first| first.min(upload.gives_up_at()))
         };
         self.uploads.values().map(of_upload).min()
     }
@@ -438,7 +478,10 @@ struct Upload {
     is_named: bool,
     /// The client has sent all chunks.
     is_finished: bool,
+    /// A text with its id has been deleted, so members do not keep its chunks.
+    was_deleted: bool,
     finishing: Option<Finishing>,
+    renewal: Renewal,
 }
 
 #[derive(Clone, Debug)]

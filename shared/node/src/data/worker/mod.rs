@@ -225,6 +225,10 @@ impl Worker {
         match result {
             _ if !is_wanted => {
                 self.tasks.remove(&id);
+                // Its job may have been cancelled, and the text deleted, while it ran.
+                if !context.state.removed.is_empty() {
+                    blocks.gc.clear_cache(context);
+                }
             }
             _ if !has_space => self.fail(context, blocks, id, TaskFailure::Full),
             Ok(

@@ -1,6 +1,6 @@
-//! Starts the nodes that run in a relay's process.
+//! The options of the nodes that run in a relay's process.
 
-use crate::driver::{ComputePool, DataDirectory, Launch, NodeHandle, StartError, Way, cores, launch};
+use crate::driver::{ComputePool, DataDirectory, Launch, StartError, Way, cores};
 use crate::long_work;
 use base::ids::RoomName;
 use node::NodeConfig;
@@ -34,14 +34,9 @@ impl Hosting {
         Ok(Hosting { http, domain, threads, pool: Arc::new(ComputePool::new(threads)?), config, observer })
     }
 
-    pub async fn launch(
-        &self,
-        hub: &Arc<Hub>,
-        room: &RoomName,
-        folder: &Path,
-    ) -> Result<NodeHandle, StartError> {
+    pub fn options(&self, hub: &Arc<Hub>, room: &RoomName, folder: &Path) -> Result<Launch, StartError> {
         let Hosting { http, domain, threads, pool, config, observer } = self.clone();
-        launch(Launch {
+        Ok(Launch {
             directory: long_work::run(|| DataDirectory::open(folder))?,
             way: Way::Hosted { hub: hub.clone(), room: room.clone() },
             name: None,
@@ -54,6 +49,5 @@ impl Hosting {
             config,
             observer,
         })
-        .await
     }
 }

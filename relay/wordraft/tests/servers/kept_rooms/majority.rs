@@ -1,0 +1,127 @@
+//! No relay decides alone which rooms exist, or what is in them.
+
+use super::*;
+
+/// Three relays with a sleeping room. Returns its id and the path of its essay, too.
+async fn three_with_a_room() -> ([Machine; 3], String, String) {
+    let relays = start().await;
+    let [room, _] = create(&relays[0], "class").await;
+    let essay = add_essay(&relays[0], &room, "verano").await;
+    see_all_asleep(&relays).await;
+    (relays, room, essay)
+}
+
+async fn see_away(relay: &Machine, count: usize) {
+    relay
+        .cluster()
+        .see("who is away", |view| view["relays"].to_string().matches("\"away\"").count() == count)
+        .await;
+}
+
+/// A machine with a copy of this relay's cluster. It is not started yet.
+async fn restored_copy(relay: &Machine) -> Machine {
+    let copy = Machine::local();
+    let file = relay.data().join("nightly").display().to_string();
+    run(&relay.link(), &["backup", &file]).await;
+    wordraft(&["restore", &file, "--data", copy.data().to_str().unwrap()], b"").await.output();
+    copy
+}
+
+#[tokio::test]
+async fn no_room_is_created_while_it_could_not_get_three_voters() {
+    let mut relays = start::<3>().await;
+    relays[2].process().kill();
+    see_away(&relays[0], 1).await;
+    let refused = operator(&relays[0]).post_json("rooms", &json!({"name": "class"})).await.unwrap();
+    assert!(refused.status == 503 && refused.text().contains("needs 3 relays"), "{refused:?}");
+
+    relays[2].restart();
+    machine::leader(&relays).await;
+    let [_, link] = create(&relays[0], "class").await;
+    assert_eq!(run(&link, &["status"]).await["quorum"]["voters"], 3);
+}
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_deletion_in_a_restored_copy_does_not_reach_the_real_cluster() {
+    let (relays, room, essay) = three_with_a_room().await;
+    let mut copy = restored_copy(&relays[0]).await;
+    copy.start_alone();
+    see_essay(&copy, &essay).await;
+    run(&copy.link(), &["rooms", "rm", &room, "--yes"]).await;
+    copy.process().stop().await;
+
+    copy.join(&machine::link(&relays));
+    for relay in &relays {
+        relay
+            .cluster()
+            .see("the mistake", |view| view["problems"].to_string().contains("two_clusters"))
+            .await;
+        see_essay(relay, &essay).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_room_that_is_recovered_by_mistake_stays_with_its_sleeping_majority() {
+    let (mut relays, room, _) = three_with_a_room().await;
+    relays[2].process().kill();
+    let missed = add_essay(&relays[0], &room, "missed").await;
+    see_all_asleep(&relays[..2]).await;
+    let data = folder(&relays[2], &room);
+    let recover = ["recover", "--yes", "--data", data.to_str().unwrap()];
+    assert!(refusal(&machine::link(&relays), &recover).await.contains("has a majority"));
+
+    // With this link, the command cannot ask the others.
+    run(&relays[2].link(), &recover).await;
+    see_all_asleep(&relays[..2]).await;
+    relays[2].restart();
+    let advice = format!("move {} away", data.display());
+    relays[0].cluster().see("the refusal", |view| view["problems"].to_string().contains(&advice)).await;
+    see_essay(&relays[0], &missed).await;
+}
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_lone_relay_deletes_no_room() {
+    let (mut relays, room, essay) = three_with_a_room().await;
+    for relay in &mut relays[1..] {
+        relay.process().kill();
+    }
+    see_away(&relays[0], 2).await;
+    assert_eq!(operator(&relays[0]).delete(&format!("rooms/{room}")).await.unwrap().status, 503);
+
+    relays[1].restart();
+    see_essay(&relays[1], &essay).await;
+}
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_replaced_relay_denies_no_room_before_it_has_heard_from_the_others() {
+    let (mut relays, _, essay) = three_with_a_room().await;
+    relays[2].lose_disk();
+    for relay in &mut relays[..2] {
+        relay.process().pause();
+    }
+    relays[2].restart();
+    see_probe(&relays[2], "livez", 200).await;
+    for path in ["rooms", &essay] {
+        assert_eq!(operator(&relays[2]).get(path).await.unwrap().status, 503);
+    }
+
+    for relay in &mut relays[..2] {
+        relay.process().resume();
+    }
+    see_essay(&relays[2], &essay).await;
+    assert_eq!(operator(&relays[2]).get("rooms/unknown/documents").await.unwrap().status, 404);
+}
+
+#[tokio::test]
+async fn a_deleted_room_stays_deleted_after_a_restore() {
+    let [relay] = start().await;
+    let [room, link] = create(&relay, "class").await;
+    run(&link, &["rooms", "rm", &room, "--yes"]).await;
+    let mut copy = restored_copy(&relay).await;
+    copy.start_alone();
+    see(&operator(&copy), &format!("rooms/{room}/documents"), |_, text| text.contains("room_deleted")).await;
+}
