@@ -50,6 +50,14 @@ groups:
         annotations:
           summary: "Parts of texts that have too few copies: {{ $value }}. Replace no disk until they are copied. If the number does not fall, see whether stores are full."
 
+      - alert: WordraftRoomInTrouble
+        expr: wordraft_kept_room_trouble{code!~"copying|texts_lost"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The kept room {{ $labels.room }} lacks a copy ({{ $labels.code }}). Replace no disk until that is fixed. `wordraft rooms ls` says what to do."
+
       - alert: WordraftTwoClusters
         expr: wordraft_relays_with_other_cluster > 0
         for: 1m
@@ -135,7 +143,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Texts with lost parts: {{ $value }}. `wordraft documents ls` names them: add them again, from a backup if need be, or delete them."
+          summary: "Texts with lost parts: {{ $value }}. `wordraft status` names them or their room: add them again, from a backup if need be, or delete them."
 
       - alert: WordraftSlowReaders
         expr: increase(wordraft_relay_slow_readers_total[15m]) > 0

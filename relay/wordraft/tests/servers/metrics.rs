@@ -377,6 +377,10 @@ async fn alerts_that_tests_cannot_provoke_fire_on_synthetic_metrics() {
     look.series.insert("wordraft_blocks_lacking_copies{node=\"1\"}".to_owned(), 12.0);
     look.series.insert("wordraft_relays_with_other_cluster".to_owned(), 1.0);
     assert_alerts(&before, &look, &["WordraftCopiesMissing", "WordraftTwoClusters"]);
+
+    let mut look = before.clone();
+    look.series.insert(r#"wordraft_kept_room_trouble{room="class",code="node_stopped"}"#.to_owned(), 1.0);
+    assert_alerts(&before, &look, &["WordraftRoomInTrouble"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
