@@ -7,7 +7,7 @@ use base::time::Duration;
 use node::founding::{RecoveredState, founder};
 use node::wire::session::{Claim, Eligibility, Kind, Profile};
 use node::{Persist, PersistSequence};
-use rooms::{Index, Input, Label, Purpose};
+use rooms::{Index, Input, Label, Phase, Purpose};
 use simulation::disk::{Disk, Log};
 use simulation::local_clock::WallClock;
 use simulation::member::Member;
@@ -194,15 +194,17 @@ impl Keeping<'_> {
         Some(())
     }
 
-    /// Damages the patient's log, which a backup then brings to light.
-    pub fn damage_log(&mut self, machine: usize) -> Option<()> {
-        let room = self.kept.patient.clone()?;
+    /// Damages the patient's log, which a backup then brings to light. `false` while the room could not be woken.
+pub fn damage_log(&mut self, machine: usize) -> bool {
+let Some(room) = self.kept.patient.clone() else { return true };
+if self.kept.rooms_at(machine).is_none_or(|rooms| rooms.phase(&room) == Phase::Stopping) { return false; }
+
+
         let node = self.kept.folder(machine, &room);
         self.note(|| format!("the log of {room} is damaged at relay {machine}"));
         self.kept.keeper(node).has_damaged_log = true;
         self.end_node(node, Some("its disk has failed".to_owned()));
-        self.wake(machine, room);
-        Some(())
+        self.wake(machine, room); true
     }
 
     fn wake(&mut self, machine: usize, room: RoomName) {

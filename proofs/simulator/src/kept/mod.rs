@@ -98,9 +98,8 @@ pub struct Keeping<'a> {
 impl KeptRooms {
     pub fn new(seed: u64, mut config: NodeConfig, mutation: Option<Mutation>) -> KeptRooms {
         let mut rng = Rng::from_u64(seed.rotate_left(24));
-        if rng.below(3) == 0 {
-            config.scrub_period = Duration::from_secs(40);
-        }
+        // With the main room's short periods, some room would always be awake.
+config.scrub_period = if rng.below(3) == 0 { Duration::from_secs(40) } else { NodeConfig::default().scrub_period };
         KeptRooms {
             // A few rooms then queue as hundreds do.
             working_max: 1 + rng.below(2) as usize,

@@ -103,7 +103,7 @@ impl World {
                 }
             }
             RoomStep::DamageLog(machine) => {
-                _ = self.keeping().and_then(|mut keeping| keeping.damage_log(machine))
+                return self.keeping().is_none_or(|mut keeping| keeping.damage_log(machine));
             }
             RoomStep::Recover { machine, is_mistake } => {
                 _ = self.keeping().and_then(|mut keeping| keeping.recover_room(machine, is_mistake))

@@ -104,7 +104,7 @@ async fn pass(link: &Link, permission: Permission, until: Option<Minute>) -> Res
             Ok(passes.find(|pass| pass.credential().permission() == permission))
         }
         Some(Pass::Invitation(_)) => Err(Failure::not_allowed("only a link that manages the room can create other links")
-            .hint("ask a person who manages it")),
+            .hint("ask a person who has the room's secret, or such a link")),
         None => Err(Failure::usage("this room has no secret, so there are no such links")
             .hint("use the complete link with --relay, or --secret-file. Relays on a public address always have a secret")),
     }

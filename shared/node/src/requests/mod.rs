@@ -290,5 +290,5 @@ fn document(state: &State, id: DocumentId) -> Result<Reply, RequestError> {
 
 fn job(state: &State, id: JobId) -> Result<Reply, RequestError> {
     let job = state.jobs.get(&id).ok_or_else(|| errors::rejected(Rejection::NoJob(id)))?;
-    Ok(Reply::Job(Box::new(job.clone())))
+    Ok(Reply::Job(Box::new(job.clone().shown(state))))
 }

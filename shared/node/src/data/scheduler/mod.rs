@@ -478,9 +478,9 @@ impl Scheduler {
         };
         let over: Vec<_> = self.runs.iter().filter_map(|(id, run)| Some((*id, lost_text(run)?))).collect();
         for (id, document) in over {
-            // The reason outlasts the text, so it must not have its name.
+            // `Job::shown` puts the name in its place.
             let reason = format!(
-                "parts of the text {document} are lost: no member has them any more. `wordraft status` shows its name. Add it again, or delete it"
+                "parts of the text \"{document}\" are lost: no member has them any more. Add it again, or delete it"
             );
             self.end(context, id, Command::FailJob { id, reason });
         }
