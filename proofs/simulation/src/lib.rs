@@ -16,4 +16,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "3d7fcd7fbf6f97f30a06bce123d73f89192309b0694a2fd66fd7b502b18bd5d1";
+pub const CORE_DIGEST: &str = "181053785ecb72c3ce4031848e17518fe5bd1842faa9f931f8e0328a89834aee";

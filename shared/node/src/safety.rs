@@ -254,8 +254,10 @@ impl Safety {
             _ if self.copies == Copies::NotReported => Some(Risk::CopiesNotReported),
             _ if self.is_counting() || self.awaits_recount => Some(Risk::CopiesUncounted),
             // Which learners a sole voter promotes depends on who catches up first, so one machine may yet get the majority.
-0 if matches!(&self.voters[..], [now, .., next] if now.len() == 1 && next.len() > 1) => Some(Risk::CatchingUp),
-0 => None,
+            0 if matches!(&self.voters[..], [now, .., next] if now.len() == 1 && next.len() > 1) => {
+                Some(Risk::CatchingUp)
+            }
+            0 => None,
             blocks => Some(Risk::CopiesMissing { blocks }),
         }
     }

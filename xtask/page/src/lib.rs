@@ -74,6 +74,8 @@ impl Site<'_> {
                 bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| {
                     it.no_modules(true).map(drop)
                 })?;
+                #[cfg(feature = "release")]
+                split::shorten_imports(binary, out)?;
                 std::fs::write(out.join(format!("{binary}_loader.js")), index::loader_of(binary))?;
                 Vec::new()
             }

@@ -21,11 +21,11 @@ pub fn split(module: &[u8], name: &str, scratch: &Path, out: &Path) -> anyhow::R
         // Encoding it again removes the symbols, and the padding that the linker leaves for relocations.
         parse(&path)?.emit_wasm_file(out.join(format!("{name}-{part}")))?;
     }
-    std::fs::write(out.join(loader), source)?;
+    std::fs::write(out.join(loader), compacted(&source))?;
     Ok(main)
 }
 
-/// Numbers the main module's imports. Their names end in hashes, which do not compress, and are in both the module and its script.
+/// Numbers a module's imports, and compacts its script. Their names end in hashes, which do not compress, and are in both the module and its script.
 pub fn shorten_imports(name: &str, out: &Path) -> anyhow::Result<()> {
     let (wasm, js) = (out.join(format!("{name}_bg.wasm")), out.join(format!("{name}.js")));
     let (mut module, mut script) = (parse(&wasm)?, std::fs::read_to_string(&js)?);
@@ -34,7 +34,13 @@ pub fn shorten_imports(name: &str, out: &Path) -> anyhow::Result<()> {
         script = script.replace(&long, &import.name);
     }
     module.emit_wasm_file(wasm)?;
-    Ok(std::fs::write(js, script)?)
+    Ok(std::fs::write(js, compacted(&script))?)
+}
+
+/// Removes indentation and comments from a generated script, which has no string that spans lines.
+fn compacted(script: &str) -> String {
+    let code = script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
+    code.flat_map(|line| [line, "\n"]).collect()
 }
 
 fn parse(path: &Path) -> anyhow::Result<walrus::Module> {

@@ -195,16 +195,18 @@ impl Keeping<'_> {
     }
 
     /// Damages the patient's log, which a backup then brings to light. `false` while the room could not be woken.
-pub fn damage_log(&mut self, machine: usize) -> bool {
-let Some(room) = self.kept.patient.clone() else { return true };
-if self.kept.rooms_at(machine).is_none_or(|rooms| rooms.phase(&room) == Phase::Stopping) { return false; }
-
+    pub fn damage_log(&mut self, machine: usize) -> bool {
+        let Some(room) = self.kept.patient.clone() else { return true };
+        if self.kept.rooms_at(machine).is_none_or(|rooms| rooms.phase(&room) == Phase::Stopping) {
+            return false;
+        }
 
         let node = self.kept.folder(machine, &room);
         self.note(|| format!("the log of {room} is damaged at relay {machine}"));
         self.kept.keeper(node).has_damaged_log = true;
         self.end_node(node, Some("its disk has failed".to_owned()));
-        self.wake(machine, room); true
+        self.wake(machine, room);
+        true
     }
 
     fn wake(&mut self, machine: usize, room: RoomName) {

@@ -99,7 +99,8 @@ impl KeptRooms {
     pub fn new(seed: u64, mut config: NodeConfig, mutation: Option<Mutation>) -> KeptRooms {
         let mut rng = Rng::from_u64(seed.rotate_left(24));
         // With the main room's short periods, some room would always be awake.
-config.scrub_period = if rng.below(3) == 0 { Duration::from_secs(40) } else { NodeConfig::default().scrub_period };
+        config.scrub_period =
+            if rng.below(3) == 0 { Duration::from_secs(40) } else { NodeConfig::default().scrub_period };
         KeptRooms {
             // A few rooms then queue as hundreds do.
             working_max: 1 + rng.below(2) as usize,

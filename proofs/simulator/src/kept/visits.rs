@@ -56,10 +56,13 @@ impl Keeping<'_> {
         }
 
         let room = self.kept.pick(rooms)?;
+        let may_delete = self.kept.patient.as_ref() != Some(&room);
+        // A deletion is most telling at a relay that is cut off.
+        let is_cut_off = !self.kept.rooms_at(machine)?.can_decide();
         let errand = match self.kept.engine.rng.below(16) {
             0..8 => Errand::Add(Essay(DocumentId::random(&mut self.kept.engine.rng))),
             8..11 => Errand::Remove(self.kept.promises.get_mut(&room)?.essays.pop_first()?),
-            11 if self.kept.patient.as_ref() != Some(&room) => {
+            draw if may_delete && (draw == 11 || is_cut_off) => {
                 self.kept.promises.get_mut(&room)?.fate = Fate::Doubtful;
                 Errand::DeleteRoom
             }

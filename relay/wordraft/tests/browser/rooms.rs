@@ -283,3 +283,31 @@ async fn a_class_joins_by_code_while_a_client_at_the_same_address_guesses() {
     }
     teacher.screenshot("class-joined").await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn the_page_names_a_room_with_a_lost_essay_and_downloads_the_rest() {
+    let [mut relay] = start_all([Machine::local()]).await;
+    let api = Http::with_token(&format!("http://{}/api/v1", relay.address), &machine::token(SECRET));
+    let created = api.post_json("rooms", &json!({"name": "Español 7b"})).await.unwrap().ok().json();
+    let room = format!("rooms/{}", created["room"].as_str().unwrap());
+    api.post(&format!("{room}/documents?name=verano"), "Mi verano").await.unwrap().ok();
+    relay.process().kill();
+    for file in ["blocks.data", "blocks.redb"] {
+        std::fs::remove_file(relay.data().join(&room).join(file)).unwrap();
+    }
+    relay.restart();
+    relay.cluster().see("the loss", |view| view["problems"].to_string().contains("texts_lost")).await;
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.click("#to-cluster").await;
+    says(&tab, "#cluster-sentence", "lost in the room espanol-7b").await;
+    tab.screenshot("room-in-trouble").await;
+
+    choose_in_menu(&tab, "#list-rooms").await;
+    says(&tab, "#my-rooms", "Parts of texts are lost").await;
+    assert!(tab.download("[aria-label='Download: Español 7b']").await.starts_with(b"PK"));
+    says(&tab, "#my-rooms", "MISSING.txt").await;
+    tab.screenshot("room-in-trouble-listed").await;
+}

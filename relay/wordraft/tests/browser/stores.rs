@@ -160,3 +160,31 @@ async fn a_store_is_made() {
     let page = tab.run(LOOK).await;
     save(relay, &tab, page, "tabs").await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_tab_that_was_reloaded_erases_a_deleted_text_from_its_files() {
+    let relay = TestRelay::start(1).await;
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    let see_files_with_marker = async |count: usize| {
+        let script = format!(
+            "return (() => {{ {READ_FILES} }})().then((files) => files.filter((file) => atob(file.bytes).includes('quokka')).length)"
+        );
+        testkit::until("the files", TIMEOUT, async || match tab.try_run(&script, Vec::new()).await {
+            Ok(found) if found == count => Ok(()),
+            other => Err(other),
+        })
+        .await;
+    };
+    let documents = "api/v1/rooms/lobby/documents";
+    let added = relay.http().post(&format!("{documents}?name=quokka"), "a quokka").await.unwrap().ok().json();
+    relay.http().post(documents, "a later text").await.unwrap().ok();
+    see_files_with_marker(2).await;
+
+    tab.reload().await;
+    tab.joined().await;
+    relay.http().delete(&format!("{documents}/{}", added["id"].as_str().unwrap())).await.unwrap().ok();
+    see_files_with_marker(0).await;
+}

@@ -192,7 +192,8 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
             }
             Change::JobSubmitted(id) | Change::JobEnded(id) => {
                 let Some(job) = state.jobs.get(id) else { continue };
-                let job = job.clone().shown(state); ready.events.push(Event::Job(Box::new(job.clone())));
+                let job = job.clone().shown(state);
+                ready.events.push(Event::Job(Box::new(job.clone())));
                 job_event(*id, &job, by.clone())
             }
             Change::ResultDeleted(id) => {

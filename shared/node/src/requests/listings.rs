@@ -100,7 +100,9 @@ impl Listing {
             _ if !is_complete => return Some(self),
             Listing::Documents(copy) => Reply::Documents(copy.into_values().collect()),
             Listing::Fields(copy) => Reply::Fields(copy),
-            Listing::Jobs(copy) => Reply::Jobs(copy.into_values().map(|job| job.shown(context.state)).collect()),
+            Listing::Jobs(copy) => {
+                Reply::Jobs(copy.into_values().map(|job| job.shown(context.state)).collect())
+            }
         };
         context.reply(request, Ok(reply));
         None

@@ -172,16 +172,16 @@ pub struct Job {
 }
 
 impl Job {
-/// The job as clients see it. The reason for a failure outlasts the text that it quotes, so the state has only that text's id.
-pub(crate) fn shown(mut self, state: &State) -> Job {
-if let JobState::Failed { reason, .. } = &mut self.state
-&& let Some(id) = reason.split('"').nth(1)
-&& let Some(text) = id.parse().ok().and_then(|id| state.documents.get(&id)) {
-*reason = reason.replace(id, &text.name);
-}
-self
-}
-
+    /// The job as clients see it. The reason for a failure outlasts the text that it quotes, so the state has only that text's id.
+    pub(crate) fn shown(mut self, state: &State) -> Job {
+        if let JobState::Failed { reason, .. } = &mut self.state
+            && let Some(id) = reason.split('"').nth(1)
+            && let Some(text) = id.parse().ok().and_then(|id| state.documents.get(&id))
+        {
+            *reason = reason.replace(id, &text.name);
+        }
+        self
+    }
 
     /// Whether its report includes the counts in its documents' [`Origin`]s.
     pub fn reports_lengths(&self) -> bool {

@@ -51,8 +51,11 @@ fn an_incomplete_text_is_named_and_its_counts_fail() {
         job(cluster, nodes[2], id).is_some_and(|job| job.state != JobState::Running)
     });
     let stored = job(&cluster, nodes[2], id).expect("waited for");
-assert!(format!("{:?}", stored.state).contains(&document.id.to_string()), "the name would outlast the text");
-match stored.shown(cluster.node(nodes[2]).state()).state {
+    assert!(
+        format!("{:?}", stored.state).contains(&document.id.to_string()),
+        "the name would outlast the text"
+    );
+    match stored.shown(cluster.node(nodes[2]).state()).state {
         JobState::Failed { reason, .. } => assert!(reason.contains("the text \"text\" are lost"), "{reason}"),
         other => panic!("{other:?}"),
     }

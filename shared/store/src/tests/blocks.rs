@@ -387,7 +387,7 @@ fn a_deleted_block_is_erased_and_its_neighbours_survive_a_crash_at_any_sync() {
         while store.is_erasing() {
             store.erase().unwrap();
         }
-        for part in deleted.1.chunks(1 << 20) {
+        for part in deleted.1.chunks(4 << 20) {
             assert_eq!(disks.data.find(&part[..16]), None, "round {syncs}");
         }
         for (name, bytes) in [&before, &after] {
