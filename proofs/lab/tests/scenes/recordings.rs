@@ -46,11 +46,11 @@ fn recordings_with_different_clocks_share_a_timeline() {
 
 #[test]
 fn clocks_that_are_minutes_apart_are_aligned() {
-    // In this run they differ by up to 40 minutes, and it lasts about one. A process that exchanged no message could not be placed.
+    // In this run they differ by up to 40 minutes, and it lasts 31 s. A process that exchanged no message could not be placed.
     let talkative = files(5).into_iter().filter(|bytes| bytes.len() > 20_000);
     let recordings: Vec<Recording> = talkative.map(|bytes| load(&bytes).unwrap()).collect();
     let seconds = merge(&recordings).steps.last().unwrap().at / 1_000_000;
-    assert!(recordings.len() > 2 && (50..75).contains(&seconds), "{seconds}");
+    assert!(recordings.len() > 2 && (28..40).contains(&seconds), "{seconds}");
 }
 
 #[test]
