@@ -4,6 +4,7 @@
 
 use crate::index::Check;
 use crate::life::{Run, Setback};
+use crate::relays::SHARING_RELAYS;
 use crate::{Phase, Role, Rooms, Status};
 use base::ids::{NodeId, RelayId, RoomName};
 use base::time::{Duration, Time};
@@ -94,11 +95,13 @@ impl Rooms {
         }
     }
 
-    pub(crate) fn retry_stalled(&mut self) {
+    /// A relay has come or gone: stalled rooms get another chance, and the leaders count their copies again.
+    pub(crate) fn links_changed(&mut self) {
         for life in self.lives.values_mut() {
             self.changes.report |= life.setback.take_if(|setback| *setback == Setback::Stalled).is_some();
             if let Some(run) = &mut life.run {
                 run.progressed_at = self.now;
+                run.changed_at = self.now;
             }
         }
     }
@@ -121,7 +124,7 @@ impl Rooms {
             self.set_setback(room, None);
         }
         let is_checked = self.update_check(room, nodes);
-        let is_settled = is_checked && self.index.checks[room].safety.is_settled();
+        let is_settled = is_checked && self.is_settled(&self.index.checks[room]);
         if self.phase(room).answers() {
             self.life(room).phase = if is_settled { Phase::Serving } else { Phase::Copying };
         }
@@ -132,6 +135,14 @@ impl Rooms {
             self.reopen_chores(room);
         }
         self.watch_progress(room, is_checked);
+    }
+
+    /// The leader takes some seconds to replace the voter of a removed relay, and cannot while the room sleeps.
+    fn is_settled(&self, check: &Check) -> bool {
+        let has_all_relays = check.nodes.len() >= self.relays.keepers.max(SHARING_RELAYS);
+        let has_former_voter =
+            check.safety.voters().iter().flatten().any(|voter| !check.safety.is_online(*voter));
+        check.safety.is_settled() && !(has_all_relays && has_former_voter)
     }
 
     /// Returns whether the check is that of the latest observation. While nodes wake or fall asleep, the former one stands.

@@ -237,7 +237,7 @@ impl Rooms {
         let has_new_records = broker.take_changes();
         let has_new_links = self.relays.update_links(broker);
         if has_new_links {
-            self.retry_stalled();
+            self.links_changed();
         }
         if has_new_records || has_new_links || self.survey_at <= self.now {
             self.survey_at = self.now + self.config.chore_period;

@@ -1,6 +1,7 @@
 //! Writes `NAME.br` next to the page's files. Brotli saves a quarter compared with gzip, but is too slow for a server to do on request.
 
 use brotli::enc::BrotliEncoderParams;
+use brotli::enc::backward_references::BrotliEncoderMode;
 use std::io;
 use std::path::Path;
 
@@ -20,7 +21,12 @@ pub fn add_copies(folder: &Path) -> io::Result<()> {
 
 fn add_copy(path: &Path) -> io::Result<()> {
     let (data, mut compressed) = (std::fs::read(path)?, Vec::new());
-    let best = BrotliEncoderParams { quality: 11, lgwin: 22, ..BrotliEncoderParams::default() };
+    let mut best = BrotliEncoderParams { quality: 11, lgwin: 22, ..BrotliEncoderParams::default() };
+    // An opcode predicts the next byte better than the default model of text does.
+    if path.extension().is_some_and(|ending| ending == "wasm") {
+        best.mode = BrotliEncoderMode::BROTLI_FORCE_LSB_PRIOR;
+    }
+
     brotli::BrotliCompress(&mut &data[..], &mut compressed, &best)?;
     std::fs::write(path.with_added_extension("br"), compressed)
 }

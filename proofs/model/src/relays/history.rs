@@ -64,6 +64,7 @@ impl History {
             before.rivals.contains(&other.id)
                 && !after.rivals.contains(&other.id)
                 && kept(other) != kept(after)
+                && other.listing != Listing::Deleted
         };
         self.check(Rule::StaysReported, !all.into_iter().any(is_forgotten));
     }

@@ -114,6 +114,10 @@ impl Census {
         };
         if self.basis.as_ref() != Some(&basis) {
             let skips_fresh = self.basis.as_ref().is_some_and(|last| last.voters == basis.voters);
+            if !skips_fresh {
+                // Their copies were placed for other voters, so no later count may skip them either.
+                self.fresh.clear();
+            }
             let (walk, blocks) = Default::default();
             self.tally = Some(Tally { walk, pages: 0, next_page_at: context.now, blocks, skips_fresh });
             self.basis = Some(basis);
