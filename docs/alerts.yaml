@@ -56,7 +56,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The kept room {{ $labels.room }} lacks a copy ({{ $labels.code }}). Replace no disk until that is fixed. `wordraft rooms ls` says what to do."
+          summary: "The kept room {{ $labels.room }} lacks a copy ({{ $labels.code }}). Replace no disk until that is fixed. `wordraft status` says what to do."
 
       - alert: WordraftTwoClusters
         expr: wordraft_relays_with_other_cluster > 0

@@ -80,13 +80,10 @@ pub async fn download(place: &RoomAddress, name: &str) -> Result<(), String> {
     save(&format!("{name}.zip"), &file);
 
     // A zip file ends with the names of its entries, and those of texts are in a folder.
-    let end = file.slice_with_f64_and_f64(-200.0, file.size()).map_err(broken)?;
+    let end = file.slice_with_f64_and_f64(-400.0, file.size()).map_err(broken)?;
     let end = JsFuture::from(end.text()).await.map_err(broken)?.as_string().unwrap_or_default();
-    if end
-        .rsplit('/')
-        .next()
-        .is_some_and(|last| last.contains("PK\u{1}\u{2}") && last.contains("MISSING.txt"))
-    {
+    let last = end.split("PK\u{1}\u{2}").last().unwrap_or_default();
+    if last.contains("MISSING.txt") && !last.contains("texts/") {
         return Err("the download lacks damaged texts: its file MISSING.txt names them".to_owned());
     }
     Ok(())
