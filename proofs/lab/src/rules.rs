@@ -45,7 +45,7 @@ const fn simulated(
     Rule { name, bug, violates, scene: None, seed, cause: Some(cause) }
 }
 
-pub static RULES: [Rule; 35] = [
+pub static RULES: [Rule; 43] = [
     Rule {
         name: "vote-not-persisted",
         bug: "Vote before the vote is on disk",
@@ -57,7 +57,7 @@ pub static RULES: [Rule; 35] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 3,
+        seed: 7,
         cause: None,
     },
     Rule {
@@ -72,7 +72,7 @@ pub static RULES: [Rule; 35] = [
             700 restart C
             710 timeout E",
         ),
-        seed: 4,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -83,7 +83,7 @@ pub static RULES: [Rule; 35] = [
             "servers 4
             100 cut A B",
         ),
-        seed: 19,
+        seed: 51,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 35] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 26,
+        seed: 27,
         cause: None,
     },
     Rule {
@@ -142,7 +142,7 @@ pub static RULES: [Rule; 35] = [
             150 write x=7 at A
             1500 heal",
         ),
-        seed: 3,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -155,7 +155,7 @@ pub static RULES: [Rule; 35] = [
             1200 write x=2 at B
             1500 read x at A",
         ),
-        seed: 1,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -171,7 +171,7 @@ pub static RULES: [Rule; 35] = [
             when B leads: slow disk D 300
             when B leads: read x at B",
         ),
-        seed: 2,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 35] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 4,
+        seed: 11,
         cause: None,
     },
     Rule {
@@ -196,14 +196,14 @@ pub static RULES: [Rule; 35] = [
             300 read x at B
             500 read x at A",
         ),
-        seed: 67,
+        seed: 20,
         cause: None,
     },
     simulated(
         "no-reassignment",
         "Never assign a lost member's tasks again",
         "liveness",
-        1,
+        3,
         "A member crashes or freezes while it counts. Its task is never done, so the job never ends.",
     ),
     simulated(
@@ -217,7 +217,7 @@ pub static RULES: [Rule; 35] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        10,
+        53,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
@@ -245,21 +245,21 @@ pub static RULES: [Rule; 35] = [
         "memory-keeps",
         "Count a block in memory as a stored copy",
         "liveness",
-        6,
+        24,
         "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
     ),
     simulated(
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        5,
+        24,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        2,
+        1,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
@@ -280,7 +280,7 @@ pub static RULES: [Rule; 35] = [
         "not-written-again",
         "Trust the page cache after a failed sync",
         "durability",
-        1,
+        16,
         "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
     ),
     simulated(
@@ -308,14 +308,14 @@ pub static RULES: [Rule; 35] = [
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        9,
+        2,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(
         "links-speak-for-all",
         "Let a relay send in any member's name",
         "authenticity",
-        3,
+        2,
         "A faulty relay makes up messages, and another relay passes them on.",
     ),
     simulated(
@@ -329,14 +329,14 @@ pub static RULES: [Rule; 35] = [
         "copies-ignored",
         "Call it safe to wipe a machine while copies are missing",
         "redundancy",
-        1,
+        3,
         "New members get their votes before their copies. The operator then empties the machine that has the last ones.",
     ),
     simulated(
         "offline-machines-ignored",
         "Spread the votes only over the machines that are online",
         "redundancy",
-        25,
+        7,
         "One of three machines is away for a few seconds. Its vote goes to a second server on one of the others.",
     ),
     simulated(
@@ -350,7 +350,7 @@ pub static RULES: [Rule; 35] = [
         "links-unrecorded",
         "Link a new relay before it has recorded its own cluster",
         "linearizability",
-        5,
+        2,
         "The operator restores a backup on one machine. That is cut off just after linking, and the empty ones found a cluster.",
     ),
     simulated(
@@ -366,5 +366,61 @@ pub static RULES: [Rule; 35] = [
         "linearizability",
         9,
         "Every machine was given the first one's link. That machine loses its disk, and starts without reaching the others.",
+    ),
+    simulated(
+        "leftovers-stay",
+        "Keep the blocks found at startup until a node has run for hours",
+        "liveness",
+        2,
+        "An essay is deleted in a kept room that has slept. The room sleeps again, and the essay stays on the disks.",
+    ),
+    simulated(
+        "tolerance-ignores-rooms",
+        "Judge what a cluster can lose by its main room alone",
+        "kept rooms",
+        30,
+        "A new machine has yet to copy the sleeping rooms. The status says that one machine can fail, and a disk is lost.",
+    ),
+    simulated(
+        "failed-copies-count",
+        "Count a room's copy although its node does not start",
+        "kept rooms",
+        2,
+        "A room's log is damaged on one relay. The operator is then allowed to empty a second machine.",
+    ),
+    simulated(
+        "writes-alone",
+        "Let a room with one voter accept writes among three relays",
+        "kept rooms",
+        2,
+        "A room has not yet given votes to the other relays. Its only voter acknowledges an essay.",
+    ),
+    simulated(
+        "denies-unasked",
+        "Deny a room without asking the other relays",
+        "kept rooms",
+        2,
+        "A relay is new, or was cut off while a room was created. A client asks it for that room.",
+    ),
+    simulated(
+        "trusts-other-cluster",
+        "Accept the deletions of a relay that has another cluster",
+        "kept rooms",
+        2,
+        "The operator recovers a machine by mistake, and deletes a room there. Then its links return.",
+    ),
+    simulated(
+        "sleepers-are-lost",
+        "Take the voters of a sleeping room for lost",
+        "kept rooms",
+        26,
+        "The operator recovers one copy of a healthy room. It claims the room before the other copies have woken.",
+    ),
+    simulated(
+        "deletes-alone",
+        "Let one relay delete a room",
+        "kept rooms",
+        5,
+        "A relay that is cut off acknowledges a deletion, while the others go on serving the room.",
     ),
 ];

@@ -45,6 +45,10 @@ const VOTERS: Property = Property {
 };
 const ROOM: Property =
     Property { name: "room ownership", meaning: "Only one cluster may ever acknowledge writes in a room." };
+const KEPT_ROOMS: Property = Property {
+    name: "kept rooms",
+    meaning: "A room that sleeps must be as safe as the main room, and no relay may decide about it alone.",
+};
 const REDUNDANCY: Property = Property {
     name: "redundancy",
     meaning: "A cluster on three machines must survive the loss of any one, with all of its texts.",
@@ -69,7 +73,8 @@ impl Property {
             Workload(_) => CORRECTNESS,
             NoRecovery(_) | Livelock { .. } => LIVENESS,
             MemoryVotes { .. } => VOTERS,
-            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } | RoomLost { .. } | Room(..) => ROOM,
+            Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } | RoomLost { .. } => ROOM,
+            Room(..) => KEPT_ROOMS,
             TextLost { .. } | MachineMajority { .. } => REDUNDANCY,
             TwoSeats { .. } => CONNECTIONS,
             Forged { .. } => SENDERS,

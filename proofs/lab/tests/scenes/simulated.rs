@@ -65,7 +65,8 @@ fn the_same_seed_passes_with_its_rule_intact() {
 
 #[test]
 fn tracing_does_not_change_a_run() {
-    let options = Options { seed: 3, sabotage: Sabotage::named("vote-not-persisted"), ..Options::default() };
+    let options =
+        Options { seed: RULES[0].seed, sabotage: Sabotage::named(RULES[0].name), ..Options::default() };
     let untraced = simulator::run(options).violation;
     assert!(untraced.is_some());
     assert_eq!(TracedRun::new(options).advance(usize::MAX).unwrap().violation, untraced);
