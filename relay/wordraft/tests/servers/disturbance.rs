@@ -94,14 +94,18 @@ impl World {
         let (calm, _) = self.count(0, None).await;
         println!("undisturbed: {calm:.1?}");
         let (mut late, mut seed) = (Vec::new(), number("SEED").unwrap_or(0));
+        let mut window = calm;
         while late.len() < rounds {
             seed += 1;
             let mut random = Rng::from_u64(seed);
             let (victim, fault) = choose(&mut random);
-            let moment = random.between(Duration::ZERO, calm);
+            let moment = random.between(Duration::ZERO, window);
             let (took, whom) = self.count(seed, Some((victim, fault, moment))).await;
             println!("{:>3}  {took:>6.1?}  {fault:?} after {moment:.1?}: {whom}", late.len());
-            if whom != NOBODY {
+            if whom == NOBODY {
+                // The machine may have been busier during the first count.
+                window = took;
+            } else {
                 late.push(took.saturating_sub(calm));
             }
         }
