@@ -113,9 +113,11 @@ impl Census {
             fresh: self.fresh.len(),
         };
         if self.basis.as_ref() != Some(&basis) {
-            let skips_fresh = self.basis.as_ref().is_some_and(|last| last.voters == basis.voters);
+            let has_no_newcomer =
+                |last: &Basis| last.voters == basis.voters && basis.online.len() <= last.online.len();
+            let skips_fresh = self.basis.as_ref().is_some_and(has_no_newcomer);
             if !skips_fresh {
-                // Their copies were placed for other voters, so no later count may skip them either.
+                // Their copies were placed among other members, so no later count may skip them either.
                 self.fresh.clear();
             }
             let (walk, blocks) = Default::default();
