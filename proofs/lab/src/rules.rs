@@ -371,7 +371,7 @@ pub static RULES: [Rule; 43] = [
         "leftovers-stay",
         "Keep the blocks found at startup until a node has run for hours",
         "liveness",
-        2,
+        5,
         "An essay is deleted in a kept room that has slept. The room sleeps again, and the essay stays on the disks.",
     ),
     simulated(
@@ -406,7 +406,7 @@ pub static RULES: [Rule; 43] = [
         "trusts-other-cluster",
         "Accept the deletions of a relay that has another cluster",
         "kept rooms",
-        2,
+        15,
         "The operator recovers a machine by mistake, and deletes a room there. Then its links return.",
     ),
     simulated(
