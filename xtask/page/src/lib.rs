@@ -5,6 +5,8 @@
 mod compress;
 mod index;
 #[cfg(feature = "release")]
+mod reorder;
+#[cfg(feature = "release")]
 mod split;
 
 use anyhow::Context as _;

@@ -1,5 +1,6 @@
 //! Splits the application into a main module and the modules that it loads on demand.
 
+use crate::reorder;
 use anyhow::anyhow;
 use std::path::{Path, PathBuf};
 use wasm_split_cli_support::{Options, transform};
@@ -33,7 +34,7 @@ pub fn shorten_imports(name: &str, out: &Path) -> anyhow::Result<()> {
         let long = std::mem::replace(&mut import.name, format!("_{number}"));
         script = script.replace(&long, &import.name);
     }
-    module.emit_wasm_file(wasm)?;
+    std::fs::write(wasm, reorder::sorted(&module.emit_wasm())?)?;
     Ok(std::fs::write(js, compacted(&script))?)
 }
 
