@@ -421,6 +421,6 @@ pub static RULES: [Rule; 43] = [
         "Let one relay delete a room",
         "kept rooms",
         5,
-        "A relay that is cut off acknowledges a deletion, while the others go on serving the room.",
+        "A relay that is cut off acknowledges a deletion, while the others still serve the room.",
     ),
 ];

@@ -73,7 +73,7 @@ pub enum Violation {
 pub enum RoomViolation {
     #[error("is denied by a relay, although its creation was acknowledged")]
     Denied,
-    #[error("is deleted, although nobody has asked its relays for that")]
+    #[error("is deleted, although no client has requested that")]
     Destroyed,
     #[error("was deleted before a majority of the relays had recorded that")]
     DeletedAlone,

@@ -81,7 +81,7 @@ pub struct End {
     pub busy_until: Time,
 }
 
-/// What the brokers have queued.
+/// The frames that the brokers have queued.
 pub enum Output {
     ToMember { node: NodeId, attempt: Attempt, frame: Result<RelayFrame, Refusal> },
     ToRelay { from: usize, to: usize, link: u64, message: Message },

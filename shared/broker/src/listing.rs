@@ -7,7 +7,7 @@ use base::ids::{NodeId, RelayId, RoomName};
 use session::frames::{Eligibility, Kind, Profile};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the relays have decided about keeping a room.
+/// The relays' decision about keeping a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listing {
     Unlisted,

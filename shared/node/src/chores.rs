@@ -1,4 +1,4 @@
-//! What a node does in the background: it erases deleted texts from its log and its blocks, and scrubs the rest.
+//! A node's background work: it erases deleted texts from its log and its blocks, and scrubs the rest.
 //!
 //! None of this depends on how long the node runs at a time. See `docs/storage.md`.
 
@@ -28,7 +28,7 @@ pub struct Chores {
     pub is_erasing: bool,
     /// Blocks are overdue for their scrub.
     pub is_scrubbing: bool,
-    /// The bytes of blocks and of a snapshot that it has fetched. They change for as long as a slow copy goes on.
+    /// The bytes of blocks and of a snapshot that it has fetched. They change for as long as a slow copy continues.
     pub fetched_bytes: u64,
 }
 
@@ -73,7 +73,7 @@ impl Node {
         };
         // A command that came too late may repeat a deleted text's name or fields.
         let is_late = matches!(applied.outcome, Some(Outcome::Rejected(Rejection::NoDocument(_))));
-        // Nobody has asked to delete a job that makes way for a new one.
+        // A job that makes way for a new one is not deleted on request.
         let is_eviction = applied.changes.iter().any(|change| matches!(change, Change::JobSubmitted(_)));
         if is_late || applied.changes.iter().any(deletes) && !is_eviction {
             // A second for each megabyte of state keeps frequent deletions from occupying the node with snapshots.

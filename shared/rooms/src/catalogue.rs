@@ -4,9 +4,10 @@ use crate::index::Catalogue;
 use crate::{Label, Role, Rooms};
 use base::ids::RoomName;
 use base::limits;
+use base::time::Time;
 use broker::{Broker, Listing, TICK};
 
-/// What a relay knows about a room's existence.
+/// Whether a room exists, as far as this relay knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     Kept,
@@ -158,7 +159,7 @@ impl Rooms {
             self.merge(catalogue);
         }
 
-        let now = self.now;
+        let now = Time::ZERO + self.now.since(Time::ZERO + self.clock_lead);
         if self.index.doors().values().any(|door| door.is_forgotten(now)) {
             self.index_mut().catalogue.doors.retain(|_, door| !door.is_forgotten(now));
         }

@@ -24,6 +24,16 @@ const SHORT_PAUSE: Duration = Duration::from_secs(60);
 /// The same after a stall, unless the linked relays change.
 const LONG_PAUSE: Duration = Duration::from_secs(600);
 
+impl Check {
+    /// The leader takes some seconds to replace the voter of a removed relay, and cannot while the room sleeps.
+    pub fn is_settled(&self, keepers: usize) -> bool {
+        let has_all_relays = self.nodes.len() >= keepers.max(SHARING_RELAYS);
+        let has_former_voter =
+            self.safety.voters().iter().flatten().any(|voter| !self.safety.is_online(*voter));
+        self.safety.is_settled() && !(has_all_relays && has_former_voter)
+    }
+}
+
 impl Rooms {
     /// When the room has work for this relay. `None` if it cannot do any.
     fn work_at(&self, room: &RoomName) -> Option<Time> {
@@ -36,7 +46,7 @@ impl Rooms {
             chores_at.filter(|at| *at <= self.now + self.config.chore_period && !self.is_outdated(room));
         let retry_at = self.lives.get(room).and_then(|life| match life.setback.as_ref()? {
             Setback::Failed(_) if life.run.is_some() => None,
-            Setback::Failed(_) => Some(life.setback_at + SHORT_PAUSE),
+            Setback::Failed(_) => Some(life.setback_at + LONG_PAUSE.min(SHORT_PAUSE * (1 + life.revivals))),
             Setback::Stalled => Some(life.setback_at + LONG_PAUSE),
         });
         Some(chores_at.max(retry_at).unwrap_or(self.now))
@@ -73,14 +83,14 @@ impl Rooms {
     pub(crate) fn wake_due_rooms(&mut self, broker: &Broker) {
         let mut due = Vec::new();
         for room in self.index.catalogue.rooms.keys() {
-            match self.work_at(room) {
-                Some(at) if at > self.now => self.survey_at = self.survey_at.min(at),
-                Some(_) if self.phase(room) == Phase::Sleeping && self.may_start(room, broker) => {
-                    due.push(room.clone())
-                }
-                _ => {}
+            let Some(at) = self.work_at(room) else { continue };
+            if at > self.now {
+                self.survey_at = self.survey_at.min(at);
+            } else if self.phase(room) == Phase::Sleeping && self.may_start(room, broker) {
+                due.push(room.clone());
             }
         }
+
         // Missing copies are more urgent than chores, and a room that has failed must not hold up the others.
         due.sort_by_cached_key(|room| {
             (self.setback_at(self.config.me, room).is_some(), !self.is_outdated(room))
@@ -121,28 +131,22 @@ impl Rooms {
 
         let nodes = broker.hosted_nodes(room);
         if matches!(life.setback, Some(Setback::Failed(_))) && nodes.contains_key(&self.config.me) {
+            self.life(room).revivals += 1;
             self.set_setback(room, None);
         }
         let is_checked = self.update_check(room, nodes);
-        let is_settled = is_checked && self.is_settled(&self.index.checks[room]);
+        let is_settled = is_checked && self.index.checks[room].is_settled(self.relays.keepers);
         if self.phase(room).answers() {
             self.life(room).phase = if is_settled { Phase::Serving } else { Phase::Copying };
         }
 
         if is_settled {
+            self.life(room).revivals = 0;
             self.finish_work(room);
         } else if is_checked {
             self.reopen_chores(room);
         }
         self.watch_progress(room, is_checked);
-    }
-
-    /// The leader takes some seconds to replace the voter of a removed relay, and cannot while the room sleeps.
-    fn is_settled(&self, check: &Check) -> bool {
-        let has_all_relays = check.nodes.len() >= self.relays.keepers.max(SHARING_RELAYS);
-        let has_former_voter =
-            check.safety.voters().iter().flatten().any(|voter| !check.safety.is_online(*voter));
-        check.safety.is_settled() && !(has_all_relays && has_former_voter)
     }
 
     /// Returns whether the check is that of the latest observation. While nodes wake or fall asleep, the former one stands.
@@ -177,7 +181,7 @@ impl Rooms {
         false
     }
 
-    /// The copies are complete. Lets the room sleep, once nobody uses it and its chores are done.
+    /// The copies are complete. Lets the room sleep, once it is unused and its chores are done.
     fn finish_work(&mut self, room: &RoomName) {
         let Some(Run { seen: Some(seen), changed_at, .. }) = &self.lives[room].run else { return };
         let contents = seen.contents;
@@ -193,7 +197,8 @@ impl Rooms {
                 self.update_label(room, label.used_at);
             }
             let next = self.now + self.config.chore_period;
-            let expiry = contents.expires_at.map_or(next, |at| at.max(self.now + SHORT_PAUSE));
+            let expiry =
+                contents.expires_at.map_or(next, |at| (at + self.clock_lead).max(self.now + SHORT_PAUSE));
             self.index_mut().chores_at.insert(room.clone(), next.min(expiry));
         }
 

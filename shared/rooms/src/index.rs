@@ -1,4 +1,4 @@
-//! What a relay keeps on disk about its rooms, as `rooms/index.json`. Whether a room exists is not decided here, but in the relays' ledger.
+//! A relay's index of its rooms, saved as `rooms/index.json`. Whether a room exists is not decided here, but in the relays' ledger.
 
 use crate::Door;
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
@@ -35,7 +35,7 @@ pub(crate) struct Catalogue {
     pub doors: BTreeMap<RoomName, Door>,
 }
 
-/// What lists show of a room. The greater of two labels is the later one.
+/// A room's entry in lists. The greater of two labels is the later one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Label {
     /// Zero if the label was lost.

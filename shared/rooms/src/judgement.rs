@@ -5,6 +5,7 @@
 
 use crate::index::Check;
 use crate::life::Setback;
+use crate::relays::SHARING_RELAYS;
 use crate::{Mutation, Rooms};
 use base::ids::{NodeId, RelayId, RoomName};
 use broker::Broker;
@@ -30,7 +31,7 @@ pub struct Tolerance {
     pub voters: usize,
 }
 
-/// What is wrong with a room, the most severe first.
+/// A room's problems, the most severe first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trouble {
     TextsLost,
@@ -41,6 +42,8 @@ pub enum Trouble {
     TextsUnavailable,
     /// It has no leader, or its copying makes no progress.
     Stalled,
+    /// It had yet to get its three voters when a relay went away, so it accepts no writes.
+    OneVoter,
     /// A relay lacks its copy, or has yet to check it.
     Copying,
 }
@@ -130,7 +133,10 @@ impl Rooms {
         let is_complete = linked.iter().all(|relay| self.has_copy(*relay, room))
             && self.checks(room).all(|check| check.safety.is_settled());
         if is_complete {
-            None
+            let has_one_voter =
+                self.checks(room).any(|check| check.safety.voters().iter().any(|voters| voters.len() == 1));
+            (has_one_voter && self.relays.keepers >= SHARING_RELAYS && linked.len() < SHARING_RELAYS)
+                .then_some(Trouble::OneVoter)
         } else if self.is_stalled(room) {
             Some(Trouble::Stalled)
         } else {
@@ -198,9 +204,13 @@ impl Rooms {
                 return None;
             }
             let is_new = !self.index.copied.contains_key(room);
-            // One broken room must not keep a whole cluster out of service after a restart.
-            if self.is_stalled(room) || !self.relays.has_majority() {
+            if !self.relays.has_majority() {
                 return is_new.then_some(Trouble::Stalled);
+            }
+            // One broken room must not keep a whole cluster out of service.
+            if self.is_stalled(room) {
+                let runs_elsewhere = self.checks(room).next().is_some();
+                return (is_new && runs_elsewhere).then_some(Trouble::Stalled);
             }
             (self.index.is_behind(room) || !self.has_copy(me, room)).then_some(Trouble::Copying)
         };

@@ -124,7 +124,7 @@ pub enum Action {
     Created(RoomName, Result<(), NotCreated>),
 }
 
-/// What a relay's node does in a room.
+/// The role of a relay's node in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// It stores a kept room, and votes.
@@ -133,7 +133,7 @@ pub enum Role {
     Observer,
 }
 
-/// What the driver has to pass on.
+/// The changes that the driver has to pass on.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Changes {
     pub index: bool,
@@ -146,6 +146,8 @@ pub struct Changes {
 pub struct Rooms {
     config: Config,
     now: Time,
+    /// See [`Rooms::set_clock_lead`].
+    clock_lead: Duration,
     index: Index,
     /// The rooms that had a log here at the start.
     stored: BTreeSet<RoomName>,
@@ -180,6 +182,7 @@ impl Rooms {
             relays: Relays::new(now),
             config,
             now,
+            clock_lead: Duration::ZERO,
             index,
             survey_at: now,
             has_joined: false,
@@ -198,6 +201,11 @@ impl Rooms {
             None => self.advance(broker),
         }
         std::mem::take(&mut self.actions)
+    }
+
+    /// How far `now` is ahead of the machine's clock, after that was set back. Doors and temporary texts follow the machine's clock.
+    pub fn set_clock_lead(&mut self, lead: Duration) {
+        self.clock_lead = lead;
     }
 
     /// Returns the room, if the input concerns no other.

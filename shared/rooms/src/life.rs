@@ -69,6 +69,8 @@ pub(crate) struct Life {
     pub is_wanted: bool,
     pub setback: Option<Setback>,
     pub setback_at: Time,
+    /// How often its failed node has connected again without completing its copy. Each time wakes the room on all relays.
+    pub revivals: u32,
     /// Since when this relay has known the room as a draft.
     pub draft_since: Option<Time>,
     /// Until when to propose the room's deletion.
@@ -178,7 +180,7 @@ impl Rooms {
         let life = &self.lives[room];
         let was_used = life.used_at.is_some();
         let is_unlisted = self.status(room) == Status::Unlisted;
-        let goes_on = if is_unlisted {
+        let continues = if is_unlisted {
             was_used && (room == broker.main_room() || broker.has_members(room))
         } else {
             life.seen().is_some_and(|seen| seen.is_serving && seen.is_counting)
@@ -186,7 +188,7 @@ impl Rooms {
 
         let used_at = if self.is_closing {
             None
-        } else if life.uses > 0 || goes_on {
+        } else if life.uses > 0 || continues {
             Some(self.now)
         } else {
             life.used_at.filter(|at| self.now.since(*at) < self.idle_time(room))
@@ -198,10 +200,12 @@ impl Rooms {
     }
 
     fn idle_time(&self, room: &RoomName) -> Duration {
-        match self.status(room) {
-            Status::Unlisted => OBSERVER_IDLE_TIME,
-            _ if self.awake() > CROWDED => self.config.idle_time.min(CROWDED_IDLE_TIME),
-            _ => self.config.idle_time,
+        if self.status(room) == Status::Unlisted {
+            OBSERVER_IDLE_TIME
+        } else if self.awake() > CROWDED {
+            self.config.idle_time.min(CROWDED_IDLE_TIME)
+        } else {
+            self.config.idle_time
         }
     }
 

@@ -1,4 +1,4 @@
-//! What the relay needs to know of a running node.
+//! The relay's view of a running node.
 
 use base::time::Time;
 use node::api::TroubleCode;

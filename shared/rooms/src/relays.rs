@@ -114,9 +114,7 @@ impl Rooms {
 
         let keeps = |known: &RelayOfCluster| match self.relays.reports.get(&known.relay) {
             _ if known.relay == self.config.me => self.keeps_rooms(),
-            // It has been restored, and has yet to report that its backup has become this cluster.
-            Some(Report { restored_as: Some(cluster), .. }) => broker.cluster_of(main) == Some(*cluster),
-            Some(report) => report.behind.is_some(),
+            Some(report) => report.keeps_rooms(broker.cluster_of(main)),
             None => !known.is_linked && !self.index.without_nodes.contains(&known.relay),
         };
         let relays: BTreeSet<RelayId> = self.relays.known.iter().map(|known| known.relay).collect();

@@ -1,4 +1,4 @@
-//! What relays tell each other about their rooms. It travels as JSON, and release 0.3.0 knows only the first three fields.
+//! A relay's report on its rooms to the other relays. It travels as JSON, and release 0.3.0 knows only the first three fields.
 
 use crate::Rooms;
 use crate::index::{Catalogue, Check};
@@ -61,6 +61,14 @@ impl Report {
             later.checks = std::mem::take(&mut self.checks);
         }
         *self = later;
+    }
+
+    /// A restored relay keeps rooms as soon as its backup has become the cluster `main`, even before it reports that.
+    pub(crate) fn keeps_rooms(&self, main: Option<ClusterId>) -> bool {
+        match self.restored_as {
+            Some(cluster) => main == Some(cluster),
+            None => self.behind.is_some(),
+        }
     }
 
     /// Whether it is from release 0.3.0, which reports no checks and deletes rooms by itself.

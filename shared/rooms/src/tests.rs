@@ -1,10 +1,11 @@
-//! What the simulator's kept rooms do not cover: observers, and lost or restored indexes.
+//! Cases that the simulator meets rarely or never, such as observers and lost or restored indexes.
 
 use super::*;
 use base::ids::{ClusterId, NodeId};
 use base::limits;
 use broker::{Admitted, ConnectionId, Link, Offered, Owner, Records, Stage};
 use node::wire::session::{Claim, Class, Kind, Profile, Refusal};
+use serde_json::json;
 
 const ME: RelayId = RelayId::from_bytes([1; 10]);
 const CLUSTER: ClusterId = ClusterId::from_bytes([2; 10]);
@@ -109,7 +110,7 @@ fn rooms_without_an_index_are_checked_in_turn_and_a_failed_one_makes_way() {
     let why = "its log is damaged".to_owned();
     assert_eq!(relay.handle(Input::Stopped { room: room(0), failure: Some(why.clone()) }), [start(2)]);
     assert_eq!(relay.rooms.judge().troubles, [(Trouble::Failed { relay: ME, why }, room(0))]);
-    assert_eq!(relay.rooms.unready(), None, "the only relay goes on serving the others");
+    assert_eq!(relay.rooms.unready(), None, "the only relay still serves the others");
 }
 
 #[test]
@@ -125,4 +126,47 @@ fn restored_rooms_take_effect_once_the_main_room_has_its_cluster() {
         relay.wait(0);
         assert_eq!([0, 1].map(|number| relay.rooms.status(&room(number))), expected);
     }
+}
+
+#[test]
+fn a_restored_relay_counts_towards_the_majority_once_its_backup_is_the_cluster() {
+    let index = Index::restored(CLUSTER, [(room(0), Label::default())].into(), [].into());
+    let report = Relay::start(index, [], &[room(0)]).rooms.report();
+    assert!(report.keeps_rooms(Some(CLUSTER)));
+    assert!(!report.keeps_rooms(Some(ClusterId::from_bytes([9; 10]))));
+    assert!(!report.keeps_rooms(None));
+}
+
+#[test]
+fn a_room_stays_awake_while_a_removed_relay_has_a_vote() {
+    let node = |number: u8| NodeId::from_bytes([number; 10]);
+    let with_voters = |voters: [u8; 3]| {
+        let online = [1, 2, 3].map(|number| (node(number), json!({"OfServers": number})));
+        let safety = json!({
+            "has_leader": true, "is_current": true, "online": BTreeMap::from(online), "voters": [voters.map(node)],
+            "behind": [], "copies": "NoBlocks", "awaits_recount": false, "has_unavailable_texts": false,
+        });
+        index::Check {
+            nodes: [1, 2, 3].map(|number| (RelayId::from_bytes([number; 10]), node(number))).into(),
+            safety: serde_json::from_str(&safety.to_string()).unwrap(),
+            texts_lost: 0,
+            texts_unavailable: 0,
+        }
+    };
+    assert!(with_voters([1, 2, 4]).is_settled(4), "the fourth relay is only away");
+    assert!(!with_voters([1, 2, 4]).is_settled(3));
+    assert!(with_voters([1, 2, 3]).is_settled(3));
+}
+
+#[test]
+fn a_door_opens_after_the_clock_was_set_back_by_days() {
+    let mut relay = Relay::start(Index::default(), [RoomName::default()], &[]);
+    let lead = Duration::from_hours(72);
+    relay.wait(lead.as_secs());
+    relay.rooms.set_clock_lead(lead);
+    relay.handle(Input::SetDoor(RoomName::default(), Door::opened(None, None, START)));
+    assert_eq!(relay.rooms.index().doors().len(), 1);
+
+    relay.wait(lead.as_secs());
+    assert_eq!(relay.rooms.index().doors().len(), 0);
 }

@@ -1,4 +1,4 @@
-//! What the operator, and bad luck, do to the folders of kept rooms.
+//! The operator's actions and the faults that affect the folders of kept rooms.
 
 use super::promises::{Essay, Fate, Promise, state_on};
 use super::{Keeper, Keeping, KeptRooms};
@@ -216,7 +216,8 @@ impl Keeping<'_> {
 
     /// Does what the status advises for the patient. `true` once it is well.
     pub fn repair(&mut self, machine: usize) -> bool {
-        let (Some(room), Some(rooms)) = (self.kept.patient.clone(), self.kept.rooms_at(machine)) else {
+        let Some(room) = self.kept.patient.clone() else { return true };
+        let Some(rooms) = self.kept.rooms_at(machine) else {
             return true;
         };
         if rooms.failure(&room).is_some() {

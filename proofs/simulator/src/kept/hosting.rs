@@ -84,7 +84,8 @@ impl Keeping<'_> {
     pub fn input(&mut self, machine: usize, input: Input) {
         let now = self.kept.engine.now;
         let host = self.kept.host(machine);
-        let (Some(rooms), Some(broker)) = (&mut host.rooms, &mut self.relays.all[machine].broker) else {
+        let Some(rooms) = &mut host.rooms else { return };
+        let Some(broker) = &mut self.relays.all[machine].broker else {
             return;
         };
         let actions = rooms.handle(now, input, broker);

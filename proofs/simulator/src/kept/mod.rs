@@ -30,7 +30,7 @@ pub struct KeptRooms {
     /// By machine.
     hosts: BTreeMap<usize, Host>,
     keepers: BTreeMap<NodeId, Keeper>,
-    /// What the brokers have queued for these nodes.
+    /// The frames that the brokers have queued for these nodes.
     outputs: Outputs,
     visits: BTreeMap<RequestId, Visit>,
     visits_begun: u64,

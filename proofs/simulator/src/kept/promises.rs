@@ -1,4 +1,4 @@
-//! What clients have been promised about each kept room, and the checks that it holds.
+//! The promises made to clients about each kept room, and their checks.
 
 use super::{Keeping, KeptRooms};
 use base::ids::{DocumentId, Hash, NodeId, RoomName};

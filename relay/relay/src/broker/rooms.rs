@@ -104,11 +104,12 @@ impl RoomRecords {
         let ballast = self.directory.join(BALLAST_FILE);
         let is_deleting = *records.deleted() != self.listing.deleted;
         match self.write_files(records) {
-            Err(_) if is_deleting && fs::remove_file(&ballast).is_ok() => return self.write_files(records),
+            // Among several relays, a promise has to be saved before it is known to be for a deletion.
+            Err(_) if fs::remove_file(&ballast).is_ok() => self.write_files(records)?,
             written => written?,
         }
 
-        if !self.listing.listed.is_empty() && !ballast.exists() {
+        if !is_deleting && !self.listing.listed.is_empty() && !ballast.exists() {
             let _retried_by_the_next_write =
                 os::replace_file(&self.directory, BALLAST_FILE, &vec![0; BALLAST_BYTES]);
         }

@@ -34,7 +34,7 @@ const BLOCK_GROUP_BYTES_MAX: usize = 8 << 20;
 /// Between two steps of an erasure, which may be waiting for a reader of the block.
 const ERASURE_PAUSE: Duration = Duration::from_millis(1);
 
-/// How long a node that stops goes on erasing. The rest follows after its next start.
+/// How long a node that stops continues to erase. The rest follows after its next start.
 const FINAL_ERASURE_MAX: Duration = Duration::from_secs(20);
 
 /// A node's stores. Dropping it finishes the pending writes, and then unlocks the directory: the order of the fields ensures that.

@@ -79,6 +79,7 @@ const OF_THE_WORST_ROOM: [Metric<Judgement>; 1] = [gauge(
             Trouble::Failed { .. } => "node_stopped",
             Trouble::TextsUnavailable => "texts_unavailable",
             Trouble::Stalled => "stalled",
+            Trouble::OneVoter => "one_voter",
             Trouble::Copying => "copying",
         };
         Value::Labelled(format!("room=\"{room}\",code=\"{code}\""))

@@ -97,7 +97,7 @@ pub fn describe(
                 .as_ref()
                 .and_then(|mesh| mesh.names().remove(relay))
                 .unwrap_or_else(|| relay.to_string());
-            let remedy = "Replace no other machine until this is fixed. The relay tries again every minute.";
+            let remedy = "Replace no other machine until this is fixed. The relay tries again by itself.";
             problem(ProblemCode::NodeStopped, format!("The relay {name} cannot run {rooms}: {why}."), remedy)
         }
         Trouble::Failed { .. } => problem(
@@ -108,7 +108,12 @@ pub fn describe(
         Trouble::Stalled => problem(
             ProblemCode::CopiesMissing,
             format!("The relays make no progress in copying {rooms}."),
-            "Start all relays. With the room's link, `wordraft status` says what it lacks. See also Rooms in the manual.",
+            "Start all relays. With the room's link, `wordraft status` says what it lacks. If its voters are lost, recover or delete it: see Rooms in the manual.",
+        ),
+        Trouble::OneVoter => problem(
+            ProblemCode::OneServerVotes,
+            format!("Only one relay votes in {rooms}, so nothing can be written there."),
+            "Start the relay that is away. If it is lost, run `wordraft relays remove`.",
         ),
         Trouble::Copying => problem(
             ProblemCode::CopiesMissing,

@@ -126,7 +126,8 @@ async fn write(outgoing: &mut Outgoing, link: &PeerLink, mesh: &Mesh, peer: &Pee
     let mut cutter = Cutter::new(SESSION_VERSION);
     let mut alive = interval(limits::KEEP_ALIVE_INTERVAL);
     alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut details, mut rooms) = (mesh.own_details.subscribe(), mesh.rooms.reports());
+    let mut details = mesh.own_details.subscribe();
+    let mut rooms = mesh.rooms.reports();
     // The details come first, so that a new relay has the revoked secrets and the authority's key before it takes part.
     outgoing.send(Payload::Text(mesh.details_for(peer))).await?;
     loop {

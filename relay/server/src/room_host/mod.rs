@@ -179,6 +179,7 @@ impl RoomHost {
         let _runtime = self.runtime.enter();
         let state = &mut *self.state.lock();
         let now = state.now();
+        state.rooms.set_clock_lead(now.since(os::now()));
         for action in self.hub.with_broker(|broker| state.rooms.handle(now, input, broker)) {
             self.carry_out(state, action);
         }

@@ -1,4 +1,4 @@
-//! What clients and members ask of the rooms. Each call passes an input, and waits for its effect.
+//! The requests of clients and members to the rooms. Each call passes an input, and waits for its effect.
 
 use super::{LOG, RoomHost, State, files};
 use crate::driver::NodeHandle;

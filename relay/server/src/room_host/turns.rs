@@ -64,7 +64,8 @@ mod tests {
 
     #[tokio::test]
     async fn another_address_passes_a_full_queue_and_turns_are_spaced() {
-        let (turns, started) = (&Turns::new(), Instant::now());
+        let turns = &Turns::new();
+        let started = Instant::now();
         let wait = async |host: u8| turns.wait([10, 0, 0, host].into(), 3).await.map(|()| host);
         let all: FuturesUnordered<_> = std::iter::repeat_n(1, 2 * WAITING_MAX).chain([2]).map(wait).collect();
         let first: Vec<u8> = all.filter_map(std::future::ready).take(30).collect().await;

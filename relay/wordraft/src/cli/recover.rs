@@ -142,7 +142,8 @@ fn refused(error: RecoveryError) -> Failure {
         RecoveryError::Idle(IdleError::Nothing { .. }) => {
             Failure::conflict(error.to_string()).hint("set --data to the data folder of the relay or node")
         }
-        RecoveryError::NotLost { .. } => Failure::conflict(error.to_string()).hint("start it as before"),
+        RecoveryError::NotLost { .. } => Failure::conflict(error.to_string())
+            .hint("start it as before. To recover one kept room, set --data to its folder, DIR/rooms/ID"),
         _ => Failure::failed(error.to_string()),
     }
 }

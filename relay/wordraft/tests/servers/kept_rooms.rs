@@ -17,7 +17,10 @@ use testkit::{Http, TestRelay, until, wordraft};
 const ESSAY: &str = "<html>Mi verano fue largo,\u{b}y el mar azul.";
 
 async fn start<const N: usize>() -> [Machine; N] {
-    let mut machines = [(); N].map(|()| Machine::local());
+    start_on([(); N].map(|()| Machine::local())).await
+}
+
+async fn start_on<const N: usize>(mut machines: [Machine; N]) -> [Machine; N] {
     let link = machine::link(&machines);
     for machine in &mut machines {
         if N == 1 {

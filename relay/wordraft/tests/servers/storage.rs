@@ -304,7 +304,7 @@ async fn start_on_small_disk(relay: &TestRelay, name: &str) -> Server {
 }
 
 /// To the last byte.
-fn fill(path: &Path) {
+pub fn fill(path: &Path) {
     let file = std::fs::File::create(path).expect("a file");
     for bytes in [1 << 20, 4096] {
         let zeros = vec![0; bytes];
@@ -312,7 +312,7 @@ fn fill(path: &Path) {
     }
 }
 
-fn mount_disk(path: &Path) {
+pub fn mount_disk(path: &Path) {
     run_mount(&["-t", "tmpfs", "-o", &format!("size={DISK_BYTES}"), "none"], path);
 }
 

@@ -268,7 +268,26 @@ impl Command {
             | Command::Expire
             | Command::DeleteResults { .. }
             | Command::ForgetJob { .. } => true,
-            _ => false,
+            Command::AddDocument { .. }
+            | Command::AddText { .. }
+            | Command::SubmitJob { .. }
+            | Command::SubmitJobOf { .. }
+            | Command::RenameDocument { .. }
+            | Command::SetFields { .. }
+            | Command::CancelJob { .. }
+            | Command::Pardon { .. }
+            | Command::SetPolicy { .. }
+            | Command::Report { .. }
+            | Command::OpenSession
+            | Command::ChangeKey { .. }
+            | Command::FinishJob { .. }
+            | Command::FailJob { .. }
+            | Command::SetMember { .. }
+            | Command::ForgetMember { .. }
+            | Command::Quarantine { .. }
+            | Command::ExpireKeys
+            | Command::RaiseLevel { .. }
+            | Command::SetProgram { .. } => false,
         }
     }
 }

@@ -67,6 +67,17 @@ fn learners_that_are_about_to_have_the_majority_may_not_stop_together() {
 }
 
 #[test]
+fn no_learner_may_be_wiped_while_a_sole_voter_is_about_to_promote_some() {
+    let (mut cluster, nodes) = Cluster::of_servers(1111, 1);
+    let learners = [(); 2].map(|()| cluster.start(Kind::Server));
+    cluster.run_for(cluster.config.autopilot.stable_after / 2);
+    assert_eq!(risks(&cluster, nodes[0], Outage::Wipe, learners[0]), [Risk::CatchingUp]);
+
+    cluster.wait("permission", |cluster| risks(cluster, nodes[0], Outage::Wipe, learners[0]).is_empty());
+    assert_eq!(cluster.status(nodes[0]).membership.voters.len(), 3);
+}
+
+#[test]
 fn copies_that_cannot_be_made_lower_the_tolerance() {
     let (mut cluster, nodes) = Cluster::of_servers(1102, 3);
     upload(&mut cluster, nodes[0], &text_of_words(2, 20_000));

@@ -1,6 +1,8 @@
 //! Rooms that mostly sleep still free, erase and scrub.
 
 use super::*;
+use crate::storage::{fill, mount_disk};
+use testkit::network::{is_inside, run_inside};
 
 const MARKER: &str = "quokkamarker";
 
@@ -107,4 +109,38 @@ async fn a_sleeping_room_is_woken_for_its_scrub_and_repaired() {
     }
     until("the repair", TIMEOUT, async || files_with(relays[2].data(), ESSAY).pop().ok_or("no intact copy"))
         .await;
+}
+
+async fn check_deletion_on_full_disks<const N: usize>() {
+    let disks = [(); N].map(|()| tempfile::tempdir_in("/run").unwrap());
+    for disk in &disks {
+        mount_disk(disk.path());
+    }
+    let relays = start_on(disks.each_ref().map(|disk| Machine::local_in(disk.path()))).await;
+    let [room, _] = create(&relays[0], "last year").await;
+    add(&relays[0], &room, "long", &long_text("long", 4_000_000)).await;
+    see_all_asleep(&relays).await;
+    for disk in &disks {
+        fill(&disk.path().join("filler"));
+    }
+
+    run(&relays[0].link(), &["rooms", "rm", &room, "--yes"]).await;
+    for relay in &relays {
+        let is_gone = || !folder(relay, &room).exists();
+        until("free space", TIMEOUT, async || is_gone().then_some(()).ok_or("the folder exists".to_owned()))
+            .await;
+    }
+}
+
+#[test]
+#[ignore = "needs user namespaces: cargo xtask test rooms"]
+fn a_room_can_be_deleted_when_all_disks_are_full() {
+    if !is_inside() {
+        return run_inside(a_room_can_be_deleted_when_all_disks_are_full);
+    }
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let _network = testkit::Network::new();
+        check_deletion_on_full_disks::<1>().await;
+        check_deletion_on_full_disks::<3>().await;
+    });
 }

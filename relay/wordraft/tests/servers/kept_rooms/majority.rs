@@ -125,3 +125,31 @@ async fn a_deleted_room_stays_deleted_after_a_restore() {
     copy.start_alone();
     see(&operator(&copy), &format!("rooms/{room}/documents"), |_, text| text.contains("room_deleted")).await;
 }
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn rooms_that_are_restored_onto_three_relays_survive_the_loss_of_the_first() {
+    let (mut relays, room, essay) = three_with_a_room().await;
+    let [deleted, link] = create(&relays[0], "last year").await;
+    run(&link, &["rooms", "rm", &deleted, "--yes"]).await;
+    let backups = tempfile::tempdir().unwrap();
+    let file = backups.path().join("nightly").display().to_string();
+    run(&relays[0].link(), &["backup", &file]).await;
+
+    for relay in &mut relays {
+        relay.lose_disk();
+    }
+    wordraft(&["restore", &file, "--data", relays[0].data().to_str().unwrap()], b"").await.output();
+    for relay in &mut relays {
+        relay.restart();
+    }
+    relays[1].cluster().see("can lose 1", |view| view["quorum"]["can_lose"] == 1).await;
+
+    relays[0].lose_disk();
+    see_essay(&relays[1], &essay).await;
+    add_essay(&relays[2], &room, "later").await;
+    see(&operator(&relays[2]), &format!("rooms/{deleted}/documents"), |_, text| {
+        text.contains("room_deleted")
+    })
+    .await;
+}

@@ -132,3 +132,28 @@ async fn a_lost_essay_is_named_and_the_others_are_downloaded() {
     assert!(added.stderr.contains("verano"), "{added:?}");
     assert_eq!(run(&relay.link(), &["documents", "ls"]).await["documents"][0]["name"], "invierno");
 }
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_room_that_no_relay_can_run_is_reported_but_leaves_them_ready() {
+    testkit::use_default_timeouts();
+    let [first] = start().await;
+    let mut second = Machine::local();
+    second.start(&["--room-idle=1", "--join", &first.link()]);
+    second.cluster().see("a leader", |view| view["leader"].is_string()).await;
+    create(&second, "class").await;
+    see_asleep(&first).await;
+
+    second.lose_disk();
+    second.restart();
+    let probes = Http::new(&format!("http://{}", second.address));
+    until("readiness", 4 * TIMEOUT, async || {
+        let answer = probes.get("readyz").await.map_err(|error| error.to_string())?;
+        (answer.status == 200).then_some(()).ok_or(answer.text())
+    })
+    .await;
+    first
+        .cluster()
+        .see("the remedy", |view| view["problems"].to_string().contains("recover or delete"))
+        .await;
+}

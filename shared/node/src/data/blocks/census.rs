@@ -113,9 +113,7 @@ impl Census {
             fresh: self.fresh.len(),
         };
         if self.basis.as_ref() != Some(&basis) {
-            let has_no_newcomer =
-                |last: &Basis| last.voters == basis.voters && basis.online.len() <= last.online.len();
-            let skips_fresh = self.basis.as_ref().is_some_and(has_no_newcomer);
+            let skips_fresh = self.basis.as_ref().is_some_and(|last| !basis.has_newcomer_since(last));
             if !skips_fresh {
                 // Their copies were placed among other members, so no later count may skip them either.
                 self.fresh.clear();
@@ -150,6 +148,11 @@ impl Tally {
 }
 
 impl Basis {
+    fn has_newcomer_since(&self, last: &Basis) -> bool {
+        let is_new = |place: &Place| last.online.iter().all(|known| known.node != place.node);
+        self.voters != last.voters || self.online.iter().any(is_new)
+    }
+
     fn judge(&self, blocks: BTreeMap<Vec<NodeId>, u64>) -> CopyCount {
         let mut count = CopyCount { voters: self.voters.clone(), ..CopyCount::default() };
         for (mut holders, blocks) in blocks {
@@ -165,5 +168,51 @@ impl Basis {
             }
         }
         count
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::desk::{Desk, node};
+    use raft::Membership;
+
+    /// Nodes 0 and 1 store a new text. Returns how many blocks lack copies in each of the two counts after `change`.
+    fn lacking_after(mut desk: Desk, change: impl FnOnce(&mut Desk)) -> [u64; 2] {
+        let mut census = Census::default();
+        let mut map = HolderMap::default();
+        for _ in 0..2 {
+            desk.pass(ANNOUNCED_WITHIN);
+            census.tick(&desk.context(), &map, &[]);
+        }
+
+        let text = Manifest::Document(desk.job(1, 1).0);
+        census.added(text, desk.env.now);
+        change(&mut desk);
+        [0, 1].map(|holder| {
+            map.add(node(holder), text, 0);
+            desk.pass(2 * PAUSE);
+            census.tick(&desk.context(), &map, &[]);
+            census.latest().expect("a count").lacking
+        })
+    }
+
+    #[test]
+    fn a_new_text_lacks_no_copies_while_they_are_being_announced() {
+        assert_eq!(lacking_after(Desk::leader_of(2), |_| {}), [0, 0]);
+    }
+
+    #[test]
+    fn a_new_text_is_counted_at_once_when_a_member_returns() {
+        let mut desk = Desk::leader_of(2);
+        let away = desk.env.peers.remove_entry(&node(2));
+        assert_eq!(lacking_after(desk, |desk| desk.env.peers.extend(away)), [1, 1]);
+    }
+
+    #[test]
+    fn a_new_text_is_in_every_count_after_a_change_of_voters() {
+        let replace =
+            |desk: &mut Desk| desk.env.membership = Membership::of_voters([0, 3, 4].map(node)).into();
+        assert_eq!(lacking_after(Desk::leader_of(4), replace), [1, 1]);
     }
 }

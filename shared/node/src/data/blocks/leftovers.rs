@@ -61,7 +61,7 @@ impl Leftovers {
                 self.stage = if self.may_miss_a_claim(context) { Stage::Kept } else { Stage::Released };
                 self.are_released()
             }
-            _ => false,
+            Stage::Kept | Stage::AwaitingBarrier | Stage::AwaitingJobs(_) | Stage::Released => false,
         }
     }
 
