@@ -54,8 +54,9 @@ impl Node {
         }
     }
 
-    fn connected(&mut self, welcome: Welcome, ready: &mut Ready) {
+    fn connected(&mut self, mut welcome: Welcome, ready: &mut Ready) {
         self.view_publisher.touch();
+        welcome.follows = self.bootstrap.member_to_follow(&welcome);
         let bootstrap = self.bootstrap.welcome(&welcome, &mut self.env.acting(), &mut self.consensus, ready);
         if let Err(error) = bootstrap {
             self.refuse(error);

@@ -4,7 +4,7 @@ use crate::consensus::Consensus;
 use crate::context::Acting;
 use crate::contract::{PersistSequence, Ready, RelayNotice};
 use crate::wire::session::Welcome;
-use base::ids::ClusterId;
+use base::ids::{ClusterId, NodeId};
 
 #[derive(Debug)]
 pub(crate) struct Bootstrap {
@@ -12,6 +12,8 @@ pub(crate) struct Bootstrap {
     /// Whether the relay has confirmed since startup that the room belongs to this cluster. No write is acknowledged
     /// before that: a disconnected founder may lose the room to another.
     confirmed: bool,
+    /// This process has founded the cluster, and the relay has never confirmed that. So it has acknowledged nothing.
+    is_tentative: bool,
     /// Tell the relay that the room is founded, once this is durable.
     announce_after: Option<PersistSequence>,
 }
@@ -27,7 +29,7 @@ pub(crate) enum BootstrapError {
 
 impl Bootstrap {
     pub fn new(cluster: Option<ClusterId>) -> Bootstrap {
-        Bootstrap { cluster, confirmed: false, announce_after: None }
+        Bootstrap { cluster, confirmed: false, is_tentative: false, announce_after: None }
     }
 
     pub fn cluster(&self) -> Option<ClusterId> {
@@ -36,6 +38,17 @@ impl Bootstrap {
 
     pub fn is_confirmed(&self) -> bool {
         self.confirmed
+    }
+
+    /// The member through which this node has to join the room's cluster, if it has another.
+    ///
+    /// A founder that reconnects before its first write is durable still claims to be new, so the relay names no such member.
+    pub fn member_to_follow(&self, welcome: &Welcome) -> Option<NodeId> {
+        if welcome.follows.is_some() || !self.is_tentative || self.cluster == Some(welcome.cluster) {
+            return welcome.follows;
+        }
+        let members = welcome.present.iter().filter(|peer| !peer.profile.observer);
+        members.max_by_key(|peer| peer.profile.votes).map(|peer| peer.node)
     }
 
     pub fn welcome(
@@ -57,12 +70,13 @@ impl Bootstrap {
                     consensus.found(env.me, &env.config.raft, rng, env.now, ready)?;
                 }
                 self.cluster = Some(welcome.cluster);
+                self.is_tentative = welcome.founder;
             }
         }
         if welcome.founder {
             self.announce_after = Some(consensus.last_persist());
         } else {
-            self.confirmed = true;
+            self.recorded();
         }
         Ok(())
     }
@@ -70,6 +84,7 @@ impl Bootstrap {
     /// The relay has acknowledged [`Bootstrap::announce`].
     pub fn recorded(&mut self) {
         self.confirmed = true;
+        self.is_tentative = false;
     }
 
     /// The room and this node now belong to a new cluster, which continues with the state of a former member.

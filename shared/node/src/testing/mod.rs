@@ -162,11 +162,18 @@ impl Cluster {
 
     /// Starts a node that founds an empty cluster in another room, then disconnects.
     pub fn start_elsewhere(&mut self, kind: Kind) -> NodeId {
+        self.start_elsewhere_with(kind, |cluster, node| {
+            cluster.wait("a cluster of its own", |cluster| {
+                cluster.node(node).state().programs.level() == Level::NEWEST
+            });
+        })
+    }
+
+    /// The same, but it disconnects after `stay`.
+    pub fn start_elsewhere_with(&mut self, kind: Kind, stay: impl FnOnce(&mut Cluster, NodeId)) -> NodeId {
         let room = std::mem::replace(&mut self.relay.room, "elsewhere".parse().expect("a name"));
         let node = self.start(kind);
-        self.wait("a cluster of its own", |cluster| {
-            cluster.node(node).state().programs.level() == Level::NEWEST
-        });
+        stay(self, node);
         self.relay.room = room;
         self.disconnect(node);
         node

@@ -129,3 +129,19 @@ fn the_only_member_of_an_unused_cluster_joins_another_and_stays_there() {
     });
     put(&mut cluster, unused, "changed");
 }
+
+#[test]
+fn a_founder_that_loses_its_room_before_its_first_write_joins_the_other_cluster() {
+    let (mut cluster, nodes) = Cluster::of_servers(910, 3);
+    put(&mut cluster, nodes[0], "kept");
+    let founder = cluster.start_elsewhere_with(Kind::Server, |cluster, node| {
+        cluster.hang_disk(node);
+        cluster.wait("a cluster of its own", |cluster| cluster.node(node).cluster().is_some());
+    });
+    cluster.connect(founder);
+    cluster.run_for(Duration::from_millis(100));
+
+    cluster.heal_disk(founder);
+    cluster.wait("four members", |cluster| cluster.is_settled(3, 4));
+    assert_eq!(get(&mut cluster, founder), Some("kept".into()));
+}
