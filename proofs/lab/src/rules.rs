@@ -392,7 +392,7 @@ pub static RULES: [Rule; 43] = [
         "writes-alone",
         "Let a room with one voter accept writes among three relays",
         "kept rooms",
-        2,
+        5,
         "A room has not yet given votes to the other relays. Its only voter acknowledges an essay.",
     ),
     simulated(
@@ -413,7 +413,7 @@ pub static RULES: [Rule; 43] = [
         "sleepers-are-lost",
         "Take the voters of a sleeping room for lost",
         "kept rooms",
-        26,
+        53,
         "The operator recovers one copy of a healthy room. It claims the room before the other copies have woken.",
     ),
     simulated(

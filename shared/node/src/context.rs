@@ -45,6 +45,7 @@ pub(super) struct Context<'a> {
     pub full: &'a BTreeSet<NodeId>,
     /// Leader only: members that are connected but do not respond.
     pub unresponsive: &'a BTreeSet<NodeId>,
+    pub holds_writes: bool,
     pub config: &'a NodeConfig,
     pub tickets: &'a mut Tickets,
     pub ready: &'a mut Ready,
@@ -208,6 +209,7 @@ impl Env {
             membership: &self.membership,
             full: &self.health.full,
             unresponsive: &self.health.unresponsive,
+            holds_writes: self.holds_writes,
             config: &self.config,
             tickets: &mut self.tickets,
             ready,

@@ -13,11 +13,15 @@ pub(super) fn failure(code: ErrorCode, message: impl Into<String>, hint: impl In
     RequestError { code, message: message.into(), hint: hint.into() }
 }
 
+pub(super) fn writes_held(fate: &str) -> RequestError {
+    let message = format!("Too few relays have this room to accept a change.{fate}");
+    failure(ErrorCode::NoQuorum, message, "start the other relays; `wordraft status` names them")
+}
+
 /// A timeout, explained by the current diagnosis.
 fn timed_out(env: &Env, fate: &str) -> RequestError {
     if env.holds_writes && env.leader.is_some() {
-        let message = format!("Too few relays have this room to accept a change.{fate}");
-        return failure(ErrorCode::NoQuorum, message, "start the other relays; `wordraft status` names them");
+        return writes_held(fate);
     }
     let is_in_the_way = |trouble: &&Trouble| !trouble.code().is_about_texts();
     let Some(trouble) = env.trouble.as_ref().filter(is_in_the_way) else {

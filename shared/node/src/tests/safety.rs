@@ -2,8 +2,9 @@
 
 use super::keys::put;
 use super::stories::{put_chunk, text_of_words, upload};
+use super::texts;
 use crate::BlockName;
-use crate::api::{ProblemCode, Reply, Request};
+use crate::api::{ErrorCode, ProblemCode, Reply, Request};
 use crate::safety::{Joining, Outage, RelayFacts, Risk};
 use crate::state_machine::{Condition, Document, MemberPolicy, Retention};
 use crate::testing::Cluster;
@@ -126,6 +127,26 @@ fn an_upload_that_outlasts_two_of_its_holders_is_committed_with_enough_copies() 
     }
     let finished = cluster.ask(nodes[0], Request::FinishUpload { upload, origin: None });
     let Ok(Reply::Document(document)) = finished else { panic!("{finished:?}") };
+    cluster.crash(nodes[0]);
+    assert!(is_whole(&cluster, &document));
+}
+
+#[test]
+fn an_upload_that_is_held_until_there_are_three_voters_is_committed_with_their_copies() {
+    let (mut cluster, nodes) = Cluster::of_servers(1112, 1);
+    cluster.ask(nodes[0], Request::HoldWrites { held: true }).unwrap();
+    let upload = texts::open(&mut cluster, nodes[0]);
+    texts::stored(&mut cluster, nodes[0], upload, 0, b"a rose is a rose");
+    let finish = Request::FinishUpload { upload, origin: None };
+    assert_eq!(cluster.ask(nodes[0], finish.clone()).unwrap_err().code, ErrorCode::NoQuorum);
+
+    let finish = cluster.request(nodes[0], finish);
+    cluster.start(Kind::Server);
+    cluster.start(Kind::Server);
+    cluster.wait("three voters", |cluster| cluster.is_settled(3, 3));
+    cluster.ask(nodes[0], Request::HoldWrites { held: false }).unwrap();
+    cluster.wait("the text", |cluster| cluster.is_answered(finish));
+    let Some(Ok(Reply::Document(document))) = cluster.reply(finish) else { panic!("no text") };
     cluster.crash(nodes[0]);
     assert!(is_whole(&cluster, &document));
 }

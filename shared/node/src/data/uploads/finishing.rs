@@ -6,6 +6,7 @@ use super::{Upload, Uploads};
 use crate::context::Context;
 use crate::contract::{RequestId, Ticket};
 use crate::data::blocks::replication::Replication;
+use crate::errors;
 use crate::state_machine::Origin;
 use crate::wire::peer::{BlockRefusal, Manifest};
 use base::ids::{NodeId, UploadId};
@@ -18,6 +19,15 @@ pub(super) struct Finishing {
     pub origin: Option<Origin>,
     /// The requests to finish the upload.
     pub waiting: Vec<RequestId>,
+}
+
+/// A request to finish an upload while writes are held. The voters often change meanwhile, so its copies are checked afterwards.
+#[derive(Debug)]
+pub(super) struct Held {
+    pub request: RequestId,
+    pub upload: UploadId,
+    pub origin: Option<Origin>,
+    pub until: Time,
 }
 
 impl Finishing {
@@ -58,6 +68,21 @@ impl Upload {
 }
 
 impl Uploads {
+    /// The gossip's timer is enough for the timeouts.
+    pub(super) fn release_held(&mut self, context: &mut Context<'_>) {
+        for held in std::mem::take(&mut self.held) {
+            if held.until <= context.now {
+                context.reply(held.request, Err(errors::writes_held("")));
+            } else if context.holds_writes {
+                self.held.push(held);
+            } else if let Some(reply) =
+                self.finish(context, held.request, held.upload, held.origin).transpose()
+            {
+                context.reply(held.request, reply);
+            }
+        }
+    }
+
     /// Handles the answer to an order for a copy. Ignores unknown tickets.
     pub(super) fn copy_answered(
         &mut self,

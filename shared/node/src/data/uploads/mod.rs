@@ -20,7 +20,7 @@ use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::limits;
 use base::time::Time;
 use chunk::{Chunk, LATE_HOLDER_TIME, Next, PUT_TIMEOUT};
-use finishing::Finishing;
+use finishing::{Finishing, Held};
 use renewal::Renewal;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -36,6 +36,7 @@ pub(crate) struct Uploads {
     slow: BTreeMap<NodeId, Time>,
     /// The documents of finished uploads, for clients that retry.
     finished: VecDeque<(UploadId, DocumentId)>,
+    held: Vec<Held>,
     wake: Option<Time>,
 }
 
@@ -192,6 +193,11 @@ impl Uploads {
         }
         if upload.was_deleted {
             return Err(errors::rejected(Rejection::NoDocument(upload.document)));
+        }
+        if context.holds_writes {
+            let until = context.now + context.config.request_timeout;
+            self.held.push(Held { request: id, upload: upload_id, origin, until });
+            return Ok(None);
         }
         if !upload.renewal.is_done() {
             upload.renewal.waiting.push(id);
@@ -406,6 +412,7 @@ impl Uploads {
     }
 
     pub fn tick(&mut self, context: &mut Context<'_>, blocks: &mut Blocks) {
+        self.release_held(context);
         if self.deadline().is_none_or(|wake| context.now < wake) {
             return;
         }
