@@ -99,6 +99,12 @@ impl Broker {
         located.collect()
     }
 
+    /// Whether the room still counts a node as connected whose relay is no longer linked.
+    pub fn has_lost_node(&self, name: &RoomName) -> bool {
+        let mut members = self.rooms.get(name).into_iter().flat_map(|room| room.members.values());
+        members.any(|member| is_hosted(&member.seat.profile) && matches!(member.at, Location::Lost(_)))
+    }
+
     /// These relays will not wake a node in this kept room, because they have none or it has failed.
     pub fn excuse(&mut self, name: &RoomName, relays: BTreeSet<RelayId>) {
         if let Some(room) = self.rooms.get_mut(name) {

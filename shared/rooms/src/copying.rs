@@ -134,6 +134,13 @@ impl Rooms {
             self.life(room).revivals += 1;
             self.set_setback(room, None);
         }
+        // The leader counts such a node's copies until it is told that the node has left.
+        if broker.has_lost_node(room)
+            && let Some(run) = self.lives.get_mut(room).and_then(|life| life.run.as_mut())
+        {
+            run.changed_at = self.now;
+        }
+
         let is_checked = self.update_check(room, nodes);
         let is_settled = is_checked && self.index.checks[room].is_settled(self.relays.keepers);
         if self.phase(room).answers() {

@@ -48,13 +48,13 @@ impl World {
         keeping.tick()
     }
 
-    /// What the relay on `asked` says about an outage of `machine`. `lost` has its nodes in the main room, and the silent ones.
+    /// What the relay on `asked` says about an outage of `machine`. `answered` has the main room's nodes that have just answered.
     pub(super) fn rooms_permit(
         &mut self,
         asked: usize,
         outage: Option<Outage>,
         machine: usize,
-        lost: &BTreeSet<NodeId>,
+        answered: &BTreeSet<NodeId>,
     ) -> bool {
         let Some(rooms) = self.kept.as_ref().and_then(|kept| kept.rooms_at(asked)) else { return true };
         let Some(outage) = outage else {
@@ -65,14 +65,10 @@ impl World {
             .broker
             .iter()
             .flat_map(|broker| broker.mesh_status(broker.main_room()).relays);
-        let machines: Vec<String> = lost
-            .iter()
-            .filter_map(|node| self.operator.hosts.get(node))
-            .chain([&machine])
-            .map(usize::to_string)
-            .collect();
+        let hosts = answered.iter().filter_map(|node| self.operator.hosts.get(node));
+        let left: Vec<String> = hosts.filter(|host| **host != machine).map(usize::to_string).collect();
         let affected: Vec<RelayId> = relays
-            .filter(|it| it.address.iter().any(|address| machines.contains(address)))
+            .filter(|it| !it.address.iter().any(|address| left.contains(address)))
             .map(|it| it.relay)
             .collect();
         let risks = rooms.risks(outage, &affected, &[]);

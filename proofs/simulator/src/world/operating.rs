@@ -280,7 +280,8 @@ impl World {
             broker.flat_map(|broker| broker.mesh_status(&RoomName::default()).relays).map(facts).collect();
         let risks = process.node.safety().risks(outage.unwrap_or(Outage::Stop), &lost, &relays);
         self.transcript.line(self.engine.now, || format!("-- operator: {node} names the risks {risks:?}"));
-        risks.is_empty() && self.rooms_permit(self.operator.hosts[&node], outage, machine, &lost)
+        let answered = answers.iter().map(|answer| answer.node).collect();
+        risks.is_empty() && self.rooms_permit(self.operator.hosts[&node], outage, machine, &answered)
     }
 
     fn remove_servers(&mut self, machine: usize) -> bool {

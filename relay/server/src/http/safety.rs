@@ -41,9 +41,10 @@ pub async fn show(
     let details = |relay: &RelayStatus| state.mesh.as_ref()?.details(relay.relay);
     let mut machines = machines(&view, &relays, |relay| Some(details(relay)?.machine));
     let uses_authority = state.mesh.as_ref().is_some_and(|mesh| mesh.uses_authority());
+    // A dead link takes seconds to time out, so a relay counts only if a node on its machine has answered.
     let is_silent = |machine: &&MachineSafety| {
         let answered = |node: &NodeId| silent(&view, &answers).all(|silent| silent != *node);
-        !machine.members.is_empty() && !machine.members.iter().any(answered)
+        !machine.members.iter().any(answered)
     };
     let silent_relays: Vec<RelayId> =
         machines.iter().filter(is_silent).flat_map(|machine| machine.relays.clone()).collect();
