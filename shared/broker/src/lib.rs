@@ -135,6 +135,7 @@ pub struct Broker {
     closed: bool,
     /// See [`Broker::take_changes`].
     has_changes: bool,
+    forwarded_bytes: u64,
     dropped_frames: u64,
     slow_readers: u64,
 }
@@ -144,6 +145,8 @@ pub struct Broker {
 pub struct Traffic {
     pub rooms: u64,
     pub connections: u64,
+    /// The bytes of the frames that it has passed to its own members since the start.
+    pub forwarded_bytes: u64,
     /// Bulk frames dropped since the start because their reader was too slow.
     pub dropped_frames: u64,
     /// Connections closed since the start because their reader was too slow.
@@ -167,6 +170,7 @@ impl Broker {
             addresses: Vec::new(),
             closed: false,
             has_changes: true,
+            forwarded_bytes: 0,
             dropped_frames: 0,
             slow_readers: 0,
         }
@@ -227,8 +231,9 @@ impl Broker {
     /// Passes a frame to a member of this relay.
     fn deliver(&mut self, name: &RoomName, from: NodeId, to: NodeId, class: Class, frame: Frame) {
         let Some(receiver) = self.rooms.get(name).and_then(|room| room.connection(to)) else { return };
+        let bytes = (frame.head.len() + frame.bulk.len()) as u64;
         match receiver.link.offer(class, RelayFrame::Deliver { from, frame }) {
-            Offered::Queued => {}
+            Offered::Queued => self.forwarded_bytes += bytes,
             Offered::Dropped => self.dropped_frames += 1,
             Offered::TooSlow => self.cut_slow(name, vec![to]),
         }
@@ -254,6 +259,7 @@ impl Broker {
         Traffic {
             rooms: self.rooms.len() as u64,
             connections: self.connections.len() as u64,
+            forwarded_bytes: self.forwarded_bytes,
             dropped_frames: self.dropped_frames,
             slow_readers: self.slow_readers,
         }

@@ -37,9 +37,12 @@ const OF_THE_LIMITS: [Metric<()>; 3] = [
     ),
 ];
 
-const OF_THE_RELAY: [Metric<Traffic>; 4] = [
+const OF_THE_RELAY: [Metric<Traffic>; 5] = [
     gauge("relay_rooms", "Rooms that have a cluster or a connected member.", |of| of.rooms.into()),
     gauge("relay_connections", "Members that are connected.", |of| of.connections.into()),
+    counter("relay_forwarded_bytes_total", "Bytes of the frames passed to members of this relay.", |of| {
+        of.forwarded_bytes.into()
+    }),
     counter("relay_dropped_frames_total", "Bulk frames dropped because their reader was too slow.", |of| {
         of.dropped_frames.into()
     }),

@@ -218,7 +218,8 @@ fn a_slow_reader_loses_bulk_and_is_cut_when_control_does_not_fit() {
         "b < welcome, member of 1, present [ac]",
         "c < b joined",
     ]);
-    let traffic = Traffic { rooms: 1, connections: 3, dropped_frames: 9, slow_readers: 1 };
+    let forwarded_bytes = (31 + 15) * megabyte as u64;
+    let traffic = Traffic { rooms: 1, connections: 3, forwarded_bytes, dropped_frames: 9, slow_readers: 1 };
     assert_eq!(scene.brokers[0].traffic(), traffic);
 }
 
