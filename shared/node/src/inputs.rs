@@ -65,6 +65,7 @@ impl Node {
         self.connected = true;
         self.env.reservation.welcome(welcome.reserved);
         self.blocking.resend();
+        self.gossip.connected();
         self.proposals.connected(&self.env);
         self.refused = None;
         let before = self.peers_before_disconnect.take();

@@ -36,6 +36,7 @@ impl Raft {
             // The model disables timeout doubling.
             adaptive_timeout: _,
             required_learner,
+            learner_heartbeat_interval: _,
             snapshot_not_before,
             erase_to,
             incoming,
@@ -87,6 +88,7 @@ impl Raft {
                 next,
                 flow,
                 heard_at,
+                quiet: _,
                 may_retransmit,
                 round,
                 sent_commit,
@@ -109,6 +111,7 @@ impl Raft {
                 loss,
             )
                 .hash(hasher);
+            progress.is_quiet(self.log.last().index, self.learner_heartbeat_interval, self.now).hash(hasher);
             if let Some(RemovedPeer { index, notified_in, until }) = removed {
                 let timeouts_left =
                     until.since(self.now).as_micros() / self.config.election_timeout.as_micros();

@@ -146,6 +146,8 @@ pub struct Raft {
     adaptive_timeout: AdaptiveTimeout,
     /// See [`Raft::set_required_learner`].
     required_learner: Option<NodeId>,
+    /// See [`Raft::set_learner_heartbeat_interval`].
+    learner_heartbeat_interval: Duration,
     /// After an oversized snapshot, no new one is requested until this index has been delivered.
     snapshot_not_before: Index,
     /// The log has to be compacted up to this entry at least, without a tail.
@@ -212,6 +214,7 @@ impl Raft {
             prompt_attempts: 0,
             adaptive_timeout: AdaptiveTimeout::default(),
             required_learner: None,
+            learner_heartbeat_interval: Duration::ZERO,
             snapshot_not_before: Index::ZERO,
             erase_to: None,
             incoming: None,

@@ -13,7 +13,7 @@ use super::snapshot::SnapshotTransfer;
 use super::status::PeerState;
 use super::types::{Index, Position};
 use base::ids::NodeId;
-use base::time::Time;
+use base::time::{Duration, Time};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The leader's volatile state, created when it wins an election and dropped when it steps down.
@@ -113,6 +113,7 @@ pub(super) struct Progress {
     pub flow: Flow,
     /// When the follower last responded.
     pub heard_at: Time,
+    pub quiet: Option<Quiet>,
     /// Allows one retransmission per heartbeat interval, however many heartbeat rounds reads cause.
     pub may_retransmit: bool,
     /// The latest heartbeat round that the follower acknowledged.
@@ -125,6 +126,13 @@ pub(super) struct Progress {
     pub log_check: Option<LogCheck>,
     /// Set while the follower lacks entries it had acknowledged. Excludes it from commit and read quorums.
     pub loss: Option<Loss>,
+}
+
+/// A learner has answered a heartbeat while it had the whole log, and all of that was committed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Quiet {
+    pub since: Time,
+    pub last: Index,
 }
 
 /// A removed member that the leader keeps replicating to until it learns of its removal, or `until` passes.
@@ -155,6 +163,7 @@ impl Progress {
             next,
             flow: Flow::Probe { waiting: false },
             heard_at: now,
+            quiet: None,
             may_retransmit: false,
             round: Round::default(),
             sent_commit: Index::ZERO,
@@ -165,8 +174,14 @@ impl Progress {
         }
     }
 
+    /// Whether its heartbeat can be skipped. Any new entry ends that, including the one that promotes or removes it.
+    pub fn is_quiet(&self, last: Index, interval: Duration, now: Time) -> bool {
+        self.quiet.is_some_and(|quiet| quiet.last == last && now.since(quiet.since) < interval)
+    }
+
     /// Restarts probing from the match index.
     pub fn probe(&mut self) {
+        self.quiet = None;
         self.flow = Flow::Probe { waiting: false };
         self.next = self.matched.next();
     }

@@ -15,7 +15,7 @@ use super::log::Log;
 use super::message::{AppendOutcome, Message, Round, StepError};
 use super::mutation::Mutation;
 use super::output::ProposeError;
-use super::progress::{Flow, Leadership, Progress};
+use super::progress::{Flow, Leadership, Progress, Quiet};
 use super::snapshot::SnapshotTransfer;
 use super::types::{Entries, Entry, Index, Payload, Position, Term};
 use super::{Raft, State};
@@ -491,6 +491,13 @@ impl Raft {
         self.resend_log_checks();
     }
 
+    /// Lets the leader pause its heartbeats to a learner that is up to date, for `interval` after each response. The default is zero.
+    ///
+    /// Learners have no election timer, so this only delays the detection of their failure: they count as heard during the pause.
+    pub fn set_learner_heartbeat_interval(&mut self, interval: Duration) {
+        self.learner_heartbeat_interval = interval;
+    }
+
     /// Starts a new heartbeat round.
     pub(super) fn broadcast_heartbeat(&mut self) {
         let now = self.now;
@@ -504,6 +511,11 @@ impl Raft {
         }
         leadership.peers.retain(|_, progress| !progress.is_removal_done(now));
         for (peer, progress) in &mut leadership.peers {
+            if progress.is_quiet(self.log.last().index, self.learner_heartbeat_interval, now) {
+                progress.heard_at = now;
+                continue;
+            }
+
             let commit = commit.min(progress.matched);
             progress.sent_commit = progress.sent_commit.max(commit);
             if let Some(removed) = progress.removed.as_mut().filter(|left| commit >= left.index) {
@@ -545,6 +557,13 @@ impl Raft {
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
         let round = if self.config.broken(Mutation::AnyAnswerConfirmsReads) { newest } else { round };
         progress.round = progress.round.max(round.min(newest));
+
+        let is_current = matches!(progress.flow, Flow::Replicate(_))
+            && progress.matched == last
+            && progress.sent_commit == last;
+        let is_learner = progress.removed.is_none() && !self.log.may_be_voter(from);
+        progress.quiet = (is_learner && is_current).then_some(Quiet { since: self.now, last });
+
         let retransmits = std::mem::take(&mut progress.may_retransmit);
         match &mut progress.flow {
             Flow::Probe { waiting } if retransmits => *waiting = false,

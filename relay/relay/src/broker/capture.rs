@@ -13,7 +13,7 @@ const FAULTS_MAX: usize = 256;
 
 /// The live view is polled by a whole class. It needs only the latest messages, and enough heartbeats to tell who leads.
 const LIVE_PACKETS: usize = 2_000;
-const LIVE_HEARTBEATS: Micros = 1_000_000;
+const LIVE_HEARTBEATS: Micros = 1_500_000;
 
 #[derive(Debug)]
 pub struct Capture {

@@ -28,6 +28,9 @@ const KEY_EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
 /// A voter is behind if it lacks an entry that was committed this long ago. A number of entries would depend on the load.
 const BEHIND_AFTER: Duration = Duration::from_secs(2);
 
+/// Between two heartbeats to an idle learner.
+const LEARNER_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+
 #[derive(Debug, Default)]
 pub(crate) struct LeaderDuties {
     /// The term in which this node leads.
@@ -111,6 +114,7 @@ impl LeaderDuties {
         }
         let second_disk = self.second_disk.update(env, consensus.status(), &self.candidates);
         consensus.raft.set_required_learner(second_disk);
+        consensus.raft.set_learner_heartbeat_interval(learner_heartbeat_interval(env));
         self.adjust_membership(env, consensus);
         self.expire(env);
     }
@@ -302,6 +306,13 @@ impl LeaderDuties {
             env.submit(Command::Expire);
         }
     }
+}
+
+/// Before a promotion, the autopilot has to notice at once if a learner stops answering.
+fn learner_heartbeat_interval(env: &Env) -> Duration {
+    let plans_promotion =
+        env.health.redundancy.next_voters.iter().any(|node| !env.membership.is_voter(*node));
+    if plans_promotion { Duration::ZERO } else { LEARNER_HEARTBEAT_INTERVAL }
 }
 
 /// Builds the leader's view of a node, keeping the timestamps from `before`.

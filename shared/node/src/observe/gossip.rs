@@ -1,5 +1,6 @@
-//! Status dissemination: members report to the leader, which broadcasts to all, so messages grow linearly with members.
+//! Status dissemination: members report to the leader, which passes that on in its [bulletin](super::bulletin).
 
+use super::bulletin::{Bulletin, Publisher};
 use super::clocks::Clocks;
 use super::names::is_observer;
 use super::votes::VoteRecord;
@@ -27,17 +28,19 @@ pub(crate) struct Gossip {
     clocks: Clocks,
     pub disk_free: Option<u64>,
     pub votes: VoteRecord,
-    /// The last update, and when it was sent.
-    sent: Option<(Update, Time)>,
+    reported: Option<Reported>,
+    publisher: Publisher,
     progress_sent: Vec<JobProgress>,
     lost_sent: Option<(Vec<(NodeId, LostEntries)>, Time)>,
     due: Option<Time>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
-enum Update {
-    ToLeader(NodeId, NodeStatus),
-    ToAll(Vec<(NodeId, NodeStatus)>, Vec<(NodeId, MachineView)>, Redundancy),
+/// The status that this node last sent to a leader.
+#[derive(Debug)]
+struct Reported {
+    leader: NodeId,
+    status: NodeStatus,
+    at: Time,
 }
 
 impl Gossip {
@@ -80,6 +83,11 @@ impl Gossip {
             // The node answers these itself.
             Message::Ask(_) | Message::Answer(..) => {}
         }
+    }
+
+    /// The last changes may have been lost with the previous connection.
+    pub fn connected(&mut self) {
+        self.publisher = Publisher::default();
     }
 
     /// A member may return with a corrected clock before the next update. It would then be passed over for one whose clock has
@@ -150,39 +158,39 @@ impl Gossip {
         {
             broadcast(env, Message::Votes(votes), Some(Level::RETENTION), ready);
         }
-        let Some(update) = self.update(env) else { return false };
-        let idle = env.config.gossip_idle_interval;
-        let is_due =
-            self.sent.as_ref().is_none_or(|(sent, at)| *sent != update || env.now.since(*at) >= idle);
-        if !is_due {
-            return false;
+
+        match env.leader {
+            Some(leader) if leader == env.me => self.publisher.publish(env, self.bulletin(env), ready),
+            Some(leader) => self.report(env, leader, own, ready),
+            None => false,
         }
-        match &update {
-            Update::ToLeader(leader, status) => {
-                ready.control(*leader, &PeerMessage::Gossip(Message::Status(*status)));
-                if env.peer_speaks(*leader, Level::RETENTION) {
-                    let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
-                    ready.control(*leader, &PeerMessage::Gossip(Message::Machine(own)));
-                }
-            }
-            Update::ToAll(statuses, machines, redundancy) => {
-                broadcast(env, Message::Statuses(statuses.clone()), None, ready);
-                broadcast(env, Message::Machines(machines.clone()), Some(Level::RETENTION), ready);
-                broadcast(env, Message::Redundancy(redundancy.clone()), Some(Level::REDUNDANCY), ready);
-            }
-        }
-        self.sent = Some((update, env.now));
-        true
     }
 
-    fn update(&self, env: &Env) -> Option<Update> {
-        let leader = env.leader?;
-        if leader == env.me {
-            let statuses = self.statuses.iter().map(|(node, status)| (*node, *status)).collect();
-            let machines = self.machines.iter().map(|(node, machine)| (*node, *machine)).collect();
-            return Some(Update::ToAll(statuses, machines, env.health.redundancy.clone()));
+    fn bulletin(&self, env: &Env) -> Bulletin {
+        Bulletin {
+            statuses: self.statuses.iter().map(|(node, status)| (*node, *status)).collect(),
+            machines: self.machines.iter().map(|(node, machine)| (*node, *machine)).collect(),
+            redundancy: env.health.redundancy.clone(),
         }
-        self.statuses.get(&env.me).map(|status| Update::ToLeader(leader, *status))
+    }
+
+    fn report(&mut self, env: &Env, leader: NodeId, status: NodeStatus, ready: &mut Ready) -> bool {
+        let is_current = |last: &Reported| {
+            last.leader == leader
+                && last.status == status
+                && env.now.since(last.at) < env.config.gossip_idle_interval
+        };
+        if self.reported.as_ref().is_some_and(is_current) {
+            return false;
+        }
+
+        ready.control(leader, &PeerMessage::Gossip(Message::Status(status)));
+        if env.peer_speaks(leader, Level::RETENTION) {
+            let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
+            ready.control(leader, &PeerMessage::Gossip(Message::Machine(own)));
+        }
+        self.reported = Some(Reported { leader, status, at: env.now });
+        true
     }
 
     /// Updates the local free disk space and, on the leader, all clock skews.

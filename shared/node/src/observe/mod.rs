@@ -1,5 +1,6 @@
 //! Observability: member status, clock skew, the cluster view, the timeline and diagnostics.
 
+mod bulletin;
 pub(super) mod clocks;
 pub(super) mod diagnosis;
 pub(super) mod gossip;

@@ -60,6 +60,10 @@ impl Relay {
 }
 
 impl Cluster {
+    pub fn forwarded_bytes(&self) -> u64 {
+        self.relay.broker.traffic().forwarded_bytes
+    }
+
     pub(super) fn hello(&mut self, id: NodeId, run: u32) {
         let member = &self.members[&id];
         let node = member.node.as_ref().expect("a running node");

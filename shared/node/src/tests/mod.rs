@@ -13,6 +13,7 @@ mod disk_space;
 mod elections;
 mod founding;
 mod growth;
+mod idle;
 mod keys;
 mod leaving;
 mod levels;

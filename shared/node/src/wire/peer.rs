@@ -240,14 +240,14 @@ pub enum TaskFailure {
 pub enum Gossip {
     /// To the leader, a few times a second.
     Status(NodeStatus),
-    /// From the leader to all members.
+    /// From the leader to all members. Statuses that it leaves out are unchanged.
     Statuses(Vec<(NodeId, NodeStatus)>),
     /// From the leader to all members while jobs run.
     Progress(Vec<JobProgress>),
     /// To the leader, with each `Status`. This and all below only for members that speak
     /// [`Level::RETENTION`](crate::program::Level::RETENTION).
     Machine(MachineStatus),
-    /// From the leader to all members, with `Statuses`.
+    /// From the leader to all members.
     Machines(Vec<(NodeId, MachineView)>),
     /// Requests any member's own view of the cluster.
     Ask(Ticket),
@@ -256,7 +256,7 @@ pub enum Gossip {
     LostEntries(Vec<(NodeId, LostEntries)>),
     /// From a new leader to all members, and again when more votes arrive.
     Votes(Votes),
-    /// From the leader, with `Statuses`, to the members that speak [`Level::REDUNDANCY`](crate::program::Level::REDUNDANCY).
+    /// From the leader to the members that speak [`Level::REDUNDANCY`](crate::program::Level::REDUNDANCY).
     Redundancy(Redundancy),
 }
 

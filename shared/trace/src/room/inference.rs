@@ -15,6 +15,9 @@ const BROADCAST: Micros = 20_000;
 /// A leader that sends nothing for this long, five heartbeats, is no longer shown as one.
 const SILENCE: Micros = 300_000;
 
+/// The same for a sole voter, whose idle learners get one heartbeat a second.
+const SILENCE_OF_SOLE_VOTER: Micros = 1_500_000;
+
 enum Event<'a> {
     Sent(usize),
     Delivered(usize),
@@ -270,12 +273,15 @@ impl<'a> Inference<'a> {
     }
 
     fn notice_silence(&mut self, now: Micros, is_news: bool) {
+        let voters = self.report.members.iter().filter(|member| member.votes).count();
+        let silence = if voters > 1 { SILENCE } else { SILENCE_OF_SOLE_VOTER };
+
         for member in 0..self.members.len() {
             let state = &mut self.members[member];
-            if state.role == Role::Leader && now > state.sent_at + SILENCE {
+            if state.role == Role::Leader && now > state.sent_at + silence {
                 (state.role, state.leader) = (Role::Follower, None);
                 let last = self.tracer.trace().steps.last().map_or(0, |step| step.at);
-                let at = (state.sent_at + SILENCE - self.start).max(last);
+                let at = (state.sent_at + silence - self.start).max(last);
                 let text = format!("{} has stopped sending heartbeats.", self.name(member));
                 if is_news {
                     self.tracer.note(at, &[member], "no heartbeats", text);
