@@ -16,4 +16,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "405cb2e3059d1dc82e82a3fd885151b01758b08e12bda2e609621e4ae5c6763d";
+pub const CORE_DIGEST: &str = "0d030c3d78f8cab26eca226d6832407d005a447ee7d27929252dfd609b20c091";

@@ -1,7 +1,8 @@
 //! Pure functions that match waiting tasks with workers, preferring cached results and local data.
 
-use super::run::Run;
+use super::run::{Run, Running};
 use super::slow;
+use super::speeds::Speed;
 use crate::data::blocks::holdings::HolderMap;
 use crate::data::blocks::placement::{self, Rank};
 use crate::wire::peer::Manifest;
@@ -31,6 +32,9 @@ pub(super) struct WorkerSlots {
     pub is_trusted: bool,
     /// A full member gets only the tasks that others cannot take.
     pub is_full: bool,
+    pub is_invited: bool,
+    /// How fast it has fetched text.
+    pub link: Option<Speed>,
 }
 
 pub(super) type Workers = BTreeMap<NodeId, WorkerSlots>;
@@ -39,6 +43,11 @@ impl WorkerSlots {
     /// There is one more slot than threads, so that fetching overlaps with counting.
     pub fn free_slots(&self) -> u32 {
         if self.stuck || !self.is_trusted { 0 } else { (self.threads + 1).saturating_sub(self.load) }
+    }
+
+    /// Tabs and invited members are often on one wireless network.
+    pub fn shares_link(&self) -> bool {
+        self.is_invited || self.rank != Rank::Server
     }
 
     pub fn is_idle(&self) -> bool {
@@ -51,12 +60,16 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
     let (mut elsewhere, mut compared) = (None, 0);
     let ready = |task: &&u32| run.states[**task as usize].not_before <= now;
     for &task in run.waiting.iter().filter(ready).take(TASKS_COMPARED) {
+        if compared >= BLOCKS_COMPARED {
+            break;
+        }
         let Some(local) = local_blocks(run, map, workers, task) else { continue };
-        let best = candidates(run, workers, task, |_| true)
-            .filter(|(_, worker)| worker.free_slots() > 0)
-            .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker));
-        let Some((node, worker)) = best else { continue };
         let blocks = run.slice(task).map_or(0, |slice| slice.blocks.len() as u32);
+        let best = worthwhile(run, map, workers, &local, task)
+            .into_iter()
+            .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker));
+        compared += blocks;
+        let Some((node, worker)) = best else { continue };
         let needs_no_transfer =
             is_cached(run, map, task, *node) || local.get(node).is_some_and(|held| *held == blocks);
         if needs_no_transfer {
@@ -66,35 +79,98 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
         if elsewhere.is_none() && worker.is_idle() {
             elsewhere = Some((task, *node));
         }
-        compared += blocks;
-        if compared >= BLOCKS_COMPARED {
-            break;
-        }
     }
     elsewhere
+}
+
+/// The workers with a free slot that hold as much of the task as any other, or to which it pays to move it.
+fn worthwhile<'a>(
+    run: &Run,
+    map: &HolderMap,
+    workers: &'a Workers,
+    local: &BTreeMap<NodeId, u32>,
+    task: u32,
+) -> Vec<(&'a NodeId, &'a WorkerSlots)> {
+    let mut all: Vec<_> = candidates(run, workers, task, &|_| true).collect();
+    let held = |node: &NodeId| local.get(node).copied().unwrap_or_default();
+    let able = all.iter().filter(|(_, worker)| !worker.stuck && !worker.is_full);
+    let held_max = able.map(|(node, _)| held(node)).max().unwrap_or_default();
+
+    let gains = |node: NodeId, worker| {
+        is_cached(run, map, task, node)
+            || run.gains_by_moving(lacking_bytes(run, task, held(&node)), worker, workers)
+    };
+    all.retain(|(node, worker)| {
+        worker.free_slots() > 0 && (held(node) >= held_max || gains(**node, *worker))
+    });
+    all
+}
+
+/// About how much text a member lacks if it holds this many of the task's blocks.
+fn lacking_bytes(run: &Run, task: u32, held: u32) -> u64 {
+    run.slice(task).map_or(0, |slice| slice.bytes - slice.bytes * u64::from(held) / slice.blocks.len() as u64)
+}
+
+/// About how much text a member has to fetch for the task.
+pub(super) fn bytes_to_fetch(run: &Run, map: &HolderMap, task: u32, node: NodeId) -> u64 {
+    let Some(slice) = run.slice(task).filter(|_| !is_cached(run, map, task, node)) else { return 0 };
+    let held = slice
+        .places
+        .iter()
+        .filter(|(document, index)| map.holds(node, Manifest::Document(*document), *index));
+    lacking_bytes(run, task, held.count() as u32)
+}
+
+/// Chooses an idle holder of a running task's text, and the time at which it should repeat the task.
+pub(super) fn repeater(
+    run: &Run,
+    map: &HolderMap,
+    workers: &Workers,
+    running: &Running,
+    now: Time,
+) -> Option<(Time, NodeId)> {
+    // Holders that fail at once would use up the failures that the task is allowed.
+    if run.states[running.task as usize].avoid.is_some() {
+        return None;
+    }
+
+    let first = workers.get(&running.node)?;
+    // Servers on one machine would take the processor from each other.
+    let is_apart = |worker: &WorkerSlots| worker.domain != first.domain || first.shares_link();
+    candidates(run, workers, running.task, &|_| true)
+        .filter(|(_, worker)| worker.is_idle() && !worker.is_full && is_apart(worker))
+        .filter(|(node, _)| bytes_to_fetch(run, map, running.task, **node) == 0)
+        .filter_map(|(node, _)| Some((run.late_at(running, *node, now)?, *node)))
+        .min()
 }
 
 /// Chooses a worker for a backup attempt at a straggling task.
 pub(super) fn second(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -> Option<NodeId> {
     let local = local_blocks(run, map, workers, task)?;
-    candidates(run, workers, task, |_| true)
+    candidates(run, workers, task, &|_| true)
         .filter(|(_, worker)| worker.is_idle())
         .max_by_key(|(node, worker)| suitability(run, map, &local, task, **node, worker))
         .map(|(node, _)| *node)
 }
 
 /// Chooses a reducer with fewer than `at_once` ranges, preferring free space, few ranges and many local partials. Jobs
-/// with several ranges are too large for tabs, and go to servers if there are any.
+/// with several ranges are too large for tabs, and go to servers if there are any. Invited members merge only if no other can.
 pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> Option<NodeId> {
     // A verified range needs different members. If all servers have had their turn, tabs must do.
     let is_available = |node: NodeId| {
         let is_running = || run.running.values().any(|running| running.task == task && running.node == node);
         !run.states[task as usize].votes.has_voted(node) && (run.verify() == 1 || !is_running())
     };
-    let is_server = |worker: &WorkerSlots| worker.rank == Rank::Server && worker.is_trusted && !worker.stuck;
-    let has_servers = workers.iter().any(|(node, worker)| is_server(worker) && is_available(*node));
+    let able =
+        || workers.iter().filter(|(node, worker)| worker.is_trusted && !worker.stuck && is_available(**node));
+    let failed = run.states[task as usize].avoid;
+    let spares_invited =
+        able().any(|(node, worker)| !worker.is_invited && !worker.is_full && Some(*node) != failed);
+    let may_merge = |worker: &WorkerSlots| !(spares_invited && worker.is_invited);
+    let has_servers = able().any(|(_, worker)| worker.rank == Rank::Server && may_merge(worker));
     let is_for_servers = run.reduction.ranges().len() > 1 && has_servers;
-    let fits = |worker: &WorkerSlots| !is_for_servers || worker.rank == Rank::Server;
+    let fits = |worker: &WorkerSlots| may_merge(worker) && (!is_for_servers || worker.rank == Rank::Server);
+
     let mut ranges: BTreeMap<NodeId, u32> = BTreeMap::new();
     for running in run.running.values().filter(|running| run.range_of(running.task).is_some()) {
         *ranges.entry(running.node).or_default() += 1;
@@ -106,7 +182,7 @@ pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> 
             *bytes.entry(*holder).or_default() += slice.bytes;
         }
     }
-    candidates(run, workers, task, fits)
+    candidates(run, workers, task, &fits)
         .filter(|(node, worker)| !worker.stuck && load(node) < at_once)
         .max_by_key(|(node, worker)| {
             let held = bytes.get(node).copied().unwrap_or_default();
@@ -122,8 +198,8 @@ fn candidates<'a>(
     run: &Run,
     workers: &'a Workers,
     task: u32,
-    fits: impl Fn(&WorkerSlots) -> bool,
-) -> impl Iterator<Item = (&'a NodeId, &'a WorkerSlots)> {
+    fits: &dyn Fn(&WorkerSlots) -> bool,
+) -> impl Iterator<Item = (&'a NodeId, &'a WorkerSlots)> + use<'a> {
     let state = &run.states[task as usize];
     let busy = run.running.values().filter(|running| running.task == task).map(|running| running.node);
     let busy: BTreeSet<NodeId> = busy.collect();

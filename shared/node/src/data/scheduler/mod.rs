@@ -7,6 +7,7 @@ mod assignment;
 mod ranges;
 mod run;
 mod slow;
+mod speeds;
 #[cfg(test)]
 mod tests;
 mod votes;
@@ -22,11 +23,13 @@ use crate::context::Context;
 use crate::data::incomplete::LossDetector;
 use crate::state_machine::{Command, Stamped, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
+use crate::wire::session::Eligibility;
 use assignment::{WorkerSlots, Workers};
 use base::ids::{JobId, Kind, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
 use run::Run;
+use speeds::Speeds;
 use std::collections::{BTreeMap, BTreeSet};
 use votes::Report;
 
@@ -63,6 +66,7 @@ pub(crate) struct Scheduler {
     answered: BTreeMap<NodeId, Time>,
     /// Unresponsive members that are treated as disconnected.
     given_up: BTreeSet<NodeId>,
+    links: Speeds,
 }
 
 impl Scheduler {
@@ -118,15 +122,45 @@ impl Scheduler {
                 }
                 let Some(run) = self.runs.get(&id) else { continue };
                 if let Some((task, node)) = assignment::choose(run, map, &workers, context.now) {
-                    self.give(context, map, id, task, node);
-                    if let Some(worker) = workers.get_mut(&node) {
-                        worker.load += 1;
-                    }
+                    self.give(context, map, &mut workers, id, task, node);
                     is_over = false;
                 }
             }
             if is_over {
-                return;
+                return self.repeat_late_tasks(context, map, &mut workers);
+            }
+        }
+    }
+
+    /// Lets idle holders repeat the tasks that others are late with, so that no job waits for a slow or frozen member.
+    fn repeat_late_tasks(&mut self, context: &Context<'_>, map: &HolderMap, workers: &mut Workers) {
+        if context.config.broken(Mutation::NoReassignment) {
+            return;
+        }
+        let mut attempts = Vec::new();
+        for run in self
+            .runs
+            .values()
+            .filter(|run| run.waiting.is_empty() && run.committing.is_none() && !run.uses_everyone())
+        {
+            attempts.extend(
+                run.running
+                    .values()
+                    .filter(|running| run.has_one_attempt(running.task))
+                    .map(|running| (run.job.id, *running)),
+            );
+        }
+
+        for (id, running) in attempts {
+            let Some((late_at, holder)) =
+                assignment::repeater(&self.runs[&id], map, workers, &running, context.now)
+            else {
+                continue;
+            };
+            if late_at <= context.now {
+                self.give(context, map, workers, id, running.task, holder);
+            } else {
+                self.watch_at = Some(self.watch_at.map_or(late_at, |at| at.min(late_at)));
             }
         }
     }
@@ -141,7 +175,23 @@ impl Scheduler {
                 let threads = u32::from(threads(node).clamp(1, limits::WORKER_THREADS_MAX));
                 let stuck = self.silent.get(&node).is_some_and(|until| context.now < *until);
                 let is_trusted = is_trusted(node);
-                (node, WorkerSlots { rank, domain, threads, load: 0, stuck, is_trusted, is_full })
+                let is_invited =
+                    context.profile_of(node).is_some_and(|profile| profile.eligibility == Eligibility::Never);
+                let link = self.links.of(node, context.now);
+                (
+                    node,
+                    WorkerSlots {
+                        rank,
+                        domain,
+                        threads,
+                        load: 0,
+                        stuck,
+                        is_trusted,
+                        is_full,
+                        is_invited,
+                        link,
+                    },
+                )
             })
             .collect();
         for run in self.runs.values() {
@@ -176,7 +226,16 @@ impl Scheduler {
         if self.runs.len() == 1 && run.counting_tasks() <= FEW_TASKS { 2 } else { 1 }
     }
 
-    fn give(&mut self, context: &Context<'_>, map: &HolderMap, id: JobId, task: u32, node: NodeId) {
+    fn give(
+        &mut self,
+        context: &Context<'_>,
+        map: &HolderMap,
+        workers: &mut Workers,
+        id: JobId,
+        task: u32,
+        node: NodeId,
+    ) {
+        let Some(worker) = workers.get_mut(&node) else { return };
         let Some(run) = self.runs.get_mut(&id) else { return };
         let Some(slice) = run.slice(task) else { return };
         let function = slice.function(&run.job);
@@ -189,7 +248,11 @@ impl Scheduler {
                 others.filter(is_here).collect()
             })
             .collect();
-        let attempt = start(run, context, task, node);
+
+        worker.load += 1;
+        let lacking = assignment::bytes_to_fetch(run, map, task, node);
+        let fetches = if run.moves.add(node, worker, lacking) { lacking } else { 0 };
+        let attempt = start(run, context, task, node, fetches);
         self.order(context, node, TaskMessage::Assign { attempt, function, inputs, sources });
     }
 
@@ -201,7 +264,7 @@ impl Scheduler {
         let (options, documents) = (run.job.options, run.cut.groups.clone());
         let function = Function::reduce(run.job.kind, options, documents, range.clone());
         let (inputs, sources) = run.partials(node);
-        let attempt = start(run, context, task, node);
+        let attempt = start(run, context, task, node, 0);
         self.order(context, node, TaskMessage::Assign { attempt, function, inputs, sources });
     }
 
@@ -231,9 +294,22 @@ impl Scheduler {
     }
 
     fn finished(&mut self, context: &mut Context<'_>, from: NodeId, attempt: Attempt, output: TaskOutput) {
-        let Some(run) = self.runs.get(&attempt.job).filter(|run| !run.is_outdated(attempt)) else { return };
+        let Some(run) = self.runs.get_mut(&attempt.job).filter(|run| !run.is_outdated(attempt)) else {
+            return;
+        };
         match run.validate(attempt.task, &output) {
-            Some(Ok(())) => self.receive(context, from, attempt, Report::Output(output)),
+            Some(Ok(())) => {
+                if let TaskOutput::Counted { micros, .. } | TaskOutput::CountedPack { micros, .. } = output {
+                    run.measure(
+                        attempt.task,
+                        from,
+                        Duration::from_micros(micros),
+                        &mut self.links,
+                        context.now,
+                    );
+                }
+                self.receive(context, from, attempt, Report::Output(output));
+            }
             Some(Err(reason)) => {
                 self.failed(context, from, attempt, TaskFailure::Unable(reason.to_owned()));
             }
@@ -336,7 +412,7 @@ impl Scheduler {
         self.silent.retain(|_, until| context.now < *until);
         self.drop_unresponsive(context);
         self.accuse_again(context);
-        let workers = self.workers(context);
+        let mut workers = self.workers(context);
         let mut seconds = Vec::new();
         for run in self.runs.values_mut() {
             if let Some((at, command)) = &mut run.committing {
@@ -351,7 +427,7 @@ impl Scheduler {
                 .map(|(number, at)| (*number, *at))
                 .collect();
             for (number, at) in slow {
-                let is_alone = run.running.values().filter(|other| other.task == at.task).count() == 1;
+                let is_alone = run.has_one_attempt(at.task);
                 // If the worker has answered later tasks, this answer was probably lost.
                 let is_lost =
                     run.verify() > 1 && self.answered.get(&at.node).is_some_and(|since| *since > at.since);
@@ -382,7 +458,7 @@ impl Scheduler {
                     self.give_reduce(context, id, task, node);
                 }
             } else if let Some(node) = assignment::second(run, map, &workers, task) {
-                self.give(context, map, id, task, node);
+                self.give(context, map, &mut workers, id, task, node);
             }
         }
     }
@@ -409,8 +485,8 @@ impl Scheduler {
     }
 }
 
-fn start(run: &mut Run, context: &Context<'_>, task: u32, node: NodeId) -> Attempt {
-    let number = run.start(task, node, context.now);
+fn start(run: &mut Run, context: &Context<'_>, task: u32, node: NodeId, fetches: u64) -> Attempt {
+    let number = run.start(task, node, fetches, context.now);
     Attempt { job: run.job.id, task, number, term: context.term }
 }
 

@@ -20,13 +20,13 @@ pub(super) struct Reduction {
 impl Reduction {
     /// Records the size and split points of a task's partial.
     pub fn note(&mut self, task: u32, bytes: u64, landmarks: Vec<Landmark>) {
-        self.partials.insert(task, (bytes, landmarks));
+        let replaced = self.partials.insert(task, (bytes, landmarks));
+        self.bytes = self.bytes + bytes - replaced.map_or(0, |(bytes, _)| bytes);
     }
 
     /// Decides on the ranges, once. Returns how many there are.
     pub fn cut(&mut self, range_bytes: u64) -> usize {
         if self.ranges.is_empty() {
-            self.bytes = self.partials.values().map(|(bytes, _)| bytes).sum();
             self.ranges = WordRange::cut_at(splitters(&self.partials, self.bytes, range_bytes));
             self.done = vec![None; self.ranges.len()];
         }

@@ -1,6 +1,7 @@
 //! The leader's bookkeeping for one running job: task states, attempts, timeouts and progress.
 
 use super::ranges::{self, Reduction};
+use super::speeds::{Moves, Speed, Speeds};
 use super::votes::ResultVotes;
 use crate::compute::TaskOutput;
 use crate::contract::BlockName;
@@ -40,6 +41,9 @@ pub(super) struct Run {
     began_at: Option<Time>,
     counted_for: Duration,
     durations: Vec<Duration>,
+    /// How fast each member finishes tasks whose text it holds.
+    pub speeds: Speeds,
+    pub moves: Moves,
     shares: BTreeMap<NodeId, WorkerShare>,
     pub done: u32,
     pub bytes: u64,
@@ -78,6 +82,8 @@ pub(super) struct Running {
     pub task: u32,
     pub node: NodeId,
     pub since: Time,
+    /// The bytes of text that the worker has to fetch, unless they are too few to matter.
+    pub fetches: u64,
     /// The attempt is straggling, so another worker is asked as well.
     pub slow: bool,
 }
@@ -97,6 +103,8 @@ impl Run {
             began_at: None,
             counted_for: Duration::ZERO,
             durations: Vec::new(),
+            speeds: Speeds::default(),
+            moves: Moves::default(),
             shares: BTreeMap::new(),
             done: 0,
             bytes_done: 0,
@@ -197,13 +205,17 @@ impl Run {
         self.done == self.counting_tasks()
     }
 
-    pub fn start(&mut self, task: u32, node: NodeId, now: Time) -> u32 {
+    pub fn start(&mut self, task: u32, node: NodeId, fetches: u64, now: Time) -> u32 {
         self.attempts += 1;
         self.began_at.get_or_insert(now);
-        self.running.insert(self.attempts, Running { task, node, since: now, slow: false });
+        self.running.insert(self.attempts, Running { task, node, since: now, fetches, slow: false });
         self.states[task as usize].votes.ask(node);
         self.refresh(task);
         self.attempts
+    }
+
+    pub fn has_one_attempt(&self, task: u32) -> bool {
+        self.running.values().filter(|running| running.task == task).count() == 1
     }
 
     /// Removes an attempt, and requeues its task unless it is done or running elsewhere.
@@ -351,6 +363,11 @@ impl Run {
         sorted.sort_unstable();
         let median = sorted.get(sorted.len() / 2).copied().unwrap_or_default();
         TASK_TIMEOUT_MIN.max(median * STRAGGLER_FACTOR) * 2u32.pow(timeouts)
+    }
+
+    /// The bytes that are counted, and how long that took.
+    pub fn speed(&self) -> Speed {
+        Speed { bytes: self.bytes_done, time: self.counted_for }
     }
 
     pub fn shares(&self) -> Vec<WorkerShare> {

@@ -508,3 +508,101 @@ fn a_new_leader_keeps_the_schedule_of_a_slow_job_and_uses_its_partials() {
     let counted = story.count_due();
     assert_eq!((counted.len(), counted[&0], counted[&1]), (6, 3, 3));
 }
+
+impl Story {
+    /// Only the leader has the 20 tasks' text, and the others are invited.
+    fn of_class() -> Story {
+        let mut story = Story::new();
+        for peer in story.desk.env.peers.values_mut() {
+            peer.eligibility = Eligibility::Never;
+        }
+        story.job(1, 20, &[0]);
+        story
+    }
+
+    /// Counts with these seconds for a task of each member. Returns the seconds until the merge, its member, and each one's tasks.
+    fn count_in(&mut self, seconds: [u64; 4]) -> (u64, u8, [u32; 4]) {
+        let mut running = Vec::new();
+        let mut shares = [0; 4];
+        for second in 0..100 {
+            for (_, order) in running.extract_if(.., |(due, _)| *due == second) {
+                self.counted(order);
+            }
+            for order @ (to, attempt) in self.give() {
+                if attempt.task == 20 {
+                    return (second, to, shares);
+                }
+                shares[usize::from(to)] += 1;
+                running.push((second + seconds[usize::from(to)], order));
+            }
+            self.pass(1);
+        }
+        panic!("the count has not ended");
+    }
+}
+
+#[test]
+fn a_class_that_does_not_answer_gets_one_task_and_delays_nothing() {
+    let (seconds, _, shares) = Story::of_class().count_in([1, 99, 99, 99]);
+    assert!(seconds <= 11, "{seconds} s");
+    assert_eq!(shares[0], 20);
+    assert_eq!(shares[1..].iter().sum::<u32>(), 1);
+}
+
+#[test]
+fn a_class_on_a_fast_link_shortens_the_count_but_does_not_merge() {
+    let (seconds, reducer, shares) = Story::of_class().count_in([4, 1, 1, 1]);
+    assert!(seconds < 20 && shares.iter().all(|tasks| *tasks > 0), "{seconds} s, {shares:?}");
+    assert_eq!(reducer, 0);
+}
+
+#[test]
+fn no_task_moves_over_a_link_that_is_too_slow_for_its_partial() {
+    let mut story = Story::of_class();
+    let partial_bytes = 100 * story.desk.env.config.task_bytes;
+    for run in story.scheduler.runs.values_mut() {
+        run.reduction.note(20, partial_bytes, Vec::new());
+    }
+    let (_, _, shares) = story.count_in([4, 1, 1, 1]);
+    assert_eq!(shares[1..].iter().sum::<u32>(), 1, "only the trial");
+}
+
+#[test]
+fn an_idle_holder_repeats_a_task_after_twice_its_own_time() {
+    let mut story = Story::new();
+    story.job(1, 2, &[1, 2]);
+    let given = story.give();
+    let began = story.desk.env.now;
+    story.desk.pass(Duration::from_millis(100));
+    story.counted(given[0]);
+    assert_eq!(story.give(), []);
+    assert_eq!(story.scheduler.deadline(), Some(began + Duration::from_millis(250)));
+
+    story.desk.pass(Duration::from_millis(150));
+    let again = story.give();
+    assert_eq!((again[0].0, tasks(&again)), (given[0].0, tasks(&given[1..])));
+}
+
+#[test]
+fn a_holder_that_has_failed_at_a_repetition_does_not_get_another() {
+    let mut story = Story::new();
+    story.leave(2);
+    story.leave(3);
+    story.job(1, 2, &[0, 1]);
+    let given = story.give();
+    story.counted(given[0]);
+    story.pass(1);
+    let repeated = story.give()[0];
+    story.failed(repeated, TaskFailure::Unable("no workers".into()));
+    assert_eq!(story.give(), []);
+}
+
+#[test]
+fn an_invited_member_merges_after_the_only_other_has_failed() {
+    let mut story = Story::of_class();
+    let given = story.give();
+    let merge = story.do_all(given)[0];
+    story.failed(merge, TaskFailure::Unable("no workers".into()));
+    story.pass(1);
+    assert!(merge.0 == 0 && story.give()[0].0 != 0);
+}
