@@ -29,15 +29,17 @@ fn each_rule_without_a_scene_ends_in_a_verdict_in_plain_words() {
 
 #[test]
 fn a_search_goes_on_to_the_seed_that_the_simulator_finds() {
+    let sabotage = Sabotage::named("links-speak-for-all");
+    let fails = |seed: &u64| {
+        simulator::run(Options { seed: *seed, sabotage, ..Options::default() }).violation.is_some()
+    };
     let mut rule = RULES.iter().find(|rule| rule.name == "links-speak-for-all").unwrap().clone();
-    rule.seed = 1;
+    rule.seed = (1..100).find(|seed| !fails(seed)).unwrap();
+    let first = (rule.seed..).find(fails).unwrap();
+
     let found =
         Runner::new(Settings { rule: Some(Box::leak(Box::new(rule))), ..Settings::default() }).finish();
-    let sabotage = Sabotage::named("links-speak-for-all");
-    let first = (1..)
-        .find(|&seed| simulator::run(Options { seed, sabotage, ..Options::default() }).violation.is_some())
-        .unwrap();
-    assert!(first > 1 && found.verdict.is_some());
+    assert!(found.verdict.is_some());
     assert_eq!(
         found.settings.link(),
         format!("simulator/seed.{first}/several.relays/break.links-speak-for-all")
