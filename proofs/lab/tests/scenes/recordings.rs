@@ -46,11 +46,15 @@ fn recordings_with_different_clocks_share_a_timeline() {
 
 #[test]
 fn clocks_that_are_minutes_apart_are_aligned() {
-    // In this run they differ by up to 40 minutes, and it lasts 31 s. A process that exchanged no message could not be placed.
+    let transcript = run(Options { seed: 5, transcript: true, ..Options::default() }).transcript;
+    let time_of = |line: &str| line.trim_start().split_once('.')?.0.parse::<u64>().ok();
+    let length = transcript.lines().rev().find_map(time_of).unwrap();
+
+    // In this run they differ by up to 40 minutes. A process that exchanged no message could not be placed.
     let talkative = files(5).into_iter().filter(|bytes| bytes.len() > 20_000);
     let recordings: Vec<Recording> = talkative.map(|bytes| load(&bytes).unwrap()).collect();
     let seconds = merge(&recordings).steps.last().unwrap().at / 1_000_000;
-    assert!(recordings.len() > 2 && (28..40).contains(&seconds), "{seconds}");
+    assert!(recordings.len() > 2 && (length - 3..length + 9).contains(&seconds), "{seconds} of {length} s");
 }
 
 #[test]
