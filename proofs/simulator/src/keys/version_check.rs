@@ -24,6 +24,15 @@ struct Change {
     value: Option<u64>,
 }
 
+impl std::fmt::Display for Change {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.value {
+            Some(value) => write!(f, "a write of {value} to key {}", self.key),
+            None => write!(f, "a deletion of key {}", self.key),
+        }
+    }
+}
+
 impl VersionCheck {
     /// Registers a put before it is sent.
     pub fn call(&mut self, value: u64, key: usize) {
@@ -55,7 +64,7 @@ impl VersionCheck {
         let change = Change { key, value };
         let known = *self.changes.entry(version).or_insert(change);
         if known != change {
-            return Err(format!("version {version} was reported as both {known:?} and {change:?}"));
+            return Err(format!("version {version} was reported as both {known} and {change}"));
         }
         let Some(value) = value else { return Ok(()) };
         if self.called.get(&value) != Some(&key) {
