@@ -401,11 +401,11 @@ async fn running_count(cluster: &Cluster, member: &Member, seed: u64) -> (String
 
     let text = Text::generate(16_000_000, seed).padded_to(16 << 20);
     let content = std::fs::read(text.path()).expect("the file is the test's");
-    room.post("documents?name=Generated%20words", content).await.expect("an answer").ok();
-    // A linearizable read makes the tab catch up.
-    member.tab.run("return wordraft.get('any').then(() => true)").await;
+    let added = room.post("documents?name=Generated%20words", content).await.expect("an answer").ok().json();
 
-    member.tab.until("document.querySelector('#slow-count:enabled')", TIMEOUT).await;
+    // A page that does not show the text yet would generate another.
+    let button = format!("document.querySelector('#slow-count[data-document={}]:enabled')", added["id"]);
+    member.tab.until(&button, TIMEOUT).await;
     member.tab.run("document.querySelector('#slow-count').click()").await;
     member.tab.until("document.querySelector('#parts[data-state=running]')", TIMEOUT).await;
     let job = member.tab.run("return document.querySelector('#parts').dataset.job").await;

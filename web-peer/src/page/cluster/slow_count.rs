@@ -48,7 +48,8 @@ pub fn Start(ModelProps { model }: &ModelProps) -> Html {
     };
     let is_running = newest(model).is_some_and(|job| job.state == JobState::Running);
     html! {
-        <button id="slow-count" disabled={!model.is_loaded || is_running || stored.is_some()} onclick={start}>
+        <button id="slow-count" data-document={known.map(|text| text.id.to_string())}
+                disabled={!model.is_loaded || is_running || stored.is_some()} onclick={start}>
             { stored.map_or_else(|| "Start a slow count".to_owned(), |bytes| format!("Storing a text: {}", percent(bytes, TEXT_BYTES))) }
         </button>
     }
