@@ -134,7 +134,7 @@ impl Rooms {
             self.life(room).revivals += 1;
             self.set_setback(room, None);
         }
-        // The leader counts such a node's copies until it is told that the node has left.
+        // The leader counts such a node's copies until the relay reports that the node has left.
         if broker.has_lost_node(room)
             && let Some(run) = self.lives.get_mut(room).and_then(|life| life.run.as_mut())
         {

@@ -83,7 +83,7 @@ impl Moves {
 }
 
 impl Run {
-    /// Slow jobs are there to be watched, and verified ones need different members.
+    /// Slow jobs are meant to be watched, and verified ones need different members.
     pub fn uses_everyone(&self) -> bool {
         self.job.is_slow() || self.verify() > 1
     }
