@@ -3,7 +3,7 @@
 use crate::packages::Wheel;
 use crate::test_tools;
 use crate::workspace::{Workspace, check};
-use crate::{apt, page};
+use crate::{apt, page, released};
 use anyhow::{Context, bail};
 use std::path::PathBuf;
 use std::process::Command;
@@ -15,6 +15,7 @@ const SIZE_PACKAGES: [&str; 2] = ["size-core", "size-raft-rs"];
 /// The typical size of one counting task.
 const TASK_BYTES: u64 = 8 << 20;
 const TASK_CORPORA: [&str; 3] = ["kjv", "english", "languages"];
+const DASK: &str = "distributed==2026.11.0";
 /// Folders under `target`, because /tmp may be in memory.
 const CORPORA: &str = "bench-corpora";
 const DATA: &str = "bench-data";
@@ -51,6 +52,7 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         "corpus" => corpus(workspace, options)?,
         "browser" => browser(workspace, options)?,
         "python" => python(workspace, options)?,
+        "scale" => scale(workspace, options)?,
         "storage" => {
             check(harness(workspace, "storage").args(options).env("TMPDIR", folder(workspace, DATA)?))?
         }
@@ -123,7 +125,7 @@ fn download(workspace: &Workspace, corpus: &str, bytes: u64) -> anyhow::Result<P
 /// Compares the Python package with the command line and with other packages, in one process and on Dask.
 fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     const PEERS: [&str; 4] =
-        ["distributed==2026.11.0", "nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
+        [DASK, "nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
     let text = download(workspace, "english", 100_000_000)?;
     test_tools::from_pypi(workspace, "python-peers", &PEERS)?;
     Wheel::Optimised.build(workspace)?;
@@ -134,6 +136,24 @@ fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
         let mut python = workspace.command(workspace.tools().join("python-peers/bin/python"));
         check(python.arg(script).arg(&program).arg(&text).args(options).env("PYTHONPATH", &installed))
     })
+}
+
+/// Measures what more members gain. The latest release is a peer here, so both programs have its profile.
+fn scale(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+    let text = download(workspace, "english", 60_000_000)?;
+    let chromium = test_tools::chromium(workspace)?;
+    test_tools::from_pypi(workspace, "scale-peers", &[DASK])?;
+    let released = released::latest_program(workspace)?;
+
+    // In one build, the program would get the simulator's deliberate bugs.
+    check(&mut page::cargo_with_page(workspace, &["build", "--release", "--locked", "--package", "wordraft"])?)?;
+    check(&mut workspace.cargo(&["build", "--release", "--locked", "--package", "simulator"]))?;
+
+    let built = workspace.target().join("release");
+    let mut python = workspace.command(workspace.tools().join("scale-peers/bin/python"));
+    python.arg("benches/python/scale.py").args([built.join("wordraft"), released, built.join("simulator"), text]);
+    python.arg(workspace.target().join("scale.svg")).args(options);
+    check(python.envs(chromium.variables()).env("TMPDIR", folder(workspace, DATA)?))
 }
 
 /// Compares a counting worker of the page with native code, by running a browser test on real corpora.

@@ -61,6 +61,8 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   bench writes --tabs [...]    the same in a cluster of three Chromium tabs
   bench growth [--texts N] [--text-bytes N] [--keys N] [--members N] [--words N]
                                the cost per unit up to these sizes, compared with etcd and DuckDB; 0 skips one
+  bench scale [--rounds N] [--only PART...]
+                               what more servers and tabs gain, compared with Dask, and simulated up to 256 members
   bench storage [--rounds N]   block and log storage, compared with a simple log and plain files
   bench corpus [--rounds N] [--megabytes N]
                                five corpus questions, compared with DuckDB, NLTK and SciPy; the answers must match

@@ -19,7 +19,7 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         [flag, rounds] if flag == "--rounds" && rounds.parse::<u32>().is_ok() => rounds,
         _ => bail!("the only option is --rounds N"),
     };
-    let released = program(workspace, LATEST)?;
+    let released = latest_program(workspace)?;
     let chromium = test_tools::chromium(workspace)?;
     let test =
         ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser", "--test", "servers"];
@@ -67,6 +67,11 @@ fn source(workspace: &Workspace, commit: &str) -> PathBuf {
 }
 
 /// Builds the program and page of `commit`, unless they are cached.
+/// Builds the latest release, unless that has been done.
+pub fn latest_program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    program(workspace, LATEST)
+}
+
 fn program(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
     let source = source(workspace, commit);
     let program = os::exe(&source.join("target/release/wordraft"));

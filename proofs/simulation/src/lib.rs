@@ -11,6 +11,7 @@ mod engine;
 pub mod local_clock;
 pub mod member;
 mod scenario;
+pub mod task_blocks;
 
 pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;

@@ -1,6 +1,7 @@
 //! `cargo xtask sim`: runs the production core under faults, a cluster per seed, and checks it after every input.
 
 use clap::Parser;
+mod curve;
 mod range;
 
 use range::run_all;
@@ -41,10 +42,25 @@ struct Arguments {
     /// Break a rule on purpose: the run has to notice. `list` names the rules, `all` breaks one after the other
     #[arg(long)]
     sabotage: Option<String>,
+    /// Instead, time a count of this folder's files on clusters without faults, for `cargo xtask bench scale`
+    #[arg(long, value_name = "DIR", requires = "members")]
+    curve: Option<PathBuf>,
+    /// With --curve: the number of servers
+    #[arg(long, requires = "curve", value_parser = clap::value_parser!(u16).range(1..=256))]
+    members: Option<u16>,
+    /// With --curve: how many megabytes a second the relay forwards
+    #[arg(long, value_name = "MB", requires = "curve", default_value_t = 125, value_parser = clap::value_parser!(u64).range(1..))]
+    link: u64,
 }
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
+    if let Some((folder, members)) = arguments.curve.as_deref().zip(arguments.members) {
+        let point = curve::point(folder, members.into(), arguments.link);
+        return exit_code(
+            point.inspect(|point| println!("{point}")).inspect_err(|error| eprintln!("{error}")).is_ok(),
+        );
+    }
     let sabotage = match arguments.sabotage.as_deref() {
         None => None,
         Some("all") => return exit_code(sabotage_all(&arguments)),

@@ -1,9 +1,10 @@
-//! The text workload (upload, count, read, delete), checked against a reference model that counts each text itself.
+//! The text workload (upload, count, read, survey, count with others, delete), checked against a reference model that counts each text itself.
 
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use bytes::Bytes;
 use node::api::{Reply, Request, RequestError};
+use node::compute::server::listing;
 use node::program::Level;
 use node::state_machine::{
     BlockRef, DeletedResult, Deletion, JobKind, JobOptions, JobState, Retention, State,
@@ -25,8 +26,8 @@ pub struct Workload {
     next_request: u64,
     next_text: u64,
     texts: BTreeMap<DocumentId, Text>,
-    /// Jobs that were acknowledged, and the document that each counts.
-    jobs: BTreeMap<JobId, DocumentId>,
+    /// Jobs that were acknowledged, and the documents that each counts.
+    jobs: BTreeMap<JobId, Vec<DocumentId>>,
     ended: BTreeSet<JobId>,
     deleted: BTreeSet<DocumentId>,
     /// Deleted documents whose results must be deleted too, because all members supported that.
@@ -44,6 +45,7 @@ pub struct Workload {
 #[derive(Clone)]
 struct Text {
     blocks: Vec<Hash>,
+    kind: JobKind,
     /// The expected result.
     table: Table,
 }
@@ -62,7 +64,8 @@ enum Step {
     Finishing,
     Submitting,
     Awaiting,
-    Reading(BlockRef),
+    Reading(DocumentId, BlockRef),
+    Surveying(DocumentId),
     Deleting,
 }
 
@@ -142,7 +145,7 @@ impl Workload {
             (&Step::Storing { upload, at }, _) => Ok(Some(self.store(session, upload, at + 1))),
             (Step::Finishing, Reply::Document(document)) => Ok(Some(self.stored(session, document.id))),
             (Step::Submitting, Reply::Job(job)) => {
-                self.jobs.insert(job.id, job.documents[0]);
+                self.jobs.insert(job.id, job.documents.clone());
                 Ok(Some(
                     self.ask(Session { step: Step::Awaiting, ..session }, Request::AwaitJob { job: job.id }),
                 ))
@@ -151,8 +154,19 @@ impl Workload {
                 self.check_job(job.id, &job.state)?;
                 Ok(self.read(session, job.documents[0]))
             }
-            (Step::Reading(block), Reply::Block(bytes)) if Hash::of(&bytes) == block.hash => Ok(None),
-            (Step::Reading(block), Reply::Block(_)) => {
+            (&Step::Reading(document, block), Reply::Block(bytes)) if Hash::of(&bytes) == block.hash => {
+                let survey = listing::request(session.mode, None, &[(document, session.text.len())], 0);
+                Ok(Some(self.ask(Session { step: Step::Surveying(document), ..session }, survey)))
+            }
+            (&Step::Surveying(document), Reply::Findings(findings)) => {
+                let expected = reference(JobKind::Words, session.mode, &session.text.concat());
+                if listing::words_of(session.mode, 0, &findings).is_none_or(|words| words.table != expected) {
+                    return Err(Violation::Workload(format!("a survey of {document} has found other words")));
+                }
+                Ok(self.count_with_others(session, document))
+            }
+            (&Step::Surveying(document), Reply::Done) => Ok(self.count_with_others(session, document)),
+            (Step::Reading(_, block), Reply::Block(_)) => {
                 Err(Violation::Workload(format!("block {} was given out damaged", block.hash)))
             }
             (Step::Deleting, _) => Ok(None),
@@ -165,7 +179,35 @@ impl Workload {
         let chunk =
             session.text.get(session.text.len() / 2).filter(|_| self.texts.contains_key(&document))?;
         let block = BlockRef { hash: Hash::of(chunk), bytes: chunk.len() as u32 };
-        Some(self.ask(Session { step: Step::Reading(block), ..session }, Request::ReadBlock { block }))
+        Some(
+            self.ask(
+                Session { step: Step::Reading(document, block), ..session },
+                Request::ReadBlock { block },
+            ),
+        )
+    }
+
+    /// Counts a text again, with up to two others. Such a job can build on an earlier result, unless it is verified.
+    fn count_with_others(&mut self, session: Session, document: DocumentId) -> Option<Call> {
+        if self.verify > 1 || self.next_request.is_multiple_of(2) {
+            return None;
+        }
+        let Session { mode, kind, .. } = session;
+        let alike = self.texts.iter().filter(|(_, text)| text.kind == kind && text.table.mode() == mode);
+        let others = alike.map(|(id, _)| *id).filter(|id| *id != document && !self.deleted.contains(id));
+        let documents = others.take(self.next_request as usize % 3).chain([document]).collect();
+
+        let options = JobOptions { mode, top: TOP as u32, verify: 1 };
+        // Without its text, the session ends with this job.
+        let session = Session { step: Step::Submitting, text: Vec::new(), ..session };
+        Some(self.ask(session, Request::SubmitJob { job: None, documents, options, kind }))
+    }
+
+    /// `None` if a text was given up.
+    fn expected(&self, documents: &[DocumentId]) -> Option<Table> {
+        let tables: Vec<Table> =
+            documents.iter().map(|id| Some(self.texts.get(id)?.table.clone())).collect::<Option<_>>()?;
+        Some(Table::merge(tables[0].mode(), &tables))
     }
 
     fn store(&mut self, session: Session, upload: UploadId, at: usize) -> Call {
@@ -187,7 +229,7 @@ impl Workload {
         let blocks = session.text.iter().map(|chunk| Hash::of(chunk)).collect();
         let whole: Vec<u8> = session.text.concat();
         let (mode, kind) = (session.mode, session.kind);
-        self.texts.insert(document, Text { blocks, table: reference(kind, mode, &whole) });
+        self.texts.insert(document, Text { blocks, kind, table: reference(kind, mode, &whole) });
         let options = JobOptions { mode, top: TOP as u32, verify: self.verify };
         self.ask(
             Session { step: Step::Submitting, ..session },
@@ -211,10 +253,10 @@ impl Workload {
     }
 
     pub fn check_job(&mut self, id: JobId, state: &JobState) -> Result<(), Violation> {
-        let Some(&document) = self.jobs.get(&id) else { return Ok(()) };
+        let Some(documents) = self.jobs.get(&id) else { return Ok(()) };
         match state {
             JobState::Done(result) => {
-                let expected = self.texts.get(&document).map(|text| Summary::of(&text.table, TOP));
+                let expected = self.expected(documents).map(|table| Summary::of(&table, TOP));
                 if expected.is_some_and(|expected| expected != result.summary) {
                     return Err(Violation::Workload(format!("job {id} has a wrong result")));
                 }
@@ -226,7 +268,7 @@ impl Workload {
             JobState::Deleted(DeletedResult { why, .. }) => {
                 self.ended.insert(id);
                 let is_meant = match why {
-                    Deletion::WithText(text) => *text == document && self.deleted.contains(text),
+                    Deletion::WithText(text) => documents.contains(text) && self.deleted.contains(text),
                     Deletion::ForSpace => self.had_full_disks,
                 };
                 if is_meant {
@@ -244,9 +286,9 @@ impl Workload {
 
     /// Whether the stored tables of all results are those of their texts. `read` finds a block wherever it is.
     pub fn check_tables(&self, state: &State, read: impl Fn(Hash) -> Option<Bytes>) -> Result<(), Violation> {
-        for (id, document) in &self.jobs {
+        for (id, documents) in &self.jobs {
             let Some(JobState::Done(result)) = state.jobs.get(id).map(|job| &job.state) else { continue };
-            let Some(Text { table: expected, .. }) = self.texts.get(document) else { continue };
+            let Some(expected) = self.expected(documents) else { continue };
             let mut table: Vec<u8> = Vec::new();
             result.table.iter().filter_map(|block| read(block.hash)).for_each(|block| table.extend(block));
             if result.ranges.len() > 1 {
@@ -276,11 +318,10 @@ impl Workload {
         }
         let jobs: Vec<JobId> = self.jobs.keys().copied().collect();
         for id in jobs {
-            let text = self.jobs[&id];
+            let is_gone =
+                |text| self.deleted_with_results.contains(text) && !state.documents.contains_key(text);
             match state.jobs.get(&id).map(|job| job.state.clone()) {
-                Some(JobState::Done(_))
-                    if self.deleted_with_results.contains(&text) && !state.documents.contains_key(&text) =>
-                {
+                Some(JobState::Done(_)) if self.jobs[&id].iter().any(is_gone) => {
                     return Err(Violation::Workload(format!("job {id} outlived its text")));
                 }
                 None => return Ok(Some(format!("job {id}"))),

@@ -17,6 +17,7 @@ use crate::workload::Workload;
 use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
+use node::compute::server::ServerTask;
 use node::wire::session::{Frame, Kind};
 use node::{ComputeTask, Input, NodeConfig, RequestId};
 use simulation::checker::Violation;
@@ -275,6 +276,11 @@ pub(crate) enum Due {
         node: NodeId,
         boot: u64,
         task: ComputeTask,
+    },
+    ServerTaskDone {
+        node: NodeId,
+        boot: u64,
+        task: Box<ServerTask>,
     },
     Start {
         node: NodeId,

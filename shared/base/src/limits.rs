@@ -477,6 +477,21 @@ pub const VERIFY_MAX: u8 = 9;
 /// Input of one counting task.
 pub const TASK_BYTES: u64 = 48 << 20;
 
+/// Consecutive chunks of a text that are stored on the same members, so that one of them can count them all.
+pub const PLACED_CHUNKS: usize = 16;
+
+/// Consecutive chunks of a text that have one word table.
+pub const RUN_CHUNKS_MAX: usize = 32;
+
+/// Runs of chunks in one survey. A question about more takes several.
+pub const SURVEY_RUNS_MAX: usize = 4096;
+
+/// A call between servers, or its answer. With its envelope, it fits in one message.
+pub const CALL_BYTES_MAX: usize = FRAME_HEAD_BYTES_MAX - 1024;
+
+/// A tab or invited member takes no working copies once it stores this much.
+pub const GUEST_COPIES_BYTES_MAX: u64 = 32 << 20;
+
 /// Input of one n-gram task. Each word starts an entry of up to five words, which [may triple in size](WORD_BYTES_MAX),
 /// and the result must fit in [`PARTIAL_BYTES_MAX`].
 pub const NGRAM_TASK_BYTES: u64 = 6 << 20;
@@ -520,7 +535,7 @@ pub const PARTIAL_LANDMARKS_MAX: usize = 16;
 /// Length of a word that can serve as a landmark.
 pub const LANDMARK_BYTES_MAX: usize = 64;
 
-/// Partials that one node caches for later counts of the same texts. The least recently used are evicted.
+/// Partials and word tables that one node caches for later counts of the same texts. The least recently used are evicted.
 pub const PARTIALS_BYTES_MAX: u64 = 512 << 20;
 
 /// A cached partial is deleted after being unused for this long.

@@ -320,6 +320,13 @@ impl Context<'_> {
         if node == self.me { Some(self.profile) } else { self.peers.get(&node) }
     }
 
+    /// Whether a node is a connected server with the room's secret. Others may share a slow link, and get no calls.
+    pub fn is_own_server(&self, node: NodeId) -> bool {
+        self.profile_of(node).is_some_and(|profile| {
+            profile.kind == Kind::Server && profile.eligibility > crate::wire::session::Eligibility::Never
+        })
+    }
+
     /// The cluster time: exact on the leader, estimated elsewhere.
     pub fn cluster_time(&self) -> Time {
         if self.is_leader() { self.clock.stamp(self.now) } else { self.clock.estimate(self.now) }

@@ -5,6 +5,7 @@ use super::contract::{Ready, RequestId};
 use super::data::UploadRequest;
 use super::proposals::{Change, Query};
 use super::{Node, errors, permissions, requests};
+use crate::compute::server::ServerTask;
 use crate::state_machine::{Command, Rejection, check_name};
 use base::limits;
 use base::time::Duration;
@@ -14,13 +15,18 @@ use raft::Index;
 const ELECTION_TIME_MAX: Duration = Duration::from_secs(1);
 
 impl Node {
+    /// Returns the new [server tasks](crate::compute::server), for a driver that has accepted them.
+    pub fn take_server_tasks(&mut self) -> Vec<ServerTask> {
+        self.data.take_server_tasks()
+    }
+
     pub(super) fn request(&mut self, id: RequestId, request: Request, ready: &mut Ready) {
         let waiting = self.proposals.len()
             + self.requests.waiting()
             + self.membership_requests.len()
             + self.inquiries.len();
-        let is_admitted =
-            waiting < limits::REQUESTS_WAITING_MAX || matches!(request, Request::HoldWrites { .. });
+        let is_admitted = waiting < limits::REQUESTS_WAITING_MAX
+            || matches!(request, Request::HoldWrites { .. } | Request::ServerTaskDone { .. });
         let begun =
             if is_admitted { self.begin(id, request, ready) } else { Err(errors::too_many_waiting()) };
         ready.replies.extend(begun.err().map(|error| (id, Err(error))));
@@ -112,6 +118,19 @@ impl Node {
                 self.membership_requests.leave(&self.env, id, returns, ready);
             }
 
+            Request::AcceptServerTasks => {
+                self.data.accept_server_tasks();
+                ready.replies.push((id, Ok(Reply::Done)));
+            }
+            Request::ServerTaskDone { ticket, outcome } => {
+                self.data.server_task_done(&mut env.context(ready), ticket, &outcome);
+                ready.replies.push((id, Ok(Reply::Done)));
+            }
+            Request::SetMetered { metered } => {
+                self.data.set_metered(metered);
+                ready.replies.push((id, Ok(Reply::Done)));
+            }
+            Request::Survey { order } => self.data.survey(&mut env.context(ready), id, &order),
             Request::ReadBlock { block } => self.data.read_block(&mut env.context(ready), id, block),
             Request::OpenUpload { name, retention, document } => {
                 self.lasting_lack_of_majority().map_or(Ok(()), Err)?;

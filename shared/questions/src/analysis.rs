@@ -6,6 +6,7 @@ use crate::corpus::{check_memory, count_each, in_memory};
 use crate::forms::{Groups, Rules, WithForms};
 use crate::parts::{Division, PART_FIELD};
 use crate::report::Block;
+use crate::survey::{Lookup, Order, Take};
 use crate::{Answer as _, Corpus, Error, MergedCounts, Options, Paging, Question, Scan, Spool, Syntax, Text};
 use base::ids::JobId;
 use parking_lot::Mutex;
@@ -168,6 +169,9 @@ fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
     if let Some(count) = corpus.finished_count()? {
         return Ok(in_memory(&count)?);
     }
+    if let Some((_, table)) = Lookup::all().sum(corpus, corpus.mode())? {
+        return Ok(table);
+    }
     corpus.check_rereadable()?;
     let merged = MergedCounts::new(corpus.mode());
     count_each(corpus, corpus.mode(), |counts, _| check_memory::<C>(merged.add(counts)))?;
@@ -230,6 +234,10 @@ impl<C: Corpus> Corpus for View<'_, C> {
             .iter()
             .flat_map(|(text, parts)| parts.iter().map(move |(part, at)| (part.of(text, is_alone), *at)));
         Ok(parts.filter_map(|(part, at)| Some((part, results[at as usize].take()?))).collect())
+    }
+
+    fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool, C::Error> {
+        self.undivided().map_or(Ok(false), |corpus| corpus.survey(order, take))
     }
 
     fn field(&self, name: &str) -> Result<Vec<Option<String>>, C::Error> {

@@ -3,6 +3,7 @@
 
 use crate::corpus::check_memory;
 use crate::report::{Block, counted, row};
+use crate::survey::{Aim, Lookup, Search};
 use crate::{
     Answer, Corpus, Count as _, Error, ErrorKind, MergedCounts, Options, Paging, Question, Scan, Syntax,
     check_range, question_mark_hint,
@@ -10,11 +11,11 @@ use crate::{
 use base::limits;
 use measures::{Association, Collocation};
 use search::collation::compare_words;
-use search::{Counter, Pool};
+use search::{Counter, Pool, Span};
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 use tables::Sheet;
-use words::{Mode, ReportWord, SINGLE_THREAD, as_counted};
+use words::{Mode, ReportWord, SINGLE_THREAD, WordMap, as_counted};
 
 /// Find words that occur near another more often than by chance (collocates)
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -143,16 +144,17 @@ impl Question for Collocates {
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<CollocateList, C::Error> {
         let (mode, count) = (corpus.mode(), corpus.finished_count()?);
-        let (merged, groups) = (MergedCounts::new(mode), corpus.syntax().groups);
-        let found = self.search(corpus, count.is_none().then_some(&merged))?;
-        let (hits, in_windows, merged) = (found.hits, Some(found.in_windows), merged.take());
-        let total = count.as_ref().map_or_else(|| merged.totals(SINGLE_THREAD), |count| count.totals()).total;
+        let groups = corpus.syntax().groups;
+        let windows = match self.survey(corpus, count.is_none())? {
+            Some(windows) => windows,
+            None => self.scan(corpus, count.is_none())?,
+        };
+        let Windows { hits, in_windows, collocates: found, total, frequencies } = windows;
+        let total = count.as_ref().map_or(total, |count| count.totals().total);
         let explained = self.explain.as_ref().map(|word| as_counted(mode, word));
         let (explained, found) = match &groups {
-            Some(groups) => {
-                (explained.map(|word| groups.name(&word).to_vec()), groups.add_up(found.into_words()))
-            }
-            None => (explained, found.into_words()),
+            Some(groups) => (explained.map(|word| groups.name(&word).to_vec()), groups.add_up(found)),
+            None => (explained, found),
         };
         let is_shown =
             |word: &[u8]| explained.as_ref().map_or(!options.hidden.hides(word), |only| word == only);
@@ -161,12 +163,13 @@ impl Question for Collocates {
             let together = left + right;
             if together >= self.min && is_shown(&word) {
                 // Half of a word hyphenated at a line end is in no count.
-                let other = groups.as_ref().map_or_else(|| merged.count(&word), |groups| groups.count(&word));
+                let other =
+                    groups.as_ref().map_or_else(|| frequencies.count(&word), |groups| groups.count(&word));
                 let other = Some(other).filter(|count| *count > 0).unwrap_or(together);
                 words.push((
                     word,
                     left,
-                    Collocation { together, word: hits, other, words: total, in_windows },
+                    Collocation { together, word: hits, other, words: total, in_windows: Some(in_windows) },
                 ));
             }
         }
@@ -239,7 +242,61 @@ impl Question for Collocates {
     }
 }
 
+/// The words in the windows around all hits.
+struct Windows {
+    hits: u64,
+    in_windows: u64,
+    collocates: Vec<(Vec<u8>, [u64; 2])>,
+    /// The number of words in the texts, and the overall frequencies of the collocates, if they were asked for.
+    total: u64,
+    frequencies: WordMap,
+}
+
+impl Windows {
+    fn of(found: search::Collocates) -> Windows {
+        Windows {
+            hits: found.hits,
+            in_windows: found.in_windows,
+            collocates: found.into_words(),
+            total: 0,
+            frequencies: WordMap::default(),
+        }
+    }
+}
+
 impl Collocates {
+    /// Returns `None` if the corpus has to be scanned instead.
+    fn survey<C: Corpus>(&self, corpus: &C, with_frequencies: bool) -> Result<Option<Windows>, C::Error> {
+        let aim = Aim::Collocates(Span { left: self.left, right: self.right });
+        let search = Search { queries: vec![corpus.syntax().portable(&self.word)?], aim };
+        let Some(found) = search.run(corpus, (0, 0))? else { return Ok(None) };
+        check_size::<C>(&found.collocates)?;
+        let mut windows = Windows::of(found.collocates);
+
+        if with_frequencies {
+            let shown = windows.collocates.iter().filter(|(_, [left, right])| left + right >= self.min);
+            let lookup = Lookup::counted(shown.map(|(word, _)| word.clone()).collect());
+            let Some((total, table)) = lookup.sum(corpus, corpus.mode())? else { return Ok(None) };
+            windows.total = total;
+            windows.frequencies.add_table(&table);
+        }
+        Ok(Some(windows))
+    }
+
+    fn scan<C: Corpus>(&self, corpus: &C, with_frequencies: bool) -> Result<Windows, C::Error> {
+        let merged = MergedCounts::new(corpus.mode());
+        let mut windows = Windows::of(self.search(corpus, with_frequencies.then_some(&merged))?);
+
+        let merged = merged.take();
+        windows.total = merged.totals(SINGLE_THREAD).total;
+        for (word, _) in &windows.collocates {
+            if let count @ 1.. = merged.count(word) {
+                windows.frequencies.add(word, count);
+            }
+        }
+        Ok(windows)
+    }
+
     /// Collects the words in all windows, and counts the texts into `merged`.
     fn search<C: Corpus>(
         &self,

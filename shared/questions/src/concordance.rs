@@ -4,6 +4,7 @@
 //! and stops when the page is full.
 
 use crate::report::{Block, counted, row, thousands};
+use crate::survey::{Aim, Search};
 use crate::{
     Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Scan, Syntax, Text, check_range,
     invalid_cursor, question_mark_hint,
@@ -135,28 +136,18 @@ impl Question for Find {
         if let (Sort::Text, Some(after)) = (sort, &request.after) {
             scan.start = (after.text, after.at);
         }
-        // Lines sort by the index of their text. If that is not known yet, the text keeps its lines until the scan ends.
-        let all = Mutex::new(Concordance::default());
-        let scanned = corpus.scan(
-            &scan,
-            |index| (index, Mutex::new(Concordance::default())),
-            |(index, own), segment| {
-                let found = Concordance::of(&scan.query, index.unwrap_or(0), segment, &request);
-                let mut lines = if index.is_some() { all.lock() } else { own.lock() };
-                lines.join(found, &request);
-                scan.stop
-                    .fetch_or(index.is_some() && sort == Sort::Text && lines.len() >= request.limit, Relaxed);
-                Ok(())
-            },
-            |(_, own)| Ok(own.into_inner()),
-        )?;
-        let (mut all, mut texts) = (all.into_inner(), Vec::new());
-        for (text, own) in scanned {
-            all.join(own.of_text(texts.len()), &request);
-            texts.push(text);
-        }
+        let search = Search {
+            queries: vec![corpus.syntax().portable(&self.phrase)?],
+            aim: Aim::Lines(request.clone()),
+        };
+        let (all, texts) = match search.run(corpus, scan.start)? {
+            Some(found) => (found.lines, Vec::new()),
+            None => scan_lines(corpus, &scan, &request)?,
+        };
+
+        let has_stopped = listed.is_some() && sort == Sort::Text && all.len() >= request.limit;
         let texts = listed.unwrap_or(&texts);
-        let hits = (scan.start == (0, 0) && !scan.stop.into_inner()).then_some(all.hits);
+        let hits = (scan.start == (0, 0) && !has_stopped).then_some(all.hits);
         let has_more = listed.is_some() && all.len() > options.limit;
         let lines: Vec<_> = all.into_lines().take(options.limit).collect();
         let cursor = lines.last().filter(|_| has_more).map(|(key, _)| {
@@ -189,6 +180,37 @@ impl Question for Find {
         };
         Ok(vec![Block::Concordance(&list.lines), Block::Note(summary)])
     }
+}
+
+/// Returns a page of lines, and the texts that were read.
+fn scan_lines<C: Corpus>(
+    corpus: &C,
+    scan: &Scan,
+    request: &ConcordanceRequest,
+) -> Result<(Concordance, Vec<Text>), C::Error> {
+    // Lines sort by the index of their text. If that is not known yet, the text keeps its lines until the scan ends.
+    let all = Mutex::new(Concordance::default());
+    let scanned = corpus.scan(
+        scan,
+        |index| (index, Mutex::new(Concordance::default())),
+        |(index, own), segment| {
+            let found = Concordance::of(&scan.query, index.unwrap_or(0), segment, request);
+            let mut lines = if index.is_some() { all.lock() } else { own.lock() };
+            lines.join(found, request);
+            scan.stop.fetch_or(
+                index.is_some() && request.sort == Sort::Text && lines.len() >= request.limit,
+                Relaxed,
+            );
+            Ok(())
+        },
+        |(_, own)| Ok(own.into_inner()),
+    )?;
+    let (mut all, mut texts) = (all.into_inner(), Vec::new());
+    for (text, own) in scanned {
+        all.join(own.of_text(texts.len()), request);
+        texts.push(text);
+    }
+    Ok((all, texts))
 }
 
 /// Reads `TEXT-BYTE-KEY`, where the key starts with the `tag` of the order.

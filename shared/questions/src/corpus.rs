@@ -2,6 +2,7 @@
 //!
 //! The calls block, and the corpus supplies the threads. Questions can therefore borrow freely, and need no async runtime.
 
+use crate::survey::{Order, Take};
 use crate::{Error, ErrorKind, Syntax};
 use base::ids::JobId;
 use base::limits;
@@ -48,6 +49,12 @@ pub trait Corpus: Sync {
         add: impl Fn(&S, &Segment) -> Result<(), Error> + Sync,
         end: impl Fn(S) -> Result<T, Error> + Sync,
     ) -> Result<Vec<(Text, T)>, Self::Error>;
+
+    /// Has the holders of the texts [answer](crate::survey::answer) a probe. Returns false if they cannot, perhaps after some
+    /// findings. The question then starts over with a scan.
+    fn survey(&self, _order: &Order, _take: Take<'_>) -> Result<bool, Self::Error> {
+        Ok(false)
+    }
 
     /// The value of a field for each text. It is an error if no text has it. Texts that are not known in advance need a scan first.
     fn field(&self, _name: &str) -> Result<Vec<Option<String>>, Self::Error> {
@@ -219,13 +226,21 @@ impl MergedCounts {
     }
 }
 
-/// Copies a count into memory.
-pub(crate) fn in_memory<C: Count>(count: &C) -> Result<Table, C::Error> {
+/// Bounds a word list that a server holds in memory.
+pub(crate) fn check_vocabulary(different_words: u64) -> Result<(), Error> {
     /// What a word costs in a table of word forms.
     const ENTRY_BYTES: u64 = 128;
-    if count.job().is_some() && count.totals().unique * ENTRY_BYTES > limits::SEARCH_COUNT_BYTES_MAX as u64 {
+    if different_words * ENTRY_BYTES > limits::SEARCH_COUNT_BYTES_MAX as u64 {
         let message = "these texts have too many different words for this question";
-        return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local").into());
+        return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local"));
+    }
+    Ok(())
+}
+
+/// Copies a count into memory.
+pub(crate) fn in_memory<C: Count>(count: &C) -> Result<Table, C::Error> {
+    if count.job().is_some() {
+        check_vocabulary(count.totals().unique)?;
     }
     let mut words = Vec::new();
     count.for_each_from(b"", 0, |entry| {

@@ -3,8 +3,9 @@
 use crate::corpus::{Searched, check_field, search};
 use crate::fields::group;
 use crate::report::{Block, counted, row};
+use crate::survey::{Aim, Lookup, Search};
 use crate::{
-    Answer, Corpus, Error, Options, Question, Scan, Syntax, is_phrase, is_revealing, question_mark_hint,
+    Answer, Corpus, Error, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing, question_mark_hint,
 };
 use measures::Dispersion::{Dp, DpNorm, JuillandD};
 use measures::{Distribution, Part, per_million};
@@ -95,6 +96,20 @@ pub struct GroupView {
     pub per_million: f64,
 }
 
+type TextHits = (Text, Searched<HitPositions>);
+
+/// Returns `None` if the corpus has to be scanned instead.
+fn survey<C: Corpus>(corpus: &C, phrase: &str) -> Result<Option<Vec<TextHits>>, C::Error> {
+    let sizes = Lookup::searched(Vec::new(), Vec::new());
+    let Some(mut texts) = sizes.searched_texts(corpus, |_| HitPositions::default())? else { return Ok(None) };
+    let search = Search { queries: vec![corpus.syntax().portable(phrase)?], aim: Aim::Positions };
+    let Some(found) = search.run(corpus, (0, 0))? else { return Ok(None) };
+    for (text, positions) in found.positions {
+        texts[text].1.hits = positions;
+    }
+    Ok(Some(texts))
+}
+
 impl Question for Dispersion {
     type Answer = SpreadList;
     const NAME: &str = "dispersion";
@@ -114,8 +129,12 @@ impl Question for Dispersion {
         let (Dispersion { phrase, by }, mode) = (self.clone(), corpus.mode());
         check_field(corpus, by.as_deref())?;
         let scan = Scan::new(corpus.syntax().query(&phrase)?, 0, 0);
-        let texts =
-            search(corpus, &scan, |segment| HitPositions::of(&scan.query, segment), HitPositions::join)?;
+        let texts = match survey(corpus, &phrase)? {
+            Some(texts) => texts,
+            None => {
+                search(corpus, &scan, |segment| HitPositions::of(&scan.query, segment), HitPositions::join)?
+            }
+        };
         let values = by.as_deref().map(|field| corpus.field(field)).transpose()?;
         let texts = texts.into_iter().map(|(text, Searched { hits, bytes, words: total })| {
             let places = if options.view_only { Vec::new() } else { hits.positions(bytes) };

@@ -3,7 +3,8 @@
 use crate::corpus::{check_field, check_memory, count_each};
 use crate::fields::group;
 use crate::report::{Block, row};
-use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, check_range};
+use crate::survey::Lookup;
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Text, check_range};
 use measures::{Comparison, Keyness, Keyword, Keywords};
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -77,6 +78,31 @@ pub struct KeywordView {
     pub log_ratio: f64,
 }
 
+/// The word list of each text, with word forms grouped.
+fn table_of_each<C: Corpus>(corpus: &C) -> Result<Vec<(Text, Table)>, C::Error> {
+    let forms = corpus.syntax().groups;
+    let held = AtomicUsize::new(0);
+    let keep = |table: Table| {
+        let bytes = table.as_bytes().len();
+        check_memory::<C>(held.fetch_add(bytes, Relaxed) + bytes)?;
+        Ok::<_, Error>(forms.as_ref().map(|forms| forms.regroup(&table)).unwrap_or(table))
+    };
+
+    let texts = corpus.texts().unwrap_or_default().iter();
+    let mut texts: Vec<_> = texts.map(|text| (text.clone(), Table::empty(corpus.mode()))).collect();
+    let is_complete = Lookup::all().for_each(corpus, corpus.mode(), &mut |looked| {
+        texts[looked.text].1 = keep(looked.words.table)?;
+        Ok(())
+    })?;
+    if is_complete {
+        return Ok(texts);
+    }
+
+    drop(texts);
+    held.store(0, Relaxed);
+    count_each(corpus, corpus.mode(), |counts, _| keep(counts.into_table(SINGLE_THREAD)))
+}
+
 impl Question for Distinctive {
     type Answer = KeywordList;
     const NAME: &str = "keywords";
@@ -91,13 +117,9 @@ impl Question for Distinctive {
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
         check_field(corpus, self.by.as_deref())?;
-        let (mode, forms, held) = (corpus.mode(), corpus.syntax().groups, AtomicUsize::new(0));
-        let hold = |bytes| check_memory::<C>(held.fetch_add(bytes, Relaxed) + bytes);
-        let texts = count_each(corpus, mode, |counts, _| {
-            let table = counts.into_table(SINGLE_THREAD);
-            hold(table.as_bytes().len())?;
-            Ok(forms.as_ref().map(|forms| forms.regroup(&table)).unwrap_or(table))
-        })?;
+        let mode = corpus.mode();
+        let texts = table_of_each(corpus)?;
+        let mut held: usize = texts.iter().map(|(_, table)| table.as_bytes().len()).sum();
         let groups = match &self.by {
             Some(field) => group(&texts, corpus.field(field)?),
             None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
@@ -107,7 +129,7 @@ impl Question for Distinctive {
             return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
         }
         let (mut all, mut keywords) = (WordMap::default(), Vec::new());
-        texts.iter().flat_map(|(_, table)| table.iter()).for_each(|(word, count)| all.add(&word, count));
+        texts.iter().for_each(|(_, table)| all.add_table(table));
         let total: u64 = texts.iter().map(|(_, table)| table.totals().total).sum();
         for (name, texts) in groups {
             let table = Table::merge(mode, &texts.iter().map(|(_, table)| table.clone()).collect::<Vec<_>>());
@@ -131,7 +153,8 @@ impl Question for Distinctive {
             own.truncate(self.top);
             let [mut best, _] = best.finish();
             best.append(&mut own);
-            hold(best.len() * ROW_BYTES)?;
+            held += best.len() * ROW_BYTES;
+            check_memory::<C>(held)?;
             keywords.extend(best.into_iter().map(|Keyword { word, comparison }| {
                 let [g2, log_ratio] =
                     [Keyness::G2, Keyness::LogRatio].map(|it| comparison.measure(it).unwrap_or_default());

@@ -6,18 +6,20 @@ use crate::corpus::{Searched, check_field, search};
 use crate::fields::group;
 use crate::list;
 use crate::report::{Block, row};
+use crate::survey::{Aim, Lookup, Search, count_hits};
+use crate::syntax::PortableQuery;
 use crate::{
     Answer, Corpus, Error, ErrorKind, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing,
 };
 use base::limits;
 use measures::per_million;
-use search::{Query, Segment, Span, for_each_hit};
+use search::{Query, Segment};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::ops::ControlFlow;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use tables::{Cell, Sheet};
-use words::{Mode, WordMap, for_each_token};
+use words::{Mode, Table, WordMap, for_each_token, is_pair};
 
 /// A search skips most of a text, so a few searches are faster than looking at every word once.
 const SEARCHED_WORDS_MAX: usize = 8;
@@ -202,7 +204,7 @@ pub(crate) type RowHits = (Text, Searched<Vec<u64>>);
 
 enum Term {
     /// Takes a search of its own.
-    Pattern(Query),
+    Pattern(Query, PortableQuery),
     /// The forms of a word. All of these are counted in one pass.
     Word(Vec<Vec<u8>>),
 }
@@ -238,9 +240,9 @@ impl Matcher {
                     forms.iter().for_each(|form| words.add(form, 1));
                     Term::Word(forms)
                 }
-                Err(_) => Term::Pattern(query),
+                Err(_) => Term::Pattern(query, syntax.portable(pattern)?),
             });
-            if rows.iter().filter(|row| matches!(row, Term::Pattern(_))).count()
+            if rows.iter().filter(|row| matches!(row, Term::Pattern(..))).count()
                 > limits::FREQUENCY_PATTERNS_MAX
             {
                 return Err(too_many("phrases or words with wildcards", limits::FREQUENCY_PATTERNS_MAX));
@@ -258,6 +260,10 @@ impl Matcher {
         if corpus.texts().is_some_and(|texts| is_over(texts.len() * self.rows.len())) {
             return Err(too_large.into());
         }
+        if let Some(texts) = self.survey(corpus)? {
+            return Ok(texts);
+        }
+
         // The number of parts is not known in advance.
         let add = |sums: &mut Vec<u64>, hits: Vec<u64>| {
             if sums.is_empty() && !is_over(cells.fetch_add(hits.len(), Relaxed)) {
@@ -267,6 +273,50 @@ impl Matcher {
         };
         let texts = search(corpus, &self.scan, |segment| self.count(segment), add)?;
         if is_over(cells.into_inner()) { Err(too_large.into()) } else { Ok(texts) }
+    }
+
+    /// Looks up single words in the word tables, and searches only for phrases. `None` if the corpus has to be scanned instead.
+    fn survey<C: Corpus>(&self, corpus: &C) -> Result<Option<Vec<RowHits>>, C::Error> {
+        let mut words = Vec::new();
+        let mut patterns = Vec::new();
+        let mut phrases = Vec::new();
+        for (row, term) in self.rows.iter().enumerate() {
+            match term {
+                Term::Word(forms) => words.extend_from_slice(forms),
+                Term::Pattern(query, portable) if query.words() > 1 => phrases.push((row, portable.clone())),
+                Term::Pattern(query, portable) => match query.plain_words().concat().into_iter().collect() {
+                    Some(mut plain) => words.append(&mut plain),
+                    None => patterns.push(portable.clone()),
+                },
+            }
+        }
+        let lookup = Lookup::searched(words, patterns);
+        let Some(mut texts) = lookup.searched_texts(corpus, |table| self.count_in(table))? else {
+            return Ok(None);
+        };
+        if phrases.is_empty() {
+            return Ok(Some(texts));
+        }
+
+        let (rows, queries): (Vec<usize>, _) = phrases.into_iter().unzip();
+        let Some(found) = Search { queries, aim: Aim::Hits }.run(corpus, (0, 0))? else { return Ok(None) };
+        for ((text, query), hits) in found.hits {
+            texts[text].1.hits[rows[query]] = hits;
+        }
+        Ok(Some(texts))
+    }
+
+    /// The hits of each row in a text's table, with 0 for phrases.
+    fn count_in(&self, table: &Table) -> Vec<u64> {
+        let found: BTreeMap<Vec<u8>, u64> = table.iter().filter(|(word, _)| !is_pair(word)).collect();
+        let count = |row: &Term| match row {
+            Term::Word(forms) => forms.iter().filter_map(|form| found.get(form)).sum(),
+            Term::Pattern(query, _) if query.words() > 1 => 0,
+            Term::Pattern(query, _) => {
+                found.iter().filter(|(word, _)| query.matches_word(word)).map(|(_, count)| count).sum()
+            }
+        };
+        self.rows.iter().map(count).collect()
     }
 
     fn count(&self, segment: &Segment) -> Vec<u64> {
@@ -280,14 +330,7 @@ impl Matcher {
         }
         let count = |row: &Term| match row {
             Term::Word(forms) => forms.iter().map(|form| found.count(form)).sum(),
-            Term::Pattern(query) => {
-                let mut hits = 0;
-                for_each_hit(query, segment, Span { left: 0, right: 0 }, |_| {
-                    hits += 1;
-                    ControlFlow::Continue(())
-                });
-                hits
-            }
+            Term::Pattern(query, _) => count_hits(query, segment),
         };
         self.rows.iter().map(count).collect()
     }

@@ -23,6 +23,7 @@ mod list;
 pub mod parts;
 pub mod passage;
 pub mod report;
+pub mod survey;
 mod syntax;
 #[cfg(test)]
 mod testing;

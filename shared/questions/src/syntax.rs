@@ -8,6 +8,9 @@ use crate::{Error, ErrorKind, list};
 use base::limits;
 use regex::bytes::{Regex, RegexBuilder};
 use search::{Query, QueryError, WordTest};
+use serde::{Deserialize, Serialize};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use words::{Mode, WordOptions, as_counted};
 
@@ -20,6 +23,24 @@ pub struct Syntax {
     pub(crate) groups: Option<Arc<Groups>>,
 }
 
+/// The words that a search for a word finds, if they are others than itself.
+type Forms<'a> = &'a dyn Fn(&[u8]) -> Option<Vec<String>>;
+
+/// A search pattern with the forms of its words, which can be parsed without the vocabulary of the corpus.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct PortableQuery {
+    pattern: String,
+    regex: bool,
+    forms: BTreeMap<Vec<u8>, Vec<String>>,
+}
+
+impl PortableQuery {
+    pub fn parse(&self, mode: Mode) -> Result<Query, Error> {
+        Syntax { regex: self.regex, ..Syntax::plain(mode) }
+            .parse(&self.pattern, &|word| self.forms.get(word).cloned())
+    }
+}
+
 impl Syntax {
     /// Wildcards, and each form by itself.
     pub fn plain(mode: Mode) -> Syntax {
@@ -28,12 +49,27 @@ impl Syntax {
 
     /// Parses a search pattern.
     pub fn query(&self, pattern: &str) -> Result<Query, Error> {
+        self.parse(pattern, &|word| self.groups.as_ref()?.search(word))
+    }
+
+    /// Prepares a search pattern for another machine.
+    pub(crate) fn portable(&self, pattern: &str) -> Result<PortableQuery, Error> {
+        let used = RefCell::new(BTreeMap::new());
+        self.parse(pattern, &|word| {
+            let forms = self.groups.as_ref()?.search(word)?;
+            used.borrow_mut().insert(word.to_vec(), forms.clone());
+            Some(forms)
+        })?;
+        Ok(PortableQuery { pattern: pattern.to_owned(), regex: self.regex, forms: used.into_inner() })
+    }
+
+    fn parse(&self, pattern: &str, forms: Forms<'_>) -> Result<Query, Error> {
         // Plain words keep their prefilter, their word rules and their forms.
         if self.regex && pattern.contains(|sign| r"\.+*?()[]{}^$".contains(sign)) {
-            return self.expression(pattern);
+            return self.expression(pattern, forms);
         }
         let query = Query::new(self.mode, pattern)?;
-        Ok(query.with_forms(|word| self.groups.as_ref()?.search(word)))
+        Ok(query.with_forms(forms))
     }
 
     /// The name and the pattern of a table's row.
@@ -41,7 +77,7 @@ impl Syntax {
         list::named(row).filter(|_| self.names).unwrap_or((row, row))
     }
 
-    fn expression(&self, pattern: &str) -> Result<Query, Error> {
+    fn expression(&self, pattern: &str, forms: Forms<'_>) -> Result<Query, Error> {
         let keeps_case = self.mode.has(WordOptions::CASE);
         // Errors are about what was typed, and the size limit applies to all words together.
         compile(pattern, keeps_case)?;
@@ -53,8 +89,8 @@ impl Syntax {
             }
             // Phones type curly apostrophes, which these word rules make straight.
             let word = if self.mode.is_words() { word.replace('’', "'") } else { word.to_owned() };
-            let plain = self.groups.as_ref().filter(|_| word.chars().all(char::is_alphabetic));
-            let forms = plain.and_then(|groups| groups.search(&as_counted(self.mode, &word)));
+            let is_plain = word.chars().all(char::is_alphabetic);
+            let forms = if is_plain { forms(&as_counted(self.mode, &word)) } else { None };
             let word = forms.map_or(word, |forms| {
                 forms.iter().map(|form| regex::escape(form)).collect::<Vec<_>>().join("|")
             });

@@ -1,6 +1,6 @@
 //! The word list: frequency, range and dispersion of each word.
 //!
-//! A page of words is selected from the count of all texts. Each text is then counted alone to look up only those words, so
+//! A page of words is selected from the count of all texts. Only those words are then looked up in each text, so
 //! a server's memory depends on the page and not on the corpus.
 
 mod all;
@@ -136,7 +136,7 @@ impl Question for WordList {
         let mut page = self.select(&count, count.job(), options)?;
         if let Some([] | [_]) = corpus.texts() {
             page.spread.add_only_text(1);
-        } else {
+        } else if !page.spread.look_up(corpus, count.mode(), None)? {
             let spread = Mutex::new(&mut page.spread);
             count_each(corpus, count.mode(), |counts, words| {
                 // Many tiny texts must not each cost a lookup for every word of a long page.
@@ -198,10 +198,14 @@ impl WordList {
             page.spread.add_only_text(page.total);
             return Ok(page.finish());
         }
-        let (mut rows, spread) = (WordMap::default(), Mutex::new(&mut page.spread));
+        let mut rows = WordMap::default();
         for (name, row) in page.words.iter().zip(1..) {
             groups.members(name).iter().for_each(|(form, _)| rows.add(form, row));
         }
+        if page.spread.look_up(corpus, table.mode(), Some(&rows))? {
+            return Ok(page.finish());
+        }
+        let spread = Mutex::new(&mut page.spread);
         count_each(corpus, table.mode(), |counts, words| {
             let counts = counts.unsorted();
             spread.lock().add_forms(words, &counts, &rows);

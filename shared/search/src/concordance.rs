@@ -6,12 +6,13 @@ use crate::hits::{Hit, for_each_hit};
 use crate::query::Query;
 use crate::segment::{Segment, Span};
 use base::limits;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::str::FromStr;
 
 /// The order of concordance lines.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Sort {
     /// By text and position.
     #[default]
@@ -41,7 +42,7 @@ impl FromStr for Sort {
 }
 
 /// The sort key of a concordance line, which also serves as a pagination cursor.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SortKey {
     /// The collation keys of the context words, truncated. Empty for [`Sort::Text`].
     pub words: Vec<u8>,
@@ -55,7 +56,7 @@ pub struct SortKey {
 const SORTED_BYTES_MAX: usize = 128;
 
 /// A hit and its context in the original spelling. Each part is truncated to about `CONTEXT_BYTES_MAX` bytes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConcordanceLine {
     /// The left context.
     pub left: String,
@@ -66,7 +67,7 @@ pub struct ConcordanceLine {
 }
 
 /// Selects a page of a concordance.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ConcordanceRequest {
     /// The order of the lines.
     pub sort: Sort,
@@ -79,7 +80,7 @@ pub struct ConcordanceRequest {
 }
 
 /// One page of a concordance.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Concordance {
     /// The number of hits in the searched segments, including those on other pages.
     pub hits: u64,

@@ -55,7 +55,7 @@ pub use pattern::WordTest;
 pub use positions::HitPositions;
 pub use query::{Query, QueryError};
 pub use reader::Reader;
-pub use segment::{Segment, Segmenter, Span};
+pub use segment::{Margin, PieceSegmenter, Segment, Segmenter, Span};
 
 #[doc(hidden)] // The released names.
 pub use self::{

@@ -57,6 +57,11 @@ impl Pattern {
         self.0.iter().any(|part| !matches!(part, Part::Byte(_)))
     }
 
+    /// Returns the word that it matches, if there is only one.
+    pub fn plain_word(&self) -> Option<Vec<u8>> {
+        self.literals().next().filter(|_| !self.has_wildcards()).map(|(word, _)| word)
+    }
+
     /// Returns the literals between wildcards, and whether each is anchored at the start and at the end of the word.
     pub fn literals(&self) -> impl Iterator<Item = (Vec<u8>, [bool; 2])> {
         let mut at = 0;

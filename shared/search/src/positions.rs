@@ -3,6 +3,7 @@
 use crate::hits::for_each_hit;
 use crate::query::Query;
 use crate::segment::{Segment, Span};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
@@ -12,7 +13,7 @@ const POSITIONS: u64 = 1000;
 const BUCKETS_MAX: usize = 8 * POSITIONS as usize;
 
 /// The number of hits in a text, and their approximate positions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HitPositions {
     /// The exact number of hits.
     pub hits: u64,
@@ -36,6 +37,10 @@ impl HitPositions {
     /// Adds the results of other segments of the same text.
     pub fn join(&mut self, other: HitPositions) {
         self.hits += other.hits;
+        // Otherwise the positions would depend on how the text was divided.
+        while self.step < other.step.min(u64::BITS - 1) {
+            self.widen();
+        }
         other.buckets.iter().for_each(|bucket| self.insert(bucket << other.step));
     }
 
@@ -55,8 +60,12 @@ impl HitPositions {
     fn insert(&mut self, position: u64) {
         self.buckets.insert(position >> self.step);
         while self.buckets.len() > BUCKETS_MAX {
-            self.step += 1;
-            self.buckets = self.buckets.iter().map(|bucket| bucket >> 1).collect();
+            self.widen();
         }
+    }
+
+    fn widen(&mut self) {
+        self.step += 1;
+        self.buckets = self.buckets.iter().map(|bucket| bucket >> 1).collect();
     }
 }

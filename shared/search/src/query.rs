@@ -105,6 +105,16 @@ impl Query {
         })
     }
 
+    /// Returns the words of each alternative, with `None` for a pattern that can match several.
+    pub fn plain_words(&self) -> Vec<Vec<Option<Vec<u8>>>> {
+        self.phrases.iter().map(|phrase| phrase.iter().map(Pattern::plain_word).collect()).collect()
+    }
+
+    /// Whether this normalised word is a hit by itself.
+    pub fn matches_word(&self, word: &[u8]) -> bool {
+        self.phrases.iter().any(|phrase| matches!(phrase.as_slice(), [only] if only.matches(word)))
+    }
+
     /// Returns the tokenization mode.
     pub fn mode(&self) -> Mode {
         self.mode

@@ -1,13 +1,18 @@
 //! Splits a stream of text into overlapping segments, so that each can be searched without its neighbours.
 
+mod margins;
+
+pub use margins::{Margin, PieceSegmenter};
+
 use crate::query::Query;
 use crate::tokens::with_words;
 use base::limits;
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use words::{CountError, Mode, is_cut};
 
 /// The size of the context around a hit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Span {
     /// The number of words before the hit.
     pub left: usize,

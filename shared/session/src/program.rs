@@ -27,8 +27,10 @@ impl Level {
     pub const KEPT_RESULTS: Level = Level(5);
     /// The leader reports which logs and copies are complete.
     pub const REDUNDANCY: Level = Level::KEPT_RESULTS;
+    /// Work goes to the texts: tasks that fit the members, reuse of results, working copies, excerpts and surveys.
+    pub const LOCALITY: Level = Level(6);
     /// The highest level that this program supports.
-    pub const NEWEST: Level = Level::KEPT_RESULTS;
+    pub const NEWEST: Level = Level::LOCALITY;
 
     pub const fn next(self) -> Level {
         Level(self.0.saturating_add(1))

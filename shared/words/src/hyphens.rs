@@ -12,6 +12,7 @@ use super::mode::Mode;
 use super::normalise::for_each_normalised;
 use super::offsets::for_each_token;
 use super::options::WordOptions;
+use super::seek::{TABLE_HEADER_BYTES, seek};
 use super::segment::segments;
 use super::social::has_unit;
 use super::table::{Table, TableWriter};
@@ -170,6 +171,20 @@ impl HyphenatedWords {
         parts
     }
 
+    /// Returns the joined words that the table has.
+    pub(super) fn attested_in(&self, table: &Table) -> BTreeSet<Vec<u8>> {
+        let mut attested = BTreeSet::new();
+        let mut entries = &table.as_bytes()[TABLE_HEADER_BYTES..];
+        for whole in self.wholes() {
+            let sought = seek(entries, whole).expect("a table is checked when it is made");
+            entries = &entries[sought.restart..];
+            if sought.count > 0 {
+                attested.insert(whole.to_vec());
+            }
+        }
+        attested
+    }
+
     /// Returns the change in each word's count, given the joined words that occur elsewhere in the text.
     pub fn changes(&self, attested: &BTreeSet<Vec<u8>>) -> BTreeMap<Vec<u8>, i64> {
         let mut changes = BTreeMap::new();
@@ -198,14 +213,13 @@ pub(super) fn settle(table: Table) -> Table {
     if cut.is_empty() {
         return table;
     }
-    let (mut attested, mut entries) = (BTreeSet::new(), table.entries());
-    while let Some(entry) = entries.next_entry() {
-        if cut.pairs.contains_key(entry.word) {
-            attested.insert(entry.word.to_vec());
-        }
-    }
-    let (changes, mut entries) = (cut.changes(&attested), table.entries());
-    let mut writer = TableWriter::like(&table);
+    corrected(&table, &cut.changes(&cut.attested_in(&table)))
+}
+
+/// Applies [`HyphenatedWords::changes`], and removes the pairs.
+pub(super) fn corrected(table: &Table, changes: &BTreeMap<Vec<u8>, i64>) -> Table {
+    let mut entries = table.entries();
+    let mut writer = TableWriter::like(table);
     while let Some(entry) = entries.next_entry() {
         let count = entry.count.saturating_add_signed(changes.get(entry.word).copied().unwrap_or(0));
         if !is_pair(entry.word) && count > 0 {

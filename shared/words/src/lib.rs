@@ -63,6 +63,7 @@ mod compounds;
 mod cut;
 mod edges;
 mod engine;
+mod extract;
 mod formulas;
 mod hyphens;
 mod ideographs;
@@ -81,6 +82,7 @@ mod reader;
 pub mod reference;
 mod report;
 pub mod sample;
+mod seek;
 mod segment;
 mod social;
 mod summary;
@@ -97,6 +99,7 @@ pub use engine::{
     CharacterCounts, InstructionSet, Pool, SINGLE_THREAD, Sums, Task, Tokenizer, Unsorted, WordCounts,
     WordMap, count_by, next_hidden,
 };
+pub use extract::{Extract, TextWords};
 pub use hyphens::{HyphenatedWords, hyphenated_words, is_pair};
 pub use letters::{LetterCount, Letters};
 pub use local::{EdgeMerger, ThreadCounter, count_all};
@@ -112,6 +115,7 @@ pub use overview::Overview;
 pub use partial::Partial;
 pub use reader::{Cursor, TableReader};
 pub use report::{CSV_HEADER, CountReport, ReportDocument, ReportWord, ReportWorker, put_csv_line};
+pub use seek::{Sought, TABLE_HEADER_BYTES, seek};
 pub use summary::{Summary, SummaryBuilder, SummaryWord};
 pub use table::{Entry, Table, TableWriter, Totals, is_landmark};
 pub use top::{ByCount, CountedWord, Top};

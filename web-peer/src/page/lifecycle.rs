@@ -4,6 +4,7 @@
 use super::link;
 use super::place::{self, RoomAddress};
 use crate::bridge::Client;
+use node::api::Request;
 use std::cell::Cell;
 use std::rc::Rc;
 use wasm_bindgen::prelude::*;
@@ -27,7 +28,21 @@ extern "C" {
     #[wasm_bindgen(method, getter)]
     fn level(this: &Battery) -> f64;
 
+    /// The Network Information API, which only some browsers have.
+    #[wasm_bindgen(extends = EventTarget)]
+    #[derive(Clone)]
+    type Network;
+
+    #[wasm_bindgen(method, getter = saveData)]
+    fn saves_data(this: &Network) -> Option<bool>;
+
+    #[wasm_bindgen(method, getter = "type")]
+    fn kind(this: &Network) -> Option<String>;
+
     type Navigator;
+
+    #[wasm_bindgen(method, getter)]
+    fn connection(this: &Navigator) -> Option<Network>;
 
     #[wasm_bindgen(method, catch, js_name = getBattery)]
     fn get_battery(this: &Navigator) -> Result<js_sys::Promise, JsValue>;
@@ -77,10 +92,28 @@ pub fn watch(client: Client) {
         on(&document, "visibilitychange", Tab::tell_hidden);
     }
     let navigator: Navigator = JsValue::from(window.navigator()).unchecked_into();
+    if let Some(network) = navigator.connection() {
+        watch_network(tab.clone(), network);
+    }
     // Browsers without the API throw, and count as fully charged.
     if let Ok(promise) = navigator.get_battery() {
         watch_battery(tab, promise);
     }
+}
+
+/// A tab on mobile data, or whose user saves data, takes no working copies.
+fn watch_network(tab: Rc<Tab>, network: Network) {
+    let target = network.clone();
+    let mut was_metered = false;
+    let mut look = move || {
+        let metered = network.saves_data() == Some(true) || network.kind().as_deref() == Some("cellular");
+        if std::mem::replace(&mut was_metered, metered) != metered {
+            let tab = tab.clone();
+            spawn_local(async move { _ = tab.client.request(Request::SetMetered { metered }).await });
+        }
+    };
+    look();
+    listen(&target, &["change"], look);
 }
 
 /// Reloads when the user enters another link. Browsers do not reload if only the fragment changes.

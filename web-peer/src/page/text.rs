@@ -7,6 +7,7 @@ use super::model::Model;
 use super::place::{self, RoomAddress};
 use crate::bridge::{Connection, StoragePlace, StorageView};
 use node::api::{ClusterView, IncompleteView, MemberView, QuorumView, TroubleCode};
+use node::state_machine::JobState;
 use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::invitation::{Invitation, Permission};
 use node::wire::peer::{JobProgress, Stage};
@@ -135,15 +136,34 @@ pub fn standing(model: &Model, place: &RoomAddress) -> String {
             format!("You can read the texts, but not change them.{}", expiry(link))
         }
         (Some(Connection::Connected), None, Some(_)) if model.kept_as.is_some() => {
-            "You’re in. This tab helps with counting. In this room, only the relays vote.".to_owned()
+            format!("You’re in. {} In this room, only the relays vote.", own_work(model))
         }
         (_, Some(link), _) => format!("You see results and figures, but not the texts.{}", expiry(link)),
-        (Some(Connection::Connected), None, Some((view, me))) if view.quorum.voters > 0 => part_of(me, view),
+        (Some(Connection::Connected), None, Some((view, me))) if view.quorum.voters > 0 => {
+            part_of(me, view, &own_work(model))
+        }
         _ => "This tab is joining.".to_owned(),
     }
 }
 
-fn part_of(me: &MemberView, view: &ClusterView) -> String {
+/// This tab's share of the latest count. Tasks go where they finish first, so it may have had none.
+fn own_work(model: &Model) -> String {
+    let done = model.jobs.values().filter_map(|job| match &job.state {
+        JobState::Done(result) => Some((job.submitted_at, result)),
+        _ => None,
+    });
+    let Some((_, latest)) = done.max_by_key(|(at, _)| *at) else {
+        return "This tab is ready to count.".to_owned();
+    };
+
+    let me = model.me.as_ref().map(|me| me.node);
+    match latest.workers.iter().find(|share| Some(share.node) == me) {
+        Some(share) => format!("This tab did {} of the latest count.", bytes(share.bytes)),
+        None => "This tab had no part in the latest count.".to_owned(),
+    }
+}
+
+fn part_of(me: &MemberView, view: &ClusterView, work: &str) -> String {
     let standing = VotingStatus::of(me, view);
     if me.quarantine.is_some() {
         let vote =
@@ -152,7 +172,7 @@ fn part_of(me: &MemberView, view: &ClusterView) -> String {
     }
     let why = match standing {
         VotingStatus::Leads => return "You’re in. This tab is the leader.".to_owned(),
-        VotingStatus::Votes => return "You’re in. This tab counts and votes.".to_owned(),
+        VotingStatus::Votes => return format!("You’re in. {work} It votes."),
         VotingStatus::Helps(why) => why,
     };
     let why = match why {
@@ -174,7 +194,7 @@ fn part_of(me: &MemberView, view: &ClusterView) -> String {
             format!("{} vote already", voters.collect::<Vec<String>>().join(" and "))
         }
     };
-    format!("You’re in. This tab helps with counting. It does not vote, because {why}.")
+    format!("You’re in. {work} It does not vote, because {why}.")
 }
 
 pub fn storage(storage: &StorageView) -> String {

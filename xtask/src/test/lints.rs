@@ -99,7 +99,7 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let mut mypy = tool("mypy");
     mypy.args(["--strict", "--cache-dir"]).arg(workspace.target().join("mypy"));
     mypy.args(["bindings/python/wordraft", "xtask/compatibility"]);
-    check(mypy.args(["benches/python/forms.py", "benches/python/on_dask.py"]))
+    check(mypy.args(["benches/python/forms.py", "benches/python/on_dask.py", "benches/python/scale.py"]))
 }
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {

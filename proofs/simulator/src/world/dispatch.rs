@@ -35,6 +35,9 @@ impl World {
             Due::TaskDone { node, boot, task } if self.engine.boot_of(node) == boot => {
                 self.task_done(node, task)
             }
+            Due::ServerTaskDone { node, boot, task } if self.engine.boot_of(node) == boot => {
+                self.server_task_done(node, &task)
+            }
             Due::Start { node } => self.start(node),
             Due::Connect { node, boot } if self.engine.boot_of(node) == boot => self.connect(node),
             Due::Thaw { node } => self.thaw(node),
@@ -97,6 +100,7 @@ impl World {
         let boot = member.boot;
         self.relays.start_client(node, member.host, self.engine.now);
         self.handle(node, Input::Deadline)?;
+        self.accept_server_tasks(node)?;
         self.engine.plan(self.engine.now + Duration::from_millis(1), Due::Connect { node, boot });
         Ok(())
     }

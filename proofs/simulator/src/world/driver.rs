@@ -4,16 +4,20 @@ use super::{Due, World, lifecycle};
 use crate::keys::Clients;
 use crate::operator::Operator;
 use crate::targeted_crash::RaftState;
-use base::ids::NodeId;
-use base::time::Duration;
-use bytes::Bytes;
-use node::api::{Reply, RequestError};
+use base::ids::{Kind, NodeId};
+use base::time::{Duration, Time};
+use node::api::{Reply, Request, RequestError};
+use node::compute::server::{ServerTask, listing};
 use node::compute::{self, Blocks};
 use node::storage::StorageError;
-use node::{BlockName, ComputeError, ComputeTask, Input, Outgoing, RelayNotice, RequestId};
+use node::{ComputeTask, Input, Outgoing, RelayNotice, RequestId};
 use simulation::checker::Violation;
-use simulation::disk::{self, Disk};
+use simulation::disk;
+use simulation::task_blocks::TaskBlocks;
 use simulation::{Engine, Scenario};
+
+/// The id of the requests about server tasks.
+const OF_THE_DRIVER: RequestId = RequestId(0);
 
 impl Scenario for World {
     type Event = Due;
@@ -25,7 +29,9 @@ impl Scenario for World {
     fn receiver(due: &Due) -> Option<NodeId> {
         match due {
             Due::Frame { to, .. } | Due::Notification { to, .. } => Some(*to),
-            Due::TaskDone { node, .. } | Due::Connect { node, .. } => Some(*node),
+            Due::TaskDone { node, .. } | Due::ServerTaskDone { node, .. } | Due::Connect { node, .. } => {
+                Some(*node)
+            }
             Due::Start { .. }
             | Due::Thaw { .. }
             | Due::Relay(_)
@@ -64,12 +70,14 @@ impl Scenario for World {
     }
 
     fn compute(&mut self, node: NodeId, task: ComputeTask) {
-        let at =
-            self.engine.now + self.engine.rng.between(Duration::from_millis(1), Duration::from_millis(120));
+        let at = self.end_of_task();
         self.engine.plan(at, Due::TaskDone { node, boot: self.engine.boot_of(node), task });
     }
 
     fn reply(&mut self, id: RequestId, result: Result<Reply, RequestError>) -> Result<(), Violation> {
+        if id == OF_THE_DRIVER {
+            return Ok(());
+        }
         if Operator::has_sent(id) {
             self.operator.answered(id, result);
         } else if lifecycle::is_stop_request(id) {
@@ -113,8 +121,10 @@ impl World {
         self.trace_output(node, &ready, message);
         self.transcript.does(node, &ready, &mut told);
         self.transcript.stands(self.engine.now, node, &seen, told);
-        let is_of_client = |id: RequestId| !Operator::has_sent(id) && !lifecycle::is_stop_request(id);
+        let is_of_client =
+            |id: RequestId| id != OF_THE_DRIVER && !Operator::has_sent(id) && !lifecycle::is_stop_request(id);
         let acknowledges = ready.replies.iter().any(|(id, result)| result.is_ok() && is_of_client(*id));
+        self.plan_server_tasks(node);
         self.carry_out(node, ready, &seen)?;
         let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
         let Some(process) = &member.process else { return Ok(()) };
@@ -136,61 +146,63 @@ impl World {
         Ok(())
     }
 
-    pub(super) fn task_done(&mut self, node: NodeId, task: ComputeTask) -> Result<(), Violation> {
-        let now = self.engine.now;
-        let Some(member) = self.engine.members.get_mut(&node) else { return Ok(()) };
-        let Some(process) = &member.process else { return Ok(()) };
-        let now = process.clock.read(now);
-        let is_full = member.full_until > self.engine.now;
-        let mut desk =
-            TaskBlocks { disk: &mut member.disk, verify: self.engine.verifies_reads, is_full, damaged: None };
-        let (function, inputs, clock) = (&task.function, &task.inputs, || now);
-        let lie = self.faulty.counter_of(node);
-        let result = match lie {
-            None => compute::run(function, inputs, &mut desk, &clock),
-            Some(lie) => lie.run(function, inputs, &mut desk, &clock),
-        };
-        if let Some(name) = desk.damaged {
-            self.note(node, "bad read", || {
-                format!("uses {} in a task, without noticing its damage", disk::describe(name))
-            });
+    fn end_of_task(&mut self) -> Time {
+        self.engine.now + self.engine.rng.between(Duration::from_millis(1), Duration::from_millis(120))
+    }
+
+    /// One server in eight has a driver that does without them.
+    pub(super) fn accept_server_tasks(&mut self, node: NodeId) -> Result<(), Violation> {
+        let is_server =
+            self.engine.members.get(&node).is_some_and(|member| member.profile.kind == Kind::Server);
+        if !is_server || self.engine.rng.below(8) == 0 {
+            return Ok(());
         }
+        self.handle(node, Input::request(OF_THE_DRIVER, Request::AcceptServerTasks))
+    }
+
+    fn plan_server_tasks(&mut self, node: NodeId) {
+        let process = self.engine.members.get_mut(&node).and_then(|member| member.process.as_mut());
+        for task in process.map(|process| process.node.take_server_tasks()).unwrap_or_default() {
+            let at = self.end_of_task();
+            self.engine.plan(
+                at,
+                Due::ServerTaskDone { node, boot: self.engine.boot_of(node), task: Box::new(task) },
+            );
+        }
+    }
+
+    /// Verified jobs have no such tasks, so a faulty counter plays no part.
+    pub(super) fn server_task_done(&mut self, node: NodeId, task: &ServerTask) -> Result<(), Violation> {
+        let done = self.with_blocks(node, |blocks, now| task.run(blocks, &|| now, &listing::findings));
+        done.map_or(Ok(()), |done| self.handle(node, Input::request(OF_THE_DRIVER, done)))
+    }
+
+    pub(super) fn task_done(&mut self, node: NodeId, task: ComputeTask) -> Result<(), Violation> {
+        let lie = self.faulty.counter_of(node);
+        let result = self.with_blocks(node, |blocks, now| match lie {
+            None => compute::run(&task.function, &task.inputs, blocks, &|| now),
+            Some(lie) => lie.run(&task.function, &task.inputs, blocks, &|| now),
+        });
+        let Some(result) = result else { return Ok(()) };
         if lie.is_some() {
             self.note(node, "faulty", || "finishes a task with its faulty counter".to_owned());
         }
         self.handle(node, Input::Computed { ticket: task.ticket, result })
     }
-}
 
-/// A member's blocks as its pool sees them.
-struct TaskBlocks<'a> {
-    disk: &'a mut Disk,
-    verify: bool,
-    is_full: bool,
-    /// A damaged block that was read unverified.
-    damaged: Option<BlockName>,
-}
-
-impl Blocks for TaskBlocks<'_> {
-    fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
-        let block = self.disk.read(name, self.verify).map_err(|_| ComputeError::InputMissing(name))?;
-        if !self.verify && self.disk.whole(name).is_none() {
-            self.damaged = Some(name);
+    /// Runs a task on a member that is up, with the time on its clock.
+    fn with_blocks<T>(&mut self, node: NodeId, run: impl FnOnce(&mut dyn Blocks, Time) -> T) -> Option<T> {
+        let member = self.engine.members.get_mut(&node)?;
+        let now = member.process.as_ref()?.clock.read(self.engine.now);
+        let is_full = member.full_until > self.engine.now;
+        let mut blocks =
+            TaskBlocks { disk: &mut member.disk, verify: self.engine.verifies_reads, is_full, damaged: None };
+        let result = run(&mut blocks, now);
+        if let Some(name) = blocks.damaged {
+            self.note(node, "bad read", || {
+                format!("uses {} in a task, without noticing its damage", disk::describe(name))
+            });
         }
-        Ok(block)
-    }
-
-    fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError> {
-        let block = self.disk.read(name, false).map_err(|_| ComputeError::InputMissing(name))?;
-        let start = (offset as usize).min(block.len());
-        Ok(block.slice(start..start.saturating_add(bytes_max).min(block.len())))
-    }
-
-    fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError> {
-        if self.is_full {
-            return Err(ComputeError::Full);
-        }
-        self.disk.put(name, bytes)?;
-        Ok(self.disk.sync_block(name)?)
+        Some(result)
     }
 }

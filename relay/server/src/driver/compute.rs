@@ -1,10 +1,12 @@
 //! The pool of counting threads, shared by the nodes of a process.
 
 use super::clock::Clock;
-use super::runner::Completion;
+use super::runner::{Completion, OF_THE_DRIVER};
 use super::storage::{BlockAccess, Storage};
+use super::surveyor;
 use base::time::Time;
 use bytes::Bytes;
+use node::compute::server::ServerTask;
 use node::compute::{self, Blocks, Function, TaskOutput};
 use node::{BlockError, BlockName, ComputeError, ComputeTask, Input, Ticket};
 use parking_lot::{Condvar, Mutex};
@@ -34,6 +36,23 @@ pub type RunTask =
 #[derive(Debug)]
 pub struct ComputePool {
     tasks: Sender<Job>,
+    /// False if a test's own [`RunTask`] has to see every task.
+    pub(super) runs_server_tasks: bool,
+}
+
+pub(super) enum Task {
+    Compute(ComputeTask),
+    Server(ServerTask),
+}
+
+impl Task {
+    fn failed(&self, reason: &str) -> Input {
+        let error = ComputeError::Unable(reason.to_owned());
+        match self {
+            Task::Compute(task) => Input::Computed { ticket: task.ticket, result: Err(error) },
+            Task::Server(task) => Input::request(OF_THE_DRIVER, task.failed(error)),
+        }
+    }
 }
 
 /// A blocking semaphore that limits how many tasks compute at once.
@@ -62,7 +81,7 @@ impl Drop for Permit<'_> {
 }
 
 struct Job {
-    task: ComputeTask,
+    task: Task,
     blocks: BlockAccess,
     completions: UnboundedSender<Completion>,
     active: ActiveFlag,
@@ -92,7 +111,7 @@ impl ActiveTasks {
 
 impl ComputePool {
     pub fn new(threads: usize) -> io::Result<ComputePool> {
-        ComputePool::with(threads, compute::run)
+        Ok(ComputePool { runs_server_tasks: true, ..ComputePool::with(threads, compute::run)? })
     }
 
     pub fn with(threads: usize, run_task: RunTask) -> io::Result<ComputePool> {
@@ -105,15 +124,14 @@ impl ComputePool {
             let thread = thread::Builder::new().name(format!("count {number}"));
             thread.spawn(move || work(&queue, &permits, run_task))?;
         }
-        Ok(ComputePool { tasks })
+        Ok(ComputePool { tasks, runs_server_tasks: false })
     }
 
-    pub(super) fn submit(&self, task: ComputeTask, storage: &Storage, active: ActiveFlag) {
+    pub(super) fn submit(&self, task: Task, storage: &Storage, active: ActiveFlag) {
         let job =
             Job { task, blocks: storage.blocks.clone(), completions: storage.completions.clone(), active };
         if let Err(SendError(Job { task, completions, .. })) = self.tasks.send(job) {
-            let result = Err(ComputeError::Unable("the counting threads have stopped".to_owned()));
-            let _ = completions.send(Completion::Input(Input::Computed { ticket: task.ticket, result }));
+            let _ = completions.send(Completion::Input(task.failed("the counting threads have stopped")));
         }
     }
 }
@@ -138,11 +156,15 @@ fn work(queue: &Mutex<Receiver<Job>>, permits: &Permits, run_task: RunTask) {
 fn run(Job { task, blocks, completions, active }: Job, permit: Permit<'_>, run_task: RunTask) {
     let mut blocks = CancellableBlocks { blocks, active, permit: Some(permit) };
     let clock = Clock::start();
-    let outcome = catch_unwind(AssertUnwindSafe(|| {
-        run_task(&task.function, &task.inputs, &mut blocks, &|| clock.now())
+    let now = || clock.now();
+    let outcome = catch_unwind(AssertUnwindSafe(|| match &task {
+        Task::Compute(task) => Input::Computed {
+            ticket: task.ticket,
+            result: run_task(&task.function, &task.inputs, &mut blocks, &now),
+        },
+        Task::Server(task) => Input::request(OF_THE_DRIVER, task.run(&mut blocks, &now, &surveyor::findings)),
     }));
-    let result = outcome.unwrap_or_else(|_| Err(ComputeError::Unable("the task panicked".to_owned())));
-    let _ = completions.send(Completion::Input(Input::Computed { ticket: task.ticket, result }));
+    let _ = completions.send(Completion::Input(outcome.unwrap_or_else(|_| task.failed("the task panicked"))));
 }
 
 /// Block access that fails once the task is cancelled, which ends the task.

@@ -13,6 +13,7 @@ mod readers;
 mod recording;
 mod runner;
 mod storage;
+mod surveyor;
 mod transport;
 
 pub use compute::{ComputePool, RunTask};

@@ -1,7 +1,7 @@
 //! A node's event loop: one task owns the node, feeds it batches of inputs, and carries out each [`Ready`].
 
 use super::clock::Clock;
-use super::compute::{ActiveTasks, ComputePool};
+use super::compute::{ActiveTasks, ComputePool, Task};
 use super::handle::{NodeEnd, NodeHandle};
 use super::recording::Recording;
 use super::storage::Storage;
@@ -27,6 +27,9 @@ const LOG: &str = "relay::driver::runner";
 
 /// Even an idle node wakes this often, to detect that it was suspended.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The id of the driver's own requests, whose replies say nothing. Those of clients start at 1.
+pub(super) const OF_THE_DRIVER: RequestId = RequestId(0);
 
 type Answer = oneshot::Sender<Result<Reply, RequestError>>;
 
@@ -181,7 +184,9 @@ impl Runner {
     async fn handle_inputs(&mut self) -> Result<Infallible, NodeEnd> {
         let mut ready = Ready::default();
         // Lets the node set its first timer, even if no message ever arrives.
-        let mut input = Some(Input::Deadline);
+        self.step(Input::Deadline, &mut ready)?;
+        let mut input =
+            self.pool.runs_server_tasks.then(|| Input::request(OF_THE_DRIVER, Request::AcceptServerTasks));
         // The first step loads the state, which can take as long as a pause.
         let mut is_loading = true;
         loop {
@@ -352,7 +357,11 @@ impl Runner {
         blocks.drain(..).for_each(|operation| self.storage.block(operation));
         for task in compute.drain(..) {
             let active = self.tasks.add(task.ticket);
-            self.pool.submit(task, &self.storage, active);
+            self.pool.submit(Task::Compute(task), &self.storage, active);
+        }
+        for task in self.node.take_server_tasks() {
+            let active = self.tasks.add(task.ticket);
+            self.pool.submit(Task::Server(task), &self.storage, active);
         }
         call_off.drain(..).for_each(|task| self.tasks.cancel(task));
         for (id, result) in replies.drain(..) {

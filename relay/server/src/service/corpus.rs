@@ -17,6 +17,7 @@ use node::api::{ErrorCode, RequestError};
 use node::authorship;
 use node::state_machine::{BlockRef, Document, Job, JobKind};
 use parking_lot::Mutex;
+use questions::survey::{Order, Take};
 use questions::{Corpus, Count, ErrorKind, Scan, Text};
 use search::{Segment, Segmenter};
 use std::collections::HashMap;
@@ -290,6 +291,11 @@ impl Corpus for StoredCorpus {
         let mut results: Vec<_> = results.into_iter().flatten().collect();
         results.sort_unstable_by_key(|(text, _)| *text);
         Ok(results.into_iter().map(|(text, result)| (self.texts[text].clone(), result)).collect())
+    }
+
+    fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool> {
+        let _permit = self.cluster.wait(SCANS.acquire())?;
+        Ok(super::survey::survey(&self.cluster, &self.selected.documents, order, take)?)
     }
 
     fn field(&self, name: &str) -> Result<Vec<Option<String>>> {

@@ -14,6 +14,7 @@ mod one_text;
 mod report;
 mod requests;
 mod sides;
+mod survey;
 mod table;
 mod upload;
 

@@ -18,7 +18,7 @@ use crate::state_machine::{
     Action, Author, BlockRef, Document, Job, JobKind, JobOptions, Key, KeyChange, KeyEvent, MemberPolicy,
     Origin, Retention, TextFields, Version,
 };
-use crate::wire::peer::{JobProgress, OwnView};
+use crate::wire::peer::{JobProgress, OwnView, Ticket};
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::time::Duration;
 use bytes::Bytes;
@@ -171,6 +171,22 @@ pub enum Request {
     HoldWrites {
         held: bool,
     },
+    /// From the driver: it runs [server tasks](crate::compute::server).
+    AcceptServerTasks,
+    /// From the driver: see [`ServerTask::run`](crate::compute::server::ServerTask::run).
+    ServerTaskDone {
+        ticket: Ticket,
+        outcome: Bytes,
+    },
+    /// See [`Survey::request`](crate::compute::server::Survey::request). Answered with [`Reply::Findings`], or with
+    /// [`Reply::Done`] if servers cannot do it all. The client then reads the blocks itself.
+    Survey {
+        order: Bytes,
+    },
+    /// While its link is `metered`, this node fetches no working copies.
+    SetMetered {
+        metered: bool,
+    },
 }
 
 impl Request {
@@ -211,6 +227,10 @@ impl Request {
             | Request::ListFields { .. }
             | Request::ReadEntry { .. }
             | Request::HoldWrites { .. }
+            | Request::AcceptServerTasks
+            | Request::ServerTaskDone { .. }
+            | Request::Survey { .. }
+            | Request::SetMetered { .. }
             | Request::AskMembers => false,
         }
     }
@@ -302,6 +322,8 @@ pub enum Reply {
     Answers(Vec<MemberAnswer>),
     /// A [`raft::Entry`] in postcard, so that only its readers need its decoder. Empty if the log lacks it.
     Entry(Bytes),
+    /// What each task of a survey has found, in any order. Each chunk was in exactly one of them.
+    Findings(Vec<Bytes>),
 }
 
 /// How a member sees the cluster, and how long its answer took.

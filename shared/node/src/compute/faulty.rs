@@ -1,7 +1,9 @@
 //! Fault injection for verified counting. The faulty member counts a slightly altered text, so its results are wrong but
 //! self-consistent: only a comparison with other members can expose them.
 
+use super::server::{ServerTask, Surveyor};
 use super::{Blocks, ComputeError, Function, TaskOutput, run};
+use crate::api::Request;
 use crate::block::BlockName;
 use base::time::Time;
 use bytes::{Bytes, BytesMut};
@@ -27,6 +29,17 @@ impl FaultyCounter {
             reduced.summary.max.iter_mut().for_each(|word| word.count += more);
         }
         Ok(output)
+    }
+
+    /// Like [`ServerTask::run`], with the same altered text.
+    pub fn run_server_task(
+        self,
+        task: &ServerTask,
+        blocks: &mut dyn Blocks,
+        clock: &dyn Fn() -> Time,
+        surveyor: Surveyor<'_>,
+    ) -> Request {
+        task.run(&mut Misread { lie: self, blocks }, clock, surveyor)
     }
 }
 

@@ -6,6 +6,7 @@ pub mod faulty;
 mod partials;
 mod plan;
 mod reduce;
+pub mod server;
 #[cfg(test)]
 mod tests;
 
@@ -25,7 +26,8 @@ pub enum Function {
     /// Inputs: consecutive blocks of one document. Output: their partial, and a receipt under `BlockName::Receipt(key)`.
     Count { mode: Mode, key: Hash },
     /// Inputs: the partials of all tasks, document by document in text order; `documents[i]` says how many belong to
-    /// document `i`. Output: the words of this range as a part of the table in blocks, and their summary.
+    /// document `i`. Since level 6, blocks of an earlier result's table may follow, which count as one more document.
+    /// Output: the words of this range as a part of the table in blocks, and their summary.
     Reduce { options: JobOptions, documents: Vec<u32>, range: WordRange },
     /// `Count` for other job kinds, such as n-grams.
     CountOf { kind: JobKind, mode: Mode, key: Hash },
@@ -211,15 +213,19 @@ pub fn run(
     }
 }
 
-/// Rejects a key that does not match the inputs: it would poison the cache.
-fn check_key(key: Hash, inputs: &[BlockName], key_of: impl Fn(&[Hash]) -> Hash) -> Result<(), ComputeError> {
+/// Rejects a key that does not match the inputs: it would poison the cache. Returns their hashes.
+fn check_key(
+    key: Hash,
+    inputs: &[BlockName],
+    key_of: impl Fn(&[Hash]) -> Hash,
+) -> Result<Vec<Hash>, ComputeError> {
     let content = |name: &BlockName| match name {
         BlockName::Content(hash) => Some(*hash),
         BlockName::Partial(_) | BlockName::Receipt(_) => None,
     };
     let hashes: Option<Vec<Hash>> = inputs.iter().map(content).collect();
     match hashes {
-        Some(hashes) if key_of(&hashes) == key => Ok(()),
+        Some(hashes) if key_of(&hashes) == key => Ok(hashes),
         _ => Err(ComputeError::Impossible("the key of a counting task is not that of its inputs".to_owned())),
     }
 }
@@ -366,6 +372,18 @@ fn store_partial(
     mut stopwatch: Stopwatch<'_>,
 ) -> Result<TaskOutput, ComputeError> {
     let (partial, landmarks) = stopwatch.time(|| partials::store(&partial.table, partial.edges));
+    let (receipt, written) = with_receipt(key, partial, input_bytes, documents)?;
+    blocks.write_last(written)?;
+    Ok(receipt.output(stopwatch.micros.max(1), landmarks))
+}
+
+/// Returns the receipt for an encoded partial, and the blocks of both.
+fn with_receipt(
+    key: Hash,
+    partial: Bytes,
+    input_bytes: u64,
+    documents: Vec<Totals>,
+) -> Result<(Receipt, Vec<(BlockName, Bytes)>), ComputeError> {
     if partial.len() > limits::PARTIAL_BYTES_MAX {
         return Err(ComputeError::Impossible(format!(
             "a partial count takes {} bytes, more than the limit of {}",
@@ -376,6 +394,5 @@ fn store_partial(
     let digest = Hash::of(&partial);
     let receipt = Receipt { partial: digest, partial_bytes: partial.len() as u64, input_bytes, documents };
     let sealed = receipt.seal();
-    blocks.write_last(vec![(BlockName::Partial(digest), partial), (BlockName::Receipt(key), sealed)])?;
-    Ok(receipt.output(stopwatch.micros.max(1), landmarks))
+    Ok((receipt, vec![(BlockName::Partial(digest), partial), (BlockName::Receipt(key), sealed)]))
 }

@@ -5,6 +5,8 @@
 //! header = totals, open edges, landmarks, segments    a hash for each `PARTIAL_SEGMENT_BYTES` of the table
 //! ```
 
+mod seeking;
+
 use super::{Blocks, ComputeError, Landmark};
 use crate::block::BlockName;
 use base::codec;
@@ -14,8 +16,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use words::{
-    ENCODING_VERSION, HyphenatedWords, Stream, Table, TableReader, Totals, WordRange, hyphenated_words,
-    is_pair,
+    ENCODING_VERSION, HyphenatedWords, Mode, Stream, Table, TableReader, TableWriter, Totals, WordRange,
+    hyphenated_words, is_pair,
 };
 
 const DIGEST_BYTES: usize = 32;
@@ -30,7 +32,7 @@ struct Header {
     segments: Vec<Segment>,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 struct Segment {
     hash: Hash,
     /// The first landmark in this segment.
@@ -91,19 +93,41 @@ fn header(digest: Hash, bytes: &[u8]) -> Option<Header> {
 }
 
 /// A partial whose header has been read.
-#[derive(Clone)]
 pub(super) struct PartialReader {
     name: BlockName,
     segments: Vec<Segment>,
     table_at: u64,
+    pub totals: Totals,
+    pub edges: Vec<u8>,
+}
+
+/// A partial as a reducer needs it.
+pub(super) trait Source {
+    /// Its name, the totals of its table, and its open edges.
+    fn header(&self) -> (BlockName, Totals, &[u8]);
+
+    /// Adds its hyphenated words to `cut`.
+    fn add_hyphenated_words(
+        &self,
+        cut: &mut HyphenatedWords,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError>;
+
+    /// Adds to `found` the joined words of `cut` that occur in its table.
+    fn find(
+        &self,
+        cut: &HyphenatedWords,
+        found: &mut BTreeSet<Vec<u8>>,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError>;
+
+    /// A cursor over the words in `range`, tagged with `document`.
+    fn words(&self, document: u32, range: &WordRange) -> Words;
 }
 
 impl PartialReader {
-    /// Reads the header. Also returns the table's totals and the open edges.
-    pub fn open(
-        name: BlockName,
-        blocks: &mut dyn Blocks,
-    ) -> Result<(PartialReader, Totals, Vec<u8>), ComputeError> {
+    /// Reads the header.
+    pub fn open(name: BlockName, blocks: &mut dyn Blocks) -> Result<PartialReader, ComputeError> {
         let missing = || ComputeError::InputMissing(name);
         let mut stored = blocks.read_part(name, 0, limits::PARTIAL_SEGMENT_BYTES)?;
         let (digest, end) = head(&stored).ok_or_else(missing)?;
@@ -112,50 +136,7 @@ impl PartialReader {
         }
         let header = stored.get(HEAD_BYTES..end).and_then(|bytes| header(digest, bytes));
         let Header { totals, edges, segments, .. } = header.ok_or_else(missing)?;
-        Ok((PartialReader { name, segments, table_at: end as u64 }, totals, edges))
-    }
-
-    /// Adds this partial's hyphenated words to `cut`.
-    pub fn add_hyphenated_words(
-        &self,
-        cut: &mut HyphenatedWords,
-        blocks: &mut dyn Blocks,
-    ) -> Result<(), ComputeError> {
-        let all = WordRange::default();
-        let mut words = self.clone().words(0, &all);
-        while words.advance(&all, blocks)? && cut.take(words.word(), words.count()) {}
-        Ok(())
-    }
-
-    /// Adds to `found` the `wanted` words that occur in the table. `wanted` must be sorted.
-    pub fn find<'a>(
-        &self,
-        wanted: impl Iterator<Item = &'a [u8]>,
-        found: &mut BTreeSet<Vec<u8>>,
-        blocks: &mut dyn Blocks,
-    ) -> Result<(), ComputeError> {
-        let all = WordRange::default();
-        let mut near: Option<(u64, Words)> = None;
-        for word in wanted {
-            let start = self.start_of(word).unwrap_or(0);
-            if near.as_ref().is_none_or(|(from, _)| *from < start) {
-                let mut words = self.clone().words(0, &WordRange { from: word.to_vec(), to: None });
-                if !words.advance(&all, blocks)? {
-                    return Ok(());
-                }
-                near = Some((start, words));
-            }
-            let Some((_, words)) = &mut near else { continue };
-            while words.word() < word {
-                if !words.advance(&all, blocks)? {
-                    return Ok(());
-                }
-            }
-            if words.word() == word {
-                found.insert(word.to_vec());
-            }
-        }
-        Ok(())
+        Ok(PartialReader { name, segments, table_at: end as u64, totals, edges })
     }
 
     /// The offset of the last landmark at or before `word`.
@@ -163,11 +144,36 @@ impl PartialReader {
         let landmarks = self.segments.iter().filter_map(|segment| segment.landmark.as_ref());
         Some(landmarks.take_while(|landmark| landmark.word.as_slice() <= word).last()?.offset)
     }
+}
 
-    /// A cursor over the words in `range`, tagged with `document`.
-    pub fn words(self, document: u32, range: &WordRange) -> Words {
+impl Source for PartialReader {
+    fn header(&self) -> (BlockName, Totals, &[u8]) {
+        (self.name, self.totals, &self.edges)
+    }
+
+    fn add_hyphenated_words(
+        &self,
+        cut: &mut HyphenatedWords,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError> {
+        let all = WordRange::default();
+        let mut words = self.words(0, &all);
+        while words.advance(&all, blocks)? && cut.take(words.word(), words.count()) {}
+        Ok(())
+    }
+
+    fn find(
+        &self,
+        cut: &HyphenatedWords,
+        found: &mut BTreeSet<Vec<u8>>,
+        blocks: &mut dyn Blocks,
+    ) -> Result<(), ComputeError> {
+        self.look_up(&mut cut.wholes(), &mut |word, _| _ = found.insert(word.to_vec()), blocks)
+    }
+
+    fn words(&self, document: u32, range: &WordRange) -> Words {
         let start = self.start_of(&range.from);
-        let PartialReader { name, segments, table_at } = self;
+        let &PartialReader { name, ref segments, table_at, .. } = self;
         let reader = start.map_or_else(TableReader::new, TableReader::resume_at);
         let is_behind =
             |segment: &Segment| segment.landmark.as_ref().is_some_and(|first| range.is_behind(&first.word));
@@ -175,7 +181,7 @@ impl PartialReader {
         let (start, segment_bytes) = (start.unwrap_or(0), limits::PARTIAL_SEGMENT_BYTES as u64);
         let first = start / segment_bytes;
         // The first word after the range may extend into the next segment.
-        let wanted = segments.into_iter().map(|segment| segment.hash).take(last.saturating_add(2));
+        let wanted = segments.iter().map(|segment| segment.hash).take(last.saturating_add(2));
         let hashes: Vec<Hash> = wanted.skip(usize::try_from(first).unwrap_or(usize::MAX)).collect();
         let rest = Some(Rest {
             name,
@@ -183,7 +189,7 @@ impl PartialReader {
             at: table_at.saturating_add(first.saturating_mul(segment_bytes)),
             skipped: (start % segment_bytes) as usize,
         });
-        Words { document, reader, rest }
+        Words { document, reader, rest, blocks: Vec::new() }
     }
 }
 
@@ -192,6 +198,8 @@ pub(super) struct Words {
     pub document: u32,
     reader: TableReader,
     rest: Option<Rest>,
+    /// The unread blocks of a result's table, last first.
+    blocks: Vec<BlockName>,
 }
 
 /// Segments that have not been read.
@@ -204,11 +212,19 @@ struct Rest {
 }
 
 impl Words {
-    /// A cursor over an in-memory table.
-    pub fn of(document: u32, table: &Table) -> Words {
-        let mut reader = TableReader::new();
-        reader.push(table.as_bytes());
-        Words { document, reader, rest: None }
+    /// A cursor over a table, or a part of one that starts with a word in full. It begins with `first`, and goes on in `more`.
+    ///
+    /// The header of a table with other word rules is not a valid entry, so reading it fails.
+    pub fn of(document: u32, mode: Mode, first: &[u8], more: &[BlockName]) -> Words {
+        let header = TableWriter::new(mode).take_block(usize::MAX);
+        let mut reader = TableReader::resume_at(0);
+        reader.push(first.strip_prefix(header.as_slice()).unwrap_or(first));
+        Words { document, reader, rest: None, blocks: more.iter().rev().copied().collect() }
+    }
+
+    /// The totals at the table's end, once that has been read.
+    pub fn trailer(&self) -> Option<Totals> {
+        self.reader.finish().ok()
     }
 
     /// Moves to the first word of the range. False if there is none.
@@ -229,7 +245,11 @@ impl Words {
                 (Ok(false), _) if self.reader.is_finished() => return Ok(false),
                 (Ok(false), Some(rest)) => self.reader.push(&rest.next_segment(blocks)?),
                 (Err(_), Some(rest)) => return Err(ComputeError::InputMissing(rest.name)),
-                (_, None) => return Err(ComputeError::Unable("a table was damaged in memory".to_owned())),
+                (Ok(false), None) if let Some(name) = self.blocks.pop() => {
+                    self.reader.push(&blocks.read(name)?)
+                }
+                (Ok(false), None) if self.reader.is_drained() => return Ok(false),
+                (_, None) => return Err(ComputeError::Unable("a table cannot be read".to_owned())),
             }
         }
     }

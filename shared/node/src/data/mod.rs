@@ -10,12 +10,15 @@ mod incomplete;
 mod paging_tests;
 mod results;
 mod scheduler;
+mod server;
 pub(super) mod tasks;
 mod uploads;
 mod worker;
 
 use crate::Chores;
+use crate::api::Reply;
 use crate::compute::TaskOutput;
+use crate::compute::server::{IS_BUILT_IN, ServerTask};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, Deadline, DeadlineReason, RequestId, Ticket};
 use crate::program::Level;
@@ -24,19 +27,23 @@ use crate::wire::peer::{
     BlockMessage, BlockRefusal, CopyCount, IncompleteText, JobProgress, Manifest, NodeStatus, PeerMessage,
     TaskMessage,
 };
+use crate::wire::session::Class;
 use base::ids::NodeId;
 use base::time::Time;
 use blocks::bookmark::{self, Bookmark};
 use blocks::census::Census;
+use blocks::eviction::Eviction;
 use blocks::holdings::HolderMap;
 use blocks::leftovers::Leftovers;
 use blocks::repair::Repair;
+use blocks::spreading::Spreading;
 use blocks::{BlockEvent, BlockResult, Blocks};
 use bytes::Bytes;
 use cutter::Cutter;
 use incomplete::LossDetector;
 use results::{Report, Reporter, Retention};
 use scheduler::Scheduler;
+use server::Server;
 use std::collections::BTreeMap;
 pub(crate) use uploads::UploadRequest;
 use uploads::Uploads;
@@ -51,6 +58,8 @@ pub(super) struct DataPlane {
     bookmark: Bookmark,
     uploads: Uploads,
     worker: Worker,
+    /// Set if the driver runs server tasks.
+    server: Option<Server>,
     cutter: Cutter,
     reporter: Reporter,
     leading: Option<LeaderState>,
@@ -66,6 +75,8 @@ struct LeaderState {
     scheduler: Scheduler,
     holders: HolderMap,
     repair: Repair,
+    spreading: Spreading,
+    eviction: Eviction,
     retention: Retention,
     losses: LossDetector,
     census: Census,
@@ -109,6 +120,37 @@ impl DataPlane {
 
     pub fn abandoned(&mut self, id: RequestId) {
         self.blocks.abandoned(id);
+        if IS_BUILT_IN && let Some(server) = &mut self.server {
+            server.surveys.abandon(id);
+        }
+    }
+
+    pub fn set_metered(&mut self, is_metered: bool) {
+        self.blocks.is_metered = is_metered;
+    }
+
+    pub fn accept_server_tasks(&mut self) {
+        if IS_BUILT_IN {
+            self.server.get_or_insert_default();
+            self.worker.takes_shortcuts = true;
+        }
+    }
+
+    pub fn take_server_tasks(&mut self) -> Vec<ServerTask> {
+        self.server.as_mut().map(|server| std::mem::take(&mut server.tasks)).unwrap_or_default()
+    }
+
+    pub fn server_task_done(&mut self, context: &mut Context<'_>, ticket: Ticket, outcome: &Bytes) {
+        if IS_BUILT_IN && let Some(server) = &mut self.server {
+            server.done(context, &mut self.blocks, &mut self.worker, ticket, outcome);
+        }
+    }
+
+    pub fn survey(&mut self, context: &mut Context<'_>, id: RequestId, order: &Bytes) {
+        match &mut self.server {
+            Some(server) if IS_BUILT_IN => server.surveys.begin(context, &mut server.calls, id, order),
+            _ => context.reply(id, Ok(Reply::Done)),
+        }
     }
 
     pub fn block_message(
@@ -161,6 +203,7 @@ impl DataPlane {
         self.worker.copy_answered(context, from, ticket, &result);
         if let Some(leading) = &mut self.leading {
             leading.repair.answered(from, ticket, &result, &mut leading.holders);
+            leading.spreading.answered(from, ticket, &result, &mut leading.holders, context.now);
         }
         self.uploads.answered(context, &mut self.blocks, from, ticket, result);
     }
@@ -179,7 +222,9 @@ impl DataPlane {
 
     pub fn task_message(&mut self, context: &mut Context<'_>, from: NodeId, message: TaskMessage) {
         match &message {
-            TaskMessage::Assign { .. } | TaskMessage::Cancel { .. } => {
+            TaskMessage::Assign { .. }
+            | TaskMessage::AssignWithShortcuts { .. }
+            | TaskMessage::Cancel { .. } => {
                 self.worker.message(context, &mut self.blocks, from, message);
             }
             TaskMessage::Finished { .. } | TaskMessage::Failed { .. } => {
@@ -187,6 +232,22 @@ impl DataPlane {
                     leading.scheduler.message(context, from, message);
                 }
             }
+            TaskMessage::Layout { job, layout } => {
+                // A member that has just connected knows no leader yet.
+                if context.leader.map_or(context.membership.is_voter(from), |leader| leader == from) {
+                    self.cutter.receive(*job, layout);
+                }
+            }
+            _ if IS_BUILT_IN && let Some(server) = &mut self.server => {
+                server.message(context, self.leading.as_mut(), from, message)
+            }
+            &TaskMessage::Call { ticket, .. } => {
+                context.control(
+                    from,
+                    &PeerMessage::Task(TaskMessage::Returned { ticket, result: Err(server::declined()) }),
+                );
+            }
+            TaskMessage::Working { .. } | TaskMessage::Returned { .. } => {}
         }
     }
 
@@ -217,6 +278,7 @@ impl DataPlane {
             leading.repair.schedule_full_scan(context.now);
             leading.losses.schedule_full_scan(context.now);
             leading.has_broadcast = false;
+            self.cutter.inform(context, peer);
         }
     }
 
@@ -249,16 +311,18 @@ impl DataPlane {
                         leading.repair.schedule_scan(manifest, context.now);
                         leading.losses.schedule_scan(*id, context.now);
                         leading.census.added(manifest, context.now);
+                        leading.spreading.text_added(*id, context.now);
                     }
                 }
                 Change::DocumentRemoved(id) => {
                     if let Some(leading) = &mut self.leading {
                         leading.holders.forget(Manifest::Document(*id));
+                        leading.scheduler.tables.forget(*id);
                         leading.losses.schedule_scan(*id, context.now);
                     }
                 }
                 Change::JobSubmitted(id) => self.cutter.add(*id),
-                // The level decides whether there are packs.
+                // The level decides how jobs are cut.
                 Change::LevelRaised(_) => self.cutter.restart(context),
                 Change::JobEnded(id) => self.job_ended(context, *id),
                 Change::JobForgotten(id) | Change::ResultDeleted(id) => {
@@ -284,6 +348,7 @@ impl DataPlane {
     }
 
     fn job_ended(&mut self, context: &mut Context<'_>, id: base::ids::JobId) {
+        self.cutter.forget(id);
         self.worker.job_ended(context, &mut self.blocks, id);
         if let Some(leading) = &mut self.leading {
             leading.scheduler.job_ended(id);
@@ -336,24 +401,43 @@ impl DataPlane {
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
         self.report(context);
-        for (job, cut) in self.cutter.advance(context) {
-            let receipts = cut.iter().flat_map(|cut| &cut.slices).map(tasks::Slice::receipt).collect();
-            self.blocks.announcer.set_receipts(job, receipts, context.now);
-            if let Some(leading) = &mut self.leading {
-                leading.scheduler.add(context, job, cut);
-            }
-        }
         // The leader's decisions must include its own blocks, even those of a text that this input has added.
         if self.leading.is_some() {
             for held in self.blocks.announcements(context) {
                 self.announce(context, held);
             }
         }
-        if let Some(LeaderState { scheduler, holders, repair, retention, losses, census, .. }) =
-            &mut self.leading
+        if let Some(leading) = &mut self.leading {
+            for job in leading.scheduler.take_restarts() {
+                leading.holders.forget(Manifest::Partials(job));
+                self.cutter.start_over(job);
+            }
+        }
+        for (job, cut) in self.cutter.advance(context, self.leading.as_ref()) {
+            let receipts = cut.iter().flat_map(|cut| &cut.slices).map(tasks::Slice::receipt).collect();
+            self.blocks.announcer.set_receipts(job, receipts, context.now);
+            if let Some(leading) = &mut self.leading {
+                leading.scheduler.add(context, job, cut);
+            }
+        }
+        if let Some(LeaderState {
+            scheduler,
+            holders,
+            repair,
+            spreading,
+            eviction,
+            retention,
+            losses,
+            census,
+            ..
+        }) = &mut self.leading
         {
             scheduler.tick(context, holders);
             repair.tick(context, &mut self.blocks, holders);
+            spreading.tick(context, holders, repair.is_copying());
+            if let Some((node, lacking_bytes)) = eviction.tick(context, holders) {
+                retention.receive(context, node, Report { lacking_bytes, reading: Vec::new() });
+            }
             retention.tick(context, holders);
             if scheduler.has_ranges_on_former_voters(context) {
                 census.postpone(context.now);
@@ -371,6 +455,9 @@ impl DataPlane {
     fn settle(&mut self, context: &mut Context<'_>) {
         for _ in 0..ROUNDS_MAX {
             let mut is_quiet = true;
+            if let Some(leading) = &mut self.leading {
+                leading.scheduler.collect(context, &mut self.blocks);
+            }
             while let Some(event) = self.blocks.take_event() {
                 self.block_event(context, event);
                 is_quiet = false;
@@ -382,13 +469,25 @@ impl DataPlane {
             if let Some(leading) = &mut self.leading {
                 leading.scheduler.assign(context, &leading.holders);
             }
-            let orders = self.leading.as_mut().map(|leading| leading.scheduler.take_outbox());
-            for (to, message) in orders.into_iter().flatten().chain(self.worker.take_outbox()) {
+            let mut messages =
+                self.leading.as_mut().map(|leading| leading.scheduler.take_outbox()).unwrap_or_default();
+            if IS_BUILT_IN && let Some(server) = &mut self.server {
+                is_quiet &= !server.advance(context, &mut self.blocks, &mut self.worker);
+                messages.append(&mut server.calls.outbox);
+            }
+            messages.append(&mut self.worker.take_outbox());
+            for (to, message) in messages {
                 is_quiet = false;
                 if to == context.me {
                     self.task_message(context, to, message);
                 } else if context.is_online(to) {
-                    context.control(to, &PeerMessage::Task(message));
+                    let is_bulk = matches!(message, TaskMessage::Call { .. } | TaskMessage::Returned { .. });
+                    context.send(
+                        to,
+                        &PeerMessage::Task(message),
+                        if is_bulk { Class::Bulk } else { Class::Control },
+                        Bytes::new(),
+                    );
                 }
             }
             if is_quiet {
@@ -405,6 +504,7 @@ impl DataPlane {
             BlockEvent::Copied { ticket, result } => {
                 if let Some(leading) = &mut self.leading {
                     leading.repair.answered(context.me, ticket, &result, &mut leading.holders);
+                    leading.scheduler.collected(context, &mut self.blocks, ticket);
                 }
             }
             BlockEvent::Uploaded { chunk, result } => {
@@ -435,6 +535,12 @@ impl DataPlane {
         let parts = [
             (scheduler, DeadlineReason::Scheduler),
             (self.cutter.deadline(), DeadlineReason::Scheduler),
+            (
+                self.server.as_ref().filter(|_| IS_BUILT_IN).and_then(|server| server.calls.deadline()),
+                DeadlineReason::Scheduler,
+            ),
+            (self.leading.as_ref().and_then(|leading| leading.spreading.deadline()), DeadlineReason::Blocks),
+            (self.leading.as_ref().and_then(|leading| leading.eviction.deadline()), DeadlineReason::Blocks),
             (repair, DeadlineReason::Blocks),
             (losses, DeadlineReason::Blocks),
             (census, DeadlineReason::Blocks),
@@ -479,8 +585,12 @@ impl DataPlane {
         self.leading.as_ref().map(|leading| leading.scheduler.progress()).unwrap_or_default()
     }
 
-    fn receive_report(&mut self, context: &Context<'_>, from: NodeId, report: Report) {
+    fn receive_report(&mut self, context: &Context<'_>, from: NodeId, mut report: Report) {
         if let Some(leading) = &mut self.leading {
+            // Results are deleted only for what its working copies do not free.
+            if leading.eviction.begin(context, from, report.lacking_bytes) {
+                report.lacking_bytes = 0;
+            }
             leading.retention.receive(context, from, report);
         }
     }

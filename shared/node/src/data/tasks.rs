@@ -1,12 +1,18 @@
-//! Splits a job into tasks. The split is deterministic, so cached partials remain usable under a new leader.
+//! Splits a job into tasks. Every member gets the same tasks from a [`Layout`], so cached partials remain usable under a new leader.
+//!
+//! Slow jobs, and all jobs below [`Level::LOCALITY`], have no layout. Their tasks depend only on the sizes of the texts.
 
 use crate::compute::{Function, Plan, pack_key, task_key};
 use crate::contract::BlockName;
 use crate::program::Level;
-use crate::state_machine::{BlockRef, Document, Job, State};
+use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State};
 use crate::steps;
-use base::ids::{DocumentId, Hash, JobId};
+use base::ids::{DocumentId, Hash, JobId, NodeId};
 use base::limits;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use words::Totals;
 
 /// Enough tasks for a small text to occupy all members. More would add overhead: each task sorts, stores and merges a
 /// table of mostly the same words.
@@ -16,14 +22,49 @@ const TASKS_OF_A_DOCUMENT: u64 = 16;
 const SMALL_BYTES: u64 = 128 << 20;
 
 /// A job with more documents than this counts the small ones in packs. Up to here, a task each keeps all members busy.
-const UNPACKED_MAX: usize = 64;
+pub(super) const UNPACKED_MAX: usize = 64;
 
 /// The number of packs to aim for, within the limits on their size.
 const PACKS: u64 = 32;
-const PACK_BYTES_MAX: u64 = 16 << 20;
+pub(super) const PACK_BYTES_MAX: u64 = 16 << 20;
 
 /// The cost of finding and reading a document, in bytes of text. It also bounds the number of documents in a pack.
-const DOCUMENT_COST: u64 = 4 << 10;
+pub(super) const DOCUMENT_COST: u64 = 4 << 10;
+
+/// How the leader has fitted a job to the members that there are.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Layout {
+    /// A finished count of some of the texts, to which the others are added.
+    pub base: Option<JobId>,
+    /// For each text of the job.
+    pub shapes: Vec<Shape>,
+    /// The member that should run each task.
+    pub workers: Vec<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Shape {
+    InBase,
+    /// A task for each run of this many chunks.
+    Runs(u32),
+    /// Its only chunk is in the pack of this number.
+    Pack(u32),
+}
+
+impl Layout {
+    pub fn is_needed(state: &State, job: &Job) -> bool {
+        state.programs.level() >= Level::LOCALITY && !job.is_slow()
+    }
+}
+
+/// The result that a job builds on.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Base {
+    pub job: JobId,
+    pub result: JobResult,
+    /// The position of each of its texts in the new job, and the text's totals.
+    pub texts: Vec<(u32, Totals)>,
+}
 
 /// The input of a counting task: consecutive blocks of one document, or a *pack* of small documents with one block each.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,13 +79,16 @@ pub(crate) struct Slice {
 }
 
 /// The tasks of a job, group by group in text order. A *group* is a document or a pack; reducers treat both alike.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Cut {
     pub slices: Vec<Slice>,
     /// How many slices belong to each group.
     pub groups: Vec<u32>,
     /// The position of each document in the job, in the order of the groups.
     pub positions: Vec<u32>,
+    /// See [`Layout::workers`]. `None` if the job has no layout.
+    pub workers: Option<Vec<NodeId>>,
+    pub base: Option<Base>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -53,6 +97,8 @@ pub(crate) enum CutError {
     NoDocument(DocumentId),
     #[error("the job {0} has more than {max} tasks: count its documents in several jobs", max = limits::JOB_TASKS_MAX)]
     TooMany(JobId),
+    #[error("the layout does not fit the job, or its base was deleted")]
+    Outdated,
 }
 
 /// A cut in progress.
@@ -60,6 +106,10 @@ pub(crate) enum CutError {
 pub(crate) struct Draft {
     cut: Cut,
     small: Vec<Small>,
+    packs: Vec<Vec<Small>>,
+    /// The texts that are in the base, with their positions.
+    based: BTreeMap<DocumentId, u32>,
+    next: usize,
 }
 
 impl Draft {
@@ -70,42 +120,108 @@ impl Draft {
         &mut self,
         state: &State,
         job: &Job,
+        layout: Option<&Layout>,
         task_bytes_max: u64,
         texts: &mut usize,
     ) -> Result<Option<Cut>, CutError> {
-        let Draft { cut, small } = self;
         let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
         let packs = job.documents.len() > UNPACKED_MAX && state.programs.level() >= Level::RETENTION;
         let pack_bytes_max = task_bytes_max.min(PACK_BYTES_MAX);
-        let first = cut.positions.len() + small.len();
-        for (position, id) in (first as u32..).zip(&job.documents[first..]) {
+
+        while let Some(id) = job.documents.get(self.next) {
             let Some(left) = texts.checked_sub(1) else { return Ok(None) };
             *texts = left;
             steps::step();
             let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
-            if let (true, [block]) =
-                (packs && document.bytes <= pack_bytes_max / 4, document.blocks.as_slice())
-            {
-                small.push(Small { position, id: *id, block: *block });
-                continue;
+            let position = self.next as u32;
+            let shape =
+                layout.map(|layout| layout.shapes.get(self.next).ok_or(CutError::Outdated)).transpose()?;
+            self.next += 1;
+
+            match (shape, document.blocks.as_slice()) {
+                (None, &[block]) if packs && document.bytes <= pack_bytes_max / 4 => {
+                    self.small.push(Small { position, id: *id, block })
+                }
+                (None, _) => self.cut.add_text(job, position, document, equal_runs(document, task_bytes_max)),
+                (Some(Shape::InBase), _) => _ = self.based.insert(*id, position),
+                (Some(&Shape::Runs(chunks)), _) => {
+                    self.cut.add_text(job, position, document, runs_of(document, chunks))
+                }
+                (Some(&Shape::Pack(number)), &[block]) if (number as usize) < job.documents.len() => {
+                    self.packs.resize_with(self.packs.len().max(number as usize + 1), Vec::new);
+                    self.packs[number as usize].push(Small { position, id: *id, block });
+                }
+                (Some(Shape::Pack(_)), _) => return Err(CutError::Outdated),
             }
-            let before = cut.slices.len();
-            slice(document, job, task_bytes_max, &mut cut.slices);
-            cut.groups.push((cut.slices.len() - before) as u32);
-            cut.positions.push(position);
         }
-        pack(small, job, pack_bytes_max, cut);
-        match cut.slices.len() > limits::JOB_TASKS_MAX {
-            true => Err(CutError::TooMany(job.id)),
-            false => Ok(Some(std::mem::take(cut))),
+
+        pack(&self.small, job, pack_bytes_max, &mut self.cut);
+        if let Some(layout) = layout {
+            for texts in &self.packs {
+                self.cut.add_pack(job, texts);
+            }
+            self.cut.workers = Some(layout.workers.clone());
+            if !self.based.is_empty() {
+                self.cut.base = Some(self.base(state, job, layout).ok_or(CutError::Outdated)?);
+            }
+        }
+        if self.cut.slices.len() > limits::JOB_TASKS_MAX {
+            return Err(CutError::TooMany(job.id));
+        }
+        Ok(Some(std::mem::take(&mut self.cut)))
+    }
+
+    /// The id of a forgotten job may be used again, so this checks that the base is still the same count.
+    fn base(&self, state: &State, job: &Job, layout: &Layout) -> Option<Base> {
+        let base = state.jobs.get(&layout.base?)?;
+        let JobState::Done(result) = &base.state else { return None };
+        let mut texts = Vec::new();
+        for (id, totals) in base.totals() {
+            texts.push((*self.based.get(&id)?, *totals));
+        }
+        let is_same =
+            (base.kind, base.options.mode) == (job.kind, job.options.mode) && texts.len() == self.based.len();
+        is_same.then(|| Base { job: base.id, result: (**result).clone(), texts })
+    }
+}
+
+impl Cut {
+    fn add_text(&mut self, job: &Job, position: u32, document: &Document, runs: Vec<Range<usize>>) {
+        self.groups.push(runs.len() as u32);
+        self.positions.push(position);
+        for run in runs {
+            let blocks = document.blocks[run.clone()].to_vec();
+            let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
+            let places = run.map(|index| (document.id, index as u32)).collect();
+            self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: false, key });
         }
     }
+
+    fn add_pack(&mut self, job: &Job, texts: &[Small]) {
+        let blocks: Vec<BlockRef> = texts.iter().map(|text| text.block).collect();
+        let key = pack_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
+        let places = texts.iter().map(|text| (text.id, 0)).collect();
+        self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: true, key });
+        self.groups.push(1);
+        self.positions.extend(texts.iter().map(|text| text.position));
+    }
+}
+
+pub(super) fn bytes_of(blocks: &[BlockRef]) -> u64 {
+    blocks.iter().map(|block| u64::from(block.bytes)).sum()
+}
+
+/// Divides a text into runs of this many chunks. The last may be shorter.
+pub(super) fn runs_of(document: &Document, chunks: u32) -> Vec<Range<usize>> {
+    let all = document.blocks.len();
+    let chunks = (chunks as usize).clamp(1, limits::RUN_CHUNKS_MAX);
+    (0..all).step_by(chunks).map(|first| first..all.min(first + chunks)).collect()
 }
 
 /// Cuts a job in one step.
 #[cfg(test)]
 pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
-    let cut = Draft::default().advance(state, job, task_bytes_max, &mut job.documents.len())?;
+    let cut = Draft::default().advance(state, job, None, task_bytes_max, &mut job.documents.len())?;
     Ok(cut.expect("it had all documents"))
 }
 
@@ -132,17 +248,11 @@ fn pack(small: &[Small], job: &Job, bytes_max: u64, cut: &mut Cut) {
         !is_full
     });
     for texts in packs {
-        let blocks: Vec<BlockRef> = texts.iter().map(|text| text.block).collect();
-        let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
-        let key = pack_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
-        let places = texts.iter().map(|text| (text.id, 0)).collect();
-        cut.slices.push(Slice { blocks, places, is_pack: true, bytes, key });
-        cut.groups.push(1);
-        cut.positions.extend(texts.iter().map(|text| text.position));
+        cut.add_pack(job, texts);
     }
 }
 
-fn slice(document: &Document, job: &Job, task_bytes_max: u64, slices: &mut Vec<Slice>) {
+fn equal_runs(document: &Document, task_bytes_max: u64) -> Vec<Range<usize>> {
     let smallest = task_bytes_max.min(limits::CHUNK_BYTES as u64);
     let beyond = document.bytes.saturating_sub(SMALL_BYTES);
     let wanted = (document.bytes + 2 * beyond).div_ceil(TASKS_OF_A_DOCUMENT).clamp(smallest, task_bytes_max);
@@ -155,15 +265,14 @@ fn slice(document: &Document, job: &Job, task_bytes_max: u64, slices: &mut Vec<S
         middle * u128::from(tasks) / u128::from(document.bytes.max(1))
     };
     let task_of_each: Vec<u128> = document.blocks.iter().map(task_of).collect();
+
+    let mut runs = Vec::new();
     let mut first = 0;
     for same in task_of_each.chunk_by(|task, next| task == next) {
-        let blocks = document.blocks[first..first + same.len()].to_vec();
-        let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
-        let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
-        let places = (first..first + same.len()).map(|index| (document.id, index as u32)).collect();
-        slices.push(Slice { blocks, places, is_pack: false, bytes, key });
+        runs.push(first..first + same.len());
         first += same.len();
     }
+    runs
 }
 
 impl Slice {
@@ -226,7 +335,7 @@ mod tests {
         state.documents.extend(documents.into_iter().map(|document| (document.id, document)));
         let (whole, mut draft) = (cut(&state, &job, task_bytes_max).unwrap(), Draft::default());
         let mut pages =
-            job.documents.iter().map(|_| draft.advance(&state, &job, task_bytes_max, &mut 1).unwrap());
+            job.documents.iter().map(|_| draft.advance(&state, &job, None, task_bytes_max, &mut 1).unwrap());
         assert_eq!(pages.find_map(|cut| cut).as_ref(), Some(&whole));
         whole
     }

@@ -49,6 +49,9 @@ impl Publisher {
         changed.retain(|(node, status)| self.sent.status_of(*node) != Some(status));
         for (position, (&peer, profile)) in env.peers.iter().enumerate() {
             let has_turn = env.membership.is_voter(peer) || position == self.repetitions % env.peers.len();
+            if !(repeats && has_turn || shows_statuses(profile)) {
+                continue;
+            }
             let gets_all = repeats && has_turn || self.lacks_previous(env, peer);
             let mut send = |message| ready.control(peer, &PeerMessage::Gossip(message));
 
@@ -78,6 +81,11 @@ impl Publisher {
         let knew_leader = self.sent.status_of(peer).is_some_and(|status| status.term == env.term.get());
         !(was_connected && knew_leader)
     }
+}
+
+/// An invited server without an HTTP port has nobody to show them to.
+fn shows_statuses(profile: &Profile) -> bool {
+    profile.kind == Kind::Tab || profile.http.is_some() || answers_operators(profile)
 }
 
 /// Such a member's judgement of safety must not lag until its turn.

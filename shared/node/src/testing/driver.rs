@@ -1,12 +1,17 @@
 //! The test cluster's driver: executes each `Ready` in order, and feeds the results back as inputs.
 
 use super::{COMPUTE, Cluster, Coming, Disk, SYNC};
+use crate::compute::server::listing;
 use crate::compute::{self, Blocks};
-use crate::{BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, PersistOp, Ready, steps};
+use crate::{
+    BlockError, BlockName, BlockOp, BlockOutcome, ComputeError, Input, PersistOp, Ready, RequestId, steps,
+};
 use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use raft::Index;
+
+pub(super) const OF_THE_DRIVER: RequestId = RequestId(u64::MAX);
 
 impl Cluster {
     pub(super) fn later(&mut self, after: Duration, to: NodeId, coming: Coming) {
@@ -74,6 +79,15 @@ impl Cluster {
                 };
                 self.handle(to, Input::Computed { ticket: task.ticket, result });
             }
+            Coming::Serve { run, task } if is_current(run) => {
+                let done = match self.liars.get(&to) {
+                    None => task.run(&mut member.disk, &|| Time::ZERO, &listing::findings),
+                    Some(lie) => {
+                        lie.run_server_task(&task, &mut member.disk, &|| Time::ZERO, &listing::findings)
+                    }
+                };
+                self.handle(to, Input::request(OF_THE_DRIVER, done));
+            }
             _ => {}
         }
     }
@@ -86,6 +100,7 @@ impl Cluster {
         let (run, Some(node)) = (member.run, member.node.as_mut()) else { return };
         let mut ready = Ready::default();
         self.steps_max = self.steps_max.max(steps::count(|| node.handle(now + ahead, input, &mut ready)));
+        let server_tasks = node.take_server_tasks();
         let Ready {
             send_now,
             persist,
@@ -119,7 +134,10 @@ impl Cluster {
         for task in compute {
             self.later(COMPUTE, id, Coming::Compute { run, task });
         }
-        self.replies.extend(replies);
+        for task in server_tasks {
+            self.later(COMPUTE, id, Coming::Serve { run, task: Box::new(task) });
+        }
+        self.replies.extend(replies.into_iter().filter(|(id, _)| *id != OF_THE_DRIVER));
         self.events.extend(events.into_iter().map(|event| (id, event)));
         self.check(id);
     }
@@ -195,6 +213,7 @@ impl Disk {
 
 impl Blocks for Disk {
     fn read(&mut self, name: BlockName) -> Result<Bytes, ComputeError> {
+        self.read.push(name);
         self.whole(name).map_err(|_| ComputeError::InputMissing(name))
     }
 

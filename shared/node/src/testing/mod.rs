@@ -12,6 +12,7 @@ use super::{
     BlockName, ComputeTask, Input, Node, NodeConfig, Outgoing, Persist, RequestId, Stored, friendly_name,
 };
 use crate::compute::faulty::FaultyCounter;
+use crate::compute::server::ServerTask;
 use crate::program::{Level, Program};
 use crate::state_machine::{Command, Stamped};
 use crate::wire::session::{Profile, RelayFrame};
@@ -82,6 +83,8 @@ struct Disk {
     is_full: bool,
     /// The number of blocks rejected for lack of space.
     refused: u32,
+    /// The blocks that tasks have read whole.
+    read: Vec<BlockName>,
 }
 
 /// A delayed event for a node.
@@ -91,6 +94,7 @@ enum Coming {
     Input { run: u32, input: Box<Input> },
     Synced { run: u32, persist: Persist, send: Vec<Outgoing> },
     Compute { run: u32, task: ComputeTask },
+    Serve { run: u32, task: Box<ServerTask> },
 }
 
 impl Cluster {
@@ -200,7 +204,11 @@ impl Cluster {
         let node = Node::new(id, member.profile.clone(), self.config.clone(), stored, seed, now);
         member.node = Some(node.expect("what this node stored itself"));
         member.run += 1;
+        let is_server = member.profile.kind == Kind::Server;
         self.handle(id, Input::Deadline);
+        if is_server {
+            self.handle(id, Input::request(driver::OF_THE_DRIVER, Request::AcceptServerTasks));
+        }
     }
 
     /// The node stops, and starts with another program.
@@ -411,6 +419,11 @@ impl Cluster {
 
     pub fn kind(&self, id: NodeId) -> Kind {
         self.members[&id].profile.kind
+    }
+
+    /// The blocks that tasks have read since the last call, on all members.
+    pub fn take_reads(&mut self) -> Vec<BlockName> {
+        self.members.values_mut().flat_map(|member| std::mem::take(&mut member.disk.read)).collect()
     }
 
     pub fn blocks_of(&self, id: NodeId) -> &BTreeMap<BlockName, Bytes> {

@@ -8,7 +8,7 @@ use base::ids::{Kind, NodeId};
 use base::time::Duration;
 
 /// Returns the teacher's server, and the pupils' tabs.
-fn class_of(size: usize) -> (Cluster, NodeId, Vec<NodeId>) {
+pub(super) fn class_of(size: usize) -> (Cluster, NodeId, Vec<NodeId>) {
     let (mut cluster, servers) = Cluster::of_servers(1201, 1);
     let mut pupils = Vec::new();
     for _ in 0..size {

@@ -144,6 +144,17 @@ pub enum BlockMessage {
     Confirm {
         texts: Vec<DocumentId>,
     },
+    /// Like `Copy`, for a working copy, which the member may decline as `Full`. Since [`Level::LOCALITY`].
+    Offer {
+        ticket: Ticket,
+        hash: Hash,
+        manifest: Manifest,
+        sources: Vec<NodeId>,
+    },
+    /// From the leader to a member that needs space: these are working copies. Since the same level.
+    Evict {
+        blocks: Vec<BlockName>,
+    },
 }
 
 /// A text with parts that no connected member has.
@@ -212,6 +223,32 @@ pub enum TaskMessage {
     Failed {
         attempt: Attempt,
         failure: TaskFailure,
+    },
+    /// Like `Assign`, but a server may use word tables and excerpts. This and all below since [`Level::LOCALITY`].
+    AssignWithShortcuts {
+        attempt: Attempt,
+        function: Function,
+        inputs: Vec<BlockName>,
+        sources: Vec<Vec<NodeId>>,
+    },
+    /// From the leader to all members: how it has divided a job into tasks.
+    Layout {
+        job: JobId,
+        layout: Bytes,
+    },
+    /// From one server to another. Answered by `Returned`.
+    Call {
+        ticket: Ticket,
+        call: Bytes,
+    },
+    /// The call is still running, or its answer of this size is on its way.
+    Working {
+        ticket: Ticket,
+        answer_bytes: u32,
+    },
+    Returned {
+        ticket: Ticket,
+        result: Result<Bytes, TaskFailure>,
     },
 }
 

@@ -1,12 +1,13 @@
 //! The range and dispersion of words. They need each text's counts, and the totals of all texts before those.
 
 use crate::corpus::{Spool, check_memory, count_each};
+use crate::survey::Lookup;
 use crate::{Corpus, Error, ErrorKind, MergedCounts};
 use measures::{DispersionAccumulator, Part};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, BufWriter, Read as _, Seek as _, Write as _};
-use words::{SINGLE_THREAD, Table, Unsorted, WordCounts, WordMap};
+use words::{Mode, SINGLE_THREAD, Table, Unsorted, WordCounts, WordMap};
 
 const BUFFER_BYTES: usize = 256 << 10;
 
@@ -25,6 +26,45 @@ impl Spread {
     pub fn push(&mut self, word: &[u8], all: Part) {
         self.words.push(DispersionAccumulator::of(all));
         self.rows.add(word, self.words.len() as u64);
+    }
+
+    /// Adds all texts from their word tables. `forms` is as for [`Spread::add_forms`]. Returns false, and adds nothing, if the corpus
+    /// has to be scanned instead.
+    pub fn look_up<C: Corpus>(
+        &mut self,
+        corpus: &C,
+        mode: Mode,
+        forms: Option<&WordMap>,
+    ) -> Result<bool, C::Error> {
+        if corpus.texts().is_none() {
+            return Ok(false);
+        }
+        let rows = forms.unwrap_or(&self.rows);
+        let mut wanted = Vec::new();
+        rows.for_each(|word, _| wanted.push(word.to_vec()));
+
+        let mut texts = 0;
+        let mut words = self.words.clone();
+        let is_complete = Lookup::counted(wanted).for_each(corpus, mode, &mut |looked| {
+            texts += u64::from(looked.words.total > 0);
+            let mut sums = BTreeMap::new();
+            let mut entries = looked.words.table.entries();
+            while let Some(entry) = entries.next_entry() {
+                if let Some(row) = rows.count(entry.word).checked_sub(1) {
+                    *sums.entry(row as usize).or_default() += entry.count;
+                }
+            }
+            for (row, hits) in sums {
+                words[row].add(Part { words: looked.words.total, hits });
+            }
+            Ok(())
+        })?;
+
+        if is_complete {
+            self.texts = texts;
+            self.words = words;
+        }
+        Ok(is_complete)
     }
 
     pub fn add_text(&mut self, words: u64, counts: &Unsorted) {

@@ -54,6 +54,14 @@ impl WordMap {
         }
     }
 
+    /// Adds all entries of a table.
+    pub fn add_table(&mut self, table: &crate::Table) {
+        let mut entries = table.entries();
+        while let Some(entry) = entries.next_entry() {
+            self.add(entry.word, entry.count);
+        }
+    }
+
     /// Calls `each` with every word and its count, in any order.
     pub fn for_each(&self, each: impl FnMut(&[u8], u64)) {
         self.for_each_in(Part::ALL, each);

@@ -161,6 +161,10 @@ impl FakeCluster {
             | Request::RemoveMember { .. }
             | Request::Pardon { .. }
             | Request::HoldWrites { .. }
+            | Request::AcceptServerTasks
+            | Request::ServerTaskDone { .. }
+            | Request::Survey { .. }
+            | Request::SetMetered { .. }
             | Request::SetPolicy { .. }
             | Request::Report { .. }
             | Request::Leave { .. } => Ok(Reply::Done),

@@ -19,7 +19,7 @@ pub(crate) enum User {
     Worker,
     /// A peer that asked this node to store a replica.
     Peer { node: NodeId, ticket: Ticket, manifest: Manifest },
-    /// This node's own repair, while it leads.
+    /// This node's own repair or scheduler, while it leads.
     Keeper(Ticket),
     /// A local client. The block need not be stored.
     Reader(RequestId),
@@ -122,11 +122,11 @@ impl Fetches {
         }
     }
 
-    /// Drops the worker's interest in these blocks, and cancels the fetches that have no other user.
-    pub fn release(&mut self, names: &BTreeSet<BlockName>) {
+    /// Drops one user's interest in these blocks, and cancels the fetches that have no other user.
+    pub fn release(&mut self, names: &BTreeSet<BlockName>, user: User) {
         for name in names {
             let Some(fetch) = self.fetches.get_mut(name) else { continue };
-            let is_needless = fetch.users.remove(&User::Worker) && fetch.users.is_empty();
+            let is_needless = fetch.users.remove(&user) && fetch.users.is_empty();
             match fetch.phase {
                 // Ends when the store answers.
                 Phase::Storing { .. } => continue,

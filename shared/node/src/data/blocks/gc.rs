@@ -9,10 +9,12 @@ use super::backlog::{PAGE, PAGE_INTERVAL, Walk};
 use super::holdings;
 use super::inventory::{Held, Inventory};
 use super::leftovers::{Leftovers, is_running};
+use crate::compute::server::{IS_BUILT_IN, word_tables};
 use crate::context::Context;
 use crate::contract::{BlockName, BlockOp};
 use crate::state_machine::{JobState, State};
 use crate::wire::peer::Manifest;
+use base::ids::Kind;
 use base::limits;
 use base::time::{Duration, Time};
 use raft::Index;
@@ -46,14 +48,22 @@ pub(crate) struct GarbageCollector {
     cache_stale: Option<(Time, Index)>,
     /// From the bookmark: deletions up to this entry are only being replayed.
     pub cache_clean_to: Index,
+    /// By this time, the store has carried out the deletions of the last sweep that cleared the cache.
+    cache_cleared_at: Time,
 }
 
 impl GarbageCollector {
     /// A text may have been deleted. Partials do not say which texts they are from, so all go that no job is using.
+    /// Only the word tables that are named after a remaining text stay.
     pub fn clear_cache(&mut self, context: &Context<'_>) {
         let since = self.cache_stale.map_or(context.now, |(since, _)| since);
         self.cache_stale = Some((since, context.applied));
         self.soon(context.now);
+    }
+
+    /// Whether a sweep that is yet to begin will see all that was cached since then, or has no need to.
+    pub fn is_cache_clean_since(&self, since: Time) -> bool {
+        self.cache_cleared_at <= since
     }
 
     /// The value for the next bookmark.
@@ -134,6 +144,9 @@ impl GarbageCollector {
             return false;
         };
         sweep.next_page_at = context.now + PAGE_INTERVAL;
+        if sweep.clears_cache {
+            self.cache_cleared_at = context.now + SWEEP_DELAY;
+        }
         if !sweep.mark_page(context) {
             return false;
         }
@@ -175,6 +188,13 @@ impl Sweep {
         let (page, is_last) = walk.page(context.state);
         for manifest in page {
             self.referenced.extend(holdings::blocks_of(context.state, manifest));
+            if IS_BUILT_IN
+                && self.clears_cache
+                && context.profile.kind == Kind::Server
+                && matches!(manifest, Manifest::Document(_))
+            {
+                self.referenced.extend(word_tables::stems_of(holdings::refs_of(context.state, manifest)));
+            }
         }
         self.marking.take_if(|_| is_last);
         is_last
@@ -190,9 +210,10 @@ impl Sweep {
         let mut names = Vec::new();
         for (name, held) in inventory.all_after(self.after).take(PAGE) {
             let is_garbage = match name {
-                BlockName::Partial(_) | BlockName::Receipt(_) => {
+                BlockName::Partial(hash) | BlockName::Receipt(hash) => {
                     let is_old = context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX;
-                    (is_old || self.clears_cache) && !is_in_use(context.state, held)
+                    let is_stale = self.clears_cache && !self.referenced.contains(&word_tables::stem(hash));
+                    (is_old || is_stale) && !is_in_use(context.state, held)
                 }
                 BlockName::Content(_) if self.referenced.contains(&name) => false,
                 BlockName::Content(_) if held.is_leftover() && self.frees_leftovers => true,

@@ -99,6 +99,14 @@ impl HolderMap {
         }
     }
 
+    pub fn remove(&mut self, node: NodeId, manifest: Manifest, index: u32) {
+        self.version += 1;
+        let bits = self.held.get_mut(&manifest).and_then(|nodes| nodes.get_mut(&node));
+        if let Some(byte) = bits.and_then(|bits| bits.get_mut(index as usize / 8)) {
+            *byte &= !(1 << (index % 8));
+        }
+    }
+
     pub fn holds(&self, node: NodeId, manifest: Manifest, index: u32) -> bool {
         let bits = self.held.get(&manifest).and_then(|nodes| nodes.get(&node));
         bits.is_some_and(|bits| bit(bits, index))

@@ -121,6 +121,11 @@ impl Inventory {
         self.release_claims(names, manifest);
     }
 
+    /// Whether a manifest that is not committed yet has claimed the block.
+    pub fn is_awaited(&self, name: BlockName) -> bool {
+        self.blocks.get(&name).is_some_and(|held| held.manifests().next().is_some())
+    }
+
     pub fn touch(&mut self, name: BlockName, now: Time) {
         if let Some(held) = self.blocks.get_mut(&name) {
             held.touched = now;

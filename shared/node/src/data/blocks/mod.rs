@@ -4,8 +4,10 @@
 
 pub(crate) mod backlog;
 pub(crate) mod bookmark;
+mod cache;
 mod capacity;
 pub(crate) mod census;
+pub(crate) mod eviction;
 mod fetching;
 mod gc;
 pub(crate) mod holdings;
@@ -17,6 +19,7 @@ pub(crate) mod repair;
 pub(crate) mod replication;
 mod scrub;
 mod serving;
+pub(crate) mod spreading;
 #[cfg(test)]
 mod tests;
 
@@ -62,6 +65,8 @@ pub(crate) struct Blocks {
     capacity: Capacity,
     damage: Damage,
     events: VecDeque<BlockEvent>,
+    /// See [`Request::SetMetered`](crate::api::Request::SetMetered).
+    pub is_metered: bool,
 }
 
 /// The store's answer to an operation.
@@ -208,18 +213,21 @@ impl Blocks {
     }
 
     fn read_elsewhere(&mut self, context: &mut Context<'_>, request: RequestId, hash: Hash) {
-        let places = placement::places(context);
-        let sources: Vec<NodeId> = (placement::ranked(hash, &places).iter())
-            .map(|place| place.node)
-            .filter(|node| *node != context.me)
-            .collect();
+        // At least half of the voters have it.
+        let places = placement::ranked(hash, &placement::places(context));
+        let voters_first = places
+            .iter()
+            .filter(|place| place.is_voter())
+            .chain(places.iter().filter(|place| !place.is_voter()));
+        let sources: Vec<NodeId> =
+            voters_first.map(|place| place.node).filter(|node| *node != context.me).collect();
         self.fetch(context, BlockName::Content(hash), &sources, User::Reader(request));
     }
 
-    /// Cancels the worker's fetches of these blocks.
-    pub fn release(&mut self, context: &mut Context<'_>, names: &BTreeSet<BlockName>) {
+    /// Cancels one user's fetches of these blocks.
+    pub fn release(&mut self, context: &mut Context<'_>, names: &BTreeSet<BlockName>, user: User) {
         if !names.is_empty() {
-            self.fetches.release(names);
+            self.fetches.release(names, user);
             self.pump(context);
         }
     }

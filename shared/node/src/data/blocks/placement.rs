@@ -66,6 +66,10 @@ impl Copies {
 }
 
 impl Place {
+    pub fn is_voter(&self) -> bool {
+        self.votes.contains(&true)
+    }
+
     fn is_in(&self, missing: [usize; 2]) -> bool {
         missing.iter().zip(self.votes).any(|(missing, votes)| *missing > 0 && votes)
     }
@@ -82,7 +86,7 @@ impl Place {
 pub(crate) fn keepers(context: &Context<'_>) -> (Vec<Place>, Copies) {
     let mut places = places(context);
     if places.iter().any(|place| place.durable) && !context.config.broken(Mutation::MemoryKeeps) {
-        places.retain(|place| place.durable || place.votes.contains(&true));
+        places.retain(|place| place.durable || place.is_voter());
     }
     let copies = copies(context, places.iter().any(|place| place.node == context.me));
     (places, copies)
@@ -159,6 +163,11 @@ pub(crate) fn choose(hash: Hash, places: &[Place], holding: &[NodeId], copies: C
         domains.insert(place.domain);
         chosen.push(place.node);
     }
+}
+
+/// A text's chunks are placed in runs, each by the hash of its first chunk. Returns the index of that.
+pub(crate) fn first_of_run(chunk: u32) -> u32 {
+    chunk - chunk % base::limits::PLACED_CHUNKS as u32
 }
 
 /// Sorts the members by preference for this block.

@@ -146,7 +146,11 @@ impl Repair {
             let holding = online_holders(&keepers, map, manifest, index);
             let mut fit = keepers.clone();
             fit.retain(|place| holding.contains(&place.node) || !self.unfit.contains_key(&place.node));
-            for to in placement::choose(hash, &fit, &holding, copies) {
+            let first =
+                holdings::refs_of(context.state, manifest).get(placement::first_of_run(index) as usize);
+            let key =
+                first.filter(|_| matches!(manifest, Manifest::Document(_))).map_or(hash, |first| first.hash);
+            for to in placement::choose(key, &fit, &holding, copies) {
                 let ticket = context.tickets.next();
                 self.orders.insert(ticket, Order { block, to, until: context.now + limits::COPY_TIMEOUT });
                 if to == context.me {
@@ -175,6 +179,10 @@ impl Repair {
             Err(BlockRefusal::Full | BlockRefusal::Failed(_)) => {}
             Err(_) => self.again = true,
         }
+    }
+
+    pub fn is_copying(&self) -> bool {
+        !self.orders.is_empty()
     }
 
     pub fn deadline(&self) -> Option<Time> {

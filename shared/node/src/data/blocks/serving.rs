@@ -11,7 +11,7 @@ use base::limits;
 use bytes::Bytes;
 
 impl Blocks {
-    /// Handles `Put`, `Copy`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
+    /// Handles `Put`, `Copy`, `Offer`, `Evict`, `Get` and responses to this node's `Get`s. The data plane routes all other messages.
     pub fn message(&mut self, context: &mut Context<'_>, from: NodeId, message: BlockMessage, bulk: Bytes) {
         match message {
             BlockMessage::Put { ticket, hash, manifest } => {
@@ -27,7 +27,14 @@ impl Blocks {
                     self.put(context, name, bulk, Purpose::Take { from, ticket, manifest });
                 }
             }
-            BlockMessage::Copy { ticket, hash, manifest, sources } => {
+            BlockMessage::Evict { blocks } => self.evict(context, from, blocks),
+            BlockMessage::Offer { ticket, .. }
+                if self.is_metered || !self.has_space_for_working_copies(context) =>
+            {
+                refuse(context, from, ticket, BlockRefusal::Full);
+            }
+            BlockMessage::Copy { ticket, hash, manifest, sources }
+            | BlockMessage::Offer { ticket, hash, manifest, sources } => {
                 let name = BlockName::Content(hash);
                 if self.fetches.is_full(name) {
                     refuse(context, from, ticket, BlockRefusal::Busy);

@@ -2,7 +2,7 @@
 
 use super::run::{Run, Running};
 use super::slow;
-use super::speeds::Speed;
+use super::speeds::{self, SHARED_LINK, Speed};
 use crate::data::blocks::holdings::HolderMap;
 use crate::data::blocks::placement::{self, Rank};
 use crate::wire::peer::Manifest;
@@ -57,6 +57,10 @@ impl WorkerSlots {
 
 /// Chooses the job's next counting task and its worker.
 pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -> Option<(u32, NodeId)> {
+    if let Some(planned) = as_planned(run, map, workers, now) {
+        return Some(planned);
+    }
+
     let (mut elsewhere, mut compared) = (None, 0);
     let ready = |task: &&u32| run.states[**task as usize].not_before <= now;
     for &task in run.waiting.iter().filter(ready).take(TASKS_COMPARED) {
@@ -83,6 +87,43 @@ pub(super) fn choose(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -
     elsewhere
 }
 
+/// A task whose planned worker has a free slot, unless another member has the result already.
+fn as_planned(run: &Run, map: &HolderMap, workers: &Workers, now: Time) -> Option<(u32, NodeId)> {
+    for &task in run.waiting.iter().take(TASKS_COMPARED * workers.len()) {
+        let Some((node, worker)) = expected_worker(run, map, workers, task) else { continue };
+        if worker.free_slots() > 0
+            && run.states[task as usize].not_before <= now
+            && local_blocks(run, map, workers, task).is_some()
+        {
+            return Some((task, node));
+        }
+    }
+    None
+}
+
+/// The member for which a task waits, if it is able to take it.
+fn expected_worker<'a>(
+    run: &Run,
+    map: &HolderMap,
+    workers: &'a Workers,
+    task: u32,
+) -> Option<(NodeId, &'a WorkerSlots)> {
+    let planned = run
+        .planned_worker(task)
+        .filter(|_| run.has_shortcuts() && run.states[task as usize].avoid.is_none())?;
+    let node = holder_of_partial(run, map, workers, task).unwrap_or(planned);
+    let worker = workers.get(&node).filter(|worker| worker.is_trusted && !worker.stuck && !worker.is_full)?;
+    Some((node, worker))
+}
+
+/// Whether a member should take a task that waits for another: it has nothing else to do, and its partial would be in time.
+fn may_take_over(run: &Run, task: u32, worker: &WorkerSlots, expected: &WorkerSlots) -> bool {
+    let bytes = run.slice(task).map_or(0, |slice| speeds::expected_partial_bytes(run.job.kind, slice.bytes));
+    let is_in_time =
+        bytes <= speeds::FREE_BYTES / 2 || run.arrives_in_time(worker.link.unwrap_or(SHARED_LINK), bytes);
+    worker.is_idle() && (is_in_time || !worker.shares_link() || expected.shares_link())
+}
+
 /// The workers with a free slot that hold as much of the task as any other, or to which it pays to move it.
 fn worthwhile<'a>(
     run: &Run,
@@ -100,6 +141,9 @@ fn worthwhile<'a>(
         is_cached(run, map, task, node)
             || run.gains_by_moving(lacking_bytes(run, task, held(&node)), worker, workers)
     };
+    if let Some((_, expected)) = expected_worker(run, map, workers, task) {
+        all.retain(|(_, worker)| may_take_over(run, task, worker, expected));
+    }
     all.retain(|(node, worker)| {
         worker.free_slots() > 0 && (held(node) >= held_max || gains(**node, *worker))
     });
@@ -155,7 +199,13 @@ pub(super) fn second(run: &Run, map: &HolderMap, workers: &Workers, task: u32) -
 
 /// Chooses a reducer with fewer than `at_once` ranges, preferring free space, few ranges and many local partials. Jobs
 /// with several ranges are too large for tabs, and go to servers if there are any. Invited members merge only if no other can.
-pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> Option<NodeId> {
+pub(super) fn reducer(
+    run: &Run,
+    map: &HolderMap,
+    workers: &Workers,
+    task: u32,
+    at_once: u32,
+) -> Option<NodeId> {
     // A verified range needs different members. If all servers have had their turn, tabs must do.
     let is_available = |node: NodeId| {
         let is_running = || run.running.values().any(|running| running.task == task && running.node == node);
@@ -182,12 +232,41 @@ pub(super) fn reducer(run: &Run, workers: &Workers, task: u32, at_once: u32) -> 
             *bytes.entry(*holder).or_default() += slice.bytes;
         }
     }
-    candidates(run, workers, task, &fits)
-        .filter(|(node, worker)| !worker.stuck && load(node) < at_once)
+    let range = run.reduction.ranges().get(run.range_of(task)?)?;
+    let base_block = run
+        .cut
+        .base
+        .as_ref()
+        .and_then(|base| Some((Manifest::Table(base.job), base.blocks_for(range).first()?.0)));
+    let holds_base = |node: NodeId| base_block.is_some_and(|(table, index)| map.holds(node, table, index));
+
+    let mut able: Vec<_> =
+        candidates(run, workers, task, &fits).filter(|(_, worker)| !worker.stuck).collect();
+    // Without excerpts, each further reducer fetches all partials.
+    let fetches_all = run.cut.workers.is_some() && !(run.has_shortcuts() && has_servers);
+    if fetches_all
+        && run.reducers.len() > run.verify()
+        && able.iter().any(|(node, _)| run.reducers.contains(node))
+        && failed.is_none()
+    {
+        able.retain(|(node, _)| run.reducers.contains(node));
+    }
+    able.into_iter()
+        .filter(|(node, _)| load(node) < at_once)
         .max_by_key(|(node, worker)| {
             let held = bytes.get(node).copied().unwrap_or_default();
             let is_visible = worker.rank != Rank::HiddenTab;
-            (!worker.is_full, is_visible, Reverse(load(node)), held, Reverse(worker.rank), Reverse(**node))
+            let is_near = run.has_shortcuts() && !worker.shares_link();
+            (
+                !worker.is_full,
+                is_visible,
+                is_near,
+                holds_base(**node),
+                Reverse(load(node)),
+                held,
+                Reverse(worker.rank),
+                Reverse(**node),
+            )
         })
         .map(|(node, _)| *node)
 }

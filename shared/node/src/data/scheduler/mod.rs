@@ -4,33 +4,44 @@
 //! partials. No scheduling decision affects the result.
 
 mod assignment;
+mod collecting;
+mod loads;
+mod planner;
 mod ranges;
+mod reducing;
+mod reuse;
 mod run;
 mod slow;
 mod speeds;
+pub(super) mod tables;
 #[cfg(test)]
 mod tests;
 mod votes;
+
+pub(super) use planner::Planner;
 
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement::{self, Place};
 use super::results;
 use super::tasks::{Cut, CutError};
 use crate::api::{Event, Happening, What};
-use crate::compute::{Function, Reduced, TaskOutput};
+use crate::compute::{Function, TaskOutput};
 use crate::config::Mutation;
 use crate::context::Context;
+use crate::contract::BlockName;
 use crate::data::incomplete::LossDetector;
-use crate::state_machine::{Command, Stamped, WorkerShare};
+use crate::state_machine::{Command, JobKind, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
 use crate::wire::session::Eligibility;
 use assignment::{WorkerSlots, Workers};
 use base::ids::{JobId, Kind, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
+use collecting::Collection;
 use run::Run;
-use speeds::Speeds;
+use speeds::{Speed, Speeds};
 use std::collections::{BTreeMap, BTreeSet};
+use tables::TableMap;
 use votes::Report;
 
 /// How often to check for stragglers.
@@ -46,8 +57,8 @@ const SILENCE: Duration = Duration::from_secs(30);
 /// An uncommitted result is proposed again after this time.
 const COMMIT_RETRY_AFTER: Duration = Duration::from_secs(5);
 
-/// Up to this many partials, a member may reduce two ranges at once.
-const FEW_TASKS: u32 = 1024;
+/// After this many failures of a merge, its job gives up the result that it builds on.
+const BASE_FAILURES_MAX: u32 = 3;
 
 #[derive(Debug, Default)]
 pub(crate) struct Scheduler {
@@ -67,6 +78,14 @@ pub(crate) struct Scheduler {
     /// Unresponsive members that are treated as disconnected.
     given_up: BTreeSet<NodeId>,
     links: Speeds,
+    /// How fast one thread of each member counts words.
+    processors: Speeds,
+    pub tables: TableMap,
+    collections: Vec<Collection>,
+    /// Jobs that have to be planned again, without a base.
+    restarts: Vec<JobId>,
+    /// Attempts up to this number may belong to the earlier layout of a job.
+    retired_attempts: u32,
 }
 
 impl Scheduler {
@@ -84,7 +103,7 @@ impl Scheduler {
         let Some(job) = context.state.jobs.get(&id).filter(|_| !self.runs.contains_key(&id)) else { return };
         match cut {
             Ok(cut) => {
-                let mut run = Run::new(job.clone(), cut);
+                let mut run = Run::new(job.clone(), cut, self.retired_attempts);
                 if job.is_slow() {
                     slow::delay_tasks(&mut run, context);
                     self.watch_at.get_or_insert(context.now + WATCH_INTERVAL);
@@ -98,7 +117,26 @@ impl Scheduler {
 
     /// Drops a job that has ended. Its workers learn of that from the log.
     pub fn job_ended(&mut self, id: JobId) {
-        self.awake |= self.runs.remove(&id).is_some();
+        if let Some(run) = self.runs.remove(&id) {
+            self.retired_attempts = self.retired_attempts.max(run.attempts) % (u32::MAX / 2);
+            self.awake = true;
+        }
+    }
+
+    pub fn has(&self, job: JobId) -> bool {
+        self.runs.contains_key(&job)
+    }
+
+    pub fn take_restarts(&mut self) -> Vec<JobId> {
+        std::mem::take(&mut self.restarts)
+    }
+
+    /// Gives up the result that a job builds on.
+    fn restart(&mut self, context: &Context<'_>, id: JobId) {
+        let attempts = self.runs.get_mut(&id).map(Run::end_reducing).unwrap_or_default();
+        self.cancel(context, id, attempts);
+        self.job_ended(id);
+        self.restarts.push(id);
     }
 
     /// Assigns tasks until no worker has a free slot.
@@ -109,7 +147,7 @@ impl Scheduler {
         let workers = self.workers(context);
         self.settle_all(context, &workers);
         let mut workers = self.workers(context);
-        self.reduce(context, &workers);
+        self.reduce(context, map, &workers);
         loop {
             let first = self.turn.unwrap_or(JobId::from_bytes([0; 10]));
             let ids: Vec<JobId> =
@@ -205,27 +243,6 @@ impl Scheduler {
         workers
     }
 
-    fn reduce(&mut self, context: &mut Context<'_>, workers: &Workers) {
-        let mut ready = Vec::new();
-        for run in self.runs.values_mut().filter(|run| run.is_counted() && run.committing.is_none()) {
-            run.cut_ranges(context.config.range_bytes);
-            ready.extend(run.open_ranges(context.now).into_iter().map(|task| (run.job.id, task)));
-        }
-        for (id, task) in ready {
-            while let Some(run) = self.runs.get(&id).filter(|run| run.needs(task))
-                && let Some(node) = assignment::reducer(run, workers, task, self.ranges_at_once(run))
-            {
-                self.give_reduce(context, id, task, node);
-            }
-        }
-    }
-
-    /// Concurrent ranges per reducer. Two overlap merging with replication, but each keeps a segment of every partial in
-    /// memory and delays other jobs.
-    fn ranges_at_once(&self, run: &Run) -> u32 {
-        if self.runs.len() == 1 && run.counting_tasks() <= FEW_TASKS { 2 } else { 1 }
-    }
-
     fn give(
         &mut self,
         context: &Context<'_>,
@@ -253,19 +270,8 @@ impl Scheduler {
         let lacking = assignment::bytes_to_fetch(run, map, task, node);
         let fetches = if run.moves.add(node, worker, lacking) { lacking } else { 0 };
         let attempt = start(run, context, task, node, fetches);
-        self.order(context, node, TaskMessage::Assign { attempt, function, inputs, sources });
-    }
-
-    fn give_reduce(&mut self, context: &Context<'_>, id: JobId, task: u32, node: NodeId) {
-        let Some(run) = self.runs.get_mut(&id) else { return };
-        let Some(range) = run.range_of(task).and_then(|range| run.reduction.ranges().get(range)) else {
-            return;
-        };
-        let (options, documents) = (run.job.options, run.cut.groups.clone());
-        let function = Function::reduce(run.job.kind, options, documents, range.clone());
-        let (inputs, sources) = run.partials(node);
-        let attempt = start(run, context, task, node, 0);
-        self.order(context, node, TaskMessage::Assign { attempt, function, inputs, sources });
+        let has_shortcuts = run.keeps_tables(context, task);
+        self.order(context, node, assignment_of(attempt, function, inputs, sources, has_shortcuts));
     }
 
     fn order(&mut self, context: &Context<'_>, node: NodeId, message: TaskMessage) {
@@ -284,7 +290,10 @@ impl Scheduler {
         }
         match message {
             TaskMessage::Finished { attempt, output } if attempt.term == context.term => {
-                self.finished(context, from, attempt, output);
+                let waits = self.collects(context, from, attempt, &output);
+                if !waits {
+                    self.finished(context, from, attempt, output);
+                }
             }
             TaskMessage::Failed { attempt, failure } if attempt.term == context.term => {
                 self.failed(context, from, attempt, failure);
@@ -307,6 +316,7 @@ impl Scheduler {
                         &mut self.links,
                         context.now,
                     );
+                    self.note_count(context, from, attempt, Duration::from_micros(micros));
                 }
                 self.receive(context, from, attempt, Report::Output(output));
             }
@@ -317,32 +327,27 @@ impl Scheduler {
         }
     }
 
-    fn reduced(&mut self, context: &mut Context<'_>, id: JobId, task: u32, reduced: Reduced) {
-        let Some(run) = self.runs.get_mut(&id) else { return };
-        let is_whole = run.range_of(task).is_some_and(|range| run.reduction.finish(range, reduced));
-        run.copied_to.get_or_insert_with(|| context.membership.voters.clone());
-        let needless = run.end_attempts(task);
-        self.cancel(context, id, needless);
-        if is_whole {
-            self.commit(context, id);
-        }
-    }
-
-    fn commit(&mut self, context: &mut Context<'_>, id: JobId) {
-        let Some(run) = self.runs.get_mut(&id) else { return };
-        let at = context.clock.stamp(context.now);
-        let micros = at.since(run.job.submitted_at).as_micros() as u64;
-        let result = Box::new(run.result(micros));
-        let command = Command::FinishJob { id, result };
-        let stamped = Stamped { at, by: context.me, command };
-        let command = match stamped.encode().len() {
-            fits if fits <= limits::COMMAND_BYTES_MAX => stamped.command,
-            _ => Command::FailJob {
-                id,
-                reason: "the result is too large for the log: ask for fewer top words, or count fewer texts at a time".into(),
-            },
+    /// Learns how fast a member counts, and which word tables it has now.
+    fn note_count(&mut self, context: &Context<'_>, node: NodeId, attempt: Attempt, time: Duration) {
+        let Some(run) = self.runs.get(&attempt.job).filter(|run| run.job.kind == JobKind::Words) else {
+            return;
         };
-        self.end(context, id, command);
+        let Some(slice) = run.slice(attempt.task) else { return };
+        if !time.is_zero() && slice.bytes >= limits::CHUNK_BYTES as u64 {
+            self.processors.add(node, Speed { bytes: slice.bytes, time }, context.now);
+        }
+
+        if run.keeps_tables(context, attempt.task) && context.is_own_server(node) {
+            for chunks in slice.places.chunks(if slice.is_pack { 1 } else { usize::MAX }) {
+                let (text, first) = chunks[0];
+                self.tables.note(
+                    text,
+                    run.job.options.mode,
+                    first as usize..first as usize + chunks.len(),
+                    node,
+                );
+            }
+        }
     }
 
     /// Proposes the job's final command, which is retried until it is committed.
@@ -389,6 +394,14 @@ impl Scheduler {
         };
         run.states[blamed as usize].failures += failures;
         let failures = run.states[blamed as usize].failures;
+        if run.cut.base.is_some()
+            && run.range_of(blamed).is_some()
+            && failures >= BASE_FAILURES_MAX
+            && !may_retry
+            && run.committing.is_none()
+        {
+            return self.restart(context, attempt.job);
+        }
         let state = &mut run.states[attempt.task as usize];
         state.votes.unable(from);
         state.avoid = Some(from);
@@ -454,8 +467,8 @@ impl Scheduler {
         for (id, task) in seconds {
             let Some(run) = self.runs.get(&id) else { continue };
             if run.range_of(task).is_some() {
-                if let Some(node) = assignment::reducer(run, &workers, task, self.ranges_at_once(run)) {
-                    self.give_reduce(context, id, task, node);
+                if let Some(node) = assignment::reducer(run, map, &workers, task, self.ranges_at_once(run)) {
+                    self.give_reduce(context, map, id, task, node);
                 }
             } else if let Some(node) = assignment::second(run, map, &workers, task) {
                 self.give(context, map, &mut workers, id, task, node);
@@ -488,6 +501,20 @@ impl Scheduler {
 fn start(run: &mut Run, context: &Context<'_>, task: u32, node: NodeId, fetches: u64) -> Attempt {
     let number = run.start(task, node, fetches, context.now);
     Attempt { job: run.job.id, task, number, term: context.term }
+}
+
+fn assignment_of(
+    attempt: Attempt,
+    function: Function,
+    inputs: Vec<BlockName>,
+    sources: Vec<Vec<NodeId>>,
+    has_shortcuts: bool,
+) -> TaskMessage {
+    if has_shortcuts {
+        TaskMessage::AssignWithShortcuts { attempt, function, inputs, sources }
+    } else {
+        TaskMessage::Assign { attempt, function, inputs, sources }
+    }
 }
 
 fn share_of(context: &Context<'_>, node: NodeId) -> WorkerShare {

@@ -2,7 +2,7 @@
 //! `docs/decisions/0007-a-table-in-ranges.md`.
 
 use crate::compute::{Landmark, Reduced};
-use crate::state_machine::{JobResult, WorkerShare};
+use crate::state_machine::{JobResult, TableRange, WorkerShare};
 use base::limits;
 use std::collections::BTreeMap;
 use words::{SummaryWord, Totals, WordRange, is_landmark};
@@ -25,9 +25,15 @@ impl Reduction {
     }
 
     /// Decides on the ranges, once. Returns how many there are.
-    pub fn cut(&mut self, range_bytes: u64) -> usize {
+    ///
+    /// Those of the `base` are kept if they are enough, so that each of its blocks is read once.
+    pub fn cut(&mut self, range_bytes: u64, base: &[TableRange]) -> usize {
         if self.ranges.is_empty() {
-            self.ranges = WordRange::cut_at(splitters(&self.partials, self.bytes, range_bytes));
+            let mut words = splitters(&self.partials, self.bytes, range_bytes);
+            if base.len() > words.len() {
+                words = base[1..].iter().map(|range| range.from.clone()).collect();
+            }
+            self.ranges = WordRange::cut_at(words);
             self.done = vec![None; self.ranges.len()];
         }
         self.ranges.len()
@@ -181,12 +187,12 @@ mod tests {
     fn ranges_are_about_equal_and_as_many_as_it_takes() {
         let check = |partials: &[(u64, usize)], range_bytes, expected: usize| {
             let mut reduction = noted(partials);
-            assert_eq!(reduction.cut(range_bytes), expected, "{partials:?} {range_bytes}");
+            assert_eq!(reduction.cut(range_bytes, &[]), expected, "{partials:?} {range_bytes}");
             let ranges = reduction.ranges();
             assert!(ranges[0].is_first() && ranges[expected - 1].is_last());
             assert!(ranges.windows(2).all(|two| two[0].to.as_ref() == Some(&two[1].from)));
             assert!(ranges.windows(2).all(|two| two[0].from < two[1].from));
-            assert_eq!(reduction.cut(1), expected, "decided once");
+            assert_eq!(reduction.cut(1, &[]), expected, "decided once");
         };
         check(&[], 100, 1);
         check(&[(100, 3)], 100, 1);
@@ -232,7 +238,7 @@ mod tests {
         let totals = |total, bytes| Totals { total, unique: total, bytes, lines: 0 };
         let check = |range: usize, change: &dyn Fn(&mut Reduced), is_good: bool| {
             let mut reduction = noted(&[(200, 1)]);
-            assert_eq!(reduction.cut(100), 2);
+            assert_eq!(reduction.cut(100, &[]), 2);
             assert!(reduction.validate(2, &Reduced::default(), &[4, 5], 1).is_none());
             let words = reduction.ranges()[range].clone();
             let inside = if range == 0 { b"0".to_vec() } else { words.from.clone() };

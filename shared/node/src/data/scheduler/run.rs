@@ -4,9 +4,10 @@ use super::ranges::{self, Reduction};
 use super::speeds::{Moves, Speed, Speeds};
 use super::votes::ResultVotes;
 use crate::compute::TaskOutput;
+use crate::context::Context;
 use crate::contract::BlockName;
 use crate::data::tasks::{Cut, Slice};
-use crate::state_machine::{Command, Job, JobResult, WorkerShare};
+use crate::state_machine::{Command, Job, JobKind, JobResult, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Stage, WorkerProgress};
 use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
@@ -34,7 +35,10 @@ pub(super) struct Run {
     pub states: Vec<TaskState>,
     pub waiting: BTreeSet<u32>,
     pub running: BTreeMap<u32, Running>,
-    attempts: u32,
+    /// The number of the latest attempt.
+    pub attempts: u32,
+    /// Attempts up to this number are not of this run, and may be about other tasks with the same numbers.
+    retired: u32,
     /// Reduce attempts up to this number used partials that are no longer trusted.
     outdated: u32,
     /// When the first task began, and the time from then to the latest answer.
@@ -52,6 +56,8 @@ pub(super) struct Run {
     /// The number of members missing for a verification majority.
     pub lacking: u32,
     pub reduction: Reduction,
+    /// The members that have been given a range.
+    pub reducers: BTreeSet<NodeId>,
     /// The voters at the time of the first reduced range, which have its copies.
     pub copied_to: Option<BTreeSet<NodeId>>,
     /// The job's final command, and when it was last proposed.
@@ -82,14 +88,14 @@ pub(super) struct Running {
     pub task: u32,
     pub node: NodeId,
     pub since: Time,
-    /// The bytes of text that the worker has to fetch, unless they are too few to matter.
+    /// The bytes that have to cross the worker's link, unless they are too few to matter.
     pub fetches: u64,
     /// The attempt is straggling, so another worker is asked as well.
     pub slow: bool,
 }
 
 impl Run {
-    pub fn new(job: Job, cut: Cut) -> Run {
+    pub fn new(job: Job, cut: Cut, retired: u32) -> Run {
         let tasks = cut.slices.len();
         Run {
             bytes: cut.slices.iter().map(|slice| slice.bytes).sum(),
@@ -98,7 +104,9 @@ impl Run {
             job,
             cut,
             running: BTreeMap::new(),
-            attempts: 0,
+            attempts: retired,
+            retired,
+            reducers: BTreeSet::new(),
             outdated: 0,
             began_at: None,
             counted_for: Duration::ZERO,
@@ -116,6 +124,24 @@ impl Run {
         }
     }
 
+    /// Whether servers may use word tables and excerpts. Neither can be checked by a hash, so verified jobs do without.
+    pub fn has_shortcuts(&self) -> bool {
+        self.cut.workers.is_some() && self.verify() == 1
+    }
+
+    /// A text that is stored only to be counted needs no word table.
+    pub fn keeps_tables(&self, context: &Context<'_>, task: u32) -> bool {
+        let first = self.slice(task).and_then(|slice| context.state.documents.get(&slice.places.first()?.0));
+        self.has_shortcuts()
+            && self.job.kind == JobKind::Words
+            && first.is_some_and(|text| text.expires_at.is_none())
+    }
+
+    /// The member that the layout names for a counting task.
+    pub fn planned_worker(&self, task: u32) -> Option<NodeId> {
+        self.cut.workers.as_ref()?.get(task as usize).copied()
+    }
+
     pub fn counting_tasks(&self) -> u32 {
         self.cut.slices.len() as u32
     }
@@ -127,7 +153,8 @@ impl Run {
 
     /// Creates the reduce tasks, once counting is done.
     pub fn cut_ranges(&mut self, range_bytes: u64) {
-        let ranges = self.reduction.cut(range_bytes);
+        let ranges =
+            self.reduction.cut(range_bytes, self.cut.base.as_ref().map_or(&[], |base| &base.result.ranges));
         self.states.resize_with(self.cut.slices.len() + ranges, TaskState::default);
     }
 
@@ -166,11 +193,16 @@ impl Run {
         }
     }
 
-    /// The text bytes of each group.
+    /// The text bytes of each group, as reducers see them. They do not know those of the base.
     pub fn group_bytes(&self) -> Vec<u64> {
         let mut slices = self.cut.slices.iter();
         let mut bytes_of = |tasks: u32| slices.by_ref().take(tasks as usize).map(|slice| slice.bytes).sum();
-        self.cut.groups.iter().map(|tasks| bytes_of(*tasks)).collect()
+        self.cut
+            .groups
+            .iter()
+            .map(|tasks| bytes_of(*tasks))
+            .chain(self.cut.base.as_ref().map(|_| 0))
+            .collect()
     }
 
     /// The job's result, once all ranges are reduced. Reducers report totals by group, so those of a pack are replaced with its
@@ -187,9 +219,12 @@ impl Run {
             });
             task += *tasks as usize;
         }
-        result.documents = vec![Totals::default(); totals.len()];
+        result.documents = vec![Totals::default(); self.job.documents.len()];
         for (at, totals) in self.cut.positions.iter().zip(totals) {
             result.documents[*at as usize] = totals;
+        }
+        if let Some(base) = &self.cut.base {
+            base.complete(&mut result);
         }
         if result.documents.len() == 1 {
             result.documents.clear();
@@ -258,7 +293,8 @@ impl Run {
 
     /// Whether a late answer to this attempt must be ignored.
     pub fn is_outdated(&self, attempt: Attempt) -> bool {
-        attempt.task >= self.counting_tasks() && attempt.number <= self.outdated
+        attempt.number <= self.retired
+            || attempt.task >= self.counting_tasks() && attempt.number <= self.outdated
     }
 
     /// Ends a member's attempts at a task and records their duration.

@@ -9,7 +9,7 @@ use base::ids::NodeId;
 use base::time::{Duration, Time};
 
 /// A job may always move this much text. That takes 50 ms at 20 Mbit/s, and lets every member take part in small counts.
-const FREE_BYTES: u64 = 128 << 10;
+pub(super) const FREE_BYTES: u64 = 128 << 10;
 
 /// After this time, a link that was slow is tried again.
 const MEASUREMENT_AGE_MAX: Duration = Duration::from_secs(5 * 60);
@@ -21,6 +21,22 @@ const TASK_OVERHEAD: Duration = Duration::from_millis(50);
 const ASSUMED_FOR_WORDS: Speed = Speed { bytes: 10 << 20, time: Duration::from_secs(1) };
 const ASSUMED_FOR_NGRAMS: Speed = Speed { bytes: 1 << 20, time: Duration::from_secs(1) };
 
+/// A wireless network of 20 Mbit/s, until it has been measured.
+pub(super) const SHARED_LINK: Speed = Speed { bytes: 2_500_000, time: Duration::from_secs(1) };
+
+/// How fast one thread of an ordinary server counts.
+pub(super) fn usual(kind: JobKind) -> Speed {
+    Speed { bytes: if kind == JobKind::Words { 100 << 20 } else { 15 << 20 }, time: Duration::from_secs(1) }
+}
+
+/// The vocabulary of English grows with the square root of the text (Heaps' law). Most phrases occur only once.
+pub(super) fn expected_partial_bytes(kind: JobKind, text_bytes: u64) -> u64 {
+    match kind {
+        JobKind::Words => (130 * text_bytes.isqrt()).min(text_bytes / 2),
+        JobKind::Sequences(length) => text_bytes * u64::from(length.get()) / 2,
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Speed {
     pub bytes: u64,
@@ -28,7 +44,7 @@ pub(super) struct Speed {
 }
 
 impl Speed {
-    fn time_for(self, bytes: u64) -> Duration {
+    pub fn time_for(self, bytes: u64) -> Duration {
         let micros = self.time.as_micros() * u128::from(bytes) / u128::from(self.bytes.max(1));
         Duration::from_micros(u64::from(u32::try_from(micros).unwrap_or(u32::MAX)))
     }
@@ -49,6 +65,16 @@ impl Speeds {
     pub fn of(&self, node: NodeId, now: Time) -> Option<Speed> {
         let known = self.0.iter().find(|known| known.node == node)?;
         (now.since(known.at) < MEASUREMENT_AGE_MAX).then_some(known.speed)
+    }
+
+    /// The largest power of two by which at least half of the members are faster. Smaller differences are mostly noise.
+    pub fn slowness(&self, node: NodeId, now: Time) -> u64 {
+        let Some(own) = self.of(node, now) else { return 1 };
+        let is_outrun = |factor: u64| {
+            let faster = self.0.iter().filter(|other| other.speed.time_for(own.bytes * factor) < own.time);
+            2 * faster.count() >= self.0.len()
+        };
+        [16, 8, 4, 2].into_iter().find(|factor| is_outrun(*factor)).unwrap_or(1)
     }
 
     /// Each sample halves the weight of the earlier ones.
@@ -93,6 +119,11 @@ impl Run {
         if self.uses_everyone() || self.moves.bytes + bytes <= FREE_BYTES {
             return true;
         }
+        // The holders take this many as soon as they have finished their current tasks.
+        let next_round = self.running.values().filter(|running| running.fetches == 0).count() / 2;
+        if self.has_shortcuts() && self.waiting.len() <= next_round {
+            return false;
+        }
         if !worker.shares_link() {
             return self.done == 0 || worker.link.is_none_or(|link| self.is_fast_enough(link, bytes));
         }
@@ -103,16 +134,20 @@ impl Run {
         let tried = self.moves.trial.and_then(|node| workers.get(&node)?.link);
         match worker.link.or(tried) {
             Some(link) => self.is_fast_enough(link, under_way + bytes),
+            None if self.has_shortcuts() => under_way == 0 && self.arrives_in_time(SHARED_LINK, bytes),
             None => under_way == 0,
         }
     }
 
     fn is_fast_enough(&self, link: Speed, bytes: u64) -> bool {
-        let job = self.speed();
-        let arrives_in_time = link.time_for(bytes) < job.time_for(self.bytes - job.bytes);
         // Partials travel after the counting, so that must take less time than making them does.
-        let returns_in_time = link.time_for(self.reduction.partial_bytes()) < job.time;
-        arrives_in_time && returns_in_time
+        self.arrives_in_time(link, bytes) && link.time_for(self.reduction.partial_bytes()) < self.speed().time
+    }
+
+    /// Whether this much crosses a link before the job has been counted.
+    pub fn arrives_in_time(&self, link: Speed, bytes: u64) -> bool {
+        let job = self.speed();
+        link.time_for(bytes) < job.time_for(self.bytes - job.bytes)
     }
 
     /// When `holder` should repeat a task. Waiting for as long as it would need itself at most doubles the task's time.

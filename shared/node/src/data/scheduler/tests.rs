@@ -1,6 +1,6 @@
 use super::*;
 use crate::api::{Event, Happening, What};
-use crate::compute::Landmark;
+use crate::compute::{Landmark, Reduced};
 use crate::contract::BlockName;
 use crate::state_machine::Job;
 use crate::testing::desk::{Desk, node};

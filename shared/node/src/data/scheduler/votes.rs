@@ -368,6 +368,12 @@ impl Scheduler {
 
     fn discard_work_of(&mut self, context: &Context<'_>, node: NodeId) {
         self.awake = true;
+        // It may have spoilt a result that these jobs build on.
+        let based = self.runs.values().filter(|run| run.cut.base.is_some() && run.committing.is_none());
+        for id in based.map(|run| run.job.id).collect::<Vec<_>>() {
+            self.restart(context, id);
+        }
+
         let open = self.runs.values_mut().filter(|run| run.committing.is_none());
         let over: Vec<_> = open.map(|run| (run.job.id, run.discard_work_of(node))).collect();
         over.into_iter().for_each(|(id, attempts)| self.cancel(context, id, attempts));

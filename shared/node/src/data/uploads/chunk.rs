@@ -4,7 +4,7 @@ use crate::contract::{RequestId, Ticket};
 use crate::data::blocks::placement::{self, Copies, Place};
 use crate::state_machine::BlockRef;
 use crate::wire::peer::BlockRefusal;
-use base::ids::NodeId;
+use base::ids::{Hash, NodeId};
 use base::time::{Duration, Time};
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -25,6 +25,8 @@ const SPACE_TIMEOUT: Duration = Duration::from_secs(25);
 #[derive(Debug)]
 pub(super) struct Chunk {
     pub block: BlockRef,
+    /// What it is [placed](placement::first_of_run) by.
+    pub key: Hash,
     pub bytes: Bytes,
     pub waiting: Vec<RequestId>,
     pub since: Time,
@@ -72,6 +74,7 @@ impl Chunk {
     pub fn new(block: BlockRef, bytes: Bytes, request: RequestId, now: Time) -> Chunk {
         Chunk {
             block,
+            key: block.hash,
             bytes,
             waiting: vec![request],
             since: now,
@@ -133,8 +136,8 @@ impl Chunk {
             .collect();
         let prompt: Vec<Place> =
             free.iter().filter(|place| state(place) != Some(Holder::Late)).copied().collect();
-        let more = match placement::choose(self.block.hash, &prompt, &under_way, copies) {
-            none if none.is_empty() => placement::choose(self.block.hash, &free, &under_way, copies),
+        let more = match placement::choose(self.key, &prompt, &under_way, copies) {
+            none if none.is_empty() => placement::choose(self.key, &free, &under_way, copies),
             more => more,
         };
         if more.is_empty() { Next::Wait } else { Next::Put(more) }
@@ -218,7 +221,6 @@ impl Chunk {
 mod tests {
     use super::*;
     use crate::data::blocks::placement::Rank;
-    use base::ids::Hash;
 
     const THREE: Copies = Copies { min: 2, wanted: 3, on_voters: [2, 0] };
 

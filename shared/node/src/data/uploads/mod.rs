@@ -163,6 +163,17 @@ impl Uploads {
         self.late.retain(|_, until| *until > context.now);
         self.slow.retain(|_, until| *until > context.now);
         chunk.pass_over(self.late.keys().copied());
+        chunk.key = upload.at(placement::first_of_run(position)).unwrap_or(chunk.block).hash;
+        if !context.profile.observer
+            && placement::keepers(context).0.iter().all(|place| place.node != context.me)
+        {
+            blocks.keep_working_copy(
+                context,
+                chunk.block,
+                chunk.bytes.clone(),
+                Manifest::Document(upload.document),
+            );
+        }
         upload.under_way.insert(position, chunk);
         self.advance(context, blocks, (upload_id, position));
         Ok(None)

@@ -7,6 +7,7 @@ mod tests;
 
 use super::blocks::replication::Replication;
 use super::blocks::{Blocks, User};
+use crate::compute::server::IS_BUILT_IN;
 use crate::compute::{Function, Reduced, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
@@ -28,6 +29,17 @@ pub(crate) struct Worker {
     outbox: Vec<(NodeId, TaskMessage)>,
     /// A moving average of bytes per second and thread; 0 before the first task.
     pub speed: u64,
+    /// Whether the driver runs [server tasks](crate::compute::server).
+    pub takes_shortcuts: bool,
+    shortcuts: Vec<Shortcut>,
+}
+
+/// A task that is to run as a server task. Its result is [`Worker::computed`] like any other.
+#[derive(Debug)]
+pub(crate) struct Shortcut {
+    pub task: ComputeTask,
+    /// The server that has each partial that is not here.
+    pub holders: Vec<(BlockName, NodeId)>,
 }
 
 #[derive(Debug)]
@@ -41,6 +53,8 @@ struct Task {
     refetches: u32,
     /// The pool was asked to cancel it.
     is_cancelled: bool,
+    /// `None` if it may take no shortcuts, or else [`Shortcut::holders`].
+    shortcut: Option<Vec<(BlockName, NodeId)>>,
 }
 
 #[derive(Debug)]
@@ -56,6 +70,21 @@ impl Worker {
         std::mem::take(&mut self.outbox)
     }
 
+    pub fn take_shortcuts(&mut self) -> Vec<Shortcut> {
+        std::mem::take(&mut self.shortcuts)
+    }
+
+    /// Runs a task in the ordinary way, because an excerpt could not be had.
+    pub fn shortcut_failed(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, ticket: Ticket) {
+        let Some(id) = self.computing.remove(&ticket) else { return };
+        match self.tasks.get_mut(&id).filter(|task| !task.requesters.is_empty()) {
+            Some(task) => task.shortcut = None,
+            None => _ = self.tasks.remove(&id),
+        }
+        self.fetch_inputs(context, blocks, id);
+        self.pump(context);
+    }
+
     pub fn busy(&self, threads: u16) -> u16 {
         u16::try_from(self.computing.len()).unwrap_or(u16::MAX).min(threads)
     }
@@ -67,20 +96,32 @@ impl Worker {
         from: NodeId,
         message: TaskMessage,
     ) {
+        let has_shortcuts =
+            self.takes_shortcuts && matches!(message, TaskMessage::AssignWithShortcuts { .. });
         match message {
-            TaskMessage::Assign { attempt, function, inputs, sources } => {
+            TaskMessage::Assign { attempt, function, inputs, sources }
+            | TaskMessage::AssignWithShortcuts { attempt, function, inputs, sources } => {
                 let fits = inputs.len() == sources.len() && inputs.len() <= limits::TASK_INPUTS_MAX;
                 if fits && self.is_trusted(context, from, attempt) {
                     let requesters = vec![(attempt, from)];
-                    let (phase, refetches, is_cancelled) = (Phase::Ready, 0, false);
-                    let task = Task { requesters, function, inputs, sources, phase, refetches, is_cancelled };
+                    let shortcut = (has_shortcuts && context.is_own_server(context.me)).then(Vec::new);
+                    let task = Task {
+                        requesters,
+                        function,
+                        inputs,
+                        sources,
+                        phase: Phase::Ready,
+                        refetches: 0,
+                        is_cancelled: false,
+                        shortcut,
+                    };
                     self.assign(context, blocks, task);
                 }
             }
             TaskMessage::Cancel { attempt } => {
                 self.cancel(context, blocks, |asked, by| *asked == attempt && by == from);
             }
-            TaskMessage::Finished { .. } | TaskMessage::Failed { .. } => {}
+            _ => {}
         }
         self.pump(context);
     }
@@ -141,6 +182,16 @@ impl Worker {
             if !is_counted && !blocks.inventory.contains(*name) {
                 missing.insert(*name, sources.clone());
             }
+        }
+        if IS_BUILT_IN && let Some(holders) = &mut task.shortcut {
+            holders.clear();
+            missing.retain(|name, sources| {
+                let server = sources
+                    .iter()
+                    .find(|node| matches!(name, BlockName::Partial(_)) && context.is_own_server(**node));
+                holders.extend(server.map(|node| (*name, *node)));
+                server.is_none()
+            });
         }
         if missing.is_empty() {
             task.phase = Phase::Ready;
@@ -206,7 +257,11 @@ impl Worker {
             let ticket = context.tickets.next();
             self.computing.insert(ticket, id);
             let (function, inputs) = (task.function.clone(), task.inputs.clone());
-            context.compute(ComputeTask { ticket, function, inputs });
+            let computation = ComputeTask { ticket, function, inputs };
+            match task.shortcut.clone() {
+                Some(holders) if IS_BUILT_IN => self.shortcuts.push(Shortcut { task: computation, holders }),
+                _ => context.compute(computation),
+            }
         }
     }
 
@@ -297,7 +352,7 @@ impl Worker {
                 missing.retain(|name| !needed.contains(name));
             }
         }
-        blocks.release(context, &missing);
+        blocks.release(context, &missing, User::Worker);
     }
 
     fn answer(&mut self, task: Task, message: impl Fn(Attempt) -> TaskMessage) {

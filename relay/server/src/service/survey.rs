@@ -1,0 +1,99 @@
+//! Has the holders of stored texts answer a question's probe, in waves whose findings fit into memory.
+
+use super::{Blocking, ServiceResult};
+use base::limits;
+use node::api::Reply;
+use node::compute::server::{Survey, TextRun};
+use node::state_machine::Document;
+use questions::survey::{Order, Take};
+
+/// The expected findings of a wave. They may all be in the relay's queue for this member at once.
+const WAVE_FINDINGS_BYTES: u64 = limits::BULK_QUEUE_BYTES_MAX as u64 / 2;
+
+/// If a question may stop early, its first wave has this much text, and each further one eight times as much.
+const FIRST_WAVE_BYTES: u64 = limits::CHUNK_BYTES as u64;
+
+/// The text of a task, and of one that returns more than [`FEW_WORDS_BYTES`] from each word table.
+const TASK_BYTES: u64 = 64 << 20;
+const TABLES_TASK_BYTES: u64 = 6 << 20;
+const FEW_WORDS_BYTES: u64 = 2 << 10;
+
+/// A search is divided into at least this many runs, if it has the chunks.
+const SEARCHED_RUNS_MIN: usize = 32;
+
+/// See [`questions::Corpus::survey`].
+pub(super) fn survey(
+    cluster: &Blocking,
+    documents: &[Document],
+    order: &Order,
+    take: Take<'_>,
+) -> ServiceResult<bool> {
+    if order.probe.len() > limits::CALL_BYTES_MAX / 2 {
+        return Ok(false);
+    }
+    let task_bytes = if order.reads_tables && order.findings_bytes > FEW_WORDS_BYTES {
+        TABLES_TASK_BYTES
+    } else {
+        TASK_BYTES
+    };
+    let survey = Survey::new(order.mode, order.probe.clone().into(), order.reads_tables, task_bytes);
+
+    let mut runs = runs(documents, order).into_iter().peekable();
+    let mut wave_bytes = if order.may_stop { FIRST_WAVE_BYTES } else { u64::MAX };
+    while runs.peek().is_some() {
+        let mut wave = Vec::new();
+        let mut text_bytes = 0;
+        let mut findings_bytes = 0;
+        while wave.len() < limits::SURVEY_RUNS_MAX
+            && text_bytes < wave_bytes
+            && findings_bytes < WAVE_FINDINGS_BYTES
+            && let Some((run, bytes)) = runs.next()
+        {
+            wave.push(run);
+            text_bytes += bytes;
+            // The table of a long text is rarely larger than this.
+            findings_bytes += order.findings_bytes.min(bytes / 3);
+        }
+        wave_bytes = wave_bytes.saturating_mul(8);
+
+        let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&wave)))?? else {
+            return Ok(false);
+        };
+        if take(&findings.iter().map(|bytes| &bytes[..]).collect::<Vec<_>>()).is_break() {
+            break;
+        }
+    }
+    Ok(true)
+}
+
+/// The runs in the order of the corpus, with their sizes.
+fn runs(documents: &[Document], order: &Order) -> Vec<(TextRun, u64)> {
+    let all_chunks: usize = order.texts.iter().map(|text| documents[*text].blocks.len()).sum();
+    let searched_chunks = (all_chunks / SEARCHED_RUNS_MIN).next_power_of_two().min(limits::PLACED_CHUNKS);
+    let run_chunks = if order.reads_tables { limits::RUN_CHUNKS_MAX } else { searched_chunks };
+
+    let mut runs = Vec::new();
+    let mut start = order.start;
+    for &text in &order.texts {
+        let Document { id, blocks, .. } = &documents[text];
+        // It starts one chunk early, for the left context of a hit.
+        let mut first = chunks_before(&documents[text], std::mem::take(&mut start)).saturating_sub(1);
+        while first < blocks.len() {
+            let length = if order.may_stop && runs.len() < SEARCHED_RUNS_MIN { 1 } else { run_chunks };
+            let end = (first + 1).next_multiple_of(length).min(blocks.len());
+            let bytes = blocks[first..end].iter().map(|block| u64::from(block.bytes)).sum();
+            runs.push((TextRun::new(text as u32, *id, first as u32..end as u32), bytes));
+            first = end;
+        }
+    }
+    runs
+}
+
+fn chunks_before(text: &Document, byte: u64) -> usize {
+    let mut end = 0;
+    let ends = text.blocks.iter().map(|block| {
+        end += u64::from(block.bytes);
+        end
+    });
+    ends.take_while(|end| *end <= byte).count()
+}

@@ -1,0 +1,82 @@
+//! The blocks that a member keeps only to save time: working copies of texts, and word tables.
+
+use super::operations::Purpose;
+use super::{Blocks, gc};
+use crate::compute::server::word_tables::TableUse;
+use crate::context::Context;
+use crate::contract::BlockName;
+use crate::program::Level;
+use crate::state_machine::BlockRef;
+use crate::wire::peer::Manifest;
+use base::ids::NodeId;
+use base::limits;
+use base::time::Time;
+use bytes::Bytes;
+
+impl Blocks {
+    /// Half of the quota stays free for the copies that count.
+    pub(super) fn has_space_for_working_copies(&self, context: &Context<'_>) -> bool {
+        let stored = self.inventory.content_bytes();
+        let is_within_limit = context.is_own_server(context.me) || stored < limits::GUEST_COPIES_BYTES_MAX;
+        is_within_limit
+            && self.capacity.bytes(stored).is_none_or(|free| free > stored + limits::CHUNK_BYTES_MAX as u64)
+    }
+
+    /// Keeps a working copy of a chunk that a client adds through this member. The upload does not wait for it.
+    pub fn keep_working_copy(
+        &mut self,
+        context: &mut Context<'_>,
+        block: BlockRef,
+        bytes: Bytes,
+        manifest: Manifest,
+    ) {
+        let name = BlockName::of_ref(&block);
+        if context.state.programs.level() >= Level::LOCALITY
+            && !self.inventory.contains(name)
+            && self.has_space_for_working_copies(context)
+        {
+            let purpose = Purpose::Take { from: context.me, ticket: context.tickets.next(), manifest };
+            self.put(context, name, bytes, purpose);
+        }
+    }
+
+    /// Deletes working copies, unless this member has become a voter, or an upload relies on them.
+    pub(super) fn evict(&mut self, context: &mut Context<'_>, from: NodeId, mut names: Vec<BlockName>) {
+        if context.leader != Some(from) || context.membership.is_voter(context.me) {
+            return;
+        }
+        names.retain(|name| !self.inventory.is_awaited(*name));
+        for name in &names {
+            self.announcer.dropped(*name, context.now);
+        }
+        if gc::delete(context, &mut self.inventory, names) {
+            self.capacity.open();
+        }
+    }
+
+    /// Registers what a task that began at `since` has done with word tables.
+    pub fn used_tables(
+        &mut self,
+        context: &mut Context<'_>,
+        tables: Vec<(BlockName, TableUse)>,
+        since: Time,
+    ) {
+        // Otherwise the task may have written the words of a deleted text again.
+        let is_clean = self.gc.is_cache_clean_since(since);
+        let mut unwanted = Vec::new();
+        for (name, usage) in tables {
+            match usage {
+                TableUse::Read => self.inventory.touch(name, context.now),
+                TableUse::Written { bytes } if is_clean => self.written(name, bytes, context.now),
+                TableUse::Written { .. } | TableUse::Failed => unwanted.push(name),
+            }
+        }
+        gc::delete(context, &mut self.inventory, unwanted);
+
+        self.trim_partials(context, 0);
+        let excess = self.inventory.partial_bytes().saturating_sub(limits::PARTIALS_BYTES_MAX);
+        if excess > limits::PARTIALS_BYTES_MAX / 8 {
+            gc::evict_partials(context, &mut self.inventory, excess);
+        }
+    }
+}

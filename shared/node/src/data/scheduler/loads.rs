@@ -1,0 +1,142 @@
+//! Estimates when each member will have finished its share of a job, and gives more text to the holder that finishes it first.
+
+use super::Scheduler;
+use super::speeds::{self, SHARED_LINK, Speed};
+use crate::context::Context;
+use crate::data::blocks::holdings::HolderMap;
+use crate::data::blocks::placement::Rank;
+use crate::data::tasks::{DOCUMENT_COST, bytes_of};
+use crate::state_machine::{Document, JobKind};
+use crate::wire::peer::Manifest;
+use base::ids::NodeId;
+use base::time::Duration;
+use std::cmp::Reverse;
+use std::ops::Range;
+
+/// A job may take this much longer so that tabs count what they hold.
+const FREE_LINK_TIME: Duration = Duration::from_millis(50);
+
+/// Merging a text's word table is about this many times as fast as counting the text.
+const TABLE_GAIN: u64 = 3;
+
+#[derive(Debug)]
+pub(super) struct Loads {
+    /// Sorted by id. Never empty.
+    members: Vec<Load>,
+    /// The threads that the job can rely on.
+    pub threads: u64,
+    /// An equal share of the job for each of them, in bytes.
+    share: u64,
+    kind: JobKind,
+    /// The partials that have to cross the link that tabs and invited members share.
+    link_time: Duration,
+}
+
+#[derive(Debug)]
+struct Load {
+    node: NodeId,
+    threads: u64,
+    /// How many times as long as most it takes to count.
+    slowness: u64,
+    /// Set if its partials have to reach a server over the shared link.
+    link: Option<Speed>,
+    is_voter: bool,
+    /// It is full, late or may be frozen.
+    is_last_resort: bool,
+    bytes: u64,
+}
+
+impl Loads {
+    pub fn new(context: &Context<'_>, scheduler: &Scheduler, kind: JobKind, cost: u64) -> Loads {
+        let workers = scheduler.workers(context);
+        let has_servers = workers.values().any(|worker| !worker.shares_link());
+        let mut members = Vec::new();
+        for (&node, worker) in workers.iter().filter(|(_, worker)| worker.is_trusted) {
+            members.push(Load {
+                node,
+                threads: worker.threads.into(),
+                slowness: scheduler.processors.slowness(node, context.now),
+                link: (has_servers && worker.shares_link()).then(|| worker.link.unwrap_or(SHARED_LINK)),
+                is_voter: context.membership.is_voter(node),
+                is_last_resort: worker.stuck
+                    || worker.is_full
+                    || has_servers && worker.rank == Rank::HiddenTab,
+                bytes: 0,
+            });
+        }
+        if members.is_empty() {
+            members.push(Load {
+                node: context.me,
+                threads: 1,
+                slowness: 1,
+                link: None,
+                is_voter: true,
+                is_last_resort: true,
+                bytes: 0,
+            });
+        }
+
+        let reliable = members.iter().filter(|member| member.link.is_none());
+        let threads = reliable.map(|member| member.threads).sum::<u64>().max(1);
+        Loads { members, threads, share: cost / threads, kind, link_time: Duration::ZERO }
+    }
+
+    pub fn len(&self) -> usize {
+        self.members.len()
+    }
+
+    pub fn node(&self, member: usize) -> NodeId {
+        self.members[member].node
+    }
+
+    /// Whether every member that the job relies on has the whole text.
+    pub fn all_hold(&self, map: &HolderMap, text: &Document) -> bool {
+        let holds = |member: &Load| {
+            (0..text.blocks.len() as u32)
+                .all(|chunk| map.holds(member.node, Manifest::Document(text.id), chunk))
+        };
+        self.members.iter().filter(|member| member.link.is_none()).all(holds)
+    }
+
+    /// Adds a run of chunks to the load of a member, and returns its index. `keeper` has the run's word table.
+    pub fn assign(
+        &mut self,
+        map: &HolderMap,
+        text: &Document,
+        run: Range<usize>,
+        keeper: Option<NodeId>,
+    ) -> usize {
+        let bytes = bytes_of(&text.blocks[run.clone()]);
+        let cost = bytes + DOCUMENT_COST;
+        let mut held = vec![0usize; self.members.len()];
+        for chunk in run {
+            for node in map.holders(Manifest::Document(text.id), chunk as u32) {
+                if let Ok(member) = self.members.binary_search_by_key(&node, |member| member.node) {
+                    held[member] += 1;
+                }
+            }
+        }
+
+        let partial_bytes = speeds::expected_partial_bytes(self.kind, bytes);
+        let rank = |at: &usize| {
+            let member = &self.members[*at];
+            let load = (member.bytes + cost / 2) * member.slowness / member.threads;
+            let counting =
+                speeds::usual(self.kind).time_for((member.bytes + cost) * member.slowness / member.threads);
+            let finish = counting
+                + member.link.map_or(FREE_LINK_TIME, |link| self.link_time + link.time_for(partial_bytes));
+            let has_table = keeper == Some(member.node) && load <= self.share * TABLE_GAIN;
+            // Voters hold more than the others, so they are kept free for what only they can count.
+            let is_scarce = !member.is_voter && member.link.is_none() && load <= self.share;
+            (!member.is_last_resort, held[*at], has_table, is_scarce, Reverse(finish))
+        };
+        let is_unknown = held.iter().all(|chunks| *chunks == 0);
+        let holders = (0..held.len()).filter(|at| held[*at] > 0 || is_unknown && self.members[*at].is_voter);
+        let best = holders.max_by_key(rank).unwrap_or(0);
+
+        let member = &mut self.members[best];
+        member.bytes += cost;
+        self.link_time += member.link.map_or(Duration::ZERO, |link| link.time_for(partial_bytes));
+        best
+    }
+}

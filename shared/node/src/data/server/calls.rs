@@ -1,0 +1,129 @@
+//! Calls between servers. One may take any time, so the callee keeps saying that it is working, and silence is a failure.
+
+use super::declined;
+use crate::compute::server::excerpts::ExcerptOrder;
+use crate::compute::server::{Survey, TextRun, encode};
+use crate::context::Context;
+use crate::contract::{BlockName, Ticket};
+use crate::wire::peer::{TaskFailure, TaskMessage};
+use base::ids::NodeId;
+use base::limits;
+use base::time::{Duration, Time};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+const WORKING_INTERVAL: Duration = Duration::from_millis(400);
+const SILENCE_MAX: Duration = Duration::from_secs(2);
+
+/// A large call or answer gets the time that it takes at this many bytes per second.
+const SLOWEST_LINK: u64 = 256 << 10;
+
+/// Smaller answers are not announced.
+const ANNOUNCED_BYTES_MIN: usize = 64 << 10;
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Call {
+    Excerpt(ExcerptOrder),
+    Attest(Vec<BlockName>, Vec<Vec<u8>>),
+    Survey(Survey, Vec<TextRun>),
+    /// To the leader: which servers should survey these runs?
+    Locate {
+        survey: Survey,
+        runs: Vec<TextRun>,
+        avoided: Vec<NodeId>,
+    },
+}
+
+pub(super) type Answer = Result<Bytes, TaskFailure>;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Caller {
+    pub node: NodeId,
+    pub ticket: Ticket,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Calls {
+    /// The callee of each open call, and when it is given up.
+    made: BTreeMap<Ticket, (NodeId, Time)>,
+    answers: Vec<(Ticket, Answer)>,
+    accepted: BTreeSet<Caller>,
+    working_at: Option<Time>,
+    pub outbox: Vec<(NodeId, TaskMessage)>,
+}
+
+impl Calls {
+    /// Each call gets exactly one answer from [`Calls::take_answers`].
+    pub(super) fn make(&mut self, context: &mut Context<'_>, to: NodeId, call: &Call) -> Ticket {
+        let ticket = context.tickets.next();
+        let call = encode(call);
+        if call.len() > limits::CALL_BYTES_MAX {
+            self.answers.push((ticket, Err(TaskFailure::Impossible("the call is too large".to_owned()))));
+            return ticket;
+        }
+        self.made.insert(ticket, (to, timeout(context, call.len() as u64)));
+        self.outbox.push((to, TaskMessage::Call { ticket, call }));
+        ticket
+    }
+
+    pub(super) fn accept(&mut self, caller: Caller, now: Time) {
+        self.accepted.insert(caller);
+        self.working_at.get_or_insert(now + WORKING_INTERVAL);
+    }
+
+    pub(super) fn answer(&mut self, caller: Caller, result: Answer) {
+        let Caller { node, ticket } = caller;
+        self.accepted.remove(&caller);
+        if let Ok(answer) = &result
+            && answer.len() >= ANNOUNCED_BYTES_MIN
+        {
+            self.outbox.push((node, TaskMessage::Working { ticket, answer_bytes: answer.len() as u32 }));
+        }
+        self.outbox.push((node, TaskMessage::Returned { ticket, result }));
+    }
+
+    pub(super) fn message(&mut self, context: &Context<'_>, from: NodeId, message: TaskMessage) {
+        let (TaskMessage::Working { ticket, .. } | TaskMessage::Returned { ticket, .. }) = message else {
+            return;
+        };
+        let Some((_, until)) = self.made.get_mut(&ticket).filter(|(callee, _)| *callee == from) else {
+            return;
+        };
+        match message {
+            TaskMessage::Working { answer_bytes, .. } => {
+                *until = timeout(context, answer_bytes.into()).max(*until)
+            }
+            TaskMessage::Returned { result, .. } => {
+                self.made.remove(&ticket);
+                self.answers.push((ticket, result));
+            }
+            _ => {}
+        }
+    }
+
+    /// Also ends the calls to members that are silent or gone.
+    pub(super) fn take_answers(&mut self, context: &Context<'_>) -> Vec<(Ticket, Answer)> {
+        if self.working_at.is_some_and(|at| at <= context.now) {
+            self.working_at = (!self.accepted.is_empty()).then(|| context.now + WORKING_INTERVAL);
+            for &Caller { node, ticket } in &self.accepted {
+                self.outbox.push((node, TaskMessage::Working { ticket, answer_bytes: 0 }));
+            }
+        }
+
+        let is_lost = |_: &Ticket, (callee, until): &mut (NodeId, Time)| {
+            *until <= context.now || !context.is_online(*callee)
+        };
+        self.answers.extend(self.made.extract_if(.., is_lost).map(|(ticket, _)| (ticket, Err(declined()))));
+        std::mem::take(&mut self.answers)
+    }
+
+    pub fn deadline(&self) -> Option<Time> {
+        self.made.values().map(|(_, until)| *until).chain(self.working_at).min()
+    }
+}
+
+fn timeout(context: &Context<'_>, bytes: u64) -> Time {
+    let transfer = Duration::from_millis(bytes.min(limits::CALL_BYTES_MAX as u64) * 1000 / SLOWEST_LINK);
+    context.now + context.config.timeout_scale().of(SILENCE_MAX) + transfer
+}

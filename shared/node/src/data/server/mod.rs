@@ -1,0 +1,157 @@
+//! What a member does in addition if its driver runs [server tasks](crate::compute::server): it calls other servers for excerpts and
+//! findings, and answers their calls.
+//!
+//! Nothing depends on a call's success. A merge falls back to whole partials, and a question to reading the text.
+
+mod calls;
+mod locating;
+mod merges;
+mod surveys;
+
+use super::LeaderState;
+use super::blocks::Blocks;
+use super::worker::{Shortcut, Worker};
+use crate::compute::server::{Outcome, Output, ServerTask, Work, decode, encode};
+use crate::context::Context;
+use crate::contract::{ComputeError, Ticket};
+use crate::wire::peer::{TaskFailure, TaskMessage};
+use base::ids::NodeId;
+use base::limits;
+use base::time::Time;
+use bytes::Bytes;
+use calls::{Call, Caller, Calls};
+use merges::{Merges, Step};
+use std::collections::BTreeMap;
+use surveys::Surveys;
+
+#[derive(Debug, Default)]
+pub(super) struct Server {
+    pub calls: Calls,
+    pub surveys: Surveys,
+    merges: Merges,
+    /// The tasks that the driver has yet to take.
+    pub tasks: Vec<ServerTask>,
+    running: BTreeMap<Ticket, Running>,
+}
+
+#[derive(Debug)]
+struct Running {
+    since: Time,
+    /// `None` for a task of this member's worker.
+    caller: Option<Caller>,
+}
+
+impl Server {
+    /// Handles `Call`, `Working` and `Returned`.
+    pub fn message(
+        &mut self,
+        context: &mut Context<'_>,
+        leading: Option<&mut LeaderState>,
+        from: NodeId,
+        message: TaskMessage,
+    ) {
+        let TaskMessage::Call { ticket, call } = message else {
+            return self.calls.message(context, from, message);
+        };
+        let caller = Caller { node: from, ticket };
+        let is_admitted = context.is_own_server(from) && self.running.len() < 2 * limits::WORKER_TASKS_MAX;
+
+        let work = match is_admitted.then(|| decode(&call)).flatten() {
+            Some(Call::Excerpt(order)) => Some(Work::Excerpt(order)),
+            Some(Call::Attest(partials, words)) => Some(Work::Attest(partials, words)),
+            Some(Call::Survey(survey, runs)) => {
+                let runs: Option<Vec<_>> = runs.iter().map(|run| run.resolve(context.state)).collect();
+                runs.map(|runs| Work::Survey(survey, runs))
+            }
+            Some(Call::Locate { survey, runs, avoided }) => {
+                let tasks =
+                    leading.and_then(|leading| locating::locate(context, leading, &survey, &runs, &avoided));
+                return self.calls.answer(caller, tasks.map(|tasks| encode(&tasks)).ok_or_else(declined));
+            }
+            None => None,
+        };
+        let Some(work) = work else { return self.calls.answer(caller, Err(declined())) };
+        self.calls.accept(caller, context.now);
+        self.start(context.tickets.next(), work, Some(caller), context.now);
+    }
+
+    fn start(&mut self, ticket: Ticket, work: Work, caller: Option<Caller>, now: Time) {
+        self.running.insert(ticket, Running { since: now, caller });
+        self.tasks.push(ServerTask { ticket, work });
+    }
+
+    /// The pool has answered.
+    pub fn done(
+        &mut self,
+        context: &mut Context<'_>,
+        blocks: &mut Blocks,
+        worker: &mut Worker,
+        ticket: Ticket,
+        outcome: &Bytes,
+    ) {
+        let Some(Running { since, caller }) = self.running.remove(&ticket) else { return };
+        // The replay of a recording takes no tasks.
+        self.tasks.retain(|task| task.ticket != ticket);
+        let Some(Outcome { result, tables }) = decode(outcome) else { return };
+
+        match (caller, result) {
+            (Some(caller), Ok(Output::Answer(answer))) => self.calls.answer(caller, Ok(answer)),
+            (Some(caller), Err(ComputeError::Impossible(reason))) => {
+                self.calls.answer(caller, Err(TaskFailure::Impossible(reason)))
+            }
+            (Some(caller), other) => {
+                if let Err(ComputeError::InputMissing(name)) = other {
+                    blocks.lost(context, name);
+                }
+                self.calls.answer(caller, Err(declined()));
+            }
+            (None, Ok(Output::Doubtful(words))) => {
+                self.merges.ask_about(context, &mut self.calls, ticket, &words)
+            }
+            (None, Ok(Output::Task(output))) => {
+                self.merges.end(ticket);
+                worker.computed(context, blocks, ticket, Ok(output));
+            }
+            (None, Err(error)) if !self.merges.has(ticket) => {
+                worker.computed(context, blocks, ticket, Err(error))
+            }
+            // The fault may be in an excerpt.
+            (None, _) => self.merges.give_up(ticket),
+        }
+        blocks.used_tables(context, tables, since);
+    }
+
+    /// Passes the worker's new tasks and the answers to calls on. Returns whether there were any.
+    pub fn advance(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, worker: &mut Worker) -> bool {
+        let shortcuts = worker.take_shortcuts();
+        let answers = self.calls.take_answers(context);
+        let mut is_active = !shortcuts.is_empty() || !answers.is_empty();
+
+        for Shortcut { task, holders } in shortcuts {
+            if task.function.key().is_some() {
+                self.start(task.ticket, Work::Count(task), None, context.now);
+            } else if holders.is_empty() {
+                context.compute(task);
+            } else {
+                self.merges.begin(context, &mut self.calls, task, holders);
+            }
+        }
+        for (ticket, result) in answers {
+            self.merges.answered(ticket, &result);
+            self.surveys.answered(context, &mut self.calls, ticket, &result);
+        }
+
+        for (ticket, step) in self.merges.take_steps() {
+            is_active = true;
+            match step {
+                Step::Run(work) => self.start(ticket, work, None, context.now),
+                Step::GiveUp => worker.shortcut_failed(context, blocks, ticket),
+            }
+        }
+        is_active
+    }
+}
+
+pub(super) fn declined() -> TaskFailure {
+    TaskFailure::Unable(String::new())
+}
