@@ -117,6 +117,8 @@ pub(super) fn check_unicode(theirs: UnicodeVersion) -> Result<(), DecodeError> {
 /// A front-coded table entry.
 pub(super) struct EncodedEntry<'a> {
     pub suffix: &'a [u8],
+    /// The suffix, and all input after it.
+    pub from_suffix: &'a [u8],
     /// The length of the prefix shared with the previous word.
     pub shared: usize,
     pub count: u64,
@@ -209,8 +211,9 @@ impl<'a> Decoder<'a> {
             return Ok(None);
         }
         let shared = self.length("word", limits::WORD_BYTES_MAX)?;
+        let from_suffix = self.rest;
         let suffix = self.take(suffix_bytes, "word")?;
-        Ok(Some(EncodedEntry { suffix, shared, count: self.varint("count")? }))
+        Ok(Some(EncodedEntry { suffix, from_suffix, shared, count: self.varint("count")? }))
     }
 
     /// Reads one length-prefixed edge of a partial.

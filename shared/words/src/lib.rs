@@ -76,6 +76,7 @@ mod normalise;
 mod offsets;
 mod options;
 mod overview;
+mod padded;
 mod partial;
 mod reader;
 #[cfg(any(test, feature = "references"))]

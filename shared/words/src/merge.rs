@@ -1,6 +1,6 @@
 //! A streaming k-way merge of sorted tables. Only the current word of each table has to be in memory.
 
-use super::codec::load_le;
+use super::padded::{BLOCK_BYTES, PaddedWord, halves_of};
 use super::reader::Cursor;
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
@@ -56,6 +56,11 @@ pub trait Stream {
     fn word(&self) -> &[u8];
     /// Returns the current word's count.
     fn count(&self) -> u64;
+    /// Returns the first 32 bytes of the current word, padded with zeros, as little-endian numbers. Readers have them at hand.
+    #[inline]
+    fn prefix(&self) -> [u128; 2] {
+        halves_of(self.word())
+    }
 }
 
 impl Stream for Cursor<'_> {
@@ -65,6 +70,10 @@ impl Stream for Cursor<'_> {
 
     fn count(&self) -> u64 {
         Cursor::count(self)
+    }
+
+    fn prefix(&self) -> [u128; 2] {
+        self.halves()
     }
 }
 
@@ -76,7 +85,7 @@ pub struct Merge<S> {
     /// Index `n` holds the loser of the match between the winners of `2 * n` and `2 * n + 1`. Indices from
     /// `streams.len()` upwards denote the streams, and index 0 holds the overall winner.
     players: Vec<Player>,
-    word: Vec<u8>,
+    word: PaddedWord,
 }
 
 impl<S: Stream> Merge<S> {
@@ -84,7 +93,7 @@ impl<S: Stream> Merge<S> {
     pub fn new(streams: Vec<S>) -> Merge<S> {
         let count = streams.len();
         let mut winners = vec![Player::EXHAUSTED; count];
-        winners.extend(streams.iter().enumerate().map(|(at, stream)| Player::new(stream.word(), at)));
+        winners.extend(streams.iter().enumerate().map(|(at, stream)| Player::new(stream, at)));
         let mut players = vec![Player::EXHAUSTED; count];
         for at in (1..count).rev() {
             (winners[at], players[at]) = meet(&streams, winners[2 * at], winners[2 * at + 1]);
@@ -92,7 +101,7 @@ impl<S: Stream> Merge<S> {
         if let Some(first) = players.first_mut() {
             *first = winners[1];
         }
-        Merge { streams, players, word: Vec::new() }
+        Merge { streams, players, word: PaddedWord::new() }
     }
 
     /// Returns the next word and its total count. For each stream that has the word, in order, calls `visit` and then
@@ -106,18 +115,21 @@ impl<S: Stream> Merge<S> {
         if first == Player::EXHAUSTED {
             return Ok(None);
         }
-        self.word.clear();
-        self.word.extend_from_slice(self.streams[first.stream()].word());
+        let winner = &self.streams[first.stream()];
+        match winner.word().len() {
+            length @ ..=BLOCK_BYTES => self.word.set_short(winner.prefix(), length),
+            length => self.word.replace_end(0, winner.word(), length),
+        }
         let (mut next, mut count) = (first, 0u64);
         while next.has_prefix_of(first) {
             let at = next.stream();
             let stream = &mut self.streams[at];
-            if first.is_cut() && stream.word() != self.word {
+            if first.is_cut() && stream.word() != self.word.bytes() {
                 break;
             }
             visit(stream);
             count = count.saturating_add(stream.count());
-            next = if advance(stream)? { Player::new(stream.word(), at) } else { Player::EXHAUSTED };
+            next = if advance(stream)? { Player::new(stream, at) } else { Player::EXHAUSTED };
             let mut at = (at + self.streams.len()) / 2;
             while at > 0 {
                 (next, self.players[at]) = meet(&self.streams, next, self.players[at]);
@@ -125,7 +137,7 @@ impl<S: Stream> Merge<S> {
             }
             self.players[0] = next;
         }
-        Ok(Some((&self.word, count)))
+        Ok(Some((self.word.bytes(), count)))
     }
 }
 
@@ -162,12 +174,12 @@ impl Player {
     const EXHAUSTED: Player = Player { high: u128::MAX, low: u128::MAX };
 
     #[inline(always)]
-    fn new(word: &[u8], stream: usize) -> Player {
+    fn new(words: &impl Stream, stream: usize) -> Player {
         assert!(stream < 1 << Player::STREAM_BITS, "so many tables are never merged at once");
-        let (high, low) = word[..word.len().min(Player::PREFIX_BYTES)].split_at(word.len().min(16));
-        let length = word.len().min(Player::PREFIX_BYTES + 1);
-        let low = load_le(low).swap_bytes() | (length as u128) << Player::STREAM_BITS | stream as u128;
-        Player { high: load_le(high).swap_bytes(), low }
+        let [high, low] = words.prefix().map(u128::swap_bytes);
+        let length = words.word().len().min(Player::PREFIX_BYTES + 1);
+        let letters = low & u128::MAX << (8 * (BLOCK_BYTES - Player::PREFIX_BYTES));
+        Player { high, low: letters | (length as u128) << Player::STREAM_BITS | stream as u128 }
     }
 
     fn is_before(self, other: Player) -> bool {

@@ -2,6 +2,7 @@
 
 use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind};
 use super::mode::{Mode, Rules};
+use super::padded::PaddedWord;
 use super::table::{Entry, Totals, is_restart};
 use base::limits;
 
@@ -18,7 +19,7 @@ enum Stage {
 struct Position {
     stage: Stage,
     rules: Option<Rules>,
-    word: Vec<u8>,
+    word: PaddedWord,
     count: u64,
     offset: u64,
     entry_offset: u64,
@@ -31,7 +32,7 @@ impl Position {
         Position {
             stage: Stage::Header,
             rules: None,
-            word: Vec::new(),
+            word: PaddedWord::new(),
             count: 0,
             offset: 0,
             entry_offset: 0,
@@ -68,7 +69,7 @@ impl Position {
     }
 
     fn entry(&mut self, entry: &EncodedEntry<'_>) -> Result<(), DecodeError> {
-        let &EncodedEntry { suffix, shared, count } = entry;
+        let &EncodedEntry { suffix, from_suffix, shared, count } = entry;
         if count == 0 {
             return Err(DecodeError::NoCount);
         }
@@ -77,17 +78,17 @@ impl Position {
             let (bytes, max) = (word_bytes as u64, limits::WORD_BYTES_MAX);
             return Err(DecodeError::TooLong { what: "word", bytes, max });
         }
-        if shared > self.word.len() {
+        if shared > self.word.bytes().len() {
             return Err(DecodeError::NotCanonical);
         }
-        let before = &self.word[shared..];
-        let could_share_more = before.first() == suffix.first();
-        let ascends = if could_share_more { before < suffix } else { before.first() < suffix.first() };
+        let before = &self.word.bytes()[shared..];
+        let replaced = self.word.block_at(shared)[0];
+        let could_share_more = (replaced == suffix[0]) & !before.is_empty();
+        let ascends = if could_share_more { before < suffix } else { replaced <= suffix[0] };
         if !ascends {
             return Err(DecodeError::Order);
         }
-        self.word.truncate(shared);
-        self.word.extend_from_slice(suffix);
+        self.word.replace_end(shared, from_suffix, suffix.len());
         let is_canonical = if is_restart(&self.word) { shared == 0 } else { !could_share_more };
         if !is_canonical {
             return Err(DecodeError::NotCanonical);
@@ -119,7 +120,7 @@ impl Position {
 pub struct Cursor<'a> {
     table: &'a [u8],
     entries: Decoder<'a>,
-    word: Vec<u8>,
+    word: PaddedWord,
     count: u64,
     offset: u64,
 }
@@ -128,7 +129,7 @@ impl<'a> Cursor<'a> {
     /// `table` must have been written or validated by this crate.
     pub(super) fn over_checked(table: &'a [u8]) -> Cursor<'a> {
         let entries = Decoder::new(&table[codec::HEADER_BYTES..]);
-        Cursor { table, entries, word: Vec::new(), count: 0, offset: 0 }
+        Cursor { table, entries, word: PaddedWord::new(), count: 0, offset: 0 }
     }
 
     /// Moves on to the next word, if there is one.
@@ -138,14 +139,17 @@ impl<'a> Cursor<'a> {
             self.entries = here;
             return false;
         };
-        self.word.truncate(entry.shared);
-        self.word.extend_from_slice(entry.suffix);
+        self.word.replace_end(entry.shared, entry.from_suffix, entry.suffix.len());
         (self.count, self.offset) = (entry.count, (self.table.len() - here.rest().len()) as u64);
         true
     }
 
     pub(super) fn word(&self) -> &[u8] {
-        &self.word
+        self.word.bytes()
+    }
+
+    pub(super) fn halves(&self) -> [u128; 2] {
+        self.word.halves()
     }
 
     pub(super) fn count(&self) -> u64 {
@@ -154,13 +158,14 @@ impl<'a> Cursor<'a> {
 
     /// The next word, if there is one.
     pub fn next_entry(&mut self) -> Option<Entry<'_>> {
-        self.advance().then(|| Entry { word: &self.word, count: self.count, offset: self.offset })
+        self.advance().then(|| Entry { word: self.word.bytes(), count: self.count, offset: self.offset })
     }
 }
 
 impl Position {
+    #[inline]
     fn as_entry(&self) -> Entry<'_> {
-        Entry { word: &self.word, count: self.count, offset: self.entry_offset }
+        Entry { word: self.word.bytes(), count: self.count, offset: self.entry_offset }
     }
 }
 
@@ -218,8 +223,15 @@ impl TableReader {
     }
 
     /// The word that was read last.
+    #[inline]
     pub fn entry(&self) -> Entry<'_> {
         self.position.as_entry()
+    }
+
+    /// That word's [prefix](crate::Stream::prefix).
+    #[inline]
+    pub fn prefix(&self) -> [u128; 2] {
+        self.position.word.halves()
     }
 
     /// Whether all pushed bytes have been read.

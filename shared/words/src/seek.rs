@@ -19,18 +19,27 @@ pub struct Sought {
 
 /// Searches consecutive entries of a table, the first of which is stored in full.
 pub fn seek(entries: &[u8], word: &[u8]) -> Result<Sought, DecodeError> {
-    let mut decoder = Decoder::new(entries);
+    let mut at = 0;
     let mut restart = 0;
     // The bytes that the previous entry shares with the word.
     let mut matched = 0;
 
     loop {
-        let at = entries.len() - decoder.rest().len();
+        // Most entries have three numbers of one byte, and are skipped.
+        while let Some(&[suffix @ 1..0x80, shared @ ..0x80]) = entries.get(at..at + 2)
+            && usize::from(shared) > matched
+            && let Some(..0x80) = entries.get(at + 2 + usize::from(suffix))
+        {
+            at += 3 + usize::from(suffix);
+        }
+
         let absent = Sought { count: 0, at, restart };
         if at == entries.len() {
             return Ok(absent);
         }
-        let Some(EncodedEntry { suffix, shared, count }) = decoder.entry()? else { return Ok(absent) };
+        let mut decoder = Decoder::new(&entries[at..]);
+        let Some(EncodedEntry { suffix, shared, count, .. }) = decoder.entry()? else { return Ok(absent) };
+        at = entries.len() - decoder.rest().len();
         // It also has the byte that put the previous entry before the word.
         if shared > matched {
             continue;
@@ -44,7 +53,7 @@ pub fn seek(entries: &[u8], word: &[u8]) -> Result<Sought, DecodeError> {
             std::cmp::Ordering::Less => matched = shared + common,
         }
         if shared == 0 {
-            restart = at;
+            restart = absent.at;
         }
     }
 }

@@ -15,6 +15,7 @@
 use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind, load_le};
 use super::merge::Merge;
 use super::mode::{Mode, Rules, UnicodeVersion};
+use super::padded::{BLOCK_BYTES, PaddedWord, halves_of};
 use super::reader::{Cursor, TableReader};
 use base::limits;
 use std::cmp::Ordering;
@@ -186,34 +187,40 @@ impl Table {
 
 /// Whether a table can be split before this word. This depends only on a platform-independent hash of the word.
 pub fn is_landmark(word: &[u8]) -> bool {
-    const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
     if word.len() > limits::LANDMARK_BYTES_MAX {
         return false;
     }
-    let fold = |state: u64, bytes: u64| {
-        let product = (state ^ bytes).wrapping_mul(MULTIPLIER);
-        product ^ (product >> 32)
-    };
     let (eights, rest) = word.as_chunks::<8>();
     let state = eights.iter().fold(word.len() as u64, |state, eight| fold(state, u64::from_le_bytes(*eight)));
-    fold(fold(state, load_le(rest) as u64), 0) >> (u64::BITS - LANDMARK_DISTANCE_LOG2) == 0
+    is_chosen(fold(state, load_le(rest) as u64))
 }
 
-/// Returns the length of the common prefix. Most words differ in the first 16 bytes, which are compared at once.
-fn common_bytes(one: &[u8], other: &[u8]) -> usize {
-    const AT_ONCE: usize = 16;
-    let shorter = one.len().min(other.len());
-    let differ = load_le(&one[..one.len().min(AT_ONCE)]) ^ load_le(&other[..other.len().min(AT_ONCE)]);
-    if differ != 0 || shorter <= AT_ONCE {
-        return (differ.trailing_zeros() as usize / 8).min(shorter);
-    }
-    let rest = one[AT_ONCE..].iter().zip(&other[AT_ONCE..]);
-    AT_ONCE + rest.take_while(|(one, other)| one == other).count()
+fn fold(state: u64, bytes: u64) -> u64 {
+    const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
+    let product = (state ^ bytes).wrapping_mul(MULTIPLIER);
+    product ^ (product >> 32)
+}
+
+fn is_chosen(state: u64) -> bool {
+    fold(state, 0) >> (u64::BITS - LANDMARK_DISTANCE_LOG2) == 0
 }
 
 /// Whether a word is always stored in full.
-pub(super) fn is_restart(word: &[u8]) -> bool {
-    word.len() > limits::SUMMARY_WORD_BYTES_MAX || is_landmark(word)
+#[inline(always)]
+pub(super) fn is_restart(word: &PaddedWord) -> bool {
+    let length = word.bytes().len();
+    if length >= BLOCK_BYTES {
+        return length > limits::SUMMARY_WORD_BYTES_MAX || is_landmark(word.bytes());
+    }
+
+    // Hashing the padding too is faster than branching on the length.
+    let mut states = [0; BLOCK_BYTES / 8];
+    let mut state = length as u64;
+    for (after, eight) in states.iter_mut().zip(word.block_at(0).as_chunks().0) {
+        state = fold(state, u64::from_le_bytes(*eight));
+        *after = state;
+    }
+    is_chosen(states[length / 8])
 }
 
 /// Writes a table entry by entry. The output can be drained at any time to bound memory use.
@@ -222,7 +229,7 @@ pub struct TableWriter {
     rules: Rules,
     out: Vec<u8>,
     taken_bytes: u64,
-    previous: Vec<u8>,
+    previous: PaddedWord,
     total: u64,
     unique: u64,
 }
@@ -243,7 +250,7 @@ impl TableWriter {
             rules,
             out: codec::header(Kind::Table, rules).to_vec(),
             taken_bytes: 0,
-            previous: Vec::new(),
+            previous: PaddedWord::new(),
             total: 0,
             unique: 0,
         }
@@ -260,27 +267,46 @@ impl TableWriter {
     ///
     /// If the word does not sort after the previous one, or the count is 0.
     pub fn push(&mut self, word: &[u8], count: u64) -> u64 {
-        let common = common_bytes(&self.previous, word);
-        assert!(
-            self.previous.get(common) < word.get(common) && count > 0,
-            "words come in ascending order and were counted"
-        );
+        let halves = halves_of(word);
+        let common = self.common_bytes(word, halves);
+        // At the end of the previous word, this compares with its padding.
+        let ascends = word.get(common).is_some_and(|byte| self.previous.block_at(common)[0] <= *byte);
+        assert!(ascends && count > 0, "words come in ascending order and were counted");
         let offset = self.taken_bytes + self.out.len() as u64;
-        let shared = if is_restart(word) { 0 } else { common };
+
+        let is_short = word.len() <= BLOCK_BYTES;
+        if is_short {
+            self.previous.set_short(halves, word.len());
+        } else {
+            self.previous.replace_end(0, word, word.len());
+        }
+        let shared = if is_restart(&self.previous) { 0 } else { common };
         let suffix = &word[shared..];
-        if word.len() < 0x80 {
+        if is_short {
             self.out.extend_from_slice(&[suffix.len() as u8, shared as u8]);
+            self.out.extend_from_slice(self.previous.block_at(shared));
+            self.out.truncate(self.out.len() - BLOCK_BYTES + suffix.len());
         } else {
             codec::put_varint(&mut self.out, suffix.len() as u64);
             codec::put_varint(&mut self.out, shared as u64);
+            self.out.extend_from_slice(suffix);
         }
-        self.out.extend_from_slice(suffix);
         codec::put_varint(&mut self.out, count);
-        self.previous.truncate(shared);
-        self.previous.extend_from_slice(suffix);
+
         self.unique += 1;
         self.total = self.total.saturating_add(count);
         offset
+    }
+
+    /// Returns the length of the prefix that a word shares with the previous one.
+    fn common_bytes(&self, word: &[u8], halves: [u128; 2]) -> usize {
+        let previous = self.previous.halves();
+        let [first, second] = [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
+        let in_block = first + second * (first / (BLOCK_BYTES / 2));
+        if in_block < BLOCK_BYTES {
+            return in_block.min(word.len()).min(self.previous.bytes().len());
+        }
+        word.iter().zip(self.previous.bytes()).take_while(|(one, other)| one == other).count()
     }
 
     /// Appends the next range, written with [`TableWriter::in_the_middle`].

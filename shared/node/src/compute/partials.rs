@@ -263,6 +263,10 @@ impl Stream for Words {
     fn count(&self) -> u64 {
         self.reader.entry().count
     }
+
+    fn prefix(&self) -> [u128; 2] {
+        self.reader.prefix()
+    }
 }
 
 impl Rest {
