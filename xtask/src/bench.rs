@@ -124,8 +124,7 @@ fn download(workspace: &Workspace, corpus: &str, bytes: u64) -> anyhow::Result<P
 
 /// Compares the Python package with the command line and with other packages, in one process and on Dask.
 fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    const PEERS: [&str; 4] =
-        [DASK, "nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
+    const PEERS: [&str; 4] = [DASK, "nltk==3.10.4", "polars==2.1.0", "scikit-learn==1.9.1"];
     let text = download(workspace, "english", 100_000_000)?;
     test_tools::from_pypi(workspace, "python-peers", &PEERS)?;
     Wheel::Optimised.build(workspace)?;
@@ -146,12 +145,20 @@ fn scale(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let released = released::latest_program(workspace)?;
 
     // In one build, the program would get the simulator's deliberate bugs.
-    check(&mut page::cargo_with_page(workspace, &["build", "--release", "--locked", "--package", "wordraft"])?)?;
+    check(&mut page::cargo_with_page(
+        workspace,
+        &["build", "--release", "--locked", "--package", "wordraft"],
+    )?)?;
     check(&mut workspace.cargo(&["build", "--release", "--locked", "--package", "simulator"]))?;
 
     let built = workspace.target().join("release");
     let mut python = workspace.command(workspace.tools().join("scale-peers/bin/python"));
-    python.arg("benches/python/scale.py").args([built.join("wordraft"), released, built.join("simulator"), text]);
+    python.arg("benches/python/scale.py").args([
+        built.join("wordraft"),
+        released,
+        built.join("simulator"),
+        text,
+    ]);
     python.arg(workspace.target().join("scale.svg")).args(options);
     check(python.envs(chromium.variables()).env("TMPDIR", folder(workspace, DATA)?))
 }

@@ -42,7 +42,10 @@ impl Node {
                 self.data.computed(&mut self.env.context(ready), ticket, result);
             }
             Input::Profile(profile) => self.profile(profile, ready),
-            Input::Disk { free } => self.gossip.disk_free = Some(free),
+            Input::Disk { free } => {
+                self.gossip.disk_free = Some(free);
+                self.data.set_disk_free(free);
+            }
             Input::Leaving(leaving) => {
                 self.leaving(leaving);
                 self.membership_requests.announce_leaving(&self.env, ready);

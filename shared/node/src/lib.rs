@@ -206,8 +206,14 @@ impl Node {
         self.take(input, ready);
         self.consensus.raft.tick(self.env.now);
         self.settle(ready);
+        let applied = self.env.applied;
         self.advance(ready);
         self.settle(ready);
+        // A leader that stops waiting for its second disk commits within this input.
+        if self.env.applied != applied && !self.halted {
+            self.advance(ready);
+            self.settle(ready);
+        }
         self.show(ready);
         ready.replies.iter().for_each(|(id, _)| drop(self.env.clients.remove(id)));
         ready.deadline = self.deadline();

@@ -289,8 +289,10 @@ impl Collocates {
 
         let merged = merged.take();
         windows.total = merged.totals(SINGLE_THREAD).total;
-        for (word, _) in &windows.collocates {
-            if let count @ 1.. = merged.count(word) {
+        for (word, [left, right]) in &windows.collocates {
+            if left + right >= self.min
+                && let count @ 1.. = merged.count(word)
+            {
                 windows.frequencies.add(word, count);
             }
         }

@@ -41,7 +41,7 @@ pub struct Order {
     pub findings_bytes: u64,
 }
 
-/// Takes the findings for the next stretch of the corpus, in any order.
+/// Takes the findings for the next stretch of the corpus, in any order. If the probe reads tables, the texts may come in any order.
 pub type Take<'a> = &'a mut dyn FnMut(&[&[u8]]) -> ControlFlow<()>;
 
 /// A piece of a text that is not empty. It may begin and end anywhere.

@@ -50,7 +50,8 @@ impl PaddedWord {
     /// Sets a word that is no longer than a block.
     #[inline(always)]
     pub fn set_short(&mut self, [first, second]: [u128; 2], length: usize) {
-        self.buffer[..2 * BLOCK_BYTES].copy_from_slice([first.to_le_bytes(), second.to_le_bytes(), [0; 16], [0; 16]].as_flattened());
+        self.buffer[..2 * BLOCK_BYTES]
+            .copy_from_slice([first.to_le_bytes(), second.to_le_bytes(), [0; 16], [0; 16]].as_flattened());
         self.length = length;
     }
 
@@ -59,7 +60,9 @@ impl PaddedWord {
     pub fn replace_end(&mut self, shared: usize, source: &[u8], added: usize) {
         self.length = shared + added;
         match source.first_chunk::<BLOCK_BYTES>() {
-            Some(block) if self.length <= BLOCK_BYTES => self.buffer[shared..][..BLOCK_BYTES].copy_from_slice(block),
+            Some(block) if self.length <= BLOCK_BYTES => {
+                self.buffer[shared..][..BLOCK_BYTES].copy_from_slice(block)
+            }
             _ => self.copy_exactly(shared, &source[..added]),
         }
         self.buffer[self.length..][..BLOCK_BYTES].fill(0);

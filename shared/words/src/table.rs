@@ -301,7 +301,8 @@ impl TableWriter {
     /// Returns the length of the prefix that a word shares with the previous one.
     fn common_bytes(&self, word: &[u8], halves: [u128; 2]) -> usize {
         let previous = self.previous.halves();
-        let [first, second] = [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
+        let [first, second] =
+            [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
         let in_block = first + second * (first / (BLOCK_BYTES / 2));
         if in_block < BLOCK_BYTES {
             return in_block.min(word.len()).min(self.previous.bytes().len());

@@ -13,6 +13,9 @@ const WAVE_FINDINGS_BYTES: u64 = limits::BULK_QUEUE_BYTES_MAX as u64 / 2;
 /// If a question may stop early, its first wave has this much text, and each further one eight times as much.
 const FIRST_WAVE_BYTES: u64 = limits::CHUNK_BYTES as u64;
 
+/// Findings can be larger than expected.
+const WAVE_BYTES_MAX: u64 = 1 << 30;
+
 /// The text of a task, and of one that returns more than [`FEW_WORDS_BYTES`] from each word table.
 const TASK_BYTES: u64 = 64 << 20;
 const TABLES_TASK_BYTES: u64 = 6 << 20;
@@ -39,7 +42,7 @@ pub(super) fn survey(
     let survey = Survey::new(order.mode, order.probe.clone().into(), order.reads_tables, task_bytes);
 
     let mut runs = runs(documents, order).into_iter().peekable();
-    let mut wave_bytes = if order.may_stop { FIRST_WAVE_BYTES } else { u64::MAX };
+    let mut wave_bytes = if order.may_stop { FIRST_WAVE_BYTES } else { WAVE_BYTES_MAX };
     while runs.peek().is_some() {
         let mut wave = Vec::new();
         let mut text_bytes = 0;
@@ -54,7 +57,7 @@ pub(super) fn survey(
             // The table of a long text is rarely larger than this.
             findings_bytes += order.findings_bytes.min(bytes / 3);
         }
-        wave_bytes = wave_bytes.saturating_mul(8);
+        wave_bytes = (wave_bytes * 8).min(WAVE_BYTES_MAX);
 
         let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&wave)))?? else {
             return Ok(false);
@@ -66,15 +69,21 @@ pub(super) fn survey(
     Ok(true)
 }
 
-/// The runs in the order of the corpus, with their sizes.
+/// The runs in the order in which they are surveyed, with their sizes.
 fn runs(documents: &[Document], order: &Order) -> Vec<(TextRun, u64)> {
     let all_chunks: usize = order.texts.iter().map(|text| documents[*text].blocks.len()).sum();
     let searched_chunks = (all_chunks / SEARCHED_RUNS_MIN).next_power_of_two().min(limits::PLACED_CHUNKS);
     let run_chunks = if order.reads_tables { limits::RUN_CHUNKS_MAX } else { searched_chunks };
 
+    let mut texts = order.texts.clone();
+    if order.reads_tables {
+        // The tables of small texts are shelved by this hash, and each shelf should be read by one wave.
+        texts.sort_by_cached_key(|text| documents[*text].blocks.first().map(|block| block.hash));
+    }
+
     let mut runs = Vec::new();
     let mut start = order.start;
-    for &text in &order.texts {
+    for text in texts {
         let Document { id, blocks, .. } = &documents[text];
         // It starts one chunk early, for the left context of a hit.
         let mut first = chunks_before(&documents[text], std::mem::take(&mut start)).saturating_sub(1);

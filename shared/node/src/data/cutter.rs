@@ -1,7 +1,7 @@
 //! Splits running jobs into tasks, a page of texts per input. Every member needs a job's tasks to announce its cached partials,
 //! and the leader also to assign them.
 //!
-//! The leader plans a job's layout, and sends it to all members. The next leader then has it too, and makes the same tasks.
+//! The leader plans a job's layout, and sends it to the members. The next leader then has it too, and makes the same tasks.
 
 use super::LeaderState;
 use super::blocks::backlog::{PAGE, PAGE_INTERVAL};
@@ -11,6 +11,7 @@ use crate::compute::server::{decode, encode};
 use crate::context::Context;
 use crate::state_machine::{Job, JobState};
 use crate::wire::peer::{PeerMessage, TaskMessage};
+use crate::wire::session::Class;
 use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::{Duration, Time};
@@ -19,6 +20,9 @@ use std::collections::VecDeque;
 
 /// Texts per input.
 const TEXTS_MAX: usize = 4 * PAGE;
+
+/// A larger layout goes only to the voters. Without it, a member merely cannot announce its partials.
+const BROADCAST_BYTES_MAX: usize = 1024;
 
 /// A new leader waits this long to hear which members hold the texts and the finished partials.
 const TAKEOVER_DELAY: Duration = Duration::from_millis(150);
@@ -88,7 +92,7 @@ impl Cutter {
     /// As the leader: sends the layouts to a member that has connected.
     pub fn inform(&self, context: &mut Context<'_>, peer: NodeId) {
         for (job, layout) in &self.layouts {
-            context.control(peer, &message(*job, layout));
+            send(context, peer, *job, encode(layout));
         }
     }
 
@@ -143,9 +147,9 @@ impl Cutter {
     }
 
     fn publish(&mut self, context: &mut Context<'_>, job: JobId, layout: Layout) {
-        let message = message(job, &layout);
+        let encoded = encode(&layout);
         for peer in context.peers.keys() {
-            context.control(*peer, &message);
+            send(context, *peer, job, encoded.clone());
         }
         self.remember(job, layout);
     }
@@ -160,6 +164,9 @@ impl Cutter {
     }
 }
 
-fn message(job: JobId, layout: &Layout) -> PeerMessage {
-    PeerMessage::Task(TaskMessage::Layout { job, layout: encode(layout) })
+fn send(context: &mut Context<'_>, to: NodeId, job: JobId, layout: Bytes) {
+    let class = if layout.len() <= BROADCAST_BYTES_MAX { Class::Control } else { Class::Bulk };
+    if class == Class::Control || context.membership.is_voter(to) {
+        context.send(to, &PeerMessage::Task(TaskMessage::Layout { job, layout }), class, Bytes::new());
+    }
 }

@@ -125,6 +125,10 @@ impl DataPlane {
         }
     }
 
+    pub fn set_disk_free(&mut self, bytes: u64) {
+        self.blocks.disk_free = Some(bytes);
+    }
+
     pub fn set_metered(&mut self, is_metered: bool) {
         self.blocks.is_metered = is_metered;
     }

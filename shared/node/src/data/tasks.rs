@@ -157,7 +157,7 @@ impl Draft {
 
         pack(&self.small, job, pack_bytes_max, &mut self.cut);
         if let Some(layout) = layout {
-            for texts in &self.packs {
+            for texts in self.packs.iter().filter(|texts| !texts.is_empty()) {
                 self.cut.add_pack(job, texts);
             }
             self.cut.workers = Some(layout.workers.clone());
@@ -173,7 +173,7 @@ impl Draft {
 
     /// The id of a forgotten job may be used again, so this checks that the base is still the same count.
     fn base(&self, state: &State, job: &Job, layout: &Layout) -> Option<Base> {
-        let base = state.jobs.get(&layout.base?)?;
+        let base = state.jobs.get(&layout.base?).filter(|base| Base::is_trusted(state, base))?;
         let JobState::Done(result) = &base.state else { return None };
         let mut texts = Vec::new();
         for (id, totals) in base.totals() {

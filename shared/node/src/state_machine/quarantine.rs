@@ -3,11 +3,15 @@
 use super::apply::Change;
 use super::command::Rejection;
 use super::sums::{Fingerprint, Sums};
+use crate::program::Level;
 use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+/// Since level 6, the entry for this id repeats the latest quarantine, and outlasts it. No key has this hash.
+const LATEST: NodeId = NodeId::from_bytes(*b"the latest");
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Quarantined(BTreeMap<NodeId, Quarantine>);
@@ -24,15 +28,20 @@ pub struct Quarantine {
 
 impl Quarantined {
     pub fn get(&self, node: NodeId) -> Option<Quarantine> {
-        self.0.get(&node).copied()
+        self.0.get(&node).copied().filter(|_| node != LATEST)
     }
 
     pub fn contains(&self, node: NodeId) -> bool {
-        self.0.contains_key(&node)
+        self.get(node).is_some()
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, Quarantine)> {
-        self.0.iter().map(|(node, quarantine)| (*node, *quarantine))
+        self.0.iter().map(|(node, quarantine)| (*node, *quarantine)).filter(|(node, _)| *node != LATEST)
+    }
+
+    /// Whether a member has been caught since then, even if it was released later.
+    pub(crate) fn has_caught_since(&self, time: Time) -> bool {
+        self.0.values().any(|quarantine| quarantine.since >= time)
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
@@ -51,7 +60,7 @@ impl Quarantined {
         if self.contains(node) {
             return;
         }
-        if self.0.len() >= limits::QUARANTINED_MAX
+        if self.iter().count() >= limits::QUARANTINED_MAX
             && let Some((oldest, _)) = self.iter().min_by_key(|(node, quarantine)| (quarantine.since, *node))
         {
             self.release(oldest, sums, changes);
@@ -60,6 +69,12 @@ impl Quarantined {
         sums.add(fingerprint(node, &quarantine));
         self.0.insert(node, quarantine);
         changes.push(Change::Quarantined(node));
+
+        if sums.level >= Level::LOCALITY {
+            self.release(LATEST, sums, &mut Vec::new());
+            sums.add(fingerprint(LATEST, &quarantine));
+            self.0.insert(LATEST, quarantine);
+        }
     }
 
     /// The requesting member `by` must not be in quarantine itself.

@@ -143,7 +143,7 @@ fn a_job_whose_base_is_damaged_everywhere_starts_over() {
 }
 
 #[test]
-fn no_count_builds_on_the_work_of_a_member_that_was_caught() {
+fn no_count_builds_on_the_work_of_a_member_that_was_caught_even_after_its_pardon() {
     let mut room = Room::new(1304, 3, &[9_000, 500]);
     let at = room.nodes[0];
     room.cluster.liars.insert(room.nodes[1], FaultyCounter(0));
@@ -156,6 +156,8 @@ fn no_count_builds_on_the_work_of_a_member_that_was_caught() {
         .unwrap();
     room.cluster
         .wait("the quarantine", |cluster| cluster.node(at).state().quarantined.contains(room.nodes[1]));
+    room.cluster.liars.clear();
+    room.cluster.ask(at, Request::Pardon { node: room.nodes[1] }).unwrap();
     assert_ne!(room.count(&[0]).table, spoilt.table);
     room.check_survey(&[0, 1]);
 }
@@ -190,7 +192,7 @@ fn a_survey_survives_a_server_that_dies_or_freezes() {
 }
 
 #[test]
-fn a_lookup_finds_few_words_and_many_in_a_table_of_several_segments() {
+fn a_lookup_finds_few_words_and_many() {
     let mut room = Room::new(1307, 1, &[5_500]);
     let expected = count_all(MODE, [&room.texts[0]]).unwrap();
     for step in [1, 7, 900] {

@@ -56,12 +56,10 @@ fn every_task_is_done_by_as_many_members_as_were_asked_for() {
         let is_receipt = |name: &&crate::BlockName| matches!(name, crate::BlockName::Receipt(_));
         nodes.iter().map(|node| cluster.blocks_of(*node).keys().filter(is_receipt).count()).sum()
     };
-    let id = submit(&mut cluster, nodes[0], &[document.id], Mode::Unicode);
-    result(&mut cluster, nodes[0], id);
-    let once = receipts(&cluster);
-    assert!(once > 10, "{once}");
     let id = verify(&mut cluster, nodes[0], document.id, 3);
-    result(&mut cluster, nodes[0], id);
+    let once: usize =
+        result(&mut cluster, nodes[0], id).workers.iter().map(|share| share.tasks as usize).sum();
+    assert!(once > 10, "{once}");
     assert!(receipts(&cluster) >= 3 * once, "{} of {once} tasks", receipts(&cluster));
 }
 

@@ -59,7 +59,9 @@ fn pupils_get_one_copy_after_a_while_unless_their_link_is_metered() {
 
 #[test]
 fn a_pupil_counts_what_she_has_added_and_is_not_waited_for_whenever_she_freezes() {
-    let (mut cluster, teacher, pupils) = class_of(2);
+    let (mut cluster, teacher, mut pupils) = class_of(2);
+    // The first to join is the second disk, for which a commit waits a moment.
+    pupils.reverse();
     let mut counted_by_her = 0;
     for millis in 0..20 {
         let essay = text_of_words(millis, 600);

@@ -231,7 +231,7 @@ pub enum TaskMessage {
         inputs: Vec<BlockName>,
         sources: Vec<Vec<NodeId>>,
     },
-    /// From the leader to all members: how it has divided a job into tasks.
+    /// From the leader: how it has divided a job into tasks.
     Layout {
         job: JobId,
         layout: Bytes,

@@ -13,7 +13,14 @@ use words::{Extract, Mode, Table, TextWords};
 /// A word with its count, in a table of few words.
 const ENTRY_BYTES: u64 = 12;
 
-/// [`Lookup::sum`] merges this many tables at once.
+/// A longer list would be larger than most tables, and each task gets a copy.
+const LISTED_WORDS_MAX: usize = 20_000;
+
+/// Estimates for one run: of the words that match a pattern, and of all words.
+const MATCHES_BYTES: u64 = 16 << 10;
+const TABLE_BYTES: u64 = 1 << 20;
+
+/// [`Lookup::sum`] merges at least this many tables at once.
 const MERGED_TABLES: usize = 256;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -45,6 +52,9 @@ impl Lookup {
 
     /// Some words, as they are counted.
     pub fn counted(words: Vec<Vec<u8>>) -> Lookup {
+        if words.len() > LISTED_WORDS_MAX {
+            return Lookup::all();
+        }
         Lookup { rejoins: true, ..Lookup::searched(words, Vec::new()) }
     }
 
@@ -94,6 +104,7 @@ impl Lookup {
         let Some(texts) = corpus.texts() else { return Ok(false) };
         let mut doubtful = BTreeSet::new();
         let mut waiting = BTreeMap::new();
+        let mut held = 0;
         let is_complete = self.ask(corpus, mode, (0..texts.len()).collect(), &mut |looked| {
             if !self.rejoins {
                 return each(looked);
@@ -102,10 +113,14 @@ impl Lookup {
             if words.is_empty() {
                 return each(Looked { words: looked.words.rejoin(BTreeSet::new()), ..looked });
             }
-            doubtful.extend(words);
-            waiting.insert(looked.text, looked);
+            held += 2 * looked.words.table.as_bytes().len();
+            if check_memory::<C>(held).is_ok() {
+                doubtful.extend(words);
+                waiting.insert(looked.text, looked);
+            }
             Ok(())
         })?;
+        let is_complete = is_complete && check_memory::<C>(held).is_ok();
         if !is_complete || waiting.is_empty() {
             return Ok(is_complete);
         }
@@ -143,17 +158,18 @@ impl Lookup {
             total += words.total;
             bytes += words.table.as_bytes().len();
             tables.push(words.table);
-            if tables.len() >= MERGED_TABLES || check_memory::<C>(2 * bytes).is_err() {
+            // The first table has the sum so far, which is not worth rewriting for less than its size.
+            let is_due = tables.len() >= MERGED_TABLES || check_memory::<C>(4 * bytes).is_err();
+            if is_due && bytes >= 2 * tables[0].as_bytes().len() {
                 tables = vec![Table::merge(mode, &tables)];
                 bytes = tables[0].as_bytes().len();
-                check_vocabulary(tables[0].totals().unique)?;
             }
             check_memory::<C>(bytes)
         })?;
 
         let table = Table::merge(mode, &tables);
-        check_vocabulary(table.totals().unique)?;
-        Ok(is_complete.then_some((total, table)))
+        // A scan decides whether so many words fit into memory.
+        Ok((is_complete && check_vocabulary(table.totals().unique).is_ok()).then_some((total, table)))
     }
 
     fn ask<C: Corpus>(
@@ -163,25 +179,25 @@ impl Lookup {
         texts: Vec<usize>,
         each: &mut dyn FnMut(Looked) -> Result<(), Error>,
     ) -> Result<bool, C::Error> {
-        let listed = self.words.as_ref().filter(|_| self.patterns.is_empty());
-        let findings_bytes = listed.map_or(u64::MAX, |words| words.len() as u64 * ENTRY_BYTES);
+        let listed_bytes = self.words.as_ref().map_or(TABLE_BYTES, |words| words.len() as u64 * ENTRY_BYTES);
+        let findings_bytes = listed_bytes + self.patterns.len() as u64 * MATCHES_BYTES;
         let order = Probe::Lookup(self.clone()).order(mode, texts, findings_bytes);
 
-        let mut extracts = Vec::new();
+        let mut unfinished = BTreeMap::new();
         let mut outcome = Ok(true);
         let is_complete = corpus.survey(&order, &mut |findings| {
-            outcome = join(mode, findings, &mut extracts, each);
+            outcome = join(mode, findings, &mut unfinished, each);
             if matches!(outcome, Ok(true)) { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         Ok(outcome? && is_complete)
     }
 }
 
-/// Passes on the texts that end in these findings. `extracts` are those of the unfinished one. Returns false if anything is invalid.
+/// Passes on the texts that end in these findings. Returns false if anything is invalid.
 fn join(
     mode: Mode,
     findings: &[&[u8]],
-    extracts: &mut Vec<Extract>,
+    unfinished: &mut BTreeMap<usize, Vec<Extract>>,
     each: &mut dyn FnMut(Looked) -> Result<(), Error>,
 ) -> Result<bool, Error> {
     let Some(all) = findings.iter().map(|bytes| decode(bytes)).collect::<Option<Vec<Findings>>>() else {
@@ -191,9 +207,11 @@ fn join(
     runs.sort_unstable_by_key(|(run, _)| (run.text, run.bytes.start));
 
     for (run, mut more) in runs {
-        extracts.append(&mut more);
-        if run.is_last {
-            let Some(words) = TextWords::of(mode, &std::mem::take(extracts)) else { return Ok(false) };
+        unfinished.entry(run.text).or_default().append(&mut more);
+        if run.is_last
+            && let Some(extracts) = unfinished.remove(&run.text)
+        {
+            let Some(words) = TextWords::of(mode, &extracts) else { return Ok(false) };
             each(Looked { text: run.text, bytes: run.bytes.end, words })?;
         }
     }

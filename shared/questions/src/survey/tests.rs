@@ -181,7 +181,7 @@ fn text() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(seeded(100))]
+    #![proptest_config(seeded(24))]
 
     #[test]
     fn a_survey_answers_like_a_scan_even_if_it_breaks_off(

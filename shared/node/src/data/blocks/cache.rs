@@ -12,14 +12,16 @@ use base::ids::NodeId;
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
+use std::collections::BTreeSet;
 
 impl Blocks {
-    /// Half of the quota stays free for the copies that count.
+    /// Half of the quota, or of the space on the disk, stays free for the copies that count.
     pub(super) fn has_space_for_working_copies(&self, context: &Context<'_>) -> bool {
         let stored = self.inventory.content_bytes();
-        let is_within_limit = context.is_own_server(context.me) || stored < limits::GUEST_COPIES_BYTES_MAX;
-        is_within_limit
-            && self.capacity.bytes(stored).is_none_or(|free| free > stored + limits::CHUNK_BYTES_MAX as u64)
+        let is_guest = !context.is_own_server(context.me) || !context.profile.durable;
+        let free = self.capacity.bytes(stored).unwrap_or(u64::MAX).min(self.disk_free.unwrap_or(u64::MAX));
+        free > stored + limits::CHUNK_BYTES_MAX as u64
+            && !(is_guest && stored >= limits::GUEST_COPIES_BYTES_MAX)
     }
 
     /// Keeps a working copy of a chunk that a client adds through this member. The upload does not wait for it.
@@ -61,13 +63,20 @@ impl Blocks {
         tables: Vec<(BlockName, TableUse)>,
         since: Time,
     ) {
-        // Otherwise the task may have written the words of a deleted text again.
-        let is_clean = self.gc.is_cache_clean_since(since);
+        let mut read = BTreeSet::new();
         let mut unwanted = Vec::new();
         for (name, usage) in tables {
             match usage {
-                TableUse::Read => self.inventory.touch(name, context.now),
-                TableUse::Written { bytes } if is_clean => self.written(name, bytes, context.now),
+                TableUse::Read => {
+                    self.inventory.touch(name, context.now);
+                    self.gc.tables_used_at = context.now;
+                    read.insert(name);
+                }
+                TableUse::Written { bytes }
+                    if self.gc.admits_table(since, read.contains(&name), context.now) =>
+                {
+                    self.written(name, bytes, context.now)
+                }
                 TableUse::Written { .. } | TableUse::Failed => unwanted.push(name),
             }
         }

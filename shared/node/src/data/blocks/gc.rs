@@ -28,6 +28,9 @@ const CATCH_UP: Duration = Duration::from_secs(60);
 /// Batches consecutive deletions into one sweep.
 const SWEEP_DELAY: Duration = Duration::from_secs(2);
 
+/// The store does not answer deletions, but carries them out within this time.
+const DELETION_TIME: Duration = Duration::from_secs(1);
+
 /// A partial used this recently may belong to a running job, even if a restart erased which one.
 const PARTIAL_IN_USE: Duration = Duration::from_secs(10 * 60);
 
@@ -50,6 +53,9 @@ pub(crate) struct GarbageCollector {
     pub cache_clean_to: Index,
     /// By this time, the store has carried out the deletions of the last sweep that cleared the cache.
     cache_cleared_at: Time,
+    /// When the oldest running server task began.
+    pub tasks_since: Option<Time>,
+    pub tables_used_at: Time,
 }
 
 impl GarbageCollector {
@@ -61,14 +67,24 @@ impl GarbageCollector {
         self.soon(context.now);
     }
 
-    /// Whether a sweep that is yet to begin will see all that was cached since then, or has no need to.
-    pub fn is_cache_clean_since(&self, since: Time) -> bool {
-        self.cache_cleared_at <= since
+    /// Returns whether a task that began at `since` may keep a word table that it has written. If the cache was cleared meanwhile, it
+    /// may have brought back the words of a deleted text. Other tasks may copy them from a shelf before that is deleted again.
+    pub fn admits_table(&mut self, since: Time, is_copy: bool, now: Time) -> bool {
+        let is_clean = self.cache_cleared_at <= since;
+        if !is_clean && is_copy {
+            self.cache_cleared_at = self.cache_cleared_at.max(now + DELETION_TIME);
+        }
+        is_clean
     }
 
     /// The value for the next bookmark.
     pub fn cache_clean_to(&self, applied: Index) -> Index {
-        if self.cache_stale.is_some() || self.sweep.is_some() { self.cache_clean_to } else { applied }
+        let may_return = self.tasks_since.is_some_and(|since| since < self.cache_cleared_at);
+        if self.cache_stale.is_some() || self.sweep.is_some() || may_return {
+            self.cache_clean_to
+        } else {
+            applied
+        }
     }
 
     pub fn is_erasing(&self) -> bool {
@@ -119,7 +135,8 @@ impl GarbageCollector {
 
         // The access times of partials do not outlast a restart, but the times of the jobs do.
         let last_job = jobs().map(|job| job.submitted_at).max().filter(|_| context.leader.is_some());
-        let is_unused = last_job.is_some_and(|at| context.now.since(at) >= limits::PARTIAL_AGE_MAX);
+        let is_unused = last_job
+            .is_some_and(|at| context.now.since(at.max(self.tables_used_at)) >= limits::PARTIAL_AGE_MAX);
         self.sweep = Some(Sweep {
             marking: Some(Walk::default()),
             clears_cache: is_unused || stale.is_some_and(|(_, index)| index > self.cache_clean_to),
@@ -145,7 +162,7 @@ impl GarbageCollector {
         };
         sweep.next_page_at = context.now + PAGE_INTERVAL;
         if sweep.clears_cache {
-            self.cache_cleared_at = context.now + SWEEP_DELAY;
+            self.cache_cleared_at = context.now + DELETION_TIME;
         }
         if !sweep.mark_page(context) {
             return false;

@@ -67,6 +67,7 @@ pub(crate) struct Blocks {
     events: VecDeque<BlockEvent>,
     /// See [`Request::SetMetered`](crate::api::Request::SetMetered).
     pub is_metered: bool,
+    pub disk_free: Option<u64>,
 }
 
 /// The store's answer to an operation.

@@ -205,8 +205,7 @@ impl Lane {
         let mut best = Vec::new();
         for (index, &block) in (0..).zip(&text.blocks) {
             if placement::first_of_run(index) == index {
-                best = placement::ranked(block.hash, &self.places);
-                best.truncate(pace.places);
+                best.clear();
             }
             // Tabs come and go, and each change would move copies. One is all that a shared link can use.
             let is_held = || {
@@ -214,6 +213,13 @@ impl Lane {
             };
             if pace.places == 1 && is_held() {
                 continue;
+            }
+            if best.is_empty() {
+                best = placement::ranked(
+                    text.blocks[placement::first_of_run(index) as usize].hash,
+                    &self.places,
+                );
+                best.truncate(pace.places);
             }
             for place in
                 best.iter().filter(|place| !place.is_voter() && !map.holds(place.node, manifest, index))

@@ -181,9 +181,12 @@ pub(super) fn repeater(
     let first = workers.get(&running.node)?;
     // Servers on one machine would take the processor from each other.
     let is_apart = |worker: &WorkerSlots| worker.domain != first.domain || first.shares_link();
+    let places = &run.slice(running.task)?.places;
+    let holds_all =
+        |node: NodeId| places.iter().all(|(text, index)| map.holds(node, Manifest::Document(*text), *index));
     candidates(run, workers, running.task, &|_| true)
         .filter(|(_, worker)| worker.is_idle() && !worker.is_full && is_apart(worker))
-        .filter(|(node, _)| bytes_to_fetch(run, map, running.task, **node) == 0)
+        .filter(|(node, _)| is_cached(run, map, running.task, **node) || holds_all(**node))
         .filter_map(|(node, _)| Some((run.late_at(running, *node, now)?, *node)))
         .min()
 }

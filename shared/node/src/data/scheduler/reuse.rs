@@ -29,7 +29,12 @@ pub(super) fn base_for<'a>(
         let is_alike = (other.kind, other.options.mode) == (job.kind, job.options.mode);
         let may_fit = (bytes / 2..=bytes).contains(&totals.bytes)
             && other.documents.iter().take(1).all(|id| positions.contains_key(id));
-        if is_alike && may_fit && totals.unique > 0 && !result.ranges.is_empty() && is_trusted(state, other) {
+        if is_alike
+            && may_fit
+            && totals.unique > 0
+            && !result.ranges.is_empty()
+            && Base::is_trusted(state, other)
+        {
             candidates.push(((totals.bytes, other.options.verify, other.submitted_at), other));
         }
     }
@@ -44,12 +49,6 @@ pub(super) fn base_for<'a>(
     None
 }
 
-/// A member that is in quarantine now may have spoilt any unverified count from before.
-fn is_trusted(state: &State, job: &Job) -> bool {
-    job.options.verify > 1
-        || state.quarantined.iter().all(|(_, quarantine)| quarantine.since < job.submitted_at)
-}
-
 /// Whether it has counted only these texts, each once, and not earlier ones with the same ids.
 fn is_part(state: &State, job: &Job, positions: &BTreeMap<DocumentId, u32>) -> bool {
     let mut seen = vec![false; positions.len()];
@@ -61,6 +60,11 @@ fn is_part(state: &State, job: &Job, positions: &BTreeMap<DocumentId, u32>) -> b
 }
 
 impl Base {
+    /// A member that was caught may have spoilt any unverified count from before.
+    pub(crate) fn is_trusted(state: &State, job: &Job) -> bool {
+        job.options.verify > 1 || !state.quarantined.has_caught_since(job.submitted_at)
+    }
+
     /// The blocks of its table that a range needs, with their indexes.
     pub(super) fn blocks_for(&self, range: &WordRange) -> Vec<(u32, BlockName)> {
         let mut blocks = Vec::new();

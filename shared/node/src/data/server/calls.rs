@@ -1,4 +1,4 @@
-//! Calls between servers. One may take any time, so the callee keeps saying that it is working, and silence is a failure.
+//! Calls between servers. One may take long, so the callee keeps saying that it is working, and silence is a failure.
 
 use super::declined;
 use crate::compute::server::excerpts::ExcerptOrder;
@@ -15,6 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const WORKING_INTERVAL: Duration = Duration::from_millis(400);
 const SILENCE_MAX: Duration = Duration::from_secs(2);
+
+/// A server whose disk hangs would be working for ever.
+const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// A large call or answer gets the time that it takes at this many bytes per second.
 const SLOWEST_LINK: u64 = 256 << 10;
@@ -43,10 +46,17 @@ pub(super) struct Caller {
     pub ticket: Ticket,
 }
 
+#[derive(Debug)]
+struct Made {
+    callee: NodeId,
+    at: Time,
+    /// When it is given up.
+    until: Time,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Calls {
-    /// The callee of each open call, and when it is given up.
-    made: BTreeMap<Ticket, (NodeId, Time)>,
+    made: BTreeMap<Ticket, Made>,
     answers: Vec<(Ticket, Answer)>,
     accepted: BTreeSet<Caller>,
     working_at: Option<Time>,
@@ -62,7 +72,8 @@ impl Calls {
             self.answers.push((ticket, Err(TaskFailure::Impossible("the call is too large".to_owned()))));
             return ticket;
         }
-        self.made.insert(ticket, (to, timeout(context, call.len() as u64)));
+        self.made
+            .insert(ticket, Made { callee: to, at: context.now, until: timeout(context, call.len() as u64) });
         self.outbox.push((to, TaskMessage::Call { ticket, call }));
         ticket
     }
@@ -87,11 +98,14 @@ impl Calls {
         let (TaskMessage::Working { ticket, .. } | TaskMessage::Returned { ticket, .. }) = message else {
             return;
         };
-        let Some((_, until)) = self.made.get_mut(&ticket).filter(|(callee, _)| *callee == from) else {
+        let Some(Made { at, until, .. }) = self.made.get_mut(&ticket).filter(|made| made.callee == from)
+        else {
             return;
         };
         match message {
-            TaskMessage::Working { answer_bytes, .. } => {
+            TaskMessage::Working { answer_bytes, .. }
+                if context.now.since(*at) < context.config.timeout_scale().of(CALL_TIME_MAX) =>
+            {
                 *until = timeout(context, answer_bytes.into()).max(*until)
             }
             TaskMessage::Returned { result, .. } => {
@@ -111,15 +125,14 @@ impl Calls {
             }
         }
 
-        let is_lost = |_: &Ticket, (callee, until): &mut (NodeId, Time)| {
-            *until <= context.now || !context.is_online(*callee)
-        };
+        let is_lost =
+            |_: &Ticket, made: &mut Made| made.until <= context.now || !context.is_online(made.callee);
         self.answers.extend(self.made.extract_if(.., is_lost).map(|(ticket, _)| (ticket, Err(declined()))));
         std::mem::take(&mut self.answers)
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        self.made.values().map(|(_, until)| *until).chain(self.working_at).min()
+        self.made.values().map(|made| made.until).chain(self.working_at).min()
     }
 }
 

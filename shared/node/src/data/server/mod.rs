@@ -148,6 +148,7 @@ impl Server {
                 Step::GiveUp => worker.shortcut_failed(context, blocks, ticket),
             }
         }
+        blocks.gc.tasks_since = self.running.values().map(|running| running.since).min();
         is_active
     }
 }

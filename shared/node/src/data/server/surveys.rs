@@ -94,6 +94,11 @@ impl Open {
         match (self.calls.remove(&ticket)?, answer) {
             (None, Ok(tasks)) => self.waiting.append(&mut decode(tasks)?),
             (Some(_), Ok(findings)) => self.findings.push(findings.clone()),
+            // The findings may have been too large for a message.
+            (Some(mut task), Err(TaskFailure::Impossible(_))) if task.runs.len() > 1 => {
+                let runs = task.runs.split_off(task.runs.len() / 2);
+                self.waiting.extend([SurveyTask { server: task.server, runs }, task]);
+            }
             (None, Err(_)) | (_, Err(TaskFailure::Impossible(_))) => return None,
             (Some(SurveyTask { server, mut runs }), Err(_)) => {
                 runs.extend(
