@@ -7,7 +7,6 @@ use super::model::Model;
 use super::place::{self, RoomAddress};
 use crate::bridge::{Connection, StoragePlace, StorageView};
 use node::api::{ClusterView, IncompleteView, MemberView, QuorumView, TroubleCode};
-use node::state_machine::JobState;
 use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::invitation::{Invitation, Permission};
 use node::wire::peer::{JobProgress, Stage};

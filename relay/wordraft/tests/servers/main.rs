@@ -58,6 +58,7 @@ mod start;
 mod storage;
 mod stores;
 mod story;
+mod surveys;
 mod three_hosts;
 mod tls;
 mod uploads;

@@ -9,6 +9,7 @@ use crate::data::tasks::{DOCUMENT_COST, bytes_of};
 use crate::state_machine::{Document, JobKind};
 use crate::wire::peer::Manifest;
 use base::ids::NodeId;
+use base::limits;
 use base::time::Duration;
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -87,6 +88,19 @@ impl Loads {
 
     pub fn node(&self, member: usize) -> NodeId {
         self.members[member].node
+    }
+
+    /// Smaller tasks have more partials in all. Among many servers, those would take longer to cross the relay than is gained.
+    pub fn task_bytes_min(&self, job_bytes: u64) -> u64 {
+        let mut bytes = limits::CHUNK_BYTES as u64;
+        let servers = self.members.iter().filter(|member| member.link.is_none()).count();
+        // The sum of both times is lowest where a gigabit link needs twice as long for all partials as a thread needs for one task.
+        let is_too_small =
+            |bytes: u64| job_bytes / bytes * speeds::expected_partial_bytes(self.kind, bytes) > bytes * 5 / 2;
+        while self.kind == JobKind::Words && servers > limits::COPIES && is_too_small(bytes) {
+            bytes += bytes / 4;
+        }
+        bytes
     }
 
     /// Whether every member that the job relies on has the whole text.

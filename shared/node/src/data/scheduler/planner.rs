@@ -116,7 +116,7 @@ impl Placing {
         let loads = Loads::new(context, scheduler, job.kind, cost);
         let task_bytes_max = context.config.task_bytes.min(Plan(job.kind).task_bytes_max());
         let task_bytes =
-            (cost / (TASKS_PER_THREAD * loads.threads)).max(limits::CHUNK_BYTES as u64).min(task_bytes_max);
+            (cost / (TASKS_PER_THREAD * loads.threads)).max(loads.task_bytes_min(cost)).min(task_bytes_max);
         Placing { next: 0, loads, task_bytes, task_bytes_max, small: vec![Vec::new(); 1 << u8::BITS] }
     }
 
