@@ -20,13 +20,20 @@ pub fn add_copies(folder: &Path) -> io::Result<()> {
 }
 
 fn add_copy(path: &Path) -> io::Result<()> {
-    let (data, mut compressed) = (std::fs::read(path)?, Vec::new());
-    let mut best = BrotliEncoderParams { quality: 11, lgwin: 22, ..BrotliEncoderParams::default() };
-    // An opcode predicts the next byte better than the default model of text does.
-    if path.extension().is_some_and(|ending| ending == "wasm") {
-        best.mode = BrotliEncoderMode::BROTLI_FORCE_LSB_PRIOR;
-    }
+    let data = std::fs::read(path)?;
+    let mut smallest = compressed(&data, BrotliEncoderMode::BROTLI_MODE_GENERIC)?;
 
-    brotli::BrotliCompress(&mut &data[..], &mut compressed, &best)?;
-    std::fs::write(path.with_added_extension("br"), compressed)
+    // An opcode predicts the next byte better than the default model does, unless the module is largely tables.
+    if path.extension().is_some_and(|ending| ending == "wasm") {
+        let by_opcode = compressed(&data, BrotliEncoderMode::BROTLI_FORCE_LSB_PRIOR)?;
+        smallest = std::cmp::min_by_key(smallest, by_opcode, Vec::len);
+    }
+    std::fs::write(path.with_added_extension("br"), smallest)
+}
+
+fn compressed(mut data: &[u8], mode: BrotliEncoderMode) -> io::Result<Vec<u8>> {
+    let best = BrotliEncoderParams { quality: 11, lgwin: 22, mode, ..BrotliEncoderParams::default() };
+    let mut output = Vec::new();
+    brotli::BrotliCompress(&mut data, &mut output, &best)?;
+    Ok(output)
 }

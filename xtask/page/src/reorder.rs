@@ -1,8 +1,11 @@
 //! Sorts a module's functions by their opcodes. Instances of one generic function then lie side by side, and compress better.
+//!
+//! Instances that have become identical are kept only once.
 
+use std::collections::HashMap;
 use std::convert::Infallible;
 use wasm_encoder::reencode::{Error, Reencode};
-use wasm_encoder::{CodeSection, FunctionSection, Module};
+use wasm_encoder::{CodeSection, FunctionSection, MemArg, Module};
 use wasmparser::{CodeSectionReader, FunctionBody, FunctionSectionReader, Parser, Payload, TypeRef};
 
 /// Positions count the module's own functions, whose indexes follow those of the imported ones.
@@ -12,35 +15,48 @@ struct Order {
     new_positions: Vec<u32>,
 }
 
-/// The module must have no custom section that refers to functions.
+/// The module must have no custom section that refers to functions, and no atomic instructions.
 pub fn sorted(module: &[u8]) -> anyhow::Result<Vec<u8>> {
-    let mut sorted = Module::new();
-    Order::of(module)?.parse_core_module(&mut sorted, Parser::new(0), module)?;
-    Ok(sorted.finish())
+    let order = &mut Order::of(module)?;
+    let mut output = Module::new();
+    order.parse_core_module(&mut output, Parser::new(0), module)?;
+
+    // Functions that called different copies may be identical now.
+    let has_merged = order.old_positions.len() < order.new_positions.len();
+    if has_merged { sorted(&output.finish()) } else { Ok(output.finish()) }
 }
 
 impl Order {
     fn of(module: &[u8]) -> wasmparser::Result<Order> {
         let mut imported = 0;
-        let mut functions = Vec::new();
+        let mut types = Vec::new();
+        let mut bodies = Vec::new();
         for payload in Parser::new(0).parse_all(module) {
-            let payload = payload?;
-            if let Payload::ImportSection(imports) = payload {
-                for import in imports.into_imports() {
-                    imported += u32::from(matches!(import?.ty, TypeRef::Func(_)));
+            match payload? {
+                Payload::ImportSection(imports) => {
+                    for import in imports.into_imports() {
+                        imported += u32::from(matches!(import?.ty, TypeRef::Func(_)));
+                    }
                 }
-            } else if let Payload::CodeSectionEntry(body) = payload {
-                functions.push(opcodes(module, &body)?);
+                Payload::FunctionSection(section) => types = section.into_iter().collect::<Result<_, _>>()?,
+                Payload::CodeSectionEntry(body) => bodies.push(body),
+                _ => {}
             }
         }
 
-        let mut old_positions: Vec<usize> = (0..functions.len()).collect();
-        old_positions.sort_by_key(|old| &functions[*old]);
-        let mut new_positions = vec![0; functions.len()];
-        for (new, old) in (0..).zip(&old_positions) {
-            new_positions[*old] = new;
+        let functions = bodies.iter().map(|body| opcodes(module, body)).collect::<Result<Vec<_>, _>>()?;
+        let mut all: Vec<usize> = (0..bodies.len()).collect();
+        all.sort_by_key(|old| (&functions[*old], bodies[*old].as_bytes()));
+
+        let mut order = Order { imported, old_positions: Vec::new(), new_positions: vec![0; bodies.len()] };
+        let mut kept = HashMap::new();
+        for old in all {
+            order.new_positions[old] = *kept.entry((types[old], bodies[old].as_bytes())).or_insert_with(|| {
+                order.old_positions.push(old);
+                order.old_positions.len() as u32 - 1
+            });
         }
-        Ok(Order { imported, old_positions, new_positions })
+        Ok(order)
     }
 }
 
@@ -57,6 +73,11 @@ impl Reencode for Order {
             Some(old) => self.imported + self.new_positions[old as usize],
             None => index,
         })
+    }
+
+    /// Alignment is only a hint, and compresses best if it is the same everywhere.
+    fn mem_arg(&mut self, access: wasmparser::MemArg) -> Result<MemArg, Error> {
+        Ok(MemArg { offset: access.offset, align: 0, memory_index: access.memory })
     }
 
     fn parse_function_section(
