@@ -102,7 +102,8 @@ class Room(contextlib.ExitStack):
         secret = self.folder / "secret"
         secret.write_text(SECRET)
         self.serve("relay", f"--listen=127.0.0.1:{self.port}", f"--nodes={nodes}", f"--secret-file={secret}")
-        wait_for("the relay", lambda: self.forwarded() >= 0)
+        wait_for("the relay", lambda: urllib.request.urlopen(f"http://127.0.0.1:{self.port}/livez").status)
+        self.token = re.findall(r"#(\S+)", self.run("link", "--watch"))[0]
 
     def spawn(self, *command: str) -> int:
         quiet = subprocess.DEVNULL
@@ -148,7 +149,7 @@ class Room(contextlib.ExitStack):
 
     def forwarded(self) -> float:
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}/metrics")
-        request.add_header("Authorization", f"Bearer {SECRET}")
+        request.add_header("Authorization", f"Bearer {self.token}")
         with urllib.request.urlopen(request) as response:
             metrics = response.read().decode()
         return sum(map(float, re.findall(r"(?m)^wordraft_relay_forwarded_bytes_total\S* (\S+)", metrics)))

@@ -115,7 +115,8 @@ class Benchmark:
         self.random = random.Random(1)
         self.curves: Curves = {}
         # Without capitals and punctuation, `bytes.split` finds the same words.
-        text = re.sub(rb"[^a-z0-9\n]+", b" ", arguments.text.read_bytes().lower())
+        kept = re.sub(rb"[^a-z0-9\n]", b" ", bytes(range(256)).lower())
+        text = re.sub(rb"  +", b" ", arguments.text.read_bytes().translate(kept))
         self.passages: list[bytes] = re.findall(rb"(?s).{1980}.*?\n", text)
 
     def corpus(self, texts: int, megabytes: float) -> Path:
