@@ -103,7 +103,7 @@ class Room(contextlib.ExitStack):
         secret.write_text(SECRET)
         self.serve("relay", f"--listen=127.0.0.1:{self.port}", f"--nodes={nodes}", f"--secret-file={secret}")
         wait_for("the relay", lambda: urllib.request.urlopen(f"http://127.0.0.1:{self.port}/livez").status)
-        self.token = re.findall(r"#(\S+)", self.run("link", "--watch"))[0]
+        self.token = re.findall(r"#(\S+)", self.run("link", "--until=1d"))[0]
 
     def spawn(self, *command: str) -> int:
         quiet = subprocess.DEVNULL
