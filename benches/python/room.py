@@ -131,10 +131,11 @@ class Room(contextlib.ExitStack):
         self.wait_for_members(count)
         self.rest()
 
-    def add_tab(self, link: str) -> int:
-        """Opens the link in a browser of its own."""
+    def add_tab(self, link: str, core: int | None = None) -> int:
+        """Opens the link in a browser of its own, which may be confined to one core."""
         profile = self.folder / f"browser{len(self.pids)}"
-        return self.spawn(os.environ["CHROMIUM"], *BROWSER_FLAGS, f"--user-data-dir={profile}", link)
+        confined = [] if core is None else ["taskset", "--cpu-list", str(sorted(os.sched_getaffinity(0))[core])]
+        return self.spawn(*confined, os.environ["CHROMIUM"], *BROWSER_FLAGS, f"--user-data-dir={profile}", link)
 
     def run(self, *arguments: object) -> str:
         command = [self.program, *map(str, arguments), f"--relay={self.link(self.asked_port)}"]

@@ -215,10 +215,11 @@ class Benchmark:
             self.compare("servers, 250 MB", [one, two], COUNT, 4, 250)
 
     def tabs(self) -> None:
+        """A core stands for a device. Otherwise one browser's storage, node and counter would already use both."""
         head("Elapsed seconds", "members", "one", "two", "ratio", "lowest", "highest")
         with Room(self.program, nodes=0) as one, Room(self.program, nodes=0) as two:
             for room, tabs in (one, 1), (two, 1), (two, 2):
-                room.add_tab(room.link(room.port))
+                room.add_tab(room.link(room.port), core=tabs - 1)
                 self.wait_for_tabs(room, tabs)
             self.compare("tabs, 100 MB", [one, two], COUNT, 4, 100)
 

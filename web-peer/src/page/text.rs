@@ -170,7 +170,7 @@ fn part_of(me: &MemberView, view: &ClusterView, work: &str) -> String {
         return format!("This tab counted wrong. It gets no more tasks, and {vote}.");
     }
     let why = match standing {
-        VotingStatus::Leads => return "You’re in. This tab is the leader.".to_owned(),
+        VotingStatus::Leads => return format!("You’re in. {work} It is the leader."),
         VotingStatus::Votes => return format!("You’re in. {work} It votes."),
         VotingStatus::Helps(why) => why,
     };

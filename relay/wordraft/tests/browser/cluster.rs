@@ -60,6 +60,14 @@ impl Member {
         }
     }
 
+    async fn assert_tells_its_share(&self, result: &Value) {
+        let has_worked = result["workers"].as_array().unwrap().iter().any(|share| share["node"] == self.node);
+        let expected = if has_worked { "This tab did" } else { "This tab had no part" };
+        self.tab.load_cluster_view().await;
+        let says_so = format!("document.querySelector('#standing').textContent.includes('{expected}')");
+        self.tab.until(&says_so, TIMEOUT).await;
+    }
+
     async fn assert_shows_slow_count(&self, job: &str, text: &Text) {
         self.tab.load_cluster_view().await;
         let title = format!("document.querySelector('#parts[data-job=\"{job}\"][data-state=done] h3')");
@@ -144,6 +152,7 @@ async fn tabs_and_servers_count_a_text_together() {
     assert!(bytes_by(&result, "tab") > 0 && bytes_by(&result, "server") > 0, "{}", result["workers"]);
     for tab in &tabs {
         tab.assert_shows(&job, &text).await;
+        tab.assert_tells_its_share(&result).await;
     }
     assert!(tabs[2].downloaded_csv().await == text.csv(), "the file that the page offers");
     take_pictures(&tabs[1].tab, "cluster").await;
