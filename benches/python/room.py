@@ -107,7 +107,7 @@ class Room(contextlib.ExitStack):
 
     def spawn(self, *command: str) -> int:
         quiet = subprocess.DEVNULL
-        process = subprocess.Popen(command, stdin=quiet, stdout=quiet, stderr=quiet, start_new_session=True)
+        process = subprocess.Popen(command, stdin=quiet, stdout=quiet, stderr=quiet, process_group=0)
         self.enter_context(process)
         self.callback(os.killpg, process.pid, signal.SIGKILL)
         self.pids.append(process.pid)

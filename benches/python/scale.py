@@ -25,6 +25,7 @@ from room import Cost, Room, SlowLink, processor_seconds, wait_for
 from scale_plot import Curves, plot
 
 MEGABYTE = 10**6
+LOWEST_PRIORITY = 19
 SERVERS = [1, 2, 4, 8, 16]
 SIMULATED = [1, 4, 16, 32, 64, 128, 256]
 COUNT = ["count"]
@@ -244,6 +245,9 @@ class Benchmark:
                 room.add_tab(f"http://127.0.0.1:{shared.port}{invitation}")
                 self.wait_for_tabs(room, tabs)
             room.wait_for_members(26)
+            # Real pupils do not take the teacher's processor.
+            for pupil in room.pids[1:]:
+                os.setpriority(os.PRIO_PGRP, pupil, LOWEST_PRIORITY)
 
             head("40 texts, 20 MB: elapsed seconds", "command", "with the class", "alone", "ratio", "lowest", "highest")
             for question in WORDS, PHRASES:

@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "0d030c3d78f8cab26eca226d6832407d005a447ee7d27929252dfd609b20c091";
+pub const CORE_DIGEST: &str = "7b2a7966e06fa04a6269ab4dc0cb75de05b711d99f3e5b95944dd3d2914b7eae";

@@ -63,7 +63,6 @@ impl Member {
     async fn assert_tells_its_share(&self, result: &Value) {
         let has_worked = result["workers"].as_array().unwrap().iter().any(|share| share["node"] == self.node);
         let expected = if has_worked { "This tab did" } else { "This tab had no part" };
-        self.tab.load_cluster_view().await;
         let says_so = format!("document.querySelector('#standing').textContent.includes('{expected}')");
         self.tab.until(&says_so, TIMEOUT).await;
     }
