@@ -90,10 +90,10 @@ class SlowLink:
 class Room(contextlib.ExitStack):
     """A relay with `nodes` nodes of its own. Commands go to the relay, or to the first server that was added."""
 
-    def __init__(self, program: str, nodes: int) -> None:
+    def __init__(self, program: str, nodes: int, parent: str | None = None) -> None:
         super().__init__()
         self.program = program
-        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=parent, ignore_cleanup_errors=True)))
         self.pids: list[int] = []
         self.port = free_port()
         self.asked_port = self.port

@@ -10,7 +10,6 @@ import os
 import random
 import re
 import resource
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -28,6 +27,7 @@ MEGABYTE = 10**6
 LOWEST_PRIORITY = 19
 SERVERS = [1, 2, 4, 8, 16]
 SIMULATED = [1, 4, 16, 32, 64, 128, 256]
+MODES = ["words", "unicode", "whitespace", "ascii", "words,no-numbers", "words,elision", "words,no-accents"]
 COUNT = ["count"]
 WORDS = ["words"]
 PHRASES = ["ngrams", "--length=3"]
@@ -189,17 +189,14 @@ class Benchmark:
                 check_equal(cost, alone)
                 row(question[0], alone.busiest / cost.busiest, cost.moved / size_of(folder))
 
-    def compare(self, name: str, rooms: list[Room], question: list[str], texts: int, megabytes: int) -> None:
-        """Asks two rooms in turn about new texts."""
-        rounds = []
-        for _ in range(self.rounds):
-            folder = self.corpus(texts, megabytes)
-            for room in rooms:
-                room.store(folder)
-            rooms[1].rest()
-            rounds.append([room.measure(question, folder) for room in rooms])
-            shutil.rmtree(folder)
-        self.report(name, rounds)
+    def compare(self, name: str, rooms: list[Room], megabytes: int) -> None:
+        """Lets two rooms count in turn. Each mode is used once, so that nothing comes from a cache."""
+        folder = self.corpus(4, megabytes)
+        for room in rooms:
+            room.store(folder)
+        rooms[1].rest()
+        rounds = [[room.measure([*COUNT, f"--mode={mode}"], folder) for room in rooms] for mode in MODES]
+        self.report(f"{name}, {megabytes} MB", rounds)
 
     def report(self, name: str, rounds: list[list[Cost]]) -> None:
         for first, second in rounds:
@@ -213,7 +210,7 @@ class Benchmark:
         with Room(self.program, nodes=0) as one, Room(self.program, nodes=0) as two:
             one.add_servers(1)
             two.add_servers(2)
-            self.compare("servers, 250 MB", [one, two], COUNT, 4, 250)
+            self.compare("servers", [one, two], 500)
 
     def tabs(self) -> None:
         """A core stands for a device. Otherwise one browser's storage, node and counter would already use both."""
@@ -222,14 +219,16 @@ class Benchmark:
             for room, tabs in (one, 1), (two, 1), (two, 2):
                 room.add_tab(room.link(room.port), core=tabs - 1)
                 self.wait_for_tabs(room, tabs)
-            self.compare("tabs, 100 MB", [one, two], COUNT, 4, 100)
+            self.compare("tabs", [one, two], 250)
 
     def wait_for_tabs(self, room: Room, tabs: int) -> None:
         wait_for(f"{tabs} tabs", lambda: sum(member["kind"] == "tab" for member in room.members()) >= tabs)
 
     def classroom(self) -> None:
         """25 pupils share 20 Mbit/s. Four have tabs, one has 1 Mbit/s, and one freezes just before each count."""
-        with Room(self.program, nodes=1) as alone, Room(self.program, nodes=1) as room:
+        # On a disk, the teacher's syncs would queue behind those of all pupils.
+        memory = "/dev/shm"
+        with Room(self.program, nodes=1, parent=memory) as alone, Room(self.program, nodes=1, parent=memory) as room:
             for each in alone, room:
                 each.wait_for_members(1)
                 each.path = (
