@@ -350,7 +350,7 @@ pub static RULES: [Rule; 43] = [
         "links-unrecorded",
         "Link a new relay before it has recorded its own cluster",
         "linearizability",
-        52,
+        45,
         "The operator restores a backup on one machine. That is cut off just after linking, and the empty ones found a cluster.",
     ),
     simulated(
@@ -371,21 +371,21 @@ pub static RULES: [Rule; 43] = [
         "leftovers-stay",
         "Keep the blocks found at startup until a node has run for hours",
         "liveness",
-        4,
+        2,
         "An essay is deleted in a kept room that has slept. The room sleeps again, and the essay stays on the disks.",
     ),
     simulated(
         "tolerance-ignores-rooms",
         "Judge what a cluster can lose by its main room alone",
         "kept rooms",
-        47,
+        20,
         "A new machine has yet to copy the sleeping rooms. The status says that one machine can fail, and a disk is lost.",
     ),
     simulated(
         "failed-copies-count",
         "Count a room's copy although its node does not start",
         "kept rooms",
-        15,
+        13,
         "A room's log is damaged on one relay. The operator is then allowed to empty a second machine.",
     ),
     simulated(
