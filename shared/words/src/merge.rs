@@ -204,6 +204,16 @@ impl Player {
 mod tests {
     use super::*;
 
+    impl Stream for Vec<u8> {
+        fn word(&self) -> &[u8] {
+            self
+        }
+
+        fn count(&self) -> u64 {
+            1
+        }
+    }
+
     #[test]
     fn players_are_in_the_order_of_their_words() {
         let letters = b"abcdefghijklmnopqrstuvwxyz012345";
