@@ -51,10 +51,11 @@ impl Order {
         let mut order = Order { imported, old_positions: Vec::new(), new_positions: vec![0; bodies.len()] };
         let mut kept = HashMap::new();
         for old in all {
-            order.new_positions[old] = *kept.entry((types[old], bodies[old].as_bytes())).or_insert_with(|| {
-                order.old_positions.push(old);
-                order.old_positions.len() as u32 - 1
-            });
+            order.new_positions[old] =
+                *kept.entry((types[old], bodies[old].as_bytes())).or_insert_with(|| {
+                    order.old_positions.push(old);
+                    order.old_positions.len() as u32 - 1
+                });
         }
         Ok(order)
     }
