@@ -57,7 +57,7 @@ pub static RULES: [Rule; 43] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 7,
+        seed: 11,
         cause: None,
     },
     Rule {
@@ -72,7 +72,7 @@ pub static RULES: [Rule; 43] = [
             700 restart C
             710 timeout E",
         ),
-        seed: 1,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -83,7 +83,7 @@ pub static RULES: [Rule; 43] = [
             "servers 4
             100 cut A B",
         ),
-        seed: 51,
+        seed: 56,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 43] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 27,
+        seed: 50,
         cause: None,
     },
     Rule {
@@ -142,7 +142,7 @@ pub static RULES: [Rule; 43] = [
             150 write x=7 at A
             1500 heal",
         ),
-        seed: 1,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -171,7 +171,7 @@ pub static RULES: [Rule; 43] = [
             when B leads: slow disk D 300
             when B leads: read x at B",
         ),
-        seed: 1,
+        seed: 3,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 43] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 11,
+        seed: 6,
         cause: None,
     },
     Rule {
@@ -196,7 +196,7 @@ pub static RULES: [Rule; 43] = [
             300 read x at B
             500 read x at A",
         ),
-        seed: 20,
+        seed: 14,
         cause: None,
     },
     simulated(
