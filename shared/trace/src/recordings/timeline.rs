@@ -20,7 +20,9 @@ pub(super) fn order(recordings: &[Recording]) -> Vec<(i64, Position)> {
     let mut offsets =
         offsets(recordings, messages.iter().map(|&(from, to)| (from.0, to.0, local(to) - local(from))));
     let mut causes: BTreeMap<Position, Vec<Position>> = BTreeMap::new();
-    messages.into_iter().for_each(|(from, to)| causes.entry(to).or_default().push(from));
+    for (from, to) in messages.into_iter().chain(elections(recordings)) {
+        causes.entry(to).or_default().push(from);
+    }
     // A member's process starts after its previous one has ended.
     let mut processes: Vec<usize> = (0..recordings.len()).collect();
     processes.sort_by_key(|&number| (recordings[number].node, local((number, 0)) + offsets[number]));
@@ -70,6 +72,30 @@ fn messages(recordings: &[Recording]) -> Vec<(Position, Position)> {
     }
     let unique = sent.into_iter().filter(|(_, positions)| positions.iter().all(|it| it.0 == positions[0].0));
     unique.filter_map(|(identity, positions)| Some((positions[0], *received.get(&identity)?))).collect()
+}
+
+/// Where each term was won, and where a process began to follow the winner. The message between them may have no match.
+fn elections(recordings: &[Recording]) -> Vec<(Position, Position)> {
+    let mut won = Vec::new();
+    let mut followed = Vec::new();
+    for (number, recording) in recordings.iter().enumerate() {
+        let mut known = None;
+        for (input, moment) in recording.moments.iter().enumerate() {
+            let Some(leader) = moment.observation.leader else { continue };
+            let election = (leader, moment.observation.disk.term);
+            if known.replace(election) != Some(election) {
+                let list = if leader == recording.node { &mut won } else { &mut followed };
+                list.push((election, (number, input)));
+            }
+        }
+    }
+
+    let mut pairs = Vec::new();
+    for (election, position) in followed {
+        let victory = won.iter().find(|(other, _)| *other == election);
+        pairs.extend(victory.map(|(_, cause)| (*cause, position)));
+    }
+    pairs
 }
 
 /// What to add to each clock, given each message's sender, receiver and apparent delay.
