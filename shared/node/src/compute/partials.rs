@@ -212,7 +212,7 @@ struct Rest {
 }
 
 impl Words {
-    /// A cursor over a table, or a part of one that starts with a word in full. It begins with `first`, and goes on in `more`.
+    /// A cursor over a table, or a part of one that starts with a word in full. It begins with `first`, and continues in `more`.
     ///
     /// The header of a table with other word rules is not a valid entry, so reading it fails.
     pub fn of(document: u32, mode: Mode, first: &[u8], more: &[BlockName]) -> Words {
