@@ -1,7 +1,9 @@
 //! Estimates when each member will have finished its share of a job, and gives more text to the holder that finishes it first.
 
 use super::Scheduler;
+use super::balancing::{self, MOVABLE_TASKS_MAX, PlannedTask, Share};
 use super::speeds::{self, SHARED_LINK, Speed};
+use crate::compute::server::IS_BUILT_IN;
 use crate::context::Context;
 use crate::data::blocks::holdings::HolderMap;
 use crate::data::blocks::placement::Rank;
@@ -31,20 +33,19 @@ pub(super) struct Loads {
     kind: JobKind,
     /// The partials that have to cross the link that tabs and invited members share.
     link_time: Duration,
+    /// The first tasks that are runs of chunks.
+    movable: Vec<PlannedTask>,
 }
 
 #[derive(Debug)]
 struct Load {
     node: NodeId,
-    threads: u64,
-    /// How many times as long as most it takes to count.
-    slowness: u64,
+    share: Share,
     /// Set if its partials have to reach a server over the shared link.
     link: Option<Speed>,
     is_voter: bool,
     /// It is full, late or may be frozen.
     is_last_resort: bool,
-    bytes: u64,
 }
 
 impl Loads {
@@ -55,31 +56,38 @@ impl Loads {
         for (&node, worker) in workers.iter().filter(|(_, worker)| worker.is_trusted) {
             members.push(Load {
                 node,
-                threads: worker.threads.into(),
-                slowness: scheduler.processors.slowness(node, context.now),
+                share: Share {
+                    bytes: 0,
+                    threads: worker.threads.into(),
+                    slowness: scheduler.processors.slowness(node, context.now),
+                },
                 link: (has_servers && worker.shares_link()).then(|| worker.link.unwrap_or(SHARED_LINK)),
                 is_voter: context.membership.is_voter(node),
                 is_last_resort: worker.stuck
                     || worker.is_full
                     || has_servers && worker.rank == Rank::HiddenTab,
-                bytes: 0,
             });
         }
         if members.is_empty() {
             members.push(Load {
                 node: context.me,
-                threads: 1,
-                slowness: 1,
+                share: Share { bytes: 0, threads: 1, slowness: 1 },
                 link: None,
                 is_voter: true,
                 is_last_resort: true,
-                bytes: 0,
             });
         }
 
         let reliable = members.iter().filter(|member| member.link.is_none());
-        let threads = reliable.map(|member| member.threads).sum::<u64>().max(1);
-        Loads { members, threads, share: cost / threads, kind, link_time: Duration::ZERO }
+        let threads = reliable.map(|member| member.share.threads).sum::<u64>().max(1);
+        Loads {
+            members,
+            threads,
+            share: cost / threads,
+            kind,
+            link_time: Duration::ZERO,
+            movable: Vec::new(),
+        }
     }
 
     pub fn len(&self) -> usize {
@@ -134,9 +142,8 @@ impl Loads {
         let partial_bytes = speeds::expected_partial_bytes(self.kind, bytes);
         let rank = |at: &usize| {
             let member = &self.members[*at];
-            let load = (member.bytes + cost / 2) * member.slowness / member.threads;
-            let counting =
-                speeds::usual(self.kind).time_for((member.bytes + cost) * member.slowness / member.threads);
+            let load = member.share.load_with(cost / 2);
+            let counting = speeds::usual(self.kind).time_for(member.share.load_with(cost));
             let finish = counting
                 + member.link.map_or(FREE_LINK_TIME, |link| self.link_time + link.time_for(partial_bytes));
             let has_table = keeper == Some(member.node) && load <= self.share * TABLE_GAIN;
@@ -148,9 +155,38 @@ impl Loads {
         let holders = (0..held.len()).filter(|at| held[*at] > 0 || is_unknown && self.members[*at].is_voter);
         let best = holders.max_by_key(rank).unwrap_or(0);
 
+        if IS_BUILT_IN && text.blocks.len() > 1 && self.movable.len() < MOVABLE_TASKS_MAX {
+            let stays = is_unknown || self.members[best].link.is_some() || keeper == Some(self.node(best));
+            let holders = if stays { Vec::new() } else { self.reliable_holders(&held, held[best]) };
+            self.movable.push(PlannedTask { bytes: cost, worker: best, holders });
+        }
+
         let member = &mut self.members[best];
-        member.bytes += cost;
+        member.share.bytes += cost;
         self.link_time += member.link.map_or(Duration::ZERO, |link| link.time_for(partial_bytes));
         best
+    }
+
+    /// The members that the job relies on, and that hold at least this many chunks of a task.
+    fn reliable_holders(&self, held: &[usize], chunks_min: usize) -> Vec<usize> {
+        let mut holders = Vec::new();
+        for (at, member) in self.members.iter().enumerate() {
+            if held[at] >= chunks_min && member.link.is_none() && !member.is_last_resort {
+                holders.push(at);
+            }
+        }
+        holders
+    }
+
+    /// Revises the `workers` of the runs, once all texts are assigned.
+    pub fn balance(&mut self, workers: &mut [NodeId]) {
+        if !IS_BUILT_IN {
+            return;
+        }
+        let mut shares: Vec<Share> = self.members.iter().map(|member| member.share).collect();
+        balancing::balance(&mut shares, &mut self.movable);
+        for (worker, task) in workers.iter_mut().zip(&self.movable) {
+            *worker = self.node(task.worker);
+        }
     }
 }

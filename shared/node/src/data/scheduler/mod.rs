@@ -4,6 +4,7 @@
 //! partials. No scheduling decision affects the result.
 
 mod assignment;
+mod balancing;
 mod collecting;
 mod loads;
 mod planner;

@@ -90,6 +90,7 @@ impl Planner {
             }
             placing.next += 1;
         }
+        placing.loads.balance(&mut self.layout.workers);
 
         // In a small job, a task for each text lets every member take part.
         let is_small = job.documents.len() <= UNPACKED_MAX && self.cost <= limits::CHUNK_BYTES as u64;

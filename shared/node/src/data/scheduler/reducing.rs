@@ -48,8 +48,7 @@ impl Scheduler {
         let Some(range) = run.range_of(task).and_then(|range| run.reduction.ranges().get(range)) else {
             return;
         };
-        let (options, documents) = (run.job.options, run.cut.groups.clone());
-        let function = Function::reduce(run.job.kind, options, documents, range.clone());
+        let function = Function::reduce(run.job.kind, run.job.options, run.cut.groups.clone(), range.clone());
         let (mut inputs, mut sources) = run.partials(node);
         if let Some(base) = &run.cut.base {
             for (index, name) in base.blocks_for(range) {
