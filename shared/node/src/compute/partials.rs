@@ -23,6 +23,9 @@ use words::{
 const DIGEST_BYTES: usize = 32;
 const HEAD_BYTES: usize = DIGEST_BYTES + 4;
 
+/// The first read of a partial. It has the whole header if the table is that of a book.
+const FIRST_READ_BYTES: usize = 2 << 10;
+
 #[derive(Serialize, Deserialize)]
 struct Header {
     totals: Totals,
@@ -129,7 +132,7 @@ impl PartialReader {
     /// Reads the header.
     pub fn open(name: BlockName, blocks: &mut dyn Blocks) -> Result<PartialReader, ComputeError> {
         let missing = || ComputeError::InputMissing(name);
-        let mut stored = blocks.read_part(name, 0, limits::PARTIAL_SEGMENT_BYTES)?;
+        let mut stored = blocks.read_part(name, 0, FIRST_READ_BYTES)?;
         let (digest, end) = head(&stored).ok_or_else(missing)?;
         if stored.len() < end {
             stored = blocks.read_part(name, 0, end)?;

@@ -85,8 +85,16 @@ impl PartialReader {
             around.start = around.start.max(landmark.offset as usize);
         }
 
-        let entries = self.read(around.clone(), window, blocks)?;
-        let mut sought = seek(entries, word).map_err(|_| ComputeError::InputMissing(self.name))?;
+        // Few of these entries are in the next segment, so that one is read only if the search gets there.
+        let segment_end = (around.start + 1).next_multiple_of(PARTIAL_SEGMENT_BYTES);
+        let near = self.read(around.start..around.end.min(segment_end), window, blocks)?;
+        let mut sought = match seek(near, word) {
+            Ok(sought) if sought.at < near.len() => sought,
+            Ok(_) | Err(_) => {
+                let entries = self.read(around.clone(), window, blocks)?;
+                seek(entries, word).map_err(|_| ComputeError::InputMissing(self.name))?
+            }
+        };
         sought.at += around.start;
         sought.restart += around.start;
         Ok(sought)
