@@ -205,7 +205,8 @@ fn scan_lines<C: Corpus>(
         },
         |(_, own)| Ok(own.into_inner()),
     )?;
-    let (mut all, mut texts) = (all.into_inner(), Vec::new());
+    let mut all = all.into_inner();
+    let mut texts = Vec::new();
     for (text, own) in scanned {
         all.join(own.of_text(texts.len()), request);
         texts.push(text);

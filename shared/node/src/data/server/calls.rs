@@ -94,25 +94,20 @@ impl Calls {
         self.outbox.push((node, TaskMessage::Returned { ticket, result }));
     }
 
-    pub(super) fn message(&mut self, context: &Context<'_>, from: NodeId, message: TaskMessage) {
-        let (TaskMessage::Working { ticket, .. } | TaskMessage::Returned { ticket, .. }) = message else {
-            return;
-        };
-        let Some(Made { at, until, .. }) = self.made.get_mut(&ticket).filter(|made| made.callee == from)
-        else {
-            return;
-        };
-        match message {
-            TaskMessage::Working { answer_bytes, .. }
-                if context.now.since(*at) < context.config.timeout_scale().of(CALL_TIME_MAX) =>
-            {
-                *until = timeout(context, answer_bytes.into()).max(*until)
-            }
-            TaskMessage::Returned { result, .. } => {
-                self.made.remove(&ticket);
-                self.answers.push((ticket, result));
-            }
-            _ => {}
+    /// The callee is still working, or is sending an answer of this size.
+    pub(super) fn prolong(&mut self, context: &Context<'_>, from: NodeId, ticket: Ticket, answer_bytes: u32) {
+        if let Some(made) = self.made.get_mut(&ticket)
+            && made.callee == from
+            && context.now.since(made.at) < context.config.timeout_scale().of(CALL_TIME_MAX)
+        {
+            made.until = made.until.max(timeout(context, answer_bytes.into()));
+        }
+    }
+
+    pub(super) fn returned(&mut self, from: NodeId, ticket: Ticket, answer: Answer) {
+        if self.made.get(&ticket).is_some_and(|made| made.callee == from) {
+            self.made.remove(&ticket);
+            self.answers.push((ticket, answer));
         }
     }
 

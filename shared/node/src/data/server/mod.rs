@@ -42,7 +42,6 @@ struct Running {
 }
 
 impl Server {
-    /// Handles `Call`, `Working` and `Returned`.
     pub fn message(
         &mut self,
         context: &mut Context<'_>,
@@ -50,13 +49,34 @@ impl Server {
         from: NodeId,
         message: TaskMessage,
     ) {
-        let TaskMessage::Call { ticket, call } = message else {
-            return self.calls.message(context, from, message);
-        };
-        let caller = Caller { node: from, ticket };
-        let is_admitted = context.is_own_server(from) && self.running.len() < 2 * limits::WORKER_TASKS_MAX;
+        match message {
+            TaskMessage::Call { ticket, call } => {
+                self.called(context, leading, Caller { node: from, ticket }, &call)
+            }
+            TaskMessage::Working { ticket, answer_bytes } => {
+                self.calls.prolong(context, from, ticket, answer_bytes)
+            }
+            TaskMessage::Returned { ticket, result } => self.calls.returned(from, ticket, result),
+            TaskMessage::Assign { .. }
+            | TaskMessage::AssignWithShortcuts { .. }
+            | TaskMessage::Cancel { .. }
+            | TaskMessage::Finished { .. }
+            | TaskMessage::Failed { .. }
+            | TaskMessage::Layout { .. } => {}
+        }
+    }
 
-        let work = match is_admitted.then(|| decode(&call)).flatten() {
+    fn called(
+        &mut self,
+        context: &mut Context<'_>,
+        leading: Option<&mut LeaderState>,
+        caller: Caller,
+        call: &Bytes,
+    ) {
+        let is_admitted =
+            context.is_own_server(caller.node) && self.running.len() < 2 * limits::WORKER_TASKS_MAX;
+
+        let work = match is_admitted.then(|| decode(call)).flatten() {
             Some(Call::Excerpt(order)) => Some(Work::Excerpt(order)),
             Some(Call::Attest(partials, words)) => Some(Work::Attest(partials, words)),
             Some(Call::Survey(survey, runs)) => {

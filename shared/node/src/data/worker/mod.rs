@@ -121,7 +121,12 @@ impl Worker {
             TaskMessage::Cancel { attempt } => {
                 self.cancel(context, blocks, |asked, by| *asked == attempt && by == from);
             }
-            _ => {}
+            TaskMessage::Finished { .. }
+            | TaskMessage::Failed { .. }
+            | TaskMessage::Layout { .. }
+            | TaskMessage::Call { .. }
+            | TaskMessage::Working { .. }
+            | TaskMessage::Returned { .. } => {}
         }
         self.pump(context);
     }
