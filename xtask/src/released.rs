@@ -25,7 +25,11 @@ pub fn upgrade_test(workspace: &Workspace, arguments: &[String]) -> anyhow::Resu
         ["test", "--release", "--locked", "--package", "wordraft", "--test", "browser", "--test", "servers"];
     let mut command = crate::page::cargo_with_page(workspace, &test)?;
     let step = Step::begin("Upgrades", "a rolling upgrade from the latest release, under load");
-    filters::add(&mut command, &["--include-ignored", "--nocapture"], &["upgrade::", "upgraded"])?;
+    filters::add(
+        &mut command,
+        &["--include-ignored", "--nocapture"],
+        &["upgrade::", "upgraded", "a_server_is_lost_in_the_middle"],
+    )?;
     command.env("RELEASED", released).env("ROUNDS", rounds);
     check(command.envs(chromium.variables()))?;
     step.done();
@@ -66,12 +70,12 @@ fn source(workspace: &Workspace, commit: &str) -> PathBuf {
     workspace.target().join("released").join(commit)
 }
 
-/// Builds the program and page of `commit`, unless they are cached.
 /// Builds the latest release, unless that has been done.
 pub fn latest_program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     program(workspace, LATEST)
 }
 
+/// Builds the program and page of `commit`, unless they are cached.
 fn program(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
     let source = source(workspace, commit);
     let program = os::exe(&source.join("target/release/wordraft"));
