@@ -14,10 +14,10 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from pathlib import Path
 from statistics import median
-from typing import Any
+from typing import Any, NamedTuple
 
 import distributed
 from room import Cost, Room, SlowLink, processor_seconds, wait_for
@@ -27,7 +27,8 @@ MEGABYTE = 10**6
 LOWEST_PRIORITY = 19
 SERVERS = [1, 2, 4, 8, 16]
 SIMULATED = [1, 4, 16, 32, 64, 128, 256]
-MODES = ["words", "unicode", "whitespace", "ascii", "words,no-numbers", "words,elision", "words,no-accents"]
+WORD_MODES = ["words", "words,elision", "words,no-accents", "words,no-numbers", "unicode"]
+MODES = [*WORD_MODES, "whitespace", "ascii"]
 COUNT = ["count"]
 WORDS = ["words"]
 PHRASES = ["ngrams", "--length=3"]
@@ -42,6 +43,13 @@ QUESTIONS = [
 ]
 #: The fields of answers that do not depend on where the texts are.
 COMPARED = ["total", "unique", "top", "words", "rows", "keywords", "lines", "collocates"]
+
+
+class Gain(NamedTuple):
+    #: The processor time of one local thread, divided by that of the busiest process.
+    speed_up: float
+    #: The bytes through the relay for each byte of text.
+    moved: float
 
 
 def row(*cells: object) -> None:
@@ -114,7 +122,7 @@ class Benchmark:
         self.rounds: int = arguments.rounds
         self.folder = folder
         self.random = random.Random(1)
-        self.curves: Curves = {}
+        self.curves: Curves = defaultdict(dict)
         # Without capitals and punctuation, `bytes.split` finds the same words.
         kept = re.sub(rb"[^a-z0-9\n]", b" ", bytes(range(256)).lower())
         text = re.sub(rb"  +", b" ", arguments.text.read_bytes().translate(kept))
@@ -132,48 +140,58 @@ class Benchmark:
 
     def one_thread(self, question: list[str], folder: Path) -> Cost:
         command = [self.program, *question, "--local", "--threads=1", "--json", "--as=plain"]
-        command += ["--files", str(folder)] if question == TREND else [str(folder)]
+        command += ["--files", str(folder)] if question[0] == "trend" else [str(folder)]
         if any(option.startswith("--by") for option in question):
             command.append("--fields=year author")
 
-        times = []
-        for _ in range(self.rounds):
-            before = resource.getrusage(resource.RUSAGE_CHILDREN)
-            output = subprocess.check_output(command, stderr=subprocess.DEVNULL)
-            after = resource.getrusage(resource.RUSAGE_CHILDREN)
-            times.append(after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime)
-        return Cost(json.loads(output), median(times), median(times), 0)
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
+        output = subprocess.check_output(command, stderr=subprocess.DEVNULL)
+        after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        seconds = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+        return Cost(json.loads(output), seconds, seconds, 0)
+
+    def gain(self, room: Room, question: list[str], folder: Path) -> Gain:
+        """Each round has its own mode, so that no answer comes from a cache."""
+        speed_ups = []
+        moved = []
+        for mode in WORD_MODES[: self.rounds]:
+            alone = self.one_thread([*question, f"--mode={mode}"], folder)
+            cost = room.measure([*question, f"--mode={mode}"], folder)
+            check_equal(cost, alone)
+            speed_ups.append(alone.busiest / cost.busiest)
+            moved.append(cost.moved / size_of(folder))
+        return Gain(median(speed_ups), median(moved))
 
     def servers(self) -> None:
-        jobs = {"words": (COUNT, self.corpus(4, 250)), "phrases": (PHRASES, self.corpus(4, 24))}
-        alone = {name: self.one_thread(*job) for name, job in jobs.items()}
+        large = self.corpus(4, 250)
+        small = self.corpus(4, 24)
         head("Speed-up over one thread", "servers", "words", "moved", "phrases", "moved", "Dask, words")
         for servers in SERVERS:
-            cells = []
             with Room(self.program, nodes=0) as room:
                 room.add_servers(servers)
-                for _, folder in jobs.values():
-                    room.store(folder)
+                room.store(large)
+                room.store(small)
                 room.rest()
-                for name, (question, folder) in jobs.items():
-                    cost = room.measure(question, folder)
-                    check_equal(cost, alone[name])
-                    self.curves.setdefault(name, {})[servers] = alone[name].busiest / cost.busiest
-                    cells += [self.curves[name][servers], cost.moved / size_of(folder)]
+                words = self.gain(room, COUNT, large)
+                phrases = self.gain(room, PHRASES, small)
 
-            dask = on_dask(jobs["words"][1], servers)
-            check_equal(dask._replace(answer=alone["words"].answer | dask.answer), alone["words"])
-            self.curves.setdefault("Dask", {})[servers] = alone["words"].busiest / dask.busiest
-            row(servers, *cells, self.curves["Dask"][servers])
+            alone = self.one_thread(COUNT, large)
+            dask = on_dask(large, servers)
+            check_equal(dask._replace(answer=alone.answer | dask.answer), alone)
+
+            self.curves["words"][servers] = words.speed_up
+            self.curves["phrases"][servers] = phrases.speed_up
+            self.curves["Dask"][servers] = alone.busiest / dask.busiest
+            row(servers, *words, *phrases, self.curves["Dask"][servers])
 
     def simulation(self) -> None:
         folder = self.corpus(16, 1000)
-        alone = self.one_thread(COUNT, folder)
         head("Simulation: 1 GB, a relay at 1 Gbit/s", "servers", "of which count", "seconds", "speed-up", "moved")
         for servers in SIMULATED:
+            alone = self.one_thread(COUNT, folder)
             point = json.loads(subprocess.check_output([self.simulator, f"--curve={folder}", f"--members={servers}"]))
             check_equal(alone._replace(answer=alone.answer | point), alone)
-            speed_up = self.curves.setdefault("simulated", {})[servers] = alone.seconds / point["seconds"]
+            speed_up = self.curves["simulated"][servers] = alone.seconds / point["seconds"]
             row(servers, point["workers"], point["seconds"], speed_up, point["bytes"] / size_of(folder))
 
     def questions(self) -> None:
@@ -184,10 +202,7 @@ class Benchmark:
             room.store(folder)
             room.rest()
             for question in QUESTIONS:
-                alone = self.one_thread(question, folder)
-                cost = room.measure(question, folder)
-                check_equal(cost, alone)
-                row(question[0], alone.busiest / cost.busiest, cost.moved / size_of(folder))
+                row(question[0], *self.gain(room, question, folder))
 
     def compare(self, name: str, rooms: list[Room], megabytes: int) -> None:
         """Lets two rooms count in turn. Each mode is used once, so that nothing comes from a cache."""
@@ -294,7 +309,7 @@ def main() -> None:
         parser.add_argument(program)
     parser.add_argument("text", type=Path)
     parser.add_argument("plot", type=Path)
-    parser.add_argument("--rounds", type=int, choices=range(1, 21), default=5, metavar="N")
+    parser.add_argument("--rounds", type=int, choices=range(1, len(WORD_MODES) + 1), default=5, metavar="N")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
     arguments = parser.parse_args()
 

@@ -19,7 +19,7 @@ def x_of(servers: float) -> int:
 
 
 def y_of(speed_up: float) -> int:
-    return round(172 - 32 * log2(speed_up))
+    return round(156 - 28 * log2(speed_up))
 
 
 def label(x: int, y: int, text: object, anchor: str) -> str:
@@ -31,17 +31,17 @@ def plot(curves: Curves) -> str:
         label(16, 24, "Times as fast as one local thread", "start"),
         label(332, 376, "servers with one thread", "middle"),
     ]
-    for exponent in range(-4, 5):
+    for exponent in range(-6, 5):
         y = y_of(2**exponent)
         shapes.append(f'<path d="M{x_of(1)} {y}H{x_of(256)}" stroke="{"#ddd" if exponent else "#555"}"/>')
         shapes.append(label(50, y + 4, 2**exponent if exponent >= 0 else f"1/{2**-exponent}", "end"))
-    shapes += [label(x_of(2**exponent), 354, 2**exponent, "middle") for exponent in range(9)]
+    shapes += [label(x_of(2**exponent), 348, 2**exponent, "middle") for exponent in range(9)]
 
     for number, name in enumerate(name for name in STYLES if name in curves):
         title, colour, dashes = STYLES[name]
         points = [(x_of(servers), y_of(speed_up)) for servers, speed_up in curves[name].items()]
         line = "L".join(f"{x} {y}" for x, y in points)
-        legend = 220 + 32 * number
+        legend = 226 + 28 * number
         stroke = f'fill="none" stroke="{colour}" stroke-width="2" stroke-dasharray="{dashes}"'
         shapes += [f'<path d="M{line}M380 {legend}h30" {stroke}/>', label(418, legend + 4, title, "start")]
         shapes += [f'<circle cx="{x}" cy="{y}" r="3" fill="{colour}"/>' for x, y in points]
