@@ -68,8 +68,15 @@ impl Corpus for Files {
 /// Looks up a field, ignoring case, Unicode normalisation and surrounding space in its name.
 pub fn value_of<'a>(fields: &'a Fields, name: &str) -> Option<&'a String> {
     let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
-    let name = folded(name);
-    fields.iter().find(|(known, _)| folded(known) == name).map(|(_, value)| value)
+    // A selection asks this of every text in the room, and folding is slow.
+    let is_wanted = |known: &str| {
+        if known.is_ascii() && name.is_ascii() {
+            known.trim().eq_ignore_ascii_case(name.trim())
+        } else {
+            folded(known) == folded(name)
+        }
+    };
+    fields.iter().find(|(known, _)| is_wanted(known)).map(|(_, value)| value)
 }
 
 /// The threads read and search in parallel. Only cutting the pieces into segments needs their order.

@@ -44,6 +44,7 @@ impl Node {
 
             Request::ListDocuments => proposals.read(env, id, Query::Documents),
             Request::GetDocument { document } => proposals.read(env, id, Query::Document(document)),
+            Request::GetTextsVersion => proposals.read(env, id, Query::TextsVersion),
             Request::ListJobs => proposals.read(env, id, Query::Jobs),
             Request::GetJob { job } => proposals.read(env, id, Query::Job(job)),
             Request::AwaitJob { job } => proposals.read(env, id, Query::EndOfJob(job)),

@@ -3,7 +3,7 @@
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
 use super::runner::Command;
-use crate::service::request_error;
+use crate::service::{CatalogueCache, request_error};
 use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
@@ -44,6 +44,7 @@ pub struct NodeHandle {
     pub(super) readers: Arc<Semaphore>,
     /// One permit per byte of the chunks in flight. Uploads wait here, since the node would refuse more.
     pub(crate) upload_bytes: Arc<Semaphore>,
+    pub(crate) catalogue_cache: Arc<CatalogueCache>,
     pub(super) events: broadcast::Sender<Event>,
     pub(super) first_events: Arc<Mutex<Option<broadcast::Receiver<Event>>>>,
     /// `None` while it has a leader and a quorum.
@@ -282,6 +283,7 @@ impl NodeHandle {
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
             upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
+            catalogue_cache: Arc::default(),
             events,
             first_events: Arc::default(),
             leaderless_since: watch::channel(None).1,

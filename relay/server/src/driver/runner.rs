@@ -131,6 +131,7 @@ impl Runner {
             request_permits: Arc::new(Semaphore::new(limits::REQUESTS_WAITING_MAX)),
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
             upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
+            catalogue_cache: Arc::default(),
             events: events.clone(),
             first_events: Arc::new(Mutex::new(Some(first_events))),
             leaderless_since: leaderless_since.subscribe(),

@@ -87,10 +87,10 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
         Some(false) => Stored::Once,
         Some(true) => Stored::WithCopies,
     };
-    let (documents, mut fields) = access.node.list_texts(&parameters.documents, stored).await?;
+    let (documents, fields) = access.node.chosen_texts(&parameters.documents, stored).await?;
     let cluster = access.node.cluster().await?;
     let view = |document: &Document| DocumentView {
-        fields: fields.remove(&document.id).unwrap_or_default(),
+        fields: fields.get(&document.id).cloned().unwrap_or_default(),
         incomplete: missing_chunks(&cluster, document.id),
         ..view::document(document)
     };

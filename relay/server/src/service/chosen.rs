@@ -6,11 +6,10 @@ use super::{ServiceResult, request_error, sort_key, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
 use base::limits;
-use futures_util::future::try_join;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Document, TextFields};
-use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 
@@ -43,13 +42,24 @@ impl NodeHandle {
     /// `author=Jane Austen & year<1815`. `*` selects all texts. An empty string selects the permanent ones, or else the temporary ones.
     /// Also returns the fields of all texts.
     pub async fn list_texts(&self, which: &str, stored: Stored) -> ServiceResult<(Vec<Document>, AllFields)> {
-        let (texts, fields) = try_join(self.documents(), self.fields()).await?;
-        list(texts, &fields, which, stored).map(|texts| (texts, fields))
+        let (texts, fields) = self.chosen_texts(which, stored).await?;
+        Ok((texts, Arc::unwrap_or_clone(fields)))
+    }
+
+    /// Like [`NodeHandle::list_texts`], without copying the fields.
+    pub(crate) async fn chosen_texts(
+        &self,
+        which: &str,
+        stored: Stored,
+    ) -> ServiceResult<(Vec<Document>, Arc<AllFields>)> {
+        let catalogue = self.catalogue().await?;
+        let texts = list(&catalogue.texts, &catalogue.fields, which, stored)?;
+        Ok((texts, catalogue.fields.clone()))
     }
 
     /// The name and the content of a stored list of lemmas or frequencies.
     pub async fn read_list(&self, which: &str) -> ServiceResult<(String, String)> {
-        let found = <[_; 1]>::try_from(self.list_texts(which, Stored::Once).await?.0).ok();
+        let found = <[_; 1]>::try_from(self.chosen_texts(which, Stored::Once).await?.0).ok();
         let Some([Document { name, bytes, blocks, .. }]) = found.filter(|_| !which.trim().is_empty()) else {
             return Err(refusal(ErrorCode::BadRequest, "a list must be exactly one stored text".to_owned()));
         };
@@ -73,67 +83,92 @@ impl NodeHandle {
 /// Commas in one name of a list.
 const COMMAS_MAX: usize = 7;
 
-pub fn choose(texts: Vec<Document>, fields: &AllFields, which: &str) -> ServiceResult<Vec<Document>> {
+pub fn choose(texts: &[Document], fields: &AllFields, which: &str) -> ServiceResult<Vec<Document>> {
     list(texts, fields, which, Stored::Once)
 }
 
-fn list(
-    mut texts: Vec<Document>,
-    fields: &AllFields,
-    which: &str,
-    stored: Stored,
-) -> ServiceResult<Vec<Document>> {
+fn list(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> ServiceResult<Vec<Document>> {
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
-        return Ok(texts);
+        return Ok(all.to_vec());
     }
-    let (mut by_id, mut chosen) = (BTreeSet::new(), BTreeSet::new());
+
+    let mut texts: Vec<&Document> = all.iter().collect();
+    let mut choice = Choice::default();
     if !which.is_empty() {
-        let names = Names::of(&texts);
-        let ids: BTreeSet<DocumentId> = texts.iter().map(|text| text.id).collect();
+        choice = Choice::of(all, fields, which, stored)?;
+        texts.retain(|text| choice.texts.contains(&text.id));
+    } else if stored == Stored::Once {
+        texts = kept(texts);
+    }
+
+    let mut texts: Vec<Document> = texts.into_iter().cloned().collect();
+    if stored == Stored::Once {
+        texts = without_copies(texts, &choice.by_id, fields);
+    }
+    texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
+    Ok(texts)
+}
+
+#[derive(Default)]
+struct Choice {
+    texts: BTreeSet<DocumentId>,
+    /// Those of them that were named by their id, and so count even if they are copies.
+    by_id: BTreeSet<DocumentId>,
+}
+
+impl Choice {
+    fn of(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> ServiceResult<Choice> {
+        let names = Names::of(all);
+        let ids: BTreeSet<DocumentId> = all.iter().map(|text| text.id).collect();
+
+        let mut choice = Choice::default();
         for part in with_commas(&names, &parts(&names, which)) {
             let id = part.parse().ok().filter(|id| ids.contains(id));
-            by_id.extend(id);
             let mut named = names.exactly(&part);
             if id.is_none() && named.is_empty() {
                 named = if part == "*" {
-                    texts.iter().filter(|text| stored != Stored::Once || !is_word_list(text)).collect()
+                    all.iter().filter(|text| stored != Stored::Once || !is_word_list(text)).collect()
                 } else {
                     names.by_end(&part)?
                 };
             }
             if id.is_none() && named.is_empty() {
                 let conditions = Condition::all(&part).ok_or_else(|| unknown(&names, &[&part]))?;
-                let nothing = TextFields::new();
-                conditions.iter().try_for_each(|condition| condition.check(fields))?;
-                let holds = |text: &&Document| {
-                    let fields = fields.get(&text.id).unwrap_or(&nothing);
-                    conditions.iter().all(|condition| condition.holds(fields))
-                };
-                let mut found: Vec<&Document> = texts.iter().filter(holds).collect();
+                named = matching(all, fields, &conditions)?;
                 if stored == Stored::Once {
-                    found = kept(found);
+                    named = kept(named);
                 }
-                chosen.extend(found.iter().map(|text| text.id));
             }
-            chosen.extend(named.iter().map(|text| text.id));
+            choice.by_id.extend(id);
+            choice.texts.extend(named.iter().map(|text| text.id).chain(id));
         }
-        chosen.extend(&by_id);
-        if chosen.is_empty() {
+
+        if choice.texts.is_empty() {
             return Err(refusal(ErrorCode::NotFound, format!("no text has {which}")));
         }
         if stored == Stored::WithCopies {
-            with_copies(&texts, &mut chosen);
+            with_copies(all, &mut choice.texts);
         }
-        texts.retain(|text| chosen.contains(&text.id));
-    } else if stored == Stored::Once {
-        texts = kept(texts);
+        Ok(choice)
     }
-    if stored == Stored::Once {
-        texts = without_copies(texts, &by_id, fields);
+}
+
+fn matching<'a>(
+    texts: &'a [Document],
+    fields: &AllFields,
+    conditions: &[Condition],
+) -> ServiceResult<Vec<&'a Document>> {
+    for condition in conditions {
+        condition.check(fields)?;
     }
-    texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
-    Ok(texts)
+
+    let nothing = TextFields::new();
+    let holds = |text: &&Document| {
+        let fields = fields.get(&text.id).unwrap_or(&nothing);
+        conditions.iter().all(|condition| condition.holds(fields))
+    };
+    Ok(texts.iter().filter(holds).collect())
 }
 
 fn is_word_list(text: &Document) -> bool {
@@ -141,9 +176,9 @@ fn is_word_list(text: &Document) -> bool {
 }
 
 /// Drops word lists, and texts that were uploaded only for a count or search, unless there are no others.
-fn kept<T: Borrow<Document>>(mut texts: Vec<T>) -> Vec<T> {
-    texts.retain(|text| !is_word_list(text.borrow()));
-    let is_kept = |text: &T| text.borrow().expires_at.is_none();
+fn kept(mut texts: Vec<&Document>) -> Vec<&Document> {
+    texts.retain(|text| !is_word_list(text));
+    let is_kept = |text: &&Document| text.expires_at.is_none();
     if texts.iter().any(is_kept) {
         texts.retain(is_kept);
     }
@@ -237,7 +272,7 @@ pub(super) mod tests {
 
     /// The numbers of those that are chosen.
     fn chosen(which: &str) -> Result<Vec<u8>, String> {
-        let texts = vec![
+        let texts = [
             document(1, "novel", "a"),
             document(2, "novel", "a"),
             document(3, "one, two", "b"),
@@ -256,7 +291,7 @@ pub(super) mod tests {
         let id = |n: u8| DocumentId::from_bytes([n; 10]).to_string();
         let which =
             [1, 2, 5].iter().fold(which.to_owned(), |which, n| which.replace(&format!("{{{n}}}"), &id(*n)));
-        let chosen = choose(texts, &fields.into(), &which).map_err(|error| error.message)?;
+        let chosen = choose(&texts, &fields.into(), &which).map_err(|error| error.message)?;
         Ok(chosen.iter().map(|text| text.id.as_bytes()[0]).collect())
     }
 
@@ -303,7 +338,7 @@ pub(super) mod tests {
     fn the_last_parts_of_a_path_name_a_text() {
         let texts = files();
         let find = |which: &str, stored| {
-            let found = list(texts.to_vec(), &AllFields::new(), which, stored)?;
+            let found = list(&texts, &AllFields::new(), which, stored)?;
             ServiceResult::Ok(found.iter().map(|text| text.id.as_bytes()[0]).collect::<Vec<_>>())
         };
         assert_eq!(find("emma.txt", Stored::AsChosen), Ok(vec![1]));
@@ -311,7 +346,7 @@ pub(super) mod tests {
         assert_eq!(find("GPL-2.txt", Stored::WithCopies), Ok(vec![5, 3]));
         assert_eq!(find("", Stored::Once), Ok(vec![7, 9, 5, 1]), "copies in other folders are one text");
         let described = AllFields::from([(texts[1].id, TextFields::new())]);
-        let first = &list(texts.to_vec(), &described, "", Stored::Once).unwrap()[2];
+        let first = &list(&texts, &described, "", Stored::Once).unwrap()[2];
         assert_eq!(first.name, "licences/GPL-2.txt", "the copy that somebody described");
         let several = find("notes.txt", Stored::Once).unwrap_err();
         assert_eq!(
@@ -329,7 +364,7 @@ pub(super) mod tests {
     fn a_field_that_no_text_has_is_answered_with_those_that_there_are() {
         let fields = BTreeMap::from([("Author".to_owned(), "x".to_owned())]);
         let fields = AllFields::from([(DocumentId::from_bytes([1; 10]), fields)]);
-        let list = |which| list(vec![document(1, "novel", "a")], &fields, which, Stored::Once);
+        let list = |which| list(&[document(1, "novel", "a")], &fields, which, Stored::Once);
         let misspelt = list("auhtor!=x").unwrap_err();
         assert_eq!(
             (misspelt.message.as_str(), misspelt.hint.as_str()),

@@ -119,7 +119,8 @@ fn in_parallel<I: Send, T: Send>(
 pub struct Selected {
     pub mode: Mode,
     pub documents: Vec<Document>,
-    fields: AllFields,
+    /// Of all texts in the room.
+    fields: Arc<AllFields>,
     /// Their count, if the question needs one.
     pub job: Option<Arc<Job>>,
 }
@@ -141,7 +142,8 @@ impl NodeHandle {
     /// The texts of `job`, or else those that `which` selects.
     pub async fn select(&self, which: &str, mode: Mode, job: Option<JobId>) -> Result<Selected> {
         let Some(job) = job else {
-            let (documents, fields) = self.list_texts(&self.texts_of_job(which).await, Stored::Once).await?;
+            let (documents, fields) =
+                self.chosen_texts(&self.texts_of_job(which).await, Stored::Once).await?;
             return Ok(Selected { mode: self.mode_in_use(mode).await?, documents, fields, job: None });
         };
         let job = Arc::new(self.job(job).await?);
@@ -149,7 +151,7 @@ impl NodeHandle {
         // The count of a single text says all about it, and outlives it.
         let documents =
             if job.documents.len() > 1 { self.documents_by_id(&job.documents).await? } else { Vec::new() };
-        Ok(Selected { mode: job.options.mode, documents, fields: AllFields::new(), job: Some(job) })
+        Ok(Selected { mode: job.options.mode, documents, fields: Arc::default(), job: Some(job) })
     }
 
     /// A job's id stands for its texts, whose ids might not fit into a URL. Anything else is returned unchanged.
@@ -168,15 +170,14 @@ impl NodeHandle {
 
 pub struct StoredCorpus {
     cluster: Blocking,
-    /// `selected.fields` holds only the metadata of the texts that were not selected.
     selected: Selected,
     texts: Vec<Text>,
 }
 
 impl StoredCorpus {
-    pub fn new(cluster: Blocking, mut selected: Selected) -> StoredCorpus {
+    pub fn new(cluster: Blocking, selected: Selected) -> StoredCorpus {
         let texts = selected.documents.iter().map(|Document { id, name, .. }| {
-            let fields = Arc::new(selected.fields.remove(id).unwrap_or_default());
+            let fields = Arc::new(selected.fields.get(id).cloned().unwrap_or_default());
             Text { id: id.to_string(), name: name.clone(), fields }
         });
         StoredCorpus { cluster, texts: texts.collect(), selected }
@@ -302,8 +303,7 @@ impl Corpus for StoredCorpus {
         let values: Vec<_> = self.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
         if !values.is_empty() && values.iter().all(Option::is_none) {
             let message = format!("none of these texts has the field \"{name}\"");
-            let fields = self.texts.iter().map(|text| &*text.fields).chain(self.selected.fields.values());
-            return Err(no_field(fields, &message).into());
+            return Err(no_field(self.selected.fields.values(), &message).into());
         }
         Ok(values)
     }

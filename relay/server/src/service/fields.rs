@@ -59,7 +59,8 @@ const BATCH_BYTES: usize = 128 << 10;
 
 /// Trims the text and normalises it to NFC.
 pub fn neat(text: &str) -> String {
-    text.trim().nfc().collect()
+    let text = text.trim();
+    if text.is_ascii() { text.to_owned() } else { text.nfc().collect() }
 }
 
 /// Matches each name exactly, then as an id, then as a path. Copies that are not named get their original's fields.

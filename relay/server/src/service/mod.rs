@@ -3,6 +3,7 @@
 //! They hold at most a few chunks of a text and one block of a table at a time, however large those are.
 
 mod archive;
+mod catalogue;
 mod chosen;
 mod conditions;
 mod corpus;
@@ -18,6 +19,7 @@ mod survey;
 mod table;
 mod upload;
 
+pub(crate) use catalogue::CatalogueCache;
 pub use chosen::Stored;
 pub use conditions::value_of;
 pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};

@@ -1,13 +1,14 @@
 //! Finds or starts the counts that questions need. Concurrent questions about the same texts share one job.
 
-use super::chosen::{AllFields, choose};
+use super::catalogue::Catalogue;
+use super::chosen::choose;
 use super::conditions::has_condition;
 use super::names::with_copies;
 use super::table::result_of;
 use super::{ServiceResult, request_error};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId};
-use futures_util::future::{try_join, try_join3};
+use futures_util::future::try_join;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Job, JobKind, JobOptions, JobState, mode_at};
 use std::collections::BTreeSet;
@@ -38,9 +39,9 @@ impl NodeHandle {
         mode: Mode,
         may_count: bool,
     ) -> ServiceResult<[(String, Arc<Job>); 2]> {
-        let (documents, fields, jobs) = try_join3(self.documents(), self.fields(), self.jobs()).await?;
+        let (catalogue, jobs) = try_join(self.catalogue(), self.jobs()).await?;
         let mode = self.mode_in_use(mode).await?;
-        let sides = sides((&documents, &fields), &jobs, a, b)?;
+        let sides = sides(&catalogue, &jobs, a, b)?;
         // Texts are counted as the job on the other side was.
         let mut rules = sides.iter().filter_map(|side| match &side.counted {
             Counted::Job(job) => Some((job.options.mode, job.kind)),
@@ -142,23 +143,20 @@ pub(super) fn is_count_of(job: &Job, documents: &BTreeSet<DocumentId>, rules: (M
         && job.documents.iter().copied().collect::<BTreeSet<_>>() == *documents
 }
 
-/// Texts and their fields.
-type Catalogue<'a> = (&'a [Document], &'a AllFields);
-
-fn sides(texts: Catalogue<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Side; 2]> {
+fn sides(catalogue: &Catalogue, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Side; 2]> {
     if a.trim().is_empty() {
         return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
     }
-    let a = side(texts, jobs, a)?;
+    let a = side(catalogue, jobs, a)?;
     if !b.trim().is_empty() {
-        return Ok([a, side(texts, jobs, b)?]);
+        return Ok([a, side(catalogue, jobs, b)?]);
     }
     let mut named: BTreeSet<DocumentId> = match &a.counted {
         Counted::Job(job) => job.documents.iter().copied().collect(),
         Counted::Texts(documents) => documents.iter().copied().collect(),
     };
-    with_copies(texts.0, &mut named);
-    let others = choose(texts.0.to_vec(), texts.1, "")?;
+    with_copies(&catalogue.texts, &mut named);
+    let others = choose(&catalogue.texts, &catalogue.fields, "")?;
     let others: Vec<&Document> = others.iter().filter(|document| !named.contains(&document.id)).collect();
     let name = match others.as_slice() {
         [] => return Err(refusal("there are no other texts", "add one to compare with")),
@@ -169,16 +167,16 @@ fn sides(texts: Catalogue<'_>, jobs: &[Job], a: &str, b: &str) -> ServiceResult<
     Ok([a, Side { name, counted: Counted::Texts(others) }])
 }
 
-fn side((documents, fields): Catalogue<'_>, jobs: &[Job], named: &str) -> ServiceResult<Side> {
+fn side(catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side> {
     let id = named.trim().parse::<JobId>().ok();
     if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
         result_of(job)?;
-        let first = documents.iter().find(|document| job.documents.first() == Some(&document.id));
+        let first = catalogue.texts.iter().find(|document| job.documents.first() == Some(&document.id));
         let first = first.map_or("a text that was deleted", |document| &document.name);
         let name = and_more(first, job.documents.len());
         return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
     }
-    let texts = choose(documents.to_vec(), fields, named)?;
+    let texts = choose(&catalogue.texts, &catalogue.fields, named)?;
     let first = texts.first().ok_or_else(|| refusal("there are no texts", "add some"))?;
     let name =
         if has_condition(named) { named.trim().to_owned() } else { and_more(&first.name, texts.len()) };

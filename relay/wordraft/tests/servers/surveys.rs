@@ -75,3 +75,26 @@ async fn an_observer_answers_like_a_local_run_without_fetching_the_texts() {
         assert_eq!(answer, expected, "{question:?}");
     }
 }
+
+#[tokio::test]
+async fn a_selection_sees_every_change_that_another_member_has_acknowledged() {
+    let relay = TestRelay::start(1).await;
+    let mut other = TestNode::start_with(&relay.link(), "Ada", &["--http", "127.0.0.1:0"]);
+    let other = other.cluster().await;
+    other.see_member("Ada").await;
+    let listed = async || other.room().get("documents").await.unwrap().ok().json()["documents"][0].clone();
+    assert_eq!(listed().await, Value::Null);
+
+    let link = relay.link();
+    let change = async |arguments: &[&str]| {
+        wordraft(&[&["documents"], arguments, &["--relay", &link]].concat(), b"").await.output();
+    };
+    relay.room().post("documents?name=draft", b"the sea".to_vec()).await.unwrap().ok();
+    assert_eq!(listed().await["name"], "draft");
+    change(&["rename", "draft", "essay"]).await;
+    assert_eq!(listed().await["name"], "essay");
+    change(&["describe", "essay", "--field=year=1813"]).await;
+    assert_eq!(listed().await["fields"]["year"], "1813");
+    change(&["rm", "essay"]).await;
+    assert_eq!(listed().await, Value::Null);
+}

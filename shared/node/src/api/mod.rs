@@ -187,6 +187,8 @@ pub enum Request {
     SetMetered {
         metered: bool,
     },
+    /// Answered with [`Reply::TextsVersion`]. Like the lists of texts, it reflects every acknowledged change.
+    GetTextsVersion,
 }
 
 impl Request {
@@ -231,6 +233,7 @@ impl Request {
             | Request::ServerTaskDone { .. }
             | Request::Survey { .. }
             | Request::SetMetered { .. }
+            | Request::GetTextsVersion
             | Request::AskMembers => false,
         }
     }
@@ -324,6 +327,8 @@ pub enum Reply {
     Entry(Bytes),
     /// What each task of a survey has found, in any order. Each chunk was in exactly one of them.
     Findings(Vec<Bytes>),
+    /// Grows whenever a text or its fields change. It is valid only on this node, and until that restarts.
+    TextsVersion(u64),
 }
 
 /// How a member sees the cluster, and how long its answer took.

@@ -31,6 +31,7 @@ pub(crate) enum Query {
     State,
     /// The fields of one text, or of all.
     Fields(Option<DocumentId>),
+    TextsVersion,
 }
 
 /// Bounds of the exponential back-off after a refusal.

@@ -26,6 +26,8 @@ const PAGE_INTERVAL: Duration = Duration::from_millis(1);
 pub(super) struct Listings {
     waiting: VecDeque<(RequestId, Listing)>,
     due: Time,
+    /// See [`Reply::TextsVersion`].
+    pub texts_version: u64,
 }
 
 #[derive(Debug)]
@@ -67,6 +69,9 @@ impl Listings {
     }
 
     pub fn applied(&mut self, state: &State, changes: &[Change]) {
+        if changes.iter().any(is_about_texts) {
+            self.texts_version += 1;
+        }
         for (_, listing) in &mut self.waiting {
             changes.iter().for_each(|change| listing.update(state, change));
         }
@@ -74,6 +79,7 @@ impl Listings {
 
     /// Starts over, because the state was replaced.
     pub fn restart(&mut self) {
+        self.texts_version += 1;
         for (_, listing) in &mut self.waiting {
             match listing {
                 Listing::Documents(copy) => copy.clear(),
@@ -130,6 +136,16 @@ impl Listing {
             _ => {}
         }
     }
+}
+
+fn is_about_texts(change: &Change) -> bool {
+    matches!(
+        change,
+        Change::DocumentAdded(_)
+            | Change::DocumentRenamed(_)
+            | Change::DocumentRemoved(_)
+            | Change::DocumentsDescribed(_)
+    )
 }
 
 /// Continues after the last key of the copy. Returns whether it is complete.

@@ -121,6 +121,7 @@ impl Requests {
                 let fields = state.fields.all().get(&id).map(|fields| (id, fields.clone()));
                 Ok(Reply::Fields(fields.into_iter().collect()))
             }
+            Query::TextsVersion => Ok(Reply::TextsVersion(self.listings.texts_version)),
             Query::Jobs => return self.listings.begin(context, request, Listing::Jobs([].into())),
             Query::Document(id) => document(state, id),
             Query::Job(id) => job(state, id),

@@ -106,6 +106,7 @@ impl FakeCluster {
                 self.documents.get_mut(&document).ok_or_else(not_found)?.name = name;
                 Ok(Reply::Done)
             }
+            Request::GetTextsVersion => Ok(Reply::TextsVersion(self.rng.below(u64::MAX))),
             Request::ListDocuments => Ok(Reply::Documents(self.documents.values().cloned().collect())),
             Request::GetDocument { document } => {
                 let document = self.documents.get(&document).ok_or_else(not_found)?;
