@@ -38,10 +38,10 @@ struct Pace {
     pause_min: Duration,
 }
 
-/// Each server holds twice its share of the text, so that tasks can be balanced.
+/// Each server holds three times its share of the text. With less, chance often leaves some with nothing to count.
 const FOR_SERVERS: Pace = Pace {
     stay_min: Duration::ZERO,
-    places: 2,
+    places: 3,
     round_bytes: 8 << 20,
     pause_factor: 1,
     pause_min: PAGE_INTERVAL,

@@ -22,6 +22,9 @@ const FREE_LINK_TIME: Duration = Duration::from_millis(50);
 /// Merging a text's word table is about this many times as fast as counting the text.
 const TABLE_GAIN: u64 = 3;
 
+/// Leading many members through a job takes about as long as counting this percentage of it.
+const LEADING_PERCENT: u64 = 2;
+
 #[derive(Debug)]
 pub(super) struct Loads {
     /// Sorted by id. Never empty.
@@ -51,13 +54,16 @@ struct Load {
 impl Loads {
     pub fn new(context: &Context<'_>, scheduler: &Scheduler, kind: JobKind, cost: u64) -> Loads {
         let workers = scheduler.workers(context);
-        let has_servers = workers.values().any(|worker| !worker.shares_link());
+        let servers = workers.values().filter(|worker| !worker.shares_link()).count();
+        let has_servers = servers > 0;
+        let leading_cost = if servers > limits::COPIES { cost * LEADING_PERCENT / 100 } else { 0 };
+
         let mut members = Vec::new();
         for (&node, worker) in workers.iter().filter(|(_, worker)| worker.is_trusted) {
             members.push(Load {
                 node,
                 share: Share {
-                    bytes: 0,
+                    bytes: if node == context.me { leading_cost } else { 0 },
                     threads: worker.threads.into(),
                     slowness: scheduler.processors.slowness(node, context.now),
                 },
