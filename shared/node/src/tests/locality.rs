@@ -241,3 +241,20 @@ fn word_tables_are_erased_with_their_text_and_those_of_long_texts_stay() {
     assert!(!of_the_first.is_empty());
     assert_eq!(room.stored(is_cached), of_the_first);
 }
+
+#[test]
+fn a_frozen_server_delays_only_the_first_ranges_that_are_copied_to_it() {
+    let mut room = Room::new(1320, 3, &[20_000, 9_000]);
+    room.cluster.freeze(room.nodes[2]);
+    room.cluster.run_for(Duration::from_secs(4));
+
+    let first = room.count(&[0]);
+    assert!(
+        first.ranges.len() > 4 && first.micros < 5_000_000,
+        "{} ranges in {} µs",
+        first.ranges.len(),
+        first.micros
+    );
+    let second = room.count(&[1]);
+    assert!(second.micros < 1_000_000, "{} µs of simulated time", second.micros);
+}

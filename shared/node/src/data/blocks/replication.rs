@@ -18,6 +18,8 @@ pub(crate) struct Replication {
     asked: BTreeMap<Ticket, Asked>,
     /// Members that failed to take a copy. The leader's repair may retry them later.
     unfit: BTreeSet<NodeId>,
+    /// Members that are asked only if a block would not be safe without them.
+    avoided: Vec<NodeId>,
     /// Under-replicated blocks with no available target, to be retried at `retry_at`.
     short: Vec<usize>,
     retry_at: Option<Time>,
@@ -37,6 +39,30 @@ const COPY_TIMEOUT: Duration = Duration::from_secs(4);
 /// Gives members time to reconnect or free space.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
+const AVOIDED_FOR: Duration = Duration::from_secs(30);
+
+/// Those that have let a copy time out. Each range of a table is copied by itself, and would wait for them again.
+#[derive(Debug, Default)]
+pub(crate) struct SilentMembers {
+    members: Vec<NodeId>,
+    until: Time,
+}
+
+impl SilentMembers {
+    /// Has to be called before [`Replication::expire`].
+    pub fn note(&mut self, replication: &Replication, now: Time) {
+        if self.until <= now {
+            self.members.clear();
+        }
+        for asked in replication.asked.values() {
+            if asked.until <= now && !self.members.contains(&asked.node) {
+                self.members.push(asked.node);
+                self.until = now + AVOIDED_FOR;
+            }
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     block: usize,
@@ -55,9 +81,18 @@ impl Replication {
             blocks,
             asked: BTreeMap::new(),
             unfit: BTreeSet::new(),
+            avoided: Vec::new(),
             short: Vec::new(),
             retry_at: None,
         }
+    }
+
+    pub fn avoiding(self, silent: &SilentMembers, context: &Context<'_>) -> Replication {
+        let mut avoided: Vec<NodeId> = context.unresponsive.iter().copied().collect();
+        if context.now < silent.until {
+            avoided.extend_from_slice(&silent.members);
+        }
+        Replication { avoided, ..self }
     }
 
     pub fn pump(&mut self, context: &mut Context<'_>) {
@@ -73,12 +108,18 @@ impl Replication {
             let holding: Vec<NodeId> = kept.chain(made.iter().copied()).chain(under_way).collect();
             let mut places = all.clone();
             places.retain(|place| {
-                holding.contains(&place.node) || place.node != me && !self.unfit.contains(&place.node)
+                let is_left_out = self.unfit.contains(&place.node) || self.avoided.contains(&place.node);
+                holding.contains(&place.node) || place.node != me && !is_left_out
             });
             let more = placement::choose(hash, &places, &holding, copies);
             let with =
                 places.iter().filter(|place| holding.contains(&place.node) || more.contains(&place.node));
             if holding.len() + more.len() < copies.min || copies.voters_missing(with) != [0, 0] {
+                if !self.avoided.is_empty() {
+                    self.avoided.clear();
+                    self.queue.push_back(block);
+                    continue;
+                }
                 self.short.push(block);
                 self.retry_at.get_or_insert(context.now + RETRY_DELAY);
             }

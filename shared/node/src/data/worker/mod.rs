@@ -5,7 +5,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::blocks::replication::Replication;
+use super::blocks::replication::{Replication, SilentMembers};
 use super::blocks::{Blocks, User};
 use crate::compute::server::IS_BUILT_IN;
 use crate::compute::{Function, Reduced, TaskOutput, receipt_bytes};
@@ -32,6 +32,7 @@ pub(crate) struct Worker {
     /// Whether the driver runs [server tasks](crate::compute::server).
     pub takes_shortcuts: bool,
     shortcuts: Vec<Shortcut>,
+    silent: SilentMembers,
 }
 
 /// A task that is to run as a server task. Its result is [`Worker::computed`] like any other.
@@ -302,7 +303,9 @@ impl Worker {
                 // Any of the jobs that requested the task will do.
                 let Some(job) = task.requesters.first().map(|(attempt, _)| attempt.job) else { return };
                 let blocks = reduced.table.iter().map(|block| (block.hash, vec![context.me]));
-                task.phase = Phase::Replicating(Replication::new(Manifest::Table(job), blocks), reduced);
+                let replication =
+                    Replication::new(Manifest::Table(job), blocks).avoiding(&self.silent, context);
+                task.phase = Phase::Replicating(replication, reduced);
                 self.replicate(context, id);
             }
             Err(ComputeError::InputMissing(name)) => {
@@ -442,9 +445,15 @@ impl Worker {
     }
 
     pub fn tick(&mut self, context: &mut Context<'_>) {
-        let late: Vec<u64> = (self.replications())
-            .filter_map(|(id, replication)| replication.expire(context).then_some(id))
-            .collect();
+        let mut late = Vec::new();
+        for (id, task) in &mut self.tasks {
+            let Phase::Replicating(replication, _) = &mut task.phase else { continue };
+            self.silent.note(replication, context.now);
+            if replication.expire(context) {
+                late.push(*id);
+            }
+        }
+
         for id in late {
             self.replicate(context, id);
         }
