@@ -121,7 +121,7 @@ impl DataPlane {
     pub fn abandoned(&mut self, id: RequestId) {
         self.blocks.abandoned(id);
         if IS_BUILT_IN && let Some(server) = &mut self.server {
-            server.surveys.abandon(id);
+            server.surveys.abandon(&mut server.calls, id);
         }
     }
 

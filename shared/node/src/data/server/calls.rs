@@ -36,6 +36,8 @@ pub(super) enum Call {
         runs: Vec<TextRun>,
         avoided: Vec<NodeId>,
     },
+    /// Nobody waits for the earlier call with this ticket.
+    Cancel,
 }
 
 pub(super) type Answer = Result<Bytes, TaskFailure>;
@@ -64,7 +66,7 @@ pub(crate) struct Calls {
 }
 
 impl Calls {
-    /// Each call gets exactly one answer from [`Calls::take_answers`].
+    /// Each call gets exactly one answer from [`Calls::take_answers`], unless it is forgotten.
     pub(super) fn make(&mut self, context: &mut Context<'_>, to: NodeId, call: &Call) -> Ticket {
         let ticket = context.tickets.next();
         let call = encode(call);
@@ -76,6 +78,11 @@ impl Calls {
             .insert(ticket, Made { callee: to, at: context.now, until: timeout(context, call.len() as u64) });
         self.outbox.push((to, TaskMessage::Call { ticket, call }));
         ticket
+    }
+
+    /// Stops waiting for an answer. The callee learns of it when it next says that it is working.
+    pub(super) fn forget(&mut self, ticket: Ticket) {
+        self.made.remove(&ticket);
     }
 
     pub(super) fn accept(&mut self, caller: Caller, now: Time) {
@@ -96,6 +103,11 @@ impl Calls {
 
     /// The callee is still working, or is sending an answer of this size.
     pub(super) fn prolong(&mut self, context: &Context<'_>, from: NodeId, ticket: Ticket, answer_bytes: u32) {
+        // The callee repeats its message until it stops, so a cancellation may be lost.
+        if !self.made.contains_key(&ticket) {
+            self.outbox.push((from, TaskMessage::Call { ticket, call: encode(&Call::Cancel) }));
+        }
+
         if let Some(made) = self.made.get_mut(&ticket)
             && made.callee == from
             && context.now.since(made.at) < context.config.timeout_scale().of(CALL_TIME_MAX)

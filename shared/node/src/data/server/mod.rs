@@ -39,6 +39,7 @@ struct Running {
     since: Time,
     /// `None` for a task of this member's worker.
     caller: Option<Caller>,
+    is_cancelled: bool,
 }
 
 impl Server {
@@ -73,10 +74,10 @@ impl Server {
         caller: Caller,
         call: &Bytes,
     ) {
-        let is_admitted =
-            context.is_own_server(caller.node) && self.running.len() < 2 * limits::WORKER_TASKS_MAX;
-
-        let work = match is_admitted.then(|| decode(call)).flatten() {
+        let call = if context.is_own_server(caller.node) { decode(call) } else { None };
+        let work = match call {
+            Some(Call::Cancel) => return self.cancel(context, |_, other| other == caller),
+            _ if self.running.len() >= 2 * limits::WORKER_TASKS_MAX => None,
             Some(Call::Excerpt(order)) => Some(Work::Excerpt(order)),
             Some(Call::Attest(partials, words)) => Some(Work::Attest(partials, words)),
             Some(Call::Survey(survey, runs)) => {
@@ -96,8 +97,18 @@ impl Server {
     }
 
     fn start(&mut self, ticket: Ticket, work: Work, caller: Option<Caller>, now: Time) {
-        self.running.insert(ticket, Running { since: now, caller });
+        self.running.insert(ticket, Running { since: now, caller, is_cancelled: false });
         self.tasks.push(ServerTask { ticket, work });
+    }
+
+    /// The pool still answers for each of these tasks.
+    fn cancel(&mut self, context: &mut Context<'_>, has_left: impl Fn(&Context<'_>, Caller) -> bool) {
+        for (ticket, running) in &mut self.running {
+            if !running.is_cancelled && running.caller.is_some_and(|caller| has_left(context, caller)) {
+                running.is_cancelled = true;
+                context.cancel(*ticket);
+            }
+        }
     }
 
     /// The pool has answered.
@@ -109,7 +120,7 @@ impl Server {
         ticket: Ticket,
         outcome: &Bytes,
     ) {
-        let Some(Running { since, caller }) = self.running.remove(&ticket) else { return };
+        let Some(Running { since, caller, .. }) = self.running.remove(&ticket) else { return };
         // The replay of a recording takes no tasks.
         self.tasks.retain(|task| task.ticket != ticket);
         let Some(Outcome { result, tables }) = decode(outcome) else { return };
@@ -143,6 +154,8 @@ impl Server {
 
     /// Passes the worker's new tasks and the answers to calls on. Returns whether there were any.
     pub fn advance(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, worker: &mut Worker) -> bool {
+        self.cancel(context, |context, caller| !context.is_online(caller.node));
+
         let shortcuts = worker.take_shortcuts();
         let answers = self.calls.take_answers(context);
         let mut is_active = !shortcuts.is_empty() || !answers.is_empty();

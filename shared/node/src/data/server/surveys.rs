@@ -46,8 +46,11 @@ impl Surveys {
         context.reply(request, Ok(Reply::Done));
     }
 
-    pub fn abandon(&mut self, request: RequestId) {
-        self.0.remove(&request);
+    pub fn abandon(&mut self, calls: &mut Calls, request: RequestId) {
+        let Some(open) = self.0.remove(&request) else { return };
+        for ticket in open.calls.into_keys() {
+            calls.forget(ticket);
+        }
     }
 
     /// Ignores unknown tickets.
@@ -67,7 +70,7 @@ impl Surveys {
             Some(()) => return,
             None => Reply::Done,
         };
-        self.0.remove(&request);
+        self.abandon(calls, request);
         context.reply(request, Ok(reply));
     }
 }
