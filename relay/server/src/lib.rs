@@ -18,8 +18,10 @@
 
 pub mod api;
 pub mod backup;
+mod budget;
 pub mod driver;
 mod event_log;
+mod fair_semaphore;
 mod fair_share;
 pub mod host;
 pub mod http;

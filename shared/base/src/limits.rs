@@ -597,8 +597,23 @@ pub const LINES_PAGE_DEFAULT: u64 = 50;
 /// Hits per page of a concordance.
 pub const LINES_PAGE_MAX: u64 = 1_000;
 
-/// Concurrent searches per process. Further ones wait.
+/// Questions that compute at the same time in a process. The others wait for their turn.
 pub const SEARCHES_MAX: usize = 4;
+
+/// How long a question computes before it lets a waiting one go on.
+pub const QUESTION_TURN: Duration = Duration::from_millis(50);
+
+/// Questions of one room that hold a thread. Their reads must stay below [`STORE_OPERATIONS_MAX`].
+pub const ROOM_QUESTIONS_MAX: usize = 6;
+
+/// A question that holds more than this is *large*.
+pub const SMALL_QUESTION_BYTES_MAX: usize = 8 << 20;
+
+/// Large questions per process. Further ones wait, and one room cannot have all.
+pub const LARGE_QUESTIONS_MAX: usize = 4;
+
+/// Parsed lists and groups of word forms that a process keeps for later questions.
+pub const QUESTION_CACHE_BYTES_MAX: usize = 384 << 20;
 
 /// Questions per process that hold a thread, while they search or wait for their turn. Further ones wait without one.
 pub const QUESTIONS_MAX: usize = 64;

@@ -2,6 +2,7 @@
 //!
 //! They wrap the corpus, so a question needs no parameters for them, and treats a chapter like any other text.
 
+use crate::budget::{Budget, Unlimited};
 use crate::corpus::{check_memory, count_each, in_memory};
 use crate::forms::{Groups, Rules, WithForms};
 use crate::parts::{Division, PART_FIELD};
@@ -66,12 +67,8 @@ impl Analysis {
 
     /// Validates the options, before any text is read or uploaded.
     pub fn check(&self, mode: Mode) -> Result<(), Error> {
-        self.rules(mode).and(self.division()).map(drop)
-    }
-
-    pub(crate) fn rules(&self, mode: Mode) -> Result<Option<Rules>, Error> {
-        let rules = Rules::new(mode, self.forms.as_deref(), self.lemma_list.as_deref())?;
-        Ok(rules.map(|rules| rules.except(mode, self.unstemmed.unwrap_or_default())))
+        Rules::of(self, mode, &Unlimited)?;
+        self.division().map(drop)
     }
 
     fn division(&self) -> Result<Option<Division>, Error> {
@@ -105,11 +102,13 @@ impl<Q: Question> Question for Analysed<Q> {
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error> {
         let mut syntax = self.analysis.syntax(corpus.mode());
-        if let Some(rules) = self.analysis.rules(corpus.mode())? {
-            syntax.groups = Some(Arc::new(Groups::new(rules, &vocabulary(corpus)?)));
-        }
         let mut options = options.clone();
-        syntax.groups.iter().for_each(|groups| groups.hide(&mut options));
+        if let Some(rules) = Rules::of(&self.analysis, corpus.mode(), corpus.budget())? {
+            let groups = Groups::new(rules, &vocabulary(corpus)?, corpus.budget())?;
+            groups.hide(&mut options.hidden, corpus.budget())?;
+            syntax.groups = Some(Arc::new(groups));
+        }
+
         let view = View { corpus, syntax, division: self.analysis.division()?, parts: Mutex::default() };
         let answer = self.question.ask(&view, &options)?;
         // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
@@ -167,14 +166,14 @@ impl<Q: Question> Question for Analysed<Q> {
 /// The word list of all texts: from their finished count, if there is one.
 fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
     if let Some(count) = corpus.finished_count()? {
-        return Ok(in_memory(&count)?);
+        return Ok(in_memory(&count, corpus.budget())?);
     }
     if let Some((_, table)) = Lookup::all().sum(corpus, corpus.mode())? {
         return Ok(table);
     }
     corpus.check_rereadable()?;
     let merged = MergedCounts::new(corpus.mode());
-    count_each(corpus, corpus.mode(), |counts, _| check_memory::<C>(merged.add(counts)))?;
+    count_each(corpus, corpus.mode(), |counts, _| check_memory(corpus, merged.add(counts)))?;
     Ok(merged.take().into_table(SINGLE_THREAD))
 }
 
@@ -206,6 +205,10 @@ impl<C: Corpus> Corpus for View<'_, C> {
         self.syntax.clone()
     }
 
+    fn budget(&self) -> &dyn Budget {
+        self.corpus.budget()
+    }
+
     fn texts(&self) -> Option<&[Text]> {
         self.undivided()?.texts()
     }
@@ -224,12 +227,16 @@ impl<C: Corpus> Corpus for View<'_, C> {
             for segment in segments {
                 add(&state, &segment?)?;
             }
-            let (result, mut results) = (end(state)?, results.lock());
+            let result = end(state)?;
+
+            let mut results = results.lock();
             results.push(Some(result));
             Ok(results.len() as u64 - 1)
         })?;
         *self.parts.lock() = texts.iter().map(|(_, parts)| parts.len()).collect();
-        let (is_alone, mut results) = (texts.len() == 1, results.into_inner());
+
+        let is_alone = texts.len() == 1;
+        let mut results = results.into_inner();
         let parts = texts
             .iter()
             .flat_map(|(text, parts)| parts.iter().map(move |(part, at)| (part.of(text, is_alone), *at)));

@@ -1,7 +1,8 @@
 //! Collocates: the words that occur near a word or phrase. The measures need each collocate's overall frequency, which
 //! comes from a finished count if there is one, and is otherwise counted during the search.
 
-use crate::corpus::check_memory;
+use crate::budget::Pace;
+use crate::corpus::{WORD_BYTES, check_memory};
 use crate::report::{Block, counted, row};
 use crate::survey::{Aim, Lookup, Search};
 use crate::{
@@ -159,7 +160,9 @@ impl Question for Collocates {
         let is_shown =
             |word: &[u8]| explained.as_ref().map_or(!options.hidden.hides(word), |only| word == only);
         let mut words = Vec::new();
+        let pace = Pace::new(corpus.budget());
         for (word, [left, right]) in found {
+            pace.step()?;
             let together = left + right;
             if together >= self.min && is_shown(&word) {
                 // Half of a word hyphenated at a line end is in no count.
@@ -270,7 +273,7 @@ impl Collocates {
         let aim = Aim::Collocates(Span { left: self.left, right: self.right });
         let search = Search { queries: vec![corpus.syntax().portable(&self.word)?], aim };
         let Some(found) = search.run(corpus, (0, 0))? else { return Ok(None) };
-        check_size::<C>(&found.collocates)?;
+        check_size(corpus, &found.collocates)?;
         let mut windows = Windows::of(found.collocates);
 
         if with_frequencies {
@@ -314,7 +317,7 @@ impl Collocates {
                 } else {
                     all.join(part)
                 }
-                check_size::<C>(all)
+                check_size(corpus, all)
             })
         };
         let (mut all, sums) = (search::Collocates::default(), Pool::default());
@@ -324,13 +327,13 @@ impl Collocates {
             |(parts, counter), segment| {
                 parts.with(search::Collocates::default, |part| {
                     part.search(&scan.query, segment, scan.span);
-                    check_size::<C>(part)
+                    check_size(corpus, part)
                 })?;
-                counter.iter().try_for_each(|counter| check_memory::<C>(counter.add(segment)?))
+                counter.iter().try_for_each(|counter| check_memory(corpus, counter.add(segment)?))
             },
             |(parts, counter)| {
                 if let (Some(merged), Some(counter)) = (merged, counter) {
-                    check_memory::<C>(merged.add(counter.into_words()))?;
+                    check_memory(corpus, merged.add(counter.into_words()))?;
                 }
                 sums.with(search::Collocates::default, |sum| join(sum, parts))
             },
@@ -358,12 +361,12 @@ impl Collocates {
     }
 }
 
-fn check_size<C: Corpus>(found: &search::Collocates) -> Result<(), Error> {
+fn check_size<C: Corpus>(corpus: &C, found: &search::Collocates) -> Result<(), Error> {
     if C::LIMITS_MEMORY && found.are_too_many() {
         let message = format!("it has more than {} different collocates", limits::COLLOCATES_MAX);
         return Err(ErrorKind::TooLarge.error(message, "search for a rarer word, or use a smaller window"));
     }
-    Ok(())
+    corpus.budget().reserve(found.entries() * WORD_BYTES)
 }
 
 impl CollocateView {

@@ -2,6 +2,7 @@
 //!
 //! The calls block, and the corpus supplies the threads. Questions can therefore borrow freely, and need no async runtime.
 
+use crate::budget::{Budget, Unlimited};
 use crate::survey::{Order, Take};
 use crate::{Error, ErrorKind, Syntax};
 use base::ids::JobId;
@@ -30,6 +31,11 @@ pub trait Corpus: Sync {
     /// How search patterns are read, and which words count as one.
     fn syntax(&self) -> Syntax {
         Syntax::plain(self.mode())
+    }
+
+    /// The time and memory of the question.
+    fn budget(&self) -> &dyn Budget {
+        &Unlimited
     }
 
     /// The texts in order, if they are known in advance. Those of an archive are known only after a scan.
@@ -226,11 +232,12 @@ impl MergedCounts {
     }
 }
 
+/// What a word costs in memory, with its figures or its group of forms.
+pub(crate) const WORD_BYTES: usize = 128;
+
 /// Bounds a word list that a server holds in memory.
 pub(crate) fn check_vocabulary(different_words: u64) -> Result<(), Error> {
-    /// What a word costs in a table of word forms.
-    const ENTRY_BYTES: u64 = 128;
-    if different_words * ENTRY_BYTES > limits::SEARCH_COUNT_BYTES_MAX as u64 {
+    if different_words * WORD_BYTES as u64 > limits::SEARCH_COUNT_BYTES_MAX as u64 {
         let message = "these texts have too many different words for this question";
         return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local"));
     }
@@ -238,10 +245,12 @@ pub(crate) fn check_vocabulary(different_words: u64) -> Result<(), Error> {
 }
 
 /// Copies a count into memory.
-pub(crate) fn in_memory<C: Count>(count: &C) -> Result<Table, C::Error> {
+pub(crate) fn in_memory<C: Count>(count: &C, budget: &dyn Budget) -> Result<Table, C::Error> {
     if count.job().is_some() {
         check_vocabulary(count.totals().unique)?;
     }
+    budget.reserve((count.totals().unique as usize).saturating_mul(WORD_BYTES))?;
+
     let mut words = Vec::new();
     count.for_each_from(b"", 0, |entry| {
         words.push((entry.word.to_vec(), entry.count));
@@ -256,7 +265,7 @@ pub(crate) fn count_each<C: Corpus, T: Send>(
     mode: Mode,
     end: impl Fn(WordCounts, u64) -> Result<T, Error> + Sync,
 ) -> Result<Vec<(Text, T)>, C::Error> {
-    let add = |counter: &Counter, segment: &_| check_memory::<C>(counter.add(segment)?);
+    let add = |counter: &Counter, segment: &_| check_memory(corpus, counter.add(segment)?);
     let end = |counter: Counter| {
         let counts = counter.into_words();
         let words = counts.totals(SINGLE_THREAD).total;
@@ -265,14 +274,18 @@ pub(crate) fn count_each<C: Corpus, T: Send>(
     corpus.scan(&Scan::all_words(mode), |_| Counter::new(mode), add, end)
 }
 
-/// Bounds the words that are counted for one question.
-pub(crate) fn check_memory<C: Corpus>(bytes: usize) -> Result<(), Error> {
-    if C::LIMITS_MEMORY && bytes > limits::SEARCH_COUNT_BYTES_MAX {
+pub(crate) fn fits_memory<C: Corpus>(bytes: usize) -> bool {
+    !C::LIMITS_MEMORY || bytes <= limits::SEARCH_COUNT_BYTES_MAX
+}
+
+/// Bounds the words that are counted for one question, and reserves their memory.
+pub(crate) fn check_memory<C: Corpus>(corpus: &C, bytes: usize) -> Result<(), Error> {
+    if !fits_memory::<C>(bytes) {
         let message = "these texts have too many different words to be counted for one question";
         return Err(ErrorKind::TooLarge
             .error(message, "count them first, in the same mode, and ask about one text at a time"));
     }
-    Ok(())
+    corpus.budget().reserve(bytes)
 }
 
 /// The hits in a text, with its size.
@@ -288,7 +301,7 @@ pub(crate) struct Searched<H> {
 pub(crate) fn search<C: Corpus, H: Default + Send>(
     corpus: &C,
     scan: &Scan,
-    find: impl Fn(&Segment) -> H + Sync,
+    find: impl Fn(&Segment) -> Result<H, Error> + Sync,
     join: impl Fn(&mut H, H) + Sync,
 ) -> Result<Vec<(Text, Searched<H>)>, C::Error> {
     let sizes = Sizes::new(corpus.mode());
@@ -299,7 +312,9 @@ pub(crate) fn search<C: Corpus, H: Default + Send>(
             (cached.is_some(), Mutex::new(Searched { words: cached.unwrap_or(0), ..Searched::default() }))
         },
         |(is_cached, text), segment| {
-            let (hits, words) = (find(segment), if *is_cached { 0 } else { sizes.words(segment)? });
+            let hits = find(segment)?;
+            let words = if *is_cached { 0 } else { sizes.words(segment)? };
+
             let mut text = text.lock();
             join(&mut text.hits, hits);
             text.bytes += segment.own().len() as u64;

@@ -101,7 +101,9 @@ type TextHits = (Text, Searched<HitPositions>);
 /// Returns `None` if the corpus has to be scanned instead.
 fn survey<C: Corpus>(corpus: &C, phrase: &str) -> Result<Option<Vec<TextHits>>, C::Error> {
     let sizes = Lookup::searched(Vec::new(), Vec::new());
-    let Some(mut texts) = sizes.searched_texts(corpus, |_| HitPositions::default())? else { return Ok(None) };
+    let Some(mut texts) = sizes.searched_texts(corpus, |_| Ok(HitPositions::default()))? else {
+        return Ok(None);
+    };
     let search = Search { queries: vec![corpus.syntax().portable(phrase)?], aim: Aim::Positions };
     let Some(found) = search.run(corpus, (0, 0))? else { return Ok(None) };
     for (text, positions) in found.positions {
@@ -131,9 +133,12 @@ impl Question for Dispersion {
         let scan = Scan::new(corpus.syntax().query(&phrase)?, 0, 0);
         let texts = match survey(corpus, &phrase)? {
             Some(texts) => texts,
-            None => {
-                search(corpus, &scan, |segment| HitPositions::of(&scan.query, segment), HitPositions::join)?
-            }
+            None => search(
+                corpus,
+                &scan,
+                |segment| Ok(HitPositions::of(&scan.query, segment)),
+                HitPositions::join,
+            )?,
         };
         let values = by.as_deref().map(|field| corpus.field(field)).transpose()?;
         let texts = texts.into_iter().map(|(text, Searched { hits, bytes, words: total })| {

@@ -1,15 +1,16 @@
 //! The keywords of each text, part or group, compared with all the others.
 
+use crate::budget::{Budget, Pace};
 use crate::corpus::{check_field, check_memory, count_each};
 use crate::fields::group;
 use crate::report::{Block, row};
 use crate::survey::Lookup;
-use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Text, check_range};
+use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, Text, check_range};
 use measures::{Comparison, Keyness, Keyword, Keywords};
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use tables::Sheet;
-use words::{Mode, SINGLE_THREAD, Table, WordMap};
+use words::{Entry, Mode, SINGLE_THREAD, Table, WordMap};
 
 const TOP_MAX: usize = 1000;
 /// What a row costs in an answer, for the memory limit.
@@ -84,7 +85,7 @@ fn table_of_each<C: Corpus>(corpus: &C) -> Result<Vec<(Text, Table)>, C::Error> 
     let held = AtomicUsize::new(0);
     let keep = |table: Table| {
         let bytes = table.as_bytes().len();
-        check_memory::<C>(held.fetch_add(bytes, Relaxed) + bytes)?;
+        check_memory(corpus, held.fetch_add(bytes, Relaxed) + bytes)?;
         Ok::<_, Error>(forms.as_ref().map(|forms| forms.regroup(&table)).unwrap_or(table))
     };
 
@@ -128,46 +129,37 @@ impl Question for Distinctive {
             let hint = "select several texts or groups, or divide a text with the option parts";
             return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
         }
-        let (mut all, mut keywords) = (WordMap::default(), Vec::new());
-        texts.iter().for_each(|(_, table)| all.add_table(table));
-        let total: u64 = texts.iter().map(|(_, table)| table.totals().total).sum();
+
+        let mut all = WordMap::default();
+        let mut total = 0;
+        for (_, table) in &texts {
+            corpus.budget().checkpoint()?;
+            all.add_table(table);
+            total += table.totals().total;
+        }
+
+        let mut keywords = Vec::new();
         for (name, texts) in groups {
-            let table = Table::merge(mode, &texts.iter().map(|(_, table)| table.clone()).collect::<Vec<_>>());
-            let totals = [table.totals().total, total - table.totals().total];
-            let (mut best, mut own) = (Keywords::new(totals, 0, self.top), Vec::new());
-            for (word, count) in
-                table.iter().filter(|(word, count)| *count >= self.min && !options.hidden.hides(word))
-            {
-                let (elsewhere, word) =
-                    (all.count(&word) - count, || String::from_utf8_lossy(&word).into_owned());
-                if !self.exclusive {
-                    best.offer([count, elsewhere], word);
-                } else if elsewhere == 0 {
-                    let comparison =
-                        Comparison { here: count, there: 0, words_here: totals[0], words_there: totals[1] };
-                    own.push(Keyword { word: word(), comparison });
-                }
-            }
-            // Among equals, a longer word says more.
-            own.sort_by_key(|it| std::cmp::Reverse((it.comparison.here, it.word.len())));
-            own.truncate(self.top);
-            let [mut best, _] = best.finish();
-            best.append(&mut own);
+            let tables: Vec<Table> = texts.iter().map(|(_, table)| table.clone()).collect();
+            let best = self.keywords_of(
+                &Table::merge(mode, &tables),
+                &all,
+                total,
+                &options.hidden,
+                corpus.budget(),
+            )?;
             held += best.len() * ROW_BYTES;
-            check_memory::<C>(held)?;
-            keywords.extend(best.into_iter().map(|Keyword { word, comparison }| {
-                let [g2, log_ratio] =
-                    [Keyness::G2, Keyness::LogRatio].map(|it| comparison.measure(it).unwrap_or_default());
-                let (name, document) = (name.clone(), texts[0].0.id.clone());
-                KeywordView {
-                    name,
-                    document,
-                    word,
-                    count: comparison.here,
-                    elsewhere: comparison.there,
-                    g2,
-                    log_ratio,
-                }
+            check_memory(corpus, held)?;
+
+            let (first, _) = texts[0];
+            keywords.extend(best.into_iter().map(|Keyword { word, comparison }| KeywordView {
+                name: name.clone(),
+                document: first.id.clone(),
+                word,
+                count: comparison.here,
+                elsewhere: comparison.there,
+                g2: comparison.measure(Keyness::G2).unwrap_or_default(),
+                log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
             }));
         }
         Ok(KeywordList { mode, by: self.by.clone(), keywords })
@@ -180,6 +172,53 @@ impl Question for Distinctive {
             Block::Gap,
             Block::Note(note.into()),
         ])
+    }
+}
+
+impl Distinctive {
+    /// The keywords of one group. `all` and `total` are of all groups, this one included.
+    fn keywords_of(
+        &self,
+        group: &Table,
+        all: &WordMap,
+        total: u64,
+        hidden: &Hidden,
+        budget: &dyn Budget,
+    ) -> Result<Vec<Keyword<String>>, Error> {
+        let words_here = group.totals().total;
+        let words_there = total - words_here;
+        let mut significant = Keywords::new([words_here, words_there], 0, self.top);
+        let mut exclusive = Vec::new();
+
+        // A group may be too short to reach a checkpoint of its own.
+        budget.checkpoint()?;
+        let pace = Pace::new(budget);
+        let mut entries = group.entries();
+        while let Some(Entry { word, count: here, .. }) = entries.next_entry() {
+            pace.step()?;
+            if here < self.min || hidden.hides(word) {
+                continue;
+            }
+            let there = all.count(word) - here;
+            let word = || String::from_utf8_lossy(word).into_owned();
+            if !self.exclusive {
+                significant.offer([here, there], word);
+            } else if there == 0 {
+                exclusive.push(Keyword {
+                    word: word(),
+                    comparison: Comparison { here, there, words_here, words_there },
+                });
+            }
+        }
+
+        if !self.exclusive {
+            let [more_frequent, _less_frequent] = significant.finish();
+            return Ok(more_frequent);
+        }
+        // Among equals, a longer word says more.
+        exclusive.sort_by_key(|keyword| std::cmp::Reverse((keyword.comparison.here, keyword.word.len())));
+        exclusive.truncate(self.top);
+        Ok(exclusive)
     }
 }
 

@@ -2,7 +2,8 @@
 //!
 //! Each figure is the one that [`dispersion`](crate::dispersion) gives for that word, but the texts are read only once.
 
-use crate::corpus::{Searched, check_field, search};
+use crate::budget::{Budget, Pace};
+use crate::corpus::{Searched, WORD_BYTES, check_field, search};
 use crate::fields::group;
 use crate::list;
 use crate::report::{Block, row};
@@ -23,6 +24,9 @@ use words::{Mode, Table, WordMap, for_each_token, is_pair};
 
 /// A search skips most of a text, so a few searches are faster than looking at every word once.
 const SEARCHED_WORDS_MAX: usize = 8;
+
+/// What a cell costs in an answer.
+const CELL_BYTES: usize = 64;
 
 /// Tabulate how often given words occur in each text, or by year, author or another field
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -257,9 +261,12 @@ impl Matcher {
         let is_over = |cells: usize| C::LIMITS_MEMORY && cells > max;
         let message = format!("the number of words times the number of texts exceeds {max}");
         let too_large = ErrorKind::TooLarge.error(message, "ask about fewer words or texts");
-        if corpus.texts().is_some_and(|texts| is_over(texts.len() * self.rows.len())) {
+        let known_cells = corpus.texts().map_or(0, <[_]>::len) * self.rows.len();
+        if is_over(known_cells) {
             return Err(too_large.into());
         }
+        corpus.budget().reserve(known_cells * CELL_BYTES)?;
+
         if let Some(texts) = self.survey(corpus)? {
             return Ok(texts);
         }
@@ -271,7 +278,11 @@ impl Matcher {
             }
             sums.iter_mut().zip(hits).for_each(|(sum, hits)| *sum += hits);
         };
-        let texts = search(corpus, &self.scan, |segment| self.count(segment), add)?;
+        let count = |segment: &Segment| {
+            corpus.budget().reserve(cells.load(Relaxed).saturating_mul(CELL_BYTES))?;
+            self.count(segment, corpus.budget())
+        };
+        let texts = search(corpus, &self.scan, count, add)?;
         if is_over(cells.into_inner()) { Err(too_large.into()) } else { Ok(texts) }
     }
 
@@ -291,7 +302,8 @@ impl Matcher {
             }
         }
         let lookup = Lookup::searched(words, patterns);
-        let Some(mut texts) = lookup.searched_texts(corpus, |table| self.count_in(table))? else {
+        let Some(mut texts) = lookup.searched_texts(corpus, |table| self.count_in(table, corpus.budget()))?
+        else {
             return Ok(None);
         };
         if phrases.is_empty() {
@@ -307,19 +319,29 @@ impl Matcher {
     }
 
     /// The hits of each row in a text's table, with 0 for phrases.
-    fn count_in(&self, table: &Table) -> Vec<u64> {
+    fn count_in(&self, table: &Table, budget: &dyn Budget) -> Result<Vec<u64>, Error> {
+        budget.reserve(table.totals().unique as usize * WORD_BYTES)?;
         let found: BTreeMap<Vec<u8>, u64> = table.iter().filter(|(word, _)| !is_pair(word)).collect();
+
+        let pace = Pace::new(budget);
         let count = |row: &Term| match row {
-            Term::Word(forms) => forms.iter().filter_map(|form| found.get(form)).sum(),
-            Term::Pattern(query, _) if query.words() > 1 => 0,
+            Term::Word(forms) => Ok(forms.iter().filter_map(|form| found.get(form)).sum()),
+            Term::Pattern(query, _) if query.words() > 1 => Ok(0),
             Term::Pattern(query, _) => {
-                found.iter().filter(|(word, _)| query.matches_word(word)).map(|(_, count)| count).sum()
+                let mut hits = 0;
+                for (word, count) in &found {
+                    pace.step()?;
+                    if query.matches_word(word) {
+                        hits += count;
+                    }
+                }
+                Ok(hits)
             }
         };
         self.rows.iter().map(count).collect()
     }
 
-    fn count(&self, segment: &Segment) -> Vec<u64> {
+    fn count(&self, segment: &Segment, budget: &dyn Budget) -> Result<Vec<u64>, Error> {
         let mut found = WordMap::default();
         if !self.words.is_empty() {
             for_each_token(self.scan.query.mode(), segment.own(), |word, _| {
@@ -329,8 +351,11 @@ impl Matcher {
             });
         }
         let count = |row: &Term| match row {
-            Term::Word(forms) => forms.iter().map(|form| found.count(form)).sum(),
-            Term::Pattern(query, _) => count_hits(query, segment),
+            Term::Word(forms) => Ok(forms.iter().map(|form| found.count(form)).sum()),
+            Term::Pattern(query, _) => {
+                budget.checkpoint()?;
+                Ok(count_hits(query, segment))
+            }
         };
         self.rows.iter().map(count).collect()
     }

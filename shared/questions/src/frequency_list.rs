@@ -1,6 +1,8 @@
 //! Reads frequency lists as wordraft, AntConc, Sketch Engine, R and `uniq -c` write them.
 
+use crate::budget::{Budget, Pace, Unlimited, build_once, cache_key};
 use crate::{Error, ErrorKind};
+use std::sync::Arc;
 use words::{Mode, Table, for_each_token};
 
 const COUNT_HEADERS: [&str; 7] = ["count", "freq", "frequency", "freqcount", "n", "times", "occurrences"];
@@ -15,6 +17,16 @@ const TOTAL_MAX: u64 = 1 << 53;
 ///
 /// Entries follow the word rules: `The` adds to `the`, and `well-known` to both of its words.
 pub fn read_frequency_list(mode: Mode, list: &str) -> Result<Table, Error> {
+    parse(mode, list, &Pace::new(&Unlimited))
+}
+
+pub(crate) fn read_within(budget: &dyn Budget, mode: Mode, list: &str) -> Result<Table, Error> {
+    let key = cache_key(&[format!("{mode:?}").as_bytes(), list.as_bytes()]);
+    let table = build_once(budget, key, list.len(), || parse(mode, list, &Pace::new(budget)))?;
+    Ok(Arc::unwrap_or_clone(table))
+}
+
+fn parse(mode: Mode, list: &str, pace: &Pace<'_>) -> Result<Table, Error> {
     let invalid = |message: String| {
         ErrorKind::Invalid
             .error(message, "use a table with a word and its frequency, as a whole number, in each row")
@@ -32,6 +44,7 @@ pub fn read_frequency_list(mode: Mode, list: &str) -> Result<Table, Error> {
     };
     let separator = ['\x0B', '\t', ';', ','].into_iter().find(is_usual);
     let sample: Vec<Vec<&str>> = sample.iter().map(|line| cells(line, separator)).collect();
+
     // Titles have fewer or more cells than the table, and headers have no numbers.
     let usual = sample.get(sample.len() / 2).map_or(0, Vec::len);
     let titles = sample.iter().take(HEADER_ROWS_MAX).take_while(|row| row.len() != usual).count();
@@ -46,9 +59,13 @@ pub fn read_frequency_list(mode: Mode, list: &str) -> Result<Table, Error> {
     let (header, rows) = sample.split_at(headers);
     let (words, numbers) = columns(header.last(), rows)
         .ok_or_else(|| invalid("the list has no columns of words and frequencies".into()))?;
-    let (mut counts, mut total, mut sum) = (Vec::new(), 0u64, 0u64);
+
+    let mut counts = Vec::new();
+    let mut total = 0u64;
+    let mut sum = 0u64;
     let mut lines = lines.skip(headers).peekable();
     while let Some(line) = lines.next() {
+        pace.step()?;
         let row = cells(line, separator);
         match row.get(words).zip(row.get(numbers).and_then(|cell| number(cell))) {
             // A spreadsheet's row of totals.

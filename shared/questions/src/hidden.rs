@@ -128,6 +128,11 @@ impl Hidden {
         self.entries.is_empty() && self.patterns.is_empty()
     }
 
+    /// Whether any entry has wildcards. Each of those is tried on each word.
+    pub fn has_patterns(&self) -> bool {
+        !self.patterns.is_empty()
+    }
+
     /// A phrase is hidden if it begins or ends with a hidden word or phrase.
     pub fn hides(&self, entry: &[u8]) -> bool {
         if self.is_empty() {

@@ -1,10 +1,11 @@
 //! Keywords (keyness): the words that are unusually frequent in one corpus compared with another. Both word lists are
 //! streamed side by side, and only the best words are kept.
 
+use crate::budget::{Budget, Paced, Unlimited};
 use crate::corpus::in_memory;
-use crate::forms::{Groups, WithForms};
+use crate::forms::{Groups, Rules, WithForms};
 use crate::report::{Block, counted, row};
-use crate::{Analysis, Count, ErrorKind, Options, read_frequency_list};
+use crate::{Analysis, Count, ErrorKind, Options, frequency_list};
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
 use search::collation::compare_words;
 use serde::{Deserialize, Serialize};
@@ -45,7 +46,7 @@ pub enum Compared {
 pub enum Reference<C> {
     /// Other texts.
     Count(C),
-    /// The content of a [frequency list](read_frequency_list).
+    /// The content of a [frequency list](crate::read_frequency_list).
     List(String),
 }
 
@@ -56,35 +57,54 @@ impl Compare {
     /// Like [`Compare::ask`], with word forms or a frequency list. Both need the word lists in memory.
     pub fn ask_with<C: Count>(
         &self,
+        target: (String, C),
+        reference: (String, Reference<C>),
+        analysis: &Analysis,
+        options: &Options,
+    ) -> Result<WithForms<Compared>, C::Error> {
+        self.ask_within(&Unlimited, target, reference, analysis, options)
+    }
+
+    pub(crate) fn ask_within<C: Count>(
+        &self,
+        budget: &dyn Budget,
         (name, target): (String, C),
         (other_name, reference): (String, Reference<C>),
         analysis: &Analysis,
         options: &Options,
     ) -> Result<WithForms<Compared>, C::Error> {
-        let (mode, rules) = (target.mode(), analysis.rules(target.mode())?);
-        let (job, reference) = match reference {
+        let mode = target.mode();
+        let rules = Rules::of(analysis, mode, budget)?;
+        let (reference_job, reference) = match reference {
             Reference::Count(count) if rules.is_none() => {
-                return Ok(self.ask([(name, target), (other_name, count)], options)?.into());
+                let sides = [(name, Paced::new(&target, budget)), (other_name, Paced::new(&count, budget))];
+                return Ok(self.ask(sides, options)?.into());
             }
-            Reference::Count(count) => (count.job(), in_memory(&count)?),
-            Reference::List(list) => (None, read_frequency_list(mode, &list)?),
+            Reference::Count(count) => (count.job(), in_memory(&count, budget)?),
+            Reference::List(list) => (None, frequency_list::read_within(budget, mode, &list)?),
         };
-        let (mut tables, mut question) = ([in_memory(&target)?, reference], self.clone());
-        let groups = rules.map(|rules| Groups::new(rules, &Table::merge(mode, &tables)));
+        let mut tables = [in_memory(&target, budget)?, reference];
+
+        // Both sides must name each group alike, so the groups are made from their sum.
+        let groups =
+            rules.map(|rules| Groups::new(rules, &Table::merge(mode, &tables), budget)).transpose()?;
+        let mut question = self.clone();
         let mut options = options.clone();
         if let Some(groups) = &groups {
-            groups.hide(&mut options);
+            groups.hide(&mut options.hidden, budget)?;
             tables = tables.map(|table| groups.regroup(&table));
             let name = |word: String| String::from_utf8_lossy(groups.name(&as_counted(mode, &word))).into();
             question.explain = question.explain.map(name);
         }
-        let [a, b] = tables;
-        let (mut answer, mut forms) = (question.ask([(name, a), (other_name, b)], &options)?, None);
-        if let Compared::Words(report) = &mut answer {
-            (report.texts[0].job, report.texts[1].job) = (target.job(), job);
-            forms = groups.map(|groups| groups.shown_in(Some(Sheet::from(&*report))));
+
+        let [a, b] = tables.each_ref().map(|table| Paced::new(table, budget));
+        let mut compared = WithForms::from(question.ask([(name, a), (other_name, b)], &options)?);
+        if let Compared::Words(report) = &mut compared.answer {
+            report.texts[0].job = target.job();
+            report.texts[1].job = reference_job;
+            compared.forms = groups.map(|groups| groups.shown_in(Some(Sheet::from(&*report))));
         }
-        Ok(WithForms { answer, forms })
+        Ok(compared)
     }
 
     /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.

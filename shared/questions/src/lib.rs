@@ -8,6 +8,7 @@
 #![warn(missing_docs)]
 
 mod analysis;
+mod budget;
 pub mod collocates;
 pub mod concordance;
 mod corpus;
@@ -32,6 +33,7 @@ pub mod variety;
 pub mod word_list;
 
 pub use analysis::{Analysed, Analysis};
+pub use budget::{Budget, Cached, Paced};
 pub use corpus::{Corpus, Count, MergedCounts, Scan, Spool, Text};
 pub use frequency_list::read_frequency_list;
 pub use hidden::{EXTENDED_STOP_WORDS, Hidden};

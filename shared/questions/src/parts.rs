@@ -7,6 +7,8 @@ mod headings;
 #[cfg(test)]
 mod tests;
 
+use crate::budget::Pace;
+use crate::corpus::fits_memory;
 use crate::report::{Block, row};
 use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, Text, check_range, syntax};
 use base::limits;
@@ -143,7 +145,7 @@ pub(crate) enum Division {
 
 /// Reads the segments of one part. It is not generic, so that the division is compiled once for all questions.
 type ReadPart<'a> =
-    dyn Fn(&mut dyn Iterator<Item = Result<Segment, CountError>>) -> Result<u64, Error> + Sync + 'a;
+    dyn Fn(&mut dyn Iterator<Item = Result<Segment, Error>>) -> Result<u64, Error> + Sync + 'a;
 type Divided = (Text, Vec<(Part, u64)>);
 
 impl Division {
@@ -174,18 +176,20 @@ impl Division {
         scan: &Scan,
         read: &ReadPart<'_>,
     ) -> Result<Vec<Divided>, C::Error> {
-        let (held, found) = (AtomicUsize::new(0), AtomicUsize::new(0));
-        let hold = |bytes: usize| match C::LIMITS_MEMORY
-            && held.fetch_add(bytes, Relaxed) + bytes > limits::SEARCH_COUNT_BYTES_MAX
-        {
-            true => Err(ErrorKind::TooLarge.error(
-                "these texts are too large to be divided into parts",
-                "select fewer texts, or use --local",
-            )),
-            false => Ok(()),
+        let budget = corpus.budget();
+        let held = AtomicUsize::new(0);
+        let hold = |more: usize| {
+            let bytes = held.fetch_add(more, Relaxed) + more;
+            if !fits_memory::<C>(bytes) {
+                let message = "these texts are too large to be divided into parts";
+                return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local"));
+            }
+            budget.reserve(bytes)
         };
+
         let add = |text: &Mutex<Vec<u8>>, segment: &Segment| {
-            let (start, own) = (segment.start() as usize, segment.own());
+            let start = segment.start() as usize;
+            let own = segment.own();
             hold(own.len())?;
             let mut text = text.lock();
             let length = text.len().max(start + own.len());
@@ -193,19 +197,26 @@ impl Division {
             text[start..][..own.len()].copy_from_slice(own);
             Ok(())
         };
+
+        let found = AtomicUsize::new(0);
         let end = |text: Mutex<Vec<u8>>| {
             let text = text.into_inner();
-            let starts = self.starts(corpus.mode(), &text)?;
+            let starts = self.starts(corpus.mode(), &text, &Pace::new(budget))?;
             found.fetch_add(starts.len(), Relaxed);
             hold(starts.len() * PART_BYTES)?;
             let read = |part: Part| {
-                let result = read(&mut segments(scan, &text[part.bytes.clone()]))?;
+                let mut segments = segments(scan, &text[part.bytes.clone()]).map(|segment| {
+                    budget.checkpoint()?;
+                    Ok(segment?)
+                });
+                let result = read(&mut segments)?;
                 Ok((part, result))
             };
             let parts = parts(&text, starts).into_iter().map(read).collect();
             held.fetch_sub(text.len(), Relaxed);
             parts
         };
+
         let texts = corpus.scan(&Scan::all_words(corpus.mode()), |_| Mutex::default(), add, end)?;
         if !texts.is_empty() && found.into_inner() == 0 {
             let hint = r"the pattern is case-sensitive. ^Chapter \d+ matches Chapter 12";
@@ -215,22 +226,25 @@ impl Division {
     }
 
     /// The offset and title of each part.
-    fn starts(&self, mode: Mode, text: &[u8]) -> Result<Vec<(usize, String)>, Error> {
+    fn starts(&self, mode: Mode, text: &[u8], pace: &Pace<'_>) -> Result<Vec<(usize, String)>, Error> {
         let max = limits::TEXT_PARTS_MAX;
         match self {
-            Division::Chapters => {
-                headings::find(text).map_or_else(|| Division::Equal(EQUAL_PARTS).starts(mode, text), Ok)
-            }
+            Division::Chapters => headings::find(text, pace)
+                .map_or_else(|| Division::Equal(EQUAL_PARTS).starts(mode, text, pace), Ok),
             Division::Headings(pattern) => {
-                let lines =
-                    headings::lines(text).filter(|(_, line)| !line.is_empty() && pattern.is_match(line));
-                let starts: Vec<_> =
-                    lines.take(max + 1).map(|(at, line)| (at, headings::title(line))).collect();
-                let error = ErrorKind::Invalid.error(
-                    format!("more than {max} lines of a text match the pattern for headings"),
-                    "use a narrower pattern",
-                );
-                if starts.len() > max { Err(error) } else { Ok(starts) }
+                let mut starts = Vec::new();
+                for (at, line) in headings::lines(text) {
+                    pace.step()?;
+                    if !line.is_empty() && pattern.is_match(line) {
+                        starts.push((at, headings::title(line)));
+                    }
+                    if starts.len() > max {
+                        let message =
+                            format!("more than {max} lines of a text match the pattern for headings");
+                        return Err(ErrorKind::Invalid.error(message, "use a narrower pattern"));
+                    }
+                }
+                Ok(starts)
             }
             Division::Equal(parts) => {
                 let border = |part: usize| (text.len() as u64 * part as u64 / *parts as u64) as usize;

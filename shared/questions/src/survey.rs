@@ -11,6 +11,7 @@ mod tests;
 pub(crate) use lookup::Lookup;
 pub(crate) use searching::{Aim, Search, count_hits};
 
+use crate::budget::{Budget, Unlimited};
 use crate::{Error, ErrorKind};
 use base::codec;
 use serde::de::DeserializeOwned;
@@ -65,6 +66,11 @@ pub trait Holder {
     type Error: From<Error>;
     /// Some bytes of a run.
     type Chunk: AsRef<[u8]>;
+
+    /// The time of the probe.
+    fn budget(&self) -> &dyn Budget {
+        &Unlimited
+    }
 
     /// Returns a chunk of a run, or `None` after the last.
     fn chunk(&mut self, run: usize, number: usize) -> Result<Option<Self::Chunk>, Self::Error>;

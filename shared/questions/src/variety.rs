@@ -125,12 +125,12 @@ impl Question for Variety {
                 let reader = Reader::new(mode, measures::Variety::new(window));
                 if counts_each { reader.counting() } else { reader }
             },
-            |reader, segment| check_memory::<C>(reader.add(segment)?),
+            |reader, segment| check_memory(corpus, reader.add(segment)?),
             |reader| {
                 let (variety, words) = reader.finish();
                 let spectrum = words.as_ref().map(Spectrum::of);
                 if let (Some(merged), Some(words)) = (&merged, words) {
-                    check_memory::<C>(merged.add(words))?;
+                    check_memory(corpus, merged.add(words))?;
                 }
                 Ok((spectrum, variety.standardised_ttr(), variety.moving_ttr(), variety.explain()))
             },

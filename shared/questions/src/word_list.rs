@@ -14,7 +14,7 @@ pub use selection::{Rank, Selected, Selection, Selector};
 use crate::corpus::count_each;
 use crate::forms::Groups;
 use crate::report::{Block, counted, row};
-use crate::{Answer, Corpus, Count, Error, Options, Paging, Question, invalid_cursor};
+use crate::{Answer, Corpus, Count, Error, Options, Paced, Paging, Question, invalid_cursor};
 use base::ids::JobId;
 use base::limits;
 use measures::{Part, per_million};
@@ -126,14 +126,14 @@ impl Question for WordList {
         }
         let Some(count) = corpus.finished_count()? else {
             let (table, kept) = Kept::count(corpus)?;
-            let mut page = self.select(&table, None, options)?;
+            let mut page = self.select(&Paced::new(&table, corpus.budget()), None, options)?;
             match kept {
                 Some(kept) => kept.add_to(&mut page.spread)?,
                 None => page.spread.add_only_text(page.total),
             }
             return Ok(page.finish());
         };
-        let mut page = self.select(&count, count.job(), options)?;
+        let mut page = self.select(&Paced::new(&count, corpus.budget()), count.job(), options)?;
         if let Some([] | [_]) = corpus.texts() {
             page.spread.add_only_text(1);
         } else if !page.spread.look_up(corpus, count.mode(), None)? {
@@ -191,7 +191,8 @@ impl WordList {
         groups: &Groups,
         options: &Options,
     ) -> Result<FrequencyList, C::Error> {
-        let (table, job) = (groups.table(), corpus.finished_count()?.and_then(|count| count.job()));
+        let table = Paced::new(groups.table(), corpus.budget());
+        let job = corpus.finished_count()?.and_then(|count| count.job());
         let limit = options.limit.min(table.totals().unique as usize + 1);
         let mut page = self.select(&table, job, &Options { limit, ..options.clone() })?;
         if let Some([] | [_]) = corpus.texts() {
@@ -223,19 +224,12 @@ impl WordList {
         let (mode, total) = (count.mode(), count.totals().total);
         let after = options.cursor.as_deref().map(parse_cursor).transpose()?.map(|(_, rank)| rank);
         let selection = self.selection(mode, options, after);
-        let select = |selection: &Selection| {
-            let mut selector = selection.first(options.limit);
-            let visited =
-                count.for_each_from(&selection.prefix, selection.offset(), |entry| selector.offer(entry));
-            visited.map(|()| selector.finish())
-        };
         let (words, last) = if self.order.is_collated(count.totals().unique) {
             selection.collated(count, options.limit)?
-        } else if let Some(full @ (_, Some(_))) = selection.shortcut().as_ref().map(select).transpose()? {
-            full
         } else {
-            select(&selection)?
+            selection.uncollated(count, options.limit)?
         };
+
         let cursor = job.zip(last).map(|(job, last)| format!("{job}-{last}"));
         let mut spread = Spread::default();
         words.iter().for_each(|(word, rank)| spread.push(word, Part { words: total, hits: rank.count }));

@@ -4,19 +4,24 @@ use super::clock::Clock;
 use super::runner::{Completion, OF_THE_DRIVER};
 use super::storage::{BlockAccess, Storage};
 use super::surveyor;
+use crate::budget::{Turn, abandoned};
+use crate::fair_semaphore::{FairSemaphore, Permit};
+use base::ids::RoomName;
 use base::time::Time;
 use bytes::Bytes;
 use node::compute::server::ServerTask;
 use node::compute::{self, Blocks, Function, TaskOutput};
 use node::{BlockError, BlockName, ComputeError, ComputeTask, Input, Ticket};
-use parking_lot::{Condvar, Mutex};
+use parking_lot::Mutex;
+use questions::Budget;
 use std::collections::BTreeMap;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, SendError, Sender, channel};
+use std::sync::mpsc::channel;
 use std::sync::{Arc, Weak};
-use std::thread;
+use std::time::Duration;
+use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc::UnboundedSender;
 
 #[cfg(target_os = "linux")]
@@ -30,12 +35,19 @@ const NICE_STEPS: i32 = 10;
 pub type RunTask =
     fn(&Function, &[BlockName], &mut dyn Blocks, &dyn Fn() -> Time) -> Result<TaskOutput, ComputeError>;
 
-/// Runs tasks in FIFO order. The threads exit when the pool is dropped.
+/// A thread that has counted before has its memory mapped already.
+const THREAD_IDLE_MAX: Duration = Duration::from_secs(600);
+
+/// Runs each room's tasks in FIFO order, and lets the rooms take turns.
 ///
-/// There is one thread more than there are permits, so the next task can start while one waits for its final write.
+/// A task computes only while it has a permit. There are more threads than permits while tasks wait for their final write, or have
+/// yielded to another room.
 #[derive(Debug)]
 pub struct ComputePool {
-    tasks: Sender<Job>,
+    permits: FairSemaphore,
+    /// Only its pool of blocking threads is used. `None` if there are no permits.
+    threads: Option<Runtime>,
+    run_task: RunTask,
     /// False if a test's own [`RunTask`] has to see every task.
     pub(super) runs_server_tasks: bool,
 }
@@ -52,31 +64,6 @@ impl Task {
             Task::Compute(task) => Input::Computed { ticket: task.ticket, result: Err(error) },
             Task::Server(task) => Input::request(OF_THE_DRIVER, task.failed(error)),
         }
-    }
-}
-
-/// A blocking semaphore that limits how many tasks compute at once.
-#[derive(Debug)]
-struct Permits {
-    free: Mutex<usize>,
-    released: Condvar,
-}
-
-struct Permit<'a>(&'a Permits);
-
-impl Permits {
-    fn next(&self) -> Permit<'_> {
-        let mut free = self.free.lock();
-        self.released.wait_while(&mut free, |free| *free == 0);
-        *free -= 1;
-        Permit(self)
-    }
-}
-
-impl Drop for Permit<'_> {
-    fn drop(&mut self) {
-        *self.0.free.lock() += 1;
-        self.0.released.notify_one();
     }
 }
 
@@ -111,75 +98,128 @@ impl ActiveTasks {
 
 impl ComputePool {
     pub fn new(threads: usize) -> io::Result<ComputePool> {
-        Ok(ComputePool { runs_server_tasks: true, ..ComputePool::with(threads, compute::run)? })
+        let mut pool = ComputePool::with(threads, compute::run)?;
+        pool.runs_server_tasks = true;
+        Ok(pool)
     }
 
     pub fn with(threads: usize, run_task: RunTask) -> io::Result<ComputePool> {
-        let (tasks, queue) = channel();
-        let queue = Arc::new(Mutex::new(queue));
-        let permits = Arc::new(Permits { free: Mutex::new(threads), released: Condvar::new() });
-        let waiting_for_the_disk = usize::from(threads > 0);
-        for number in 1..=threads + waiting_for_the_disk {
-            let (queue, permits) = (queue.clone(), permits.clone());
-            let thread = thread::Builder::new().name(format!("count {number}"));
-            thread.spawn(move || work(&queue, &permits, run_task))?;
-        }
-        Ok(ComputePool { tasks, runs_server_tasks: false })
+        let runtime = || {
+            Builder::new_current_thread()
+                .thread_name("count")
+                .thread_keep_alive(THREAD_IDLE_MAX)
+                // A task with a permit must never wait for the thread of one that has yielded.
+                .max_blocking_threads(u16::MAX.into())
+                .on_thread_start(lower_priority)
+                .build()
+        };
+        Ok(ComputePool {
+            permits: FairSemaphore::new(threads, threads),
+            threads: if threads > 0 { Some(runtime()?) } else { None },
+            run_task,
+            runs_server_tasks: false,
+        })
     }
 
-    pub(super) fn submit(&self, task: Task, storage: &Storage, active: ActiveFlag) {
+    pub(super) fn submit(&self, task: Task, room: &RoomName, storage: &Storage, active: ActiveFlag) {
+        let Some(threads) = self.threads.as_ref().map(|threads| threads.handle().clone()) else {
+            let _ = storage
+                .completions
+                .send(Completion::Input(task.failed("this member has no counting threads")));
+            return;
+        };
+
         let job =
             Job { task, blocks: storage.blocks.clone(), completions: storage.completions.clone(), active };
-        if let Err(SendError(Job { task, completions, .. })) = self.tasks.send(job) {
-            let _ = completions.send(Completion::Input(task.failed("the counting threads have stopped")));
+        let permit = self.permits.acquire(room);
+        let run_task = self.run_task;
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                // The node has stopped.
+                () = job.completions.closed() => {}
+                permit = permit => drop(threads.spawn_blocking(move || run(job, permit, run_task))),
+            }
+        });
+    }
+}
+
+impl Drop for ComputePool {
+    fn drop(&mut self) {
+        if let Some(threads) = self.threads.take() {
+            threads.shutdown_background();
         }
     }
 }
 
-fn work(queue: &Mutex<Receiver<Job>>, permits: &Permits, run_task: RunTask) {
+fn lower_priority() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::nice(NICE_STEPS) {
         tracing::debug!(target: LOG, %error, "counting threads keep the usual priority");
     }
-    loop {
-        let permit = permits.next();
-        let job = queue.lock().recv();
-        match job {
-            // The node has stopped.
-            Ok(job) if job.completions.is_closed() => {}
-            Ok(job) => run(job, permit, run_task),
-            Err(_) => return,
-        }
-    }
 }
 
-fn run(Job { task, blocks, completions, active }: Job, permit: Permit<'_>, run_task: RunTask) {
-    let mut blocks = CancellableBlocks { blocks, active, permit: Some(permit) };
+fn run(Job { task, blocks, completions, active }: Job, permit: Permit, run_task: RunTask) {
+    let budget = TaskBudget { active, completions, turn: Mutex::new(Some(Turn::new(permit))) };
+    let mut blocks = CancellableBlocks { blocks, budget: &budget };
     let clock = Clock::start();
     let now = || clock.now();
+
     let outcome = catch_unwind(AssertUnwindSafe(|| match &task {
         Task::Compute(task) => Input::Computed {
             ticket: task.ticket,
             result: run_task(&task.function, &task.inputs, &mut blocks, &now),
         },
-        Task::Server(task) => Input::request(OF_THE_DRIVER, task.run(&mut blocks, &now, &surveyor::findings)),
+        Task::Server(task) => {
+            let report = task.run(&mut blocks, &now, &|holding| surveyor::findings(holding, &budget));
+            Input::request(OF_THE_DRIVER, report)
+        }
     }));
-    let _ = completions.send(Completion::Input(outcome.unwrap_or_else(|_| task.failed("the task panicked"))));
+    let _ = budget
+        .completions
+        .send(Completion::Input(outcome.unwrap_or_else(|_| task.failed("the task panicked"))));
+}
+
+/// Only surveys pass checkpoints, since a question decides how long they take. Counts are short, and hold too much memory to wait.
+struct TaskBudget {
+    active: ActiveFlag,
+    completions: UnboundedSender<Completion>,
+    /// `None` during the final write.
+    turn: Mutex<Option<Turn>>,
+}
+
+impl TaskBudget {
+    fn is_wanted(&self) -> bool {
+        self.active.load(Ordering::Relaxed) && !self.completions.is_closed()
+    }
+}
+
+impl Budget for TaskBudget {
+    fn checkpoint(&self) -> Result<(), questions::Error> {
+        if !self.is_wanted() {
+            return Err(abandoned());
+        }
+
+        let mut turn = self.turn.lock();
+        if let Some(ended) = turn.take_if(|turn| turn.is_over()) {
+            *turn = Some(Turn::new(ended.permit.yield_to_other_rooms()));
+        }
+        Ok(())
+    }
 }
 
 /// Block access that fails once the task is cancelled, which ends the task.
 struct CancellableBlocks<'a> {
     blocks: BlockAccess,
-    active: ActiveFlag,
-    permit: Option<Permit<'a>>,
+    budget: &'a TaskBudget,
 }
 
 impl CancellableBlocks<'_> {
     fn blocks(&self) -> Result<&BlockAccess, ComputeError> {
-        match self.active.load(Ordering::Relaxed) {
-            true => Ok(&self.blocks),
-            false => Err(ComputeError::Unable("the task was called off".to_owned())),
+        if !self.budget.is_wanted() {
+            return Err(ComputeError::Unable("the task was called off".to_owned()));
         }
+        Ok(&self.blocks)
     }
 
     /// Queues all writes before waiting, so that they can share one sync.
@@ -218,7 +258,7 @@ impl Blocks for CancellableBlocks<'_> {
     }
 
     fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
-        self.permit = None;
+        *self.budget.turn.lock() = None;
         self.write_all(blocks)
     }
 }

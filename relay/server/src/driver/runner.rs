@@ -358,11 +358,11 @@ impl Runner {
         blocks.drain(..).for_each(|operation| self.storage.block(operation));
         for task in compute.drain(..) {
             let active = self.tasks.add(task.ticket);
-            self.pool.submit(Task::Compute(task), &self.storage, active);
+            self.pool.submit(Task::Compute(task), &self.transport.room, &self.storage, active);
         }
         for task in self.node.take_server_tasks() {
             let active = self.tasks.add(task.ticket);
-            self.pool.submit(Task::Server(task), &self.storage, active);
+            self.pool.submit(Task::Server(task), &self.transport.room, &self.storage, active);
         }
         call_off.drain(..).for_each(|task| self.tasks.cancel(task));
         for (id, result) in replies.drain(..) {

@@ -199,7 +199,8 @@ async fn ask<Q: Question>(
             texts.job = Some(job);
         }
         texts.job.iter().try_for_each(|job| access.check_table(job))?;
-        let ask = move |cluster| question.ask(&StoredCorpus::new(cluster, texts), &options);
+        let ask =
+            move |cluster| StoredCorpus::new(cluster, texts).answer(|corpus| question.ask(corpus, &options));
         Ok(Blocking::run(access.node, ask).await?)
     };
     Ok(answer(work).await)

@@ -16,6 +16,7 @@ use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
 use base::limits;
 use node::state_machine::Job;
+use questions::Paced;
 use questions::word_list::{Order, Selected, Selection};
 use serde::Deserialize;
 use std::io;
@@ -105,11 +106,24 @@ pub async fn words(
 /// Words of equal frequency stay in byte order, as in the job's stored summary.
 async fn select(node: &NodeHandle, job: &Arc<Job>, selection: &Selection, limit: u64) -> ApiResult<Selected> {
     let result = result_of(job)?;
-    if selection.order == Order::Count || !selection.order.is_collated(result.summary.totals.unique) {
+    let is_collated =
+        selection.order != Order::Count && selection.order.is_collated(result.summary.totals.unique);
+    // A plain page costs no more than reading the table, so it does not queue behind the room's searches.
+    if !is_collated && !selection.hidden.has_patterns() {
         return Ok(StoredTable::new(node, result).select(selection, limit).await?);
     }
-    let (job, selection) = (job.clone(), selection.clone());
-    let select = move |cluster| selection.collated(&StoredCount::new(&cluster, job)?, limit as usize);
+
+    let job = job.clone();
+    let selection = selection.clone();
+    let select = move |cluster: Blocking| {
+        let count = StoredCount::new(&cluster, job)?;
+        let count = Paced::new(&count, cluster.budget());
+        if is_collated {
+            selection.collated(&count, limit as usize)
+        } else {
+            selection.uncollated(&count, limit as usize)
+        }
+    };
     Ok(Blocking::run(node.clone(), select).await?)
 }
 
@@ -123,7 +137,10 @@ fn csv(node: NodeHandle, job: Arc<Job>, selection: Selection, limit: u64, is_for
     let (pieces, mut waiting) = mpsc::channel(PIECES_WAITING);
     let name = attachment(&format!("words-{}.csv", job.id));
     tokio::spawn(async move {
-        let written = write_csv(&node, &job, selection, limit, is_for_people, &pieces).await;
+        let written = tokio::select! {
+            written = write_csv(&node, &job, selection, limit, is_for_people, &pieces) => written,
+            () = pieces.closed() => return,
+        };
         if let Err(error) = written {
             // The status has been sent, so only a broken stream can signal the error.
             let _reader_is_there = pieces.send(Err(io::Error::other(error.code()))).await;

@@ -6,7 +6,8 @@ use super::ServiceResult;
 use super::chosen::{AllFields, Stored};
 use super::conditions::{no_field, value_of};
 use super::sides::is_count_of;
-use super::table::{self, BLOCKS_AHEAD, StoredTable, result_of};
+use super::table::{self, BLOCKS_AHEAD, result_of};
+use crate::budget::{self, QuestionBudget};
 use crate::driver::{NodeHandle, cores};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -18,25 +19,20 @@ use node::authorship;
 use node::state_machine::{BlockRef, Document, Job, JobKind};
 use parking_lot::Mutex;
 use questions::survey::{Order, Take};
-use questions::{Corpus, Count, ErrorKind, Scan, Text};
+use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
 use search::{Segment, Segmenter};
 use std::collections::HashMap;
 use std::ops::ControlFlow;
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, LazyLock};
-use tokio::runtime::Handle;
-use tokio::sync::{Semaphore, watch};
 use words::{Entry, Mode, Totals};
-
-static THREADS: Semaphore = Semaphore::const_new(limits::QUESTIONS_MAX);
-static SCANS: Semaphore = Semaphore::const_new(limits::SEARCHES_MAX);
 
 /// A node accepts only [`limits::REQUESTS_WAITING_MAX`] requests, and a job can have more texts.
 const LOOKUPS_AT_ONCE: usize = 512;
 
 /// A scan requests small blocks together, up to this size.
 const BATCH_BYTES: u32 = 128 << 10;
-/// Added to the size of each piece, so that all scans together stay well below [`limits::STORE_OPERATIONS_MAX`].
+/// Added to the size of each piece, so that all scans of a room stay below [`limits::STORE_OPERATIONS_MAX`].
 const PIECE_COST: u32 = 4 << 10;
 
 /// The number of words in a text, by content and mode.
@@ -69,38 +65,37 @@ fn aborted(why: impl std::fmt::Display) -> RequestError {
     super::defect(format!("the search ended early: {why}"))
 }
 
-/// Access to a node from a blocking thread.
+/// Access to a node from the threads of a question.
 #[derive(Clone)]
 pub struct Blocking {
-    pub(super) node: NodeHandle,
-    runtime: Handle,
-    /// Closes when the client disconnects.
-    client: watch::Receiver<()>,
+    pub(crate) node: NodeHandle,
+    budget: Arc<QuestionBudget>,
 }
 
 impl Blocking {
-    /// Runs `work` on a blocking thread. If the future is dropped, the work fails at its next call to the node.
-    pub async fn run<T: Send + 'static>(
+    /// Runs `work` on a blocking thread, when it is its turn. If the future is dropped, the work fails at its next checkpoint.
+    pub async fn run<T: Send + 'static, E: From<RequestError> + Send + 'static>(
         node: NodeHandle,
-        work: impl FnOnce(Blocking) -> Result<T> + Send + 'static,
-    ) -> Result<T> {
-        let (permit, (_connected, client)) = (THREADS.acquire().await, watch::channel(()));
+        work: impl FnOnce(Blocking) -> std::result::Result<T, E> + Send + 'static,
+    ) -> std::result::Result<T, E> {
+        let (budget, _interest) = budget::PROCESS.admit(node.room()).await;
         let work = move || {
-            let _permit = permit;
-            work(Blocking { node, runtime: Handle::current(), client })
+            budget.checkpoint().map_err(aborted)?;
+            work(Blocking { node, budget: Arc::new(budget) })
         };
         tokio::task::spawn_blocking(work).await.map_err(aborted)?
     }
 
-    pub(super) fn wait<T>(&self, call: impl Future<Output = T>) -> ServiceResult<T> {
-        let mut client = self.client.clone();
-        self.runtime.block_on(async {
-            tokio::select! {
-                biased;
-                _ = client.changed() => Err(aborted("the client disconnected")),
-                result = call => Ok(result),
-            }
-        })
+    pub(crate) fn budget(&self) -> &dyn Budget {
+        &*self.budget
+    }
+
+    pub(crate) fn wait<T>(&self, call: impl Future<Output = T>) -> ServiceResult<T> {
+        self.budget.wait(call).map_err(aborted)
+    }
+
+    pub(crate) fn reserve(&self, bytes: usize) -> ServiceResult<()> {
+        self.budget.reserve(bytes).map_err(aborted)
     }
 }
 
@@ -172,6 +167,9 @@ pub struct StoredCorpus {
     cluster: Blocking,
     selected: Selected,
     texts: Vec<Text>,
+    /// Of a scan.
+    threads: usize,
+    has_scanned: AtomicBool,
 }
 
 impl StoredCorpus {
@@ -180,7 +178,29 @@ impl StoredCorpus {
             let fields = Arc::new(selected.fields.get(id).cloned().unwrap_or_default());
             Text { id: id.to_string(), name: name.clone(), fields }
         });
-        StoredCorpus { cluster, texts: texts.collect(), selected }
+        // One of the threads is usually waiting for a block.
+        let threads = cores() + 1;
+        StoredCorpus {
+            cluster,
+            texts: texts.collect(),
+            selected,
+            threads,
+            has_scanned: AtomicBool::new(false),
+        }
+    }
+
+    /// Each thread of a scan holds words or texts of its own. A question that runs out of memory therefore starts over with fewer, so
+    /// that a machine with more cores refuses no more.
+    pub fn answer<T>(mut self, ask: impl Fn(&StoredCorpus) -> Result<T>) -> Result<T> {
+        loop {
+            let answer = ask(&self);
+            let is_too_large =
+                matches!(&answer, Err(CorpusError(error)) if error.code == ErrorCode::TooLarge);
+            if !is_too_large || self.threads == 1 || !self.has_scanned.load(Relaxed) {
+                return answer;
+            }
+            self.threads = self.threads.div_ceil(4);
+        }
     }
 
     fn size_key(&self, text: usize) -> (Hash, Mode) {
@@ -239,6 +259,10 @@ impl Corpus for StoredCorpus {
         self.selected.mode
     }
 
+    fn budget(&self) -> &dyn Budget {
+        self.cluster.budget()
+    }
+
     fn texts(&self) -> Option<&[Text]> {
         Some(&self.texts)
     }
@@ -251,7 +275,6 @@ impl Corpus for StoredCorpus {
         add: impl Fn(&S, &Segment) -> std::result::Result<(), questions::Error> + Sync,
         end: impl Fn(S) -> std::result::Result<T, questions::Error> + Sync,
     ) -> Result<Vec<(Text, T)>> {
-        let _permit = self.cluster.wait(SCANS.acquire())?;
         let source = Mutex::new((self.pieces(scan.start), None));
         let next = || -> Result<_> {
             let (pieces, current) = &mut *source.lock();
@@ -275,6 +298,7 @@ impl Corpus for StoredCorpus {
             }
             Ok(None)
         };
+
         let work = || -> Result<_> {
             let mut results = Vec::new();
             while let Some((text, state, segment)) = next()? {
@@ -286,16 +310,16 @@ impl Corpus for StoredCorpus {
             }
             Ok(results)
         };
-        // One thread more than cores: one of them is usually waiting for a block.
-        let threads = 0..=cores();
-        let results = in_parallel(threads, &|_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
+
+        self.has_scanned.store(true, Relaxed);
+        let results =
+            in_parallel(0..self.threads, &|_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
         let mut results: Vec<_> = results.into_iter().flatten().collect();
         results.sort_unstable_by_key(|(text, _)| *text);
         Ok(results.into_iter().map(|(text, result)| (self.texts[text].clone(), result)).collect())
     }
 
     fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool> {
-        let _permit = self.cluster.wait(SCANS.acquire())?;
         Ok(super::survey::survey(&self.cluster, &self.selected.documents, order, take)?)
     }
 
@@ -366,8 +390,7 @@ impl Count for StoredCount {
         offset: u64,
         visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
     ) -> Result<()> {
-        let table = StoredTable::new(&self.cluster.node, result_of(&self.job)?);
-        Ok(self.cluster.wait(table.for_each_from(word, offset, visit))??)
+        Ok(table::for_each_from(&self.cluster, result_of(&self.job)?, word, offset, visit)?)
     }
 
     fn join<S: Send>(
@@ -376,7 +399,6 @@ impl Count for StoredCount {
         begin: impl Fn() -> S + Sync,
         visit: impl Fn(&mut S, &[u8], [u64; 2]) + Sync,
     ) -> Result<Vec<S>> {
-        let _permit = self.cluster.wait(SCANS.acquire())?;
         let results = [result_of(&self.job)?, result_of(&other.job)?];
         in_parallel(table::slices(results), &|range| {
             let mut state = begin();

@@ -59,6 +59,7 @@ pub(super) fn survey(
         }
         wave_bytes = (wave_bytes * 8).min(WAVE_BYTES_MAX);
 
+        cluster.reserve(findings_bytes as usize)?;
         let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&wave)))?? else {
             return Ok(false);
         };

@@ -135,6 +135,20 @@ pub fn slices(results: [&JobResult; 2]) -> Vec<WordRange> {
     WordRange::cut_at((1..slices).map(|slice| larger[slice * larger.len() / slices].from.clone()))
 }
 
+/// Like [`StoredTable::for_each_from`], but it blocks the thread, and so may `visit`.
+pub fn for_each_from(
+    cluster: &Blocking,
+    result: &JobResult,
+    word: &[u8],
+    offset: u64,
+    mut visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
+) -> ServiceResult<()> {
+    let range = WordRange { from: word.to_vec(), ..WordRange::default() };
+    let mut words = StoredWords::new(cluster, result, &range, offset, 0);
+    while words.advance()? && visit(words.reader.entry()).is_continue() {}
+    Ok(())
+}
+
 /// Visits the words of a range with their frequency in both tables. Blocks the thread.
 pub fn join(
     cluster: &Blocking,
@@ -144,7 +158,7 @@ pub fn join(
 ) -> ServiceResult<()> {
     let mut streams = Vec::new();
     for (side, result) in results.into_iter().enumerate() {
-        let mut words = StoredWords::new(cluster, result, range, side);
+        let mut words = StoredWords::new(cluster, result, range, 0, side);
         if words.advance()? {
             streams.push(words);
         }
@@ -169,8 +183,14 @@ struct StoredWords<'a> {
 }
 
 impl<'a> StoredWords<'a> {
-    fn new(cluster: &'a Blocking, result: &'a JobResult, range: &'a WordRange, side: usize) -> Self {
-        let parts = result.parts_from(&range.from, 0).take_while(|part| !range.is_behind(part.from));
+    fn new(
+        cluster: &'a Blocking,
+        result: &'a JobResult,
+        range: &'a WordRange,
+        offset: u64,
+        side: usize,
+    ) -> Self {
+        let parts = result.parts_from(&range.from, offset).take_while(|part| !range.is_behind(part.from));
         let blocks = parts.flat_map(|part| {
             part.blocks.iter().enumerate().map(move |(at, block)| ((at == 0).then_some(part), *block))
         });

@@ -1,9 +1,12 @@
 //! Decides which words are forms of each other.
 
 use super::irregular;
-use crate::{Error, ErrorKind};
+use crate::budget::{Budget, Pace, build_once, cache_key};
+use crate::{Analysis, Error, ErrorKind};
+use base::ids::Hash;
 use rust_stemmers::{Algorithm, Stemmer};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use words::{Mode, as_counted};
 
 macro_rules! stemmers {
@@ -25,12 +28,19 @@ const STEMMED_BYTES_MAX: usize = 128;
 
 const FORMS_MAX: usize = 2_000_000;
 
+/// A list takes about this many times its size once it is parsed.
+const PARSED_SIZE: usize = 10;
+
+const CELL_ENDS: [char; 4] = ['\t', '\x0B', ',', ';'];
+
 /// The languages that have a stemmer.
 pub fn languages() -> impl Iterator<Item = &'static str> {
     STEMMERS.iter().map(|(name, _)| *name)
 }
 
 pub struct Rules {
+    /// Equal for equal rules.
+    pub(super) id: Hash,
     stemmer: Option<Stemmer>,
     algorithm: Option<Algorithm>,
     unstemmed: BTreeSet<Vec<u8>>,
@@ -39,74 +49,93 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// With both, the list is applied first, and its lemmas are stemmed.
-    pub fn new(mode: Mode, language: Option<&str>, list: Option<&str>) -> Result<Option<Rules>, Error> {
-        let algorithm = language.map(|language| {
-            let found = STEMMERS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim()));
-            found.map(|(_, algorithm)| *algorithm).ok_or_else(|| {
-                ErrorKind::Invalid.error(format!("there is no stemmer for \"{language:.40}\""), CHOICES)
-            })
-        });
-        let algorithm = algorithm.transpose()?;
-        let mut rules = Rules {
-            stemmer: algorithm.map(Stemmer::create),
-            algorithm,
-            unstemmed: BTreeSet::new(),
-            lemmas: BTreeMap::new(),
-        };
+    /// `None` unless word forms are grouped. With a stemmer and a list, the list is applied first, and its lemmas are stemmed.
+    pub fn of(analysis: &Analysis, mode: Mode, budget: &dyn Budget) -> Result<Option<Arc<Rules>>, Error> {
+        let list = analysis.lemma_list.as_deref();
+        let algorithm = analysis.forms.as_deref().map(algorithm_of).transpose()?;
+        if algorithm.is_none() && list.is_none() {
+            return Ok(None);
+        }
+
         let built_in = algorithm.and_then(irregular::list);
-        list.into_iter().chain(built_in.as_deref()).try_for_each(|list| rules.read(mode, list))?;
-        Ok(language.or(list).map(|_| rules))
-    }
+        let lists: Vec<&str> = list.into_iter().chain(built_in.as_deref()).collect();
+        let stop_words = analysis.unstemmed.unwrap_or_default();
+        let settings = format!("{mode:?} {algorithm:?}");
+        let inputs: Vec<&[u8]> =
+            [&settings, stop_words].iter().chain(&lists).map(|input| input.as_bytes()).collect();
+        let id = cache_key(&inputs);
+        let bytes = inputs.iter().map(|input| input.len()).sum::<usize>().saturating_mul(PARSED_SIZE);
 
-    pub fn except(self, mode: Mode, words: &str) -> Rules {
-        // These are on the extended list, and would hide `evening`, `quit`, `severe` and `willing`.
-        let more = ["even", "quite", "several", "will"]
-            .into_iter()
-            .filter(|_| self.algorithm == Some(Algorithm::English));
-        Rules { unstemmed: words.lines().chain(more).map(|word| as_counted(mode, word)).collect(), ..self }
-    }
-
-    /// Reads AntConc's `lemma -> form, form`, or rows whose first cell is the lemma. A form belongs to the first line that lists it.
-    fn read(&mut self, mode: Mode, list: &str) -> Result<(), Error> {
-        const CELL_ENDS: [char; 4] = ['\t', '\x0B', ',', ';'];
-        let invalid = |message: String| {
-            ErrorKind::Invalid.error(message, "write one lemma per line, as in: go -> goes, went, gone")
+        let build = || {
+            let mut unstemmed: Vec<&str> = stop_words.lines().collect();
+            if algorithm == Some(Algorithm::English) {
+                // These are on the extended list, and would hide `evening`, `quit`, `severe` and `willing`.
+                unstemmed.extend(["even", "quite", "several", "will"]);
+            }
+            let mut rules = Rules {
+                id,
+                stemmer: algorithm.map(Stemmer::create),
+                algorithm,
+                unstemmed: unstemmed.iter().map(|word| as_counted(mode, word)).collect(),
+                lemmas: BTreeMap::new(),
+            };
+            for list in &lists {
+                rules.read(mode, list, &Pace::new(budget))?;
+            }
+            Ok(rules)
         };
-        let (has_arrows, mut has_forms) = (list.contains("->") || list.contains('→'), false);
+        build_once(budget, id, bytes, build).map(Some)
+    }
+
+    /// Reads AntConc's `lemma -> form, form`, or rows whose first cell is the lemma.
+    fn read(&mut self, mode: Mode, list: &str, pace: &Pace<'_>) -> Result<(), Error> {
+        let has_arrows = list.contains("->") || list.contains('→');
+        let mut has_forms = false;
         for line in list.split(['\n', '\r']).map(|line| line.trim_start_matches('\u{FEFF}').trim()) {
-            if !line.contains(char::is_alphanumeric)
-                || line.starts_with([';', '#', '['])
-                || line.starts_with("sep=")
-            {
+            pace.step()?;
+            let is_comment = line.starts_with([';', '#', '[']) || line.starts_with("sep=");
+            if is_comment || !line.contains(char::is_alphanumeric) {
                 continue;
             }
-            let sides = match has_arrows {
-                true => line.split_once("->").or_else(|| line.split_once('→')),
-                false => line.split_once(CELL_ENDS),
-            };
-            let Some((lemma, forms)) = sides.or((!line.contains([' ', ','])).then_some((line, ""))) else {
-                return Err(invalid(format!("a line in the list of lemmas has no \"->\": {line:.40}")));
-            };
+
+            let (lemma, forms) = split_line(line, has_arrows)?;
             let lemma = as_counted(mode, lemma.trim().trim_matches(CELL_ENDS));
             if lemma.len() > STEMMED_BYTES_MAX {
-                return Err(invalid(format!("a lemma is too long: {line:.40}")));
+                return Err(invalid_list(format!("a lemma is too long: {line:.40}")));
             }
-            for form in forms.split(CELL_ENDS).flat_map(str::split_whitespace).filter(|_| !lemma.is_empty()) {
-                if self.lemmas.len() > FORMS_MAX {
-                    let message = format!("the list of lemmas has more than {FORMS_MAX} forms");
-                    return Err(ErrorKind::TooLarge.error(message, "leave out its rarest lemmas"));
-                }
+            if lemma.is_empty() {
+                continue;
+            }
+
+            for form in forms.split(CELL_ENDS).flat_map(str::split_whitespace) {
+                pace.step()?;
                 has_forms |= form.contains(char::is_alphabetic);
-                // Without its apostrophe, a clitic such as `'s` would claim the letter.
-                let counted =
-                    Some(as_counted(mode, form)).filter(|it| *it != lemma && !form.starts_with(['\'', '’']));
-                counted
-                    .into_iter()
-                    .for_each(|form| _ = self.lemmas.entry(form).or_insert_with(|| lemma.clone()));
+                self.add_form(mode, form, &lemma)?;
             }
         }
-        if has_forms { Ok(()) } else { Err(invalid("the list of lemmas has no word forms".into())) }
+
+        if !has_forms {
+            return Err(invalid_list("the list of lemmas has no word forms".into()));
+        }
+        Ok(())
+    }
+
+    /// A form belongs to the first lemma that lists it.
+    fn add_form(&mut self, mode: Mode, written: &str, lemma: &[u8]) -> Result<(), Error> {
+        if self.lemmas.len() > FORMS_MAX {
+            let message = format!("the list of lemmas has more than {FORMS_MAX} forms");
+            return Err(ErrorKind::TooLarge.error(message, "leave out its rarest lemmas"));
+        }
+        // Without its apostrophe, a clitic such as `'s` would claim the letter.
+        if written.starts_with(['\'', '’']) {
+            return Ok(());
+        }
+
+        let form = as_counted(mode, written);
+        if form != lemma {
+            self.lemmas.entry(form).or_insert_with(|| lemma.to_vec());
+        }
+        Ok(())
     }
 
     /// What all forms of a word or phrase have in common.
@@ -145,4 +174,29 @@ impl Rules {
         stem.filter(|stem| !stem.is_empty())
             .map_or_else(|| word.to_vec(), |stem| stem.into_owned().into_bytes())
     }
+}
+
+fn algorithm_of(language: &str) -> Result<Algorithm, Error> {
+    match STEMMERS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim())) {
+        Some((_, algorithm)) => Ok(*algorithm),
+        None => Err(ErrorKind::Invalid.error(format!("there is no stemmer for \"{language:.40}\""), CHOICES)),
+    }
+}
+
+/// Returns the lemma and its forms. A single word is a lemma without any.
+fn split_line(line: &str, has_arrows: bool) -> Result<(&str, &str), Error> {
+    let sides = if has_arrows {
+        line.split_once("->").or_else(|| line.split_once('→'))
+    } else {
+        line.split_once(CELL_ENDS)
+    };
+    match sides {
+        Some(sides) => Ok(sides),
+        None if !line.contains([' ', ',']) => Ok((line, "")),
+        None => Err(invalid_list(format!("a line in the list of lemmas has no \"->\": {line:.40}"))),
+    }
+}
+
+fn invalid_list(message: String) -> Error {
+    ErrorKind::Invalid.error(message, "write one lemma per line, as in: go -> goes, went, gone")
 }

@@ -1,4 +1,5 @@
 use super::*;
+use crate::budget::Unlimited;
 use crate::collocates::Collocates;
 use crate::frequencies::Frequencies;
 use crate::keywords::{Compare, Compared, Reference};
@@ -21,7 +22,12 @@ const FAMILIES: [&[&str]; 5] =
 proptest! {
     #![proptest_config(seeded(64))]
 
-    #[test]
+    fn rules_of(language: &str) -> std::sync::Arc<Rules> {
+    let analysis = Analysis { forms: Some(language.into()), ..Analysis::default() };
+    Rules::of(&analysis, Mode::Words, &Unlimited).unwrap().unwrap()
+}
+
+#[test]
     fn grouped_counts_are_the_sums_of_their_forms(
         texts in prop::collection::vec(prop::collection::vec(prop::sample::select(FAMILIES.concat()), 1..40), 1..4),
         padding in prop::sample::select(&["", ",a,b,c,d,e,f,g,h"][..]),
@@ -54,7 +60,7 @@ proptest! {
     #[test]
     fn every_stemmer_takes_any_word(words in prop::collection::vec("[a-zà-žά-ώа-яء-ْஅ-்'😀]{1,9}", 20)) {
         for language in languages() {
-            let rules = Rules::new(Mode::Words, Some(language), None).unwrap().unwrap();
+            let rules = rules_of(language);
             prop_assert!(words.iter().all(|word| !rules.key(word.as_bytes()).is_empty()));
         }
     }
@@ -96,7 +102,7 @@ fn stems_agree_with_the_published_vocabularies() {
         let read =
             |name| std::fs::read_to_string(format!("/usr/share/snowball/data/{language}/{name}")).unwrap();
         let (words, stems) = (read("voc.txt"), read("output.txt"));
-        let rules = Rules::new(Mode::Words, Some(language), None).unwrap().unwrap();
+        let rules = rules_of(language);
         assert!(words.lines().count() > 20_000);
         for (word, stem) in words.lines().zip(stems.lines()).filter(|(_, stem)| !stem.is_empty()) {
             assert_eq!(String::from_utf8(rules.stem(word.as_bytes())).unwrap(), stem, "{word} in {language}");
@@ -106,7 +112,7 @@ fn stems_agree_with_the_published_vocabularies() {
 
 #[test]
 fn spanish_plurals_join_their_singular() {
-    let rules = Rules::new(Mode::Words, Some("spanish"), None).unwrap().unwrap();
+    let rules = rules_of("spanish");
     assert_ne!(rules.key(b"casa"), rules.key(b"caso"));
     for pair in [
         "casa casas",
@@ -127,10 +133,7 @@ fn spanish_plurals_join_their_singular() {
 fn irregular_forms_are_grouped_and_a_hidden_form_hides_its_group() {
     let mut words = vec![("effi", 9), ("effis", 2), ("kreis", 1), ("kreise", 2)];
     words.extend("sagen sagte gesagt kam kommt seien seite".split(' ').map(|word| (word, 1)));
-    let groups = Groups::new(
-        Rules::new(Mode::Words, Some("german"), None).unwrap().unwrap(),
-        &Table::of_counts(Mode::Words, words),
-    );
+    let groups = Groups::new(rules_of("german"), &Table::of_counts(Mode::Words, words), &Unlimited).unwrap();
     assert_eq!(
         ["effis", "kreis", "sagen", "kommen", "seite"].map(|word| groups.count(word.as_bytes())),
         [11, 3, 3, 2, 1]

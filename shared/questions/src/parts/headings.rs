@@ -1,5 +1,6 @@
 //! Finds the headings of a plain text. The most reliable kind of heading in the text is used.
 
+use crate::budget::Pace;
 use base::{RECORD_BOUNDARY, limits};
 use std::collections::BTreeMap;
 
@@ -63,8 +64,8 @@ pub fn title(line: &[u8]) -> String {
 }
 
 /// The offset and title of each heading, if the text has several.
-pub fn find(text: &[u8]) -> Option<Vec<(usize, String)>> {
-    let candidates = candidates(text)?;
+pub fn find(text: &[u8], pace: &Pace<'_>) -> Option<Vec<(usize, String)>> {
+    let candidates = candidates(text, pace)?;
     let levels =
         [(Kind::Unnumbered, Kind::Chapter), (Kind::Numeral, Kind::Numeral), (Kind::Title, Kind::Title)];
     levels.into_iter().find_map(|(weakest, needed)| {
@@ -91,12 +92,13 @@ pub fn find(text: &[u8]) -> Option<Vec<(usize, String)>> {
     })
 }
 
-/// `None` for a text that has far too many, such as a dictionary.
-fn candidates(text: &[u8]) -> Option<Vec<Heading<'_>>> {
+/// `None` for a text that has far too many, such as a dictionary, or if the question has ended.
+fn candidates<'a>(text: &'a [u8], pace: &Pace<'_>) -> Option<Vec<Heading<'a>>> {
     let (mut found, mut lines, mut before) = (Vec::<Heading<'_>>::new(), lines(text).peekable(), &b""[..]);
     // Where a line is a paragraph, no blank lines surround a heading.
     let is_border = |line: &[u8]| line.is_empty() || line.len() > LINE_BYTES_MAX;
     while let Some((at, line)) = lines.next() {
+        pace.step().ok()?;
         let is_listed = found.last().is_some_and(|last| std::ptr::eq(last.line, before));
         let may_begin = is_border(before)
             || is_listed

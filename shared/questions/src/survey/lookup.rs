@@ -1,7 +1,8 @@
 //! The frequencies of words in each text, from word tables.
 
 use super::{Holder, Probe, Run, decode, invalid};
-use crate::corpus::{Searched, check_memory, check_vocabulary};
+use crate::budget::Pace;
+use crate::corpus::{Searched, check_memory, check_vocabulary, fits_memory};
 use crate::syntax::PortableQuery;
 use crate::{Corpus, Error, Text};
 use search::Query;
@@ -86,8 +87,11 @@ impl Lookup {
                 holder.extracts(index, words, self.rejoins)?
             } else {
                 let all = holder.extracts(index, None, false)?;
-                all.and_then(|all| all.into_iter().map(|extract| extract.filter(is_wanted)).collect())
+                let pace = Pace::new(holder.budget());
+                let filter = |extract: Extract| extract.filter(|word| pace.step().is_ok() && is_wanted(word));
+                all.and_then(|all| all.into_iter().map(filter).collect())
             };
+            holder.budget().checkpoint()?;
             findings.push((run.clone(), extracts.ok_or_else(invalid)?));
         }
         Ok(findings)
@@ -114,13 +118,14 @@ impl Lookup {
                 return each(Looked { words: looked.words.rejoin(BTreeSet::new()), ..looked });
             }
             held += 2 * looked.words.table.as_bytes().len();
-            if check_memory::<C>(held).is_ok() {
+            if fits_memory::<C>(held) {
+                corpus.budget().reserve(held)?;
                 doubtful.extend(words);
                 waiting.insert(looked.text, looked);
             }
             Ok(())
         })?;
-        let is_complete = is_complete && check_memory::<C>(held).is_ok();
+        let is_complete = is_complete && fits_memory::<C>(held);
         if !is_complete || waiting.is_empty() {
             return Ok(is_complete);
         }
@@ -138,12 +143,12 @@ impl Lookup {
     pub fn searched_texts<C: Corpus, H: Default>(
         &self,
         corpus: &C,
-        hits: impl Fn(&Table) -> H,
+        hits: impl Fn(&Table) -> Result<H, Error>,
     ) -> Result<Option<SearchedTexts<H>>, C::Error> {
         let texts = corpus.texts().unwrap_or_default().iter();
         let mut texts: SearchedTexts<H> = texts.map(|text| (text.clone(), Searched::default())).collect();
         let is_complete = self.for_each(corpus, corpus.mode(), &mut |Looked { text, bytes, words }| {
-            texts[text].1 = Searched { hits: hits(&words.table), bytes, words: words.total };
+            texts[text].1 = Searched { hits: hits(&words.table)?, bytes, words: words.total };
             Ok(())
         })?;
         Ok(is_complete.then_some(texts))
@@ -159,12 +164,12 @@ impl Lookup {
             bytes += words.table.as_bytes().len();
             tables.push(words.table);
             // The first table has the sum so far, which is not worth rewriting for less than its size.
-            let is_due = tables.len() >= MERGED_TABLES || check_memory::<C>(4 * bytes).is_err();
+            let is_due = tables.len() >= MERGED_TABLES || !fits_memory::<C>(4 * bytes);
             if is_due && bytes >= 2 * tables[0].as_bytes().len() {
                 tables = vec![Table::merge(mode, &tables)];
                 bytes = tables[0].as_bytes().len();
             }
-            check_memory::<C>(bytes)
+            check_memory(corpus, bytes)
         })?;
 
         let table = Table::merge(mode, &tables);
@@ -186,7 +191,10 @@ impl Lookup {
         let mut unfinished = BTreeMap::new();
         let mut outcome = Ok(true);
         let is_complete = corpus.survey(&order, &mut |findings| {
-            outcome = join(mode, findings, &mut unfinished, each);
+            outcome = join(mode, findings, &mut unfinished, &mut |looked| {
+                corpus.budget().checkpoint()?;
+                each(looked)
+            });
             if matches!(outcome, Ok(true)) { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         Ok(outcome? && is_complete)

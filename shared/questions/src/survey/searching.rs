@@ -1,8 +1,9 @@
 //! Searches that run where the text is. Only the hits, and the [margins](Margin) of each run, come back.
 
 use super::{Holder, Probe, Run, decode, invalid};
+use crate::corpus::WORD_BYTES;
 use crate::syntax::PortableQuery;
-use crate::{Corpus, Error};
+use crate::{Budget, Corpus, Error};
 use search::{
     Collocates, Concordance, ConcordanceRequest, HitPositions, Margin, PieceSegmenter, Query, Segment, Sort,
     Span, for_each_hit,
@@ -62,13 +63,14 @@ impl Search {
         let mut all = Found::default();
         let mut is_valid = true;
         let is_complete = corpus.survey(&order, &mut |findings| {
-            is_valid = self.join(&queries, &mut all, findings).is_some();
+            is_valid = self.join(&queries, &mut all, findings, corpus.budget()).is_some();
             let has_enough = self.lines_needed().is_some_and(|lines| all.lines.len() >= lines);
             if !is_valid || has_enough || all.collocates.are_too_many() {
                 return ControlFlow::Break(());
             }
             ControlFlow::Continue(())
         })?;
+        corpus.budget().checkpoint()?;
         Ok((is_complete && is_valid).then_some(all))
     }
 
@@ -112,21 +114,29 @@ impl Search {
             for number in 1.. {
                 let Some(next) = holder.chunk(index, number)? else { break };
                 if let Some(segment) = segmenter.push(last.as_ref()).map_err(Error::from)? {
-                    self.add(&queries, run.text, &segment, &mut found);
+                    self.add(&queries, run.text, &segment, &mut found, holder.budget())?;
                 }
                 last = next;
             }
             let (segments, margins) = segmenter.finish(last.as_ref(), run.is_last).map_err(Error::from)?;
             for segment in &segments {
-                self.add(&queries, run.text, segment, &mut found);
+                self.add(&queries, run.text, segment, &mut found, holder.budget())?;
             }
             found.margins.extend(margins.into_iter().map(|margin| (run.text, margin)));
         }
         Ok(found)
     }
 
-    fn add(&self, queries: &[Query], text: usize, segment: &Segment, found: &mut Found) {
+    fn add(
+        &self,
+        queries: &[Query],
+        text: usize,
+        segment: &Segment,
+        found: &mut Found,
+        budget: &dyn Budget,
+    ) -> Result<(), Error> {
         for (number, query) in queries.iter().enumerate() {
+            budget.checkpoint()?;
             match &self.aim {
                 Aim::Lines(request) => {
                     found.lines.join(Concordance::of(query, text, segment, request), request)
@@ -141,16 +151,24 @@ impl Search {
                 Aim::Hits => *found.hits.entry((text, number)).or_default() += count_hits(query, segment),
             }
         }
+        Ok(())
     }
 
-    /// Adds findings, and searches the margins that they complete. Returns `None` if they are invalid.
-    fn join(&self, queries: &[Query], all: &mut Found, findings: &[&[u8]]) -> Option<()> {
+    /// Adds findings, and searches the margins that they complete. Returns `None` if they are invalid, or the question has ended.
+    fn join(
+        &self,
+        queries: &[Query],
+        all: &mut Found,
+        findings: &[&[u8]],
+        budget: &dyn Budget,
+    ) -> Option<()> {
         for bytes in findings {
             let Found { lines, collocates, positions, hits, mut margins } = decode(bytes)?;
             if let Aim::Lines(request) = &self.aim {
                 all.lines.join(lines, request);
             }
             all.collocates.join(collocates);
+            budget.reserve(all.collocates.entries() * WORD_BYTES).ok()?;
             for (text, more) in positions {
                 all.positions.entry(text).or_default().join(more);
             }
@@ -169,7 +187,7 @@ impl Search {
             if margin.is_open() {
                 all.margins.push((text, margin));
             } else {
-                self.add(queries, text, &margin.into_segment()?, all);
+                self.add(queries, text, &margin.into_segment()?, all, budget).ok()?;
             }
         }
         Some(())

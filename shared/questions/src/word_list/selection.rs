@@ -1,7 +1,7 @@
 //! Selects a page of words from a table in byte order, in one pass, in memory that depends only on the page.
 
 use super::Order;
-use crate::{Error, Hidden, invalid_cursor};
+use crate::{Count, Error, Hidden, invalid_cursor};
 use std::fmt;
 use std::ops::ControlFlow;
 use std::str::FromStr;
@@ -56,6 +56,19 @@ pub struct Selection {
 }
 
 impl Selection {
+    /// Returns the first `limit` words of a count, with bytes in place of the alphabet.
+    pub fn uncollated<C: Count>(&self, count: &C, limit: usize) -> Result<Selected, C::Error> {
+        if let Some(shortcut) = self.shortcut()
+            && let full @ (_, Some(_)) = shortcut.uncollated(count, limit)?
+        {
+            return Ok(full);
+        }
+
+        let mut selector = self.first(limit);
+        count.for_each_from(&self.prefix, self.offset(), |entry| selector.offer(entry))?;
+        Ok(selector.finish())
+    }
+
     /// Starts collecting the first `limit` words.
     pub fn first(&self, limit: usize) -> Selector<'_> {
         Selector { selection: self, limit, matches: 0, top: Top::new(limit) }

@@ -110,7 +110,7 @@ impl Kept {
         });
         let keep = |counts: WordCounts, words| {
             let Unsorted(bytes) = counts.unsorted();
-            check_memory::<C>(merged.add(counts))?;
+            check_memory(corpus, merged.add(counts))?;
             let mut kept = kept.lock();
             kept.texts.push((words, bytes.len()));
             kept.spool.write_all(&bytes).map_err(spool_failure)
