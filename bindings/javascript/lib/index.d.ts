@@ -33,23 +33,27 @@ export interface Options {
   sheet?: string | number;
   /** With `column`: each row is a text, and its other cells are its fields. */
   rows?: boolean;
-  /** Receives warnings about files that were left out, or may not have been read as intended. By default `console.warn`. */
+  /** For counts and questions, except `compare`: selects texts by names or conditions, such as `year<1815`. */
+  documents?: string;
+  /** Receives warnings about what was guessed or left out. By default `console.warn`. */
   onWarning?: (message: string) => void;
 }
 
 /** The options of functions that list words. Hiding words changes no total. */
-export interface ListOptions extends Options {
+export interface ListOptions extends Options, FormOptions {
   /** The maximum number of rows. By default there is none. */
   limit?: number;
   /** The minimum frequency. By default 1, but 3 for `collocates` and 2 for `compare`. */
   min?: number;
   /** Hides the function words of languages such as `english`. */
   stopWords?: string | Iterable<string>;
+  /** Shows words such as `not`, although `stopWords` has them. */
+  keepNegations?: boolean;
   /** Hides these words. */
   without?: string | Iterable<string>;
 }
 
-/** With these, the summary's `forms` has the members of each group. */
+/** With these, the summary's `forms` has the members of each group, except in `count` and `ngrams`. */
 export interface FormOptions {
   /** Groups word forms by the stemmer of a language such as `english`. */
   forms?: string;

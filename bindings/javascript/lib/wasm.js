@@ -72,8 +72,9 @@ export async function withWasm(use) {
 /** Calls `use` with the module's functions and the options as JSON, and returns its result as a table. */
 export async function table({ onWarning = console.warn, stopWords, without, column, sheet, ...options }, use) {
   const list = (words) => (typeof words === "string" ? [words] : words && [...words]);
+  const inSnakeCase = ([name, value]) => [name.replace(/(?<=[a-z])[A-Z]/g, (it) => `_${it.toLowerCase()}`), value];
   const encoded = {
-    ...options,
+    ...Object.fromEntries(Object.entries(options).map(inSnakeCase)),
     stop_words: list(stopWords ?? options.stop_words),
     without: list(without),
     column: column?.toString(),

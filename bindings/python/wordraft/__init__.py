@@ -27,9 +27,13 @@ threads
 
 Most questions also accept these:
 
+documents
+    Selects texts by names or conditions, such as ``"author=Austen & year<1815"``. Not for `compare`.
+keep_negations
+    Shows words such as "not", although `stop_words` has them.
 forms, lemmas
     Group word forms by the stemmer of a language such as ``"english"``, or by a file with lines such as
-    ``go -> goes, went``. The summary's `forms` has the members of each group.
+    ``go -> goes, went``. Except in `count` and `ngrams`, the summary's `forms` lists the members.
 regex
     Reads each word of a search as a regular expression.
 parts, headings

@@ -9,8 +9,9 @@ from . import _native
 from ._connection import Connection
 from ._results import Table, table
 from ._sources import (
-    FormOptions,
+    CollocateOptions,
     KeywordOptions,
+    ListOptions,
     OneSource,
     Options,
     PartOptions,
@@ -87,7 +88,7 @@ def count(
     min: int = 1,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[Options],
+    **options: Unpack[ListOptions],
 ) -> Table:
     """Counts words, most frequent first. The summary has `total` (tokens) and `unique` (types).
 
@@ -110,7 +111,7 @@ def ngrams(
     min: int = 1,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[Options],
+    **options: Unpack[ListOptions],
 ) -> Table:
     """Counts phrases of 2 to 5 words. A phrase is hidden if it begins or ends with a hidden word.
 
@@ -132,7 +133,7 @@ def words(
     min: int = 1,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[FormOptions],
+    **options: Unpack[ListOptions],
 ) -> Table:
     """Lists words with their frequency, the number of texts that have them, and Gries' DP (0 is even).
 
@@ -176,7 +177,7 @@ def collocates(
     limit: int | None = None,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[SearchOptions],
+    **options: Unpack[CollocateOptions],
 ) -> Table:
     """Finds words that occur at least `min` (3) times within `left` (5) words before and `right` (5) after another.
 
@@ -324,7 +325,7 @@ def compare(
     min: int | None = None,
     stop_words: Words = None,
     without: Words = None,
-    **options: Unpack[FormOptions],
+    **options: Unpack[ListOptions],
 ) -> Table:
     """Finds up to `limit` keywords of each side: words that are significantly more frequent there (p < 0.05).
 

@@ -29,7 +29,7 @@ class Error(Exception):
 
 
 class ReadWarning(UserWarning):
-    """A file was left out, or may not have been read as intended."""
+    """A text was left out, or a file or option may not have been read as intended."""
 
     __module__ = "wordraft"
 

@@ -54,14 +54,26 @@ class Options(TypedDict, total=False):
     threads: int
 
 
-class FormOptions(Options, total=False):
+class QuestionOptions(Options, total=False):
+    """The options of counts and questions."""
+
+    documents: str
+
+
+class FormOptions(QuestionOptions, total=False):
     """The options of functions that can group word forms."""
 
     forms: str
     lemmas: OneSource
 
 
-class PartOptions(Options, total=False):
+class ListOptions(FormOptions, total=False):
+    """The options of functions that list words."""
+
+    keep_negations: bool
+
+
+class PartOptions(QuestionOptions, total=False):
     """The options of functions that can divide texts."""
 
     parts: str | int
@@ -74,7 +86,11 @@ class SearchOptions(FormOptions, total=False):
     regex: bool
 
 
-class KeywordOptions(FormOptions, PartOptions):
+class CollocateOptions(ListOptions, SearchOptions):
+    """Lists of words, and searches."""
+
+
+class KeywordOptions(ListOptions, PartOptions):
     """Word forms and parts."""
 
 

@@ -1,9 +1,9 @@
 //! A function call with its options, checked before any file is read or request is sent.
 
 use crate::{Error, file_error};
-use local::{Input, NamePattern, Settings, stop_list, stop_lists};
+use local::{Input, NamePattern, Settings};
 use questions::keywords::Compare;
-use questions::{Analysed, Analysis, Hidden, Question, Registry};
+use questions::{Analysis, Ask, Common, Counting, Question, Registry, Signature, Subject};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -15,19 +15,17 @@ use words::{Mode, NgramLength};
 pub struct Call {
     pub(crate) function: String,
     pub(crate) options: Options,
-    pub(crate) analysis: Analysis,
+    pub(crate) common: Common,
+    analysis: Analysis,
     /// The options that only this function has.
     own: Map<String, Value>,
 }
 
-/// The options that several functions share.
+/// The options that several functions share, and that only the packages have in this form.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Options {
-    pub mode: Mode,
-    pub limit: Option<usize>,
-    pub stop_words: Vec<String>,
-    pub without: Vec<String>,
+    pub limit: Option<u64>,
     /// The content of a frequency list.
     pub reference_list: Option<String>,
     pub encoding: Option<String>,
@@ -38,26 +36,19 @@ pub(crate) struct Options {
     pub threads: Option<NonZeroUsize>,
 }
 
-const SHARED: [&str; 7] = ["mode", "encoding", "column", "sheet", "rows", "fields", "threads"];
+const READING: [&str; 6] = ["encoding", "column", "sheet", "rows", "fields", "threads"];
 
 /// The options of `count` and `ngrams`.
 #[derive(Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Count {
-    pub min: u64,
-    pub length: u8,
+struct Count {
+    min: u64,
+    length: u8,
 }
 
 impl Default for Count {
     fn default() -> Count {
         Count { min: 1, length: 3 }
-    }
-}
-
-impl Count {
-    pub fn length(&self) -> Result<NgramLength, Error> {
-        questions::check_range("length", self.length, 2..=NgramLength::MAX).map_err(file_error)?;
-        Ok(NgramLength::new(self.length).expect("it is in range"))
     }
 }
 
@@ -93,15 +84,42 @@ pub(crate) fn with_question<W: WithQuestion>(name: &str, work: W) -> Option<W::O
     questions::register(Search(name, work, None)).2
 }
 
-/// Whether a question hides words, whether it has a limit, and its options of [`Analysis`].
-struct Capabilities;
+/// The shared options that a function takes.
+fn signature(function: &str) -> Signature {
+    struct OfQuestion;
 
-impl WithQuestion for Capabilities {
-    type Output = (bool, bool, &'static [&'static str]);
+    impl WithQuestion for OfQuestion {
+        type Output = Signature;
 
-    fn with<Q: Question>(&self) -> Self::Output {
-        (Q::HIDES_WORDS, Q::PAGING.is_some(), Q::ANALYSIS)
+        fn with<Q: Question>(&self) -> Signature {
+            Q::SIGNATURE
+        }
     }
+
+    match function {
+        "count" | "ngrams" => Counting::SIGNATURE,
+        "compare" => Compare::SIGNATURE,
+        _ => with_question(function, OfQuestion).unwrap_or(Signature::READING),
+    }
+}
+
+/// Removes and parses the options that `is_wanted` names.
+fn take<T: DeserializeOwned>(
+    options: &mut Map<String, Value>,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<T, Error> {
+    let (wanted, others) = std::mem::take(options).into_iter().partition(|(name, _)| is_wanted(name));
+    *options = others;
+    parse(&wanted)
+}
+
+/// Writes a list as the HTTP API takes it, with `end` after each entry.
+fn join_list(options: &mut Map<String, Value>, name: &str, end: &str) -> Result<(), Error> {
+    let Some(list) = options.get_mut(name) else { return Ok(()) };
+    let entries =
+        Vec::<String>::deserialize(&*list).map_err(|error| Error::invalid(format!("{name}: {error}"), ""))?;
+    *list = entries.iter().flat_map(|entry| [entry, end]).collect::<String>().into();
+    Ok(())
 }
 
 impl Call {
@@ -110,30 +128,67 @@ impl Call {
         let mut own: Map<String, Value> = serde_json::from_str(options)
             .map_err(|error| Error::invalid(format!("the options are invalid: {error}"), ""))?;
         own.retain(|_, value| !value.is_null());
-        let lists_words = matches!(function, "count" | "ngrams" | "compare");
-        let analysed = if function == "compare" { Compare::ANALYSIS } else { &[] };
-        let (hides_words, has_limit, analysed) =
-            with_question(function, Capabilities).unwrap_or((lists_words, lists_words, analysed));
-        let is_shared = |name: &str| match name {
-            "stop_words" | "without" => hides_words,
-            "limit" => has_limit,
+        join_list(&mut own, "stop_words", ",")?;
+        // In a list of lines, a comma can be part of a word.
+        join_list(&mut own, "without", "\n")?;
+
+        let signature = signature(function);
+        let common = take(&mut own, |name| signature.takes(name))?;
+        let options = take(&mut own, |name| match name {
+            "limit" => signature.has_limit,
             "reference_list" => function == "compare",
-            name => SHARED.contains(&name),
-        };
-        let (analysis, own): (Map<_, _>, _) =
-            own.into_iter().partition(|(name, _)| analysed.contains(&&**name));
-        let mut analysis: Analysis = parse(&analysis)?;
-        analysis.unstemmed = analysis.forms.as_deref().and_then(stop_list);
+            _ => READING.contains(&name),
+        })?;
+
+        let mut analysis: Analysis = take(&mut own, |name| signature.analysis.contains(&name))?;
         // The packages pass the list's content.
         analysis.lemma_list = analysis.lemmas.take();
-        let (shared, own) = own.into_iter().partition(|(name, _)| is_shared(name));
-        Ok(Call { function: function.to_owned(), options: parse(&shared)?, analysis, own })
+        Ok(Call { function: function.to_owned(), options, common, analysis, own })
     }
 
-    pub(crate) fn question<Q: Question>(&self) -> Result<Analysed<Q>, Error> {
-        let question = Analysed { question: self.own()?, analysis: self.analysis.clone() };
-        question.check(self.options.mode).map_err(file_error)?;
-        Ok(question)
+    /// `stored` is the selection of a cluster, if it has one.
+    pub(crate) fn question<Q: Question>(&self, stored: Option<&str>) -> Result<Ask<Q>, Error> {
+        let ask = self.ask(self.own()?, stored)?;
+        ask.check().map_err(file_error)?;
+        Ok(ask)
+    }
+
+    pub(crate) fn counting(&self, stored: Option<&str>) -> Result<Ask<Counting>, Error> {
+        let Count { min, mut length } = self.own()?;
+        if self.function == "ngrams" {
+            questions::check_range("length", length, 2..=NgramLength::MAX).map_err(file_error)?;
+        } else {
+            length = 1;
+        }
+
+        self.analysis.check(self.common.mode).map_err(file_error)?;
+        self.ask(Counting::new(length, min), stored)
+    }
+
+    pub(crate) fn comparison(&self) -> Result<Ask<Compare>, Error> {
+        self.analysis.check(self.common.mode).map_err(file_error)?;
+        self.ask(self.own()?, None)
+    }
+
+    fn ask<Q>(&self, question: Q, stored: Option<&str>) -> Result<Ask<Q>, Error> {
+        if self.options.limit == Some(0) {
+            return Err(Error::invalid("limit must be at least 1", "leave it out to get all rows"));
+        }
+        let mut common = self.common.clone();
+        if let Some(selection) = stored {
+            if common.documents.is_some() {
+                return Err(Error::invalid(
+                    "there are two selections",
+                    "use either where or the option documents",
+                ));
+            }
+            common.documents = Some(selection.into());
+        }
+
+        let mut ask =
+            Ask::new(question, common, self.analysis.clone(), local::stop_words).map_err(file_error)?;
+        ask.limit = self.options.limit;
+        Ok(ask)
     }
 
     /// Parses the function's own options.
@@ -159,28 +214,7 @@ fn parse<T: DeserializeOwned>(options: &Map<String, Value>) -> Result<T, Error> 
 }
 
 impl Options {
-    pub fn limit(&self) -> Result<usize, Error> {
-        match self.limit {
-            Some(0) => Err(Error::invalid("limit must be at least 1", "leave it out to get all rows")),
-            limit => Ok(limit.unwrap_or(usize::MAX)),
-        }
-    }
-
-    pub fn hidden(&self) -> Result<Hidden, Error> {
-        let mut hidden = Hidden::default();
-        for language in &self.stop_words {
-            let list = stop_list(language).ok_or_else(|| {
-                let languages = stop_lists().map(|(name, _)| name).collect::<Vec<_>>().join(", ");
-                let hint = format!("hide single words with the option without, or choose from: {languages}");
-                Error::invalid(format!("there are no stop words for the language \"{language}\""), hint)
-            })?;
-            hidden.add(self.mode, list.as_bytes());
-        }
-        hidden.add_list(self.mode, &(self.without.join("\n") + "\n"));
-        Ok(hidden)
-    }
-
-    pub fn settings(&self) -> Result<Settings, Error> {
+    pub fn settings(&self, mode: Mode) -> Result<Settings, Error> {
         let encoding = |name: &String| {
             let hint = "use a name such as utf-8, windows-1252 or shift_jis";
             Encoding::for_label(name.as_bytes())
@@ -193,7 +227,7 @@ impl Options {
         let reading = texts::Options { encoding: self.encoding.as_ref().map(encoding).transpose()?, column };
         let fields = self.fields.as_deref().map(str::parse::<NamePattern>).transpose();
         let fields = fields.map_err(|hint| Error::invalid("the pattern of fields is invalid", hint))?;
-        Ok(Settings { mode: self.mode, reading: Some(reading), fields, threads: self.threads })
+        Ok(Settings { mode, reading: Some(reading), fields, threads: self.threads })
     }
 
     /// Strings are plain text, so they have no columns.
@@ -218,6 +252,6 @@ impl Options {
             fields.is_some(),
             threads.is_some(),
         ];
-        SHARED[1..].iter().zip(given).find_map(|(name, is_given)| is_given.then_some(*name))
+        READING.iter().zip(given).find_map(|(name, is_given)| is_given.then_some(*name))
     }
 }

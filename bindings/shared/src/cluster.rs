@@ -1,15 +1,14 @@
 //! Runs a call on a cluster.
 
-use crate::call::{Count, NoOptions, with_question};
-use crate::{Call, Error, Rows, Table};
-use api::client::{Client, Request, Transport, check_done};
+use crate::call::{NoOptions, with_question};
+use crate::{Call, Error, Table};
+use api::client::{Client, Request, Sides, Transport, check_done};
 use api::{DocumentList, DocumentView, Submission, code};
-use base::limits;
 use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt as _, TryStreamExt as _};
 use local::Input;
-use questions::keywords::Compare;
-use questions::{Analysed, Answer as _, Question};
+use questions::selection::Selection;
+use questions::{Answer as _, Counting, Question};
 use serde_json::{Value, json};
 use std::pin::pin;
 
@@ -37,7 +36,7 @@ pub(crate) struct Room<'a, T> {
 }
 
 /// Asks whichever question a call names.
-struct Asking<'a, T>(&'a Room<'a, T>, &'a Option<String>);
+struct Asking<'a, T>(&'a Room<'a, T>, Option<&'a str>);
 
 impl<'a, T: Transport> crate::call::WithQuestion for Asking<'a, T> {
     type Output = LocalBoxFuture<'a, Result<Table, Error>>;
@@ -54,76 +53,58 @@ impl<T: Transport> Room<'_, T> {
             let message = format!("the option {option} is for files, and has no effect on stored texts");
             return Err(Error::invalid(message, "pass it to add instead"));
         }
-        // Unknown languages get the same error as with files.
-        options.hidden()?;
-        let answer = match (function.as_str(), sides) {
-            ("compare", [a, b]) => self.compare(a, b).await?,
-            ("compare", [a]) => self.compare(a, &None).await?,
-            ("count", [texts]) => self.count(texts, 1).await?,
-            ("ngrams", [texts]) => self.count(texts, self.call.own::<Count>()?.length()?.get()).await?,
-            ("documents", [texts]) => {
-                self.client.fetch(Request::get("documents").query(&[("documents", texts)])).await?
+
+        let sides: Vec<Option<&str>> = sides.iter().map(Option::as_deref).collect();
+        match (function.as_str(), &sides[..]) {
+            ("compare", &[a, b]) => self.compare(a, b).await,
+            ("compare", &[a]) => self.compare(a, None).await,
+            ("count" | "ngrams", &[texts]) => self.count(texts).await,
+            ("documents", &[texts]) => {
+                let request = Request::get("documents").query(&[("documents", texts)]);
+                Ok(Table::of(function, self.client.fetch(request).await?))
             }
-            ("texts", [texts]) => self.texts(texts).await?,
-            (name, [texts]) => {
-                return with_question(name, Asking(self, texts)).ok_or_else(|| self.call.unknown())?.await;
+            ("texts", &[texts]) => Ok(Table::of(function, self.texts(texts).await?)),
+            (name, &[texts]) => {
+                with_question(name, Asking(self, texts)).ok_or_else(|| self.call.unknown())?.await
             }
-            _ => return Err(self.call.unknown()),
-        };
-        Ok(Table::of(function, answer))
+            _ => Err(self.call.unknown()),
+        }
     }
 
-    async fn question<Q: Question>(&self, texts: &Option<String>) -> Result<Table, Error> {
-        let (mut question, options) = (self.call.question::<Q>()?, &self.call.options);
-        self.client.store_lemmas(&mut question.analysis).await?;
-        let request = Request::get(Q::NAME).query(&question).query(&[("documents", texts)]);
-        let request = request.query(&[("mode", options.mode)]).query(&self.hiding());
-        let limit = options.limit()? as u64;
-        let mut pages = pin!(self.client.pages::<Analysed<Q>>(request, limit));
-        let (_, mut answer) = pages.try_next().await?.expect("there is a first page");
-        while let Some((_, page)) = pages.try_next().await? {
+    async fn question<Q: Question>(&self, texts: Option<&str>) -> Result<Table, Error> {
+        let ask = self.call.question::<Q>(texts)?;
+        let (mut answer, pages) = self.client.answer(&ask).await?;
+
+        let mut pages = pin!(pages);
+        while let Some(page) = pages.try_next().await? {
             answer.append(page);
         }
-        let mut table = Table::of(Q::NAME, json!(answer));
-        let is_cut = |paging: &questions::Paging| {
-            paging.cursor.is_none()
-                && limit > paging.page_max
-                && matches!(&table.rows, Rows::Cells(rows) if rows.len() as u64 == paging.page_max)
-        };
-        if let Some(paging) = Q::PAGING.filter(is_cut) {
-            table
-                .warnings
-                .push(format!("a cluster lists only the first {} {}", paging.page_max, paging.rows));
-        }
-        Ok(table)
+        Ok(Table::of_answer(Q::NAME, answer))
     }
 
-    async fn compare(&self, a: &Option<String>, b: &Option<String>) -> Result<Value, Error> {
-        let (mut analysis, mut a, mut list) = (self.call.analysis.clone(), a.clone(), None);
-        if let Some(content) = &self.call.options.reference_list {
-            list = Some(self.client.store_list("reference", content).await?);
-            a.get_or_insert_with(|| "*".to_owned());
-        } else if a.is_none() {
+    async fn compare(&self, target: Option<&str>, reference: Option<&str>) -> Result<Table, Error> {
+        let ask = self.call.comparison()?;
+        let reference_list =
+            self.call.options.reference_list.as_deref().map(|content| ("reference", content));
+        if target.is_none() && reference_list.is_none() {
             return Err(Error::invalid("the first side is all stored texts", "select some of them"));
         }
-        self.client.store_lemmas(&mut analysis).await?;
-        let top = self.call.options.limit()?.min(limits::REPORT_TOP_MAX as usize);
-        let request = Request::get("compare")
-            .query(&self.call.own::<Compare>()?)
-            .query(&[("a", &a), ("b", b), ("reference_list", &list)])
-            .query(&analysis);
-        let request = request.query(&[("mode", self.call.options.mode)]).query(&[("top", top)]);
-        self.client.fetch(request.query(&self.hiding())).await
+
+        let sides = Sides { target: target.unwrap_or("*"), reference, reference_list };
+        Ok(Table::of_answer("compare", self.client.compare(&ask, sides).await?))
     }
 
     /// Submits a job, waits for it, and reads its words.
-    async fn count(&self, texts: &Option<String>, sequence: u8) -> Result<Value, Error> {
-        let (Count { min, .. }, mode, limit) =
-            (self.call.own()?, self.call.options.mode, self.call.options.limit()?);
-        let documents: Vec<_> = self.documents(texts).await?.iter().map(|text| text.id).collect();
+    async fn count(&self, texts: Option<&str>) -> Result<Table, Error> {
+        let ask = self.call.counting(texts)?;
+        let Counting { length: sequence, min, .. } = ask.analysed.question;
+        let mode = ask.common.mode;
+        let selected = self.documents(ask.common.documents.as_ref().map(Selection::as_str)).await?;
+        let documents: Vec<_> = selected.iter().map(|text| text.id).collect();
         if documents.is_empty() {
             return Err(Error::new(code::NOT_FOUND, "there are no texts", "add some first"));
         }
+
         let options = api::Options { mode, top: api::top_default(), verify: api::verify_default(), sequence };
         let id = self.client.submit(&Submission { documents, options }).await?;
         let job = check_done(self.client.until_ended(id, |_| Ok::<_, Error>(())).await?)?;
@@ -131,20 +112,22 @@ impl<T: Transport> Room<'_, T> {
             let message = format!("not all members are known to support the mode {mode}");
             return Err(Error::new(code::NOT_READY, message, "upgrade them, or use the mode unicode"));
         }
-        let parameters = [&self.hiding()[..], &[("min", Some(min.to_string()))]].concat();
-        let fetch = async || self.client.words(id, &parameters, limit as u64).await;
+
+        let listing = self.client.listing(id, &ask, min).await?;
+        let fetch = async || self.client.words(&listing, ask.limit.unwrap_or(u64::MAX)).await;
         let words = self.client.retry(true, &|_| {}, fetch).await?.words;
         let (total, unique) = job.figures.map(|figures| (figures.total, figures.unique)).unzip();
-        Ok(json!({ "words": words, "mode": mode, "total": total, "unique": unique }))
+        let answer = json!({ "words": words, "mode": mode, "total": total, "unique": unique });
+        Ok(Table::of("count", answer).after(ask.option_warnings()))
     }
 
     /// The selected texts, with one of each set of identical ones, as questions use them.
-    pub async fn documents(&self, texts: &Option<String>) -> Result<Vec<DocumentView>, Error> {
+    pub async fn documents(&self, texts: Option<&str>) -> Result<Vec<DocumentView>, Error> {
         let request = Request::get("documents?copies=false").query(&[("documents", texts)]);
         Ok(self.client.fetch::<DocumentList>(request).await?.documents)
     }
 
-    async fn texts(&self, selection: &Option<String>) -> Result<Value, Error> {
+    async fn texts(&self, selection: Option<&str>) -> Result<Value, Error> {
         self.call.own::<NoOptions>()?;
         let mut texts = Vec::new();
         for document in self.documents(selection).await? {
@@ -155,13 +138,5 @@ impl<T: Transport> Room<'_, T> {
             texts.push(text);
         }
         Ok([("texts", Value::Array(texts))].into_iter().collect())
-    }
-
-    /// Every line is ended, so that the server does not split at commas.
-    fn hiding(&self) -> [(&'static str, Option<String>); 2] {
-        let options = &self.call.options;
-        let without: String = options.without.iter().flat_map(|word| [word, "\n"]).collect();
-        let given = |text: String| Some(text).filter(|text| !text.is_empty());
-        [("stop_words", given(options.stop_words.join(","))), ("without", given(without))]
     }
 }

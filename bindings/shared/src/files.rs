@@ -1,12 +1,11 @@
 //! Runs a call on files, in this process.
 
-use crate::call::{Count, NoOptions, Previewing, WithQuestion, with_question};
+use crate::call::{NoOptions, Previewing, WithQuestion, with_question};
 use crate::{Call, Counts, Error, Rows, Table, file_error};
 use api::code;
-use base::limits;
-use local::{ErrorKind, FileSystem, Files, Input, Refused, Text};
-use questions::keywords::{Compare, Reference};
-use questions::{Answer, Options, Question};
+use local::{Counted, ErrorKind, FileSystem, Files, Input, Refused, Text};
+use questions::keywords::Reference;
+use questions::{Answer as _, Ask, Counting, Question};
 use serde_json::{Value, json};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -70,7 +69,7 @@ impl WithQuestion for Asking<'_> {
     type Output = Result<Table, Error>;
 
     fn with<Q: Question>(&self) -> Result<Table, Error> {
-        self.0.ask::<Q>(self.1)
+        self.0.answer::<Q>(self.1)
     }
 }
 
@@ -101,21 +100,20 @@ impl Call {
     pub(crate) fn files(&self, inputs: Vec<Input>, cancelled: &Arc<AtomicBool>) -> Result<Files, Error> {
         self.options.check(&inputs)?;
         let cancelled = cancelled.clone();
-        Ok(Files::new(inputs, self.options.settings()?).with_sheet(self.options.sheet.clone()).with_progress(
-            move |_| {
+        Ok(Files::new(inputs, self.options.settings(self.common.mode)?)
+            .with_sheet(self.options.sheet.clone())
+            .with_progress(move |_| {
                 if cancelled.load(Ordering::Relaxed) {
                     ControlFlow::Break(())
                 } else {
                     ControlFlow::Continue(())
                 }
-            },
-        ))
+            }))
     }
 
     fn on_one_side(&self, files: &Files) -> Result<Table, Error> {
         match self.function.as_str() {
-            "count" => self.count(files),
-            "ngrams" => self.ngrams(files),
+            "count" | "ngrams" => self.count(files),
             "preview" => {
                 let records = self.own::<Previewing>()?.records.unwrap_or(texts::Preview::ROWS);
                 Ok(Table::of_previews(&files.preview(records).map_err(file_error)?))
@@ -134,27 +132,18 @@ impl Call {
         }
     }
 
-    fn question_options(&self) -> Result<Options, Error> {
-        Ok(Options { hidden: self.options.hidden()?, limit: self.options.limit()?, ..Options::default() })
-    }
-
-    fn ask<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
-        let (question, options) = (self.question::<Q>()?, self.question_options()?);
-        let answer = match self.options.limit {
-            Some(_) => question.ask(files, &options),
-            None => question.ask_for_all(files, &options, |mut answer, pages| {
-                pages.for_each(|page| answer.append(page));
-                answer
-            }),
-        };
-        let answer = answer.map_err(file_error)?;
-        let warnings = question.warning(&answer).into_iter().map(str::to_owned).collect();
-        Ok(Table { warnings, ..Table::of(Q::NAME, json!(answer)) })
+    fn answer<Q: Question>(&self, files: &Files) -> Result<Table, Error> {
+        let answer = files.answer(&self.question::<Q>(None)?, |mut answer, pages| {
+            for page in pages {
+                answer.append(page);
+            }
+            answer
+        });
+        Ok(Table::of_answer(Q::NAME, answer.map_err(file_error)?))
     }
 
     fn compare(&self, a: &Files, b: Option<&Files>) -> Result<Table, Error> {
-        let (question, mut options) = (self.own::<Compare>()?, self.question_options()?);
-        options.limit = options.limit.min(limits::REPORT_TOP_MAX as usize);
+        let ask = self.comparison()?;
         let reference = match (b, &self.options.reference_list) {
             (Some(b), None) => Reference::Count(b.count().map_err(file_error)?.table),
             (None, Some(list)) => Reference::List(list.clone()),
@@ -166,52 +155,34 @@ impl Call {
             }
         };
         let target = ("a".to_owned(), a.count().map_err(file_error)?.table);
-        let compared = question.ask_with(target, ("b".to_owned(), reference), &self.analysis, &options);
-        Ok(Table::of("compare", json!(compared.map_err(file_error)?)))
+        let compared = ask.compare(target, ("b".to_owned(), reference), None).map_err(file_error)?;
+        Ok(Table::of_answer("compare", compared))
     }
 
     fn count(&self, files: &Files) -> Result<Table, Error> {
-        let (Count { min, .. }, options) = (self.own()?, self.question_options()?);
-        let Some(limit) = self.options.limit.filter(|_| options.hidden.is_empty()) else {
-            return self.listing(&files.count().map_err(file_error)?.table);
-        };
-        // This does not sort the other words.
-        let (CountReport { top, total, unique, .. }, mut words) =
-            (files.report(limit).map_err(file_error)?, ByCount::new());
-        let top = top.iter().filter(|top| top.count >= min);
-        top.for_each(|top| words.add(Entry { word: top.word.as_bytes(), count: top.count, offset: 0 }));
-        Ok(self.counts(words, limit, [total, unique]))
-    }
-
-    pub(crate) fn listing(&self, table: &words::Table) -> Result<Table, Error> {
-        let (Count { min, .. }, options) = (self.own()?, self.question_options()?);
-        let (mut words, mut entries) = (ByCount::new(), table.entries());
-        while let Some(entry) = entries.next_entry() {
-            if entry.count >= min && !options.hidden.hides(entry.word) {
-                words.add(entry);
-            }
+        let ask = self.counting(None)?;
+        if ask.limit.is_none() {
+            return all_rows(&ask, &files.answer_count(&ask).map_err(file_error)?);
         }
-        Ok(self.counts(words, options.limit, [table.totals().total, table.totals().unique]))
-    }
 
-    fn ngrams(&self, files: &Files) -> Result<Table, Error> {
-        let (own, options) = (self.own::<Count>()?, self.question_options()?);
-        let ngrams = files.ngrams(own.length()?).map_err(file_error)?;
-        let CountReport { total, unique, .. } = ngrams.report(0, &Default::default()).map_err(file_error)?;
+        let CountReport { top, total, unique, .. } =
+            files.answer_with_report(&ask, ask.rows()).map_err(file_error)?;
         let mut words = ByCount::new();
-        (ngrams
-            .by_count(own.min)
-            .map_err(file_error)?
-            .filter(|(phrase, _)| !options.hidden.hides(phrase))
-            .take(options.limit))
-        .for_each(|(phrase, count)| words.add(Entry { word: &phrase, count, offset: 0 }));
-        Ok(self.counts(words, options.limit, [total, unique]))
+        for row in top {
+            words.add(Entry { word: row.word.as_bytes(), count: row.count, offset: 0 });
+        }
+        Ok(counts(&ask, words, [total, unique]))
     }
+}
 
-    fn counts(&self, words: ByCount, limit: usize, [total, unique]: [u64; 2]) -> Table {
-        let summary = json!({ "mode": self.options.mode, "total": total, "unique": unique });
-        Table { rows: Rows::Counts(Counts { words, limit }), ..Table::of("count", summary) }
-    }
+pub(crate) fn all_rows(ask: &Ask<Counting>, counted: &Counted) -> Result<Table, Error> {
+    Ok(counts(ask, counted.sorted().map_err(file_error)?, counted.sizes().map_err(file_error)?))
+}
+
+fn counts(ask: &Ask<Counting>, words: ByCount, [total, unique]: [u64; 2]) -> Table {
+    let summary = json!({ "mode": ask.common.mode, "total": total, "unique": unique });
+    let rows = Rows::Counts(Counts { words, limit: ask.rows() });
+    Table { rows, warnings: ask.option_warnings(), ..Table::of("count", summary) }
 }
 
 /// An unreadable file is a warning, unless no other could be read.

@@ -1,8 +1,8 @@
 //! Counts that another engine can move between processes, and merge in any order.
 
-use crate::files::warnings;
+use crate::files::{all_rows, warnings};
 use crate::{Call, Error, Table, file_error};
-use local::{Files, Input};
+use local::{Counted, Files, Input};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use words::Mode;
@@ -98,8 +98,12 @@ impl Call {
 
     /// The table that `count` or `ngrams` gives for the same texts.
     pub fn on_partial_count(mut self, count: &PartialCount) -> Result<Table, Error> {
-        self.options.mode = count.mode();
+        self.common.mode = count.mode();
         let tables = [count.whole_texts.clone(), count.column.clone().rejoin_hyphenated()];
-        self.listing(&words::Table::merge(count.mode(), &tables))
+        let ask = self.counting(None)?;
+        all_rows(
+            &ask,
+            &Counted::of_table(&ask, words::Table::merge(count.mode(), &tables)).map_err(file_error)?,
+        )
     }
 }

@@ -53,6 +53,11 @@ impl Serialize for Counts {
 }
 
 impl Table {
+    /// Flattens the answer to a request, and keeps its warnings.
+    pub(crate) fn of_answer(function: &str, answer: questions::Answered<impl Serialize>) -> Table {
+        Table::of(function, json!(answer.found)).after(answer.warnings)
+    }
+
     /// Flattens the answer of a function.
     pub(crate) fn of(function: &str, answer: Value) -> Table {
         let Value::Object(mut summary) = answer else { return Table::default() };

@@ -18,7 +18,7 @@ impl<T: Transport> Room<'_, T> {
     pub async fn add(&self, inputs: Vec<Input>) -> Result<Table, Error> {
         let (options, NoOptions {}) = (&self.call.options, self.call.own()?);
         options.check(&inputs)?;
-        let pattern = options.settings()?.fields;
+        let pattern = options.settings(self.call.common.mode)?.fields;
         let (mut documents, mut described, mut warnings, mut first_refusal) =
             (Vec::new(), Vec::new(), Vec::new(), None);
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
@@ -64,7 +64,7 @@ impl<T: Transport> Room<'_, T> {
     async fn earlier_versions(&self, added: &[DocumentView]) -> Result<Option<String>, Error> {
         let mut counts: BTreeMap<&str, isize> = BTreeMap::new();
         added.iter().for_each(|document| *counts.entry(&document.name).or_default() -= 1);
-        for stored in self.documents(&None).await? {
+        for stored in self.documents(None).await? {
             counts.get_mut(stored.name.as_str()).into_iter().for_each(|count| *count += 1);
         }
         let repeated = counts.into_iter().find(|(_, count)| *count > 0);

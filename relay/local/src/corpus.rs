@@ -7,7 +7,6 @@ use questions::{Corpus, Scan, Spool, Text};
 use search::collation::name_key;
 use search::{Segment, Segmenter};
 use std::sync::Arc;
-use unicode_normalization::UnicodeNormalization as _;
 use words::{Mode, Table};
 
 impl Corpus for Files {
@@ -41,10 +40,7 @@ impl Corpus for Files {
     }
 
     fn check_rereadable(&self) -> Result<(), Error> {
-        let Some(pipe) = self.inputs.iter().find(|input| input.size().is_none()) else { return Ok(()) };
-        pipe.check()?;
-        let message = format!("word forms need two passes, but {} can be read only once", pipe.name());
-        Err(Error::new(ErrorKind::Invalid, message, "save it as a file first"))
+        self.check_second_pass("word forms need")
     }
 
     fn spool(&self) -> Box<dyn Spool> {
@@ -67,16 +63,7 @@ impl Corpus for Files {
 
 /// Looks up a field, ignoring case, Unicode normalisation and surrounding space in its name.
 pub fn value_of<'a>(fields: &'a Fields, name: &str) -> Option<&'a String> {
-    let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
-    // A selection asks this of every text in the room, and folding is slow.
-    let is_wanted = |known: &str| {
-        if known.is_ascii() && name.is_ascii() {
-            known.trim().eq_ignore_ascii_case(name.trim())
-        } else {
-            folded(known) == folded(name)
-        }
-    };
-    fields.iter().find(|(known, _)| is_wanted(known)).map(|(_, value)| value)
+    questions::fields::value_of(fields, name)
 }
 
 /// The threads read and search in parallel. Only cutting the pieces into segments needs their order.

@@ -22,6 +22,10 @@ struct Counted {
 }
 
 impl Counts {
+    pub(crate) fn of_table(table: Table) -> Counts {
+        Counts { table, texts: Vec::new() }
+    }
+
     /// The totals, and the `top` most frequent words that are not hidden.
     pub fn report(&self, top: usize, hidden: &Hidden) -> CountReport {
         let mut overview = Overview::of(&self.table, top);
@@ -33,19 +37,24 @@ impl Counts {
 
     /// The `limit` most frequent words that are not hidden.
     pub fn top(&self, limit: usize, hidden: &Hidden) -> Vec<CountedWord> {
-        let (mut top, mut entries) = (Top::new(limit), self.table.entries());
-        while let Some(entry) = entries.next_entry() {
-            if !hidden.hides(entry.word) {
-                top.add(entry);
-            }
-        }
-        top.finish()
+        most_frequent(&self.table, limit, hidden)
     }
 
     /// Whether no text could be read.
     pub fn is_empty(&self) -> bool {
         self.texts.is_empty()
     }
+}
+
+pub(crate) fn most_frequent(table: &Table, limit: usize, hidden: &Hidden) -> Vec<CountedWord> {
+    let mut top = Top::new(limit);
+    let mut entries = table.entries();
+    while let Some(entry) = entries.next_entry() {
+        if !hidden.hides(entry.word) {
+            top.add(entry);
+        }
+    }
+    top.finish()
 }
 
 impl Files {

@@ -25,6 +25,13 @@ pub struct Text<T> {
     pub value: T,
 }
 
+/// Identifies a text by the number of its input, and its number in that. Names need not be unique.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Position {
+    pub input: usize,
+    pub text: usize,
+}
+
 /// The results for the texts of one input.
 struct InputResults<T> {
     made: Vec<(String, Metadata, T)>,
@@ -42,18 +49,37 @@ impl Files {
     /// Extracts all texts into memory. Invalid UTF-8 becomes U+FFFD.
     pub fn read(&self) -> Result<Vec<Text<String>>, Error> {
         let collect = |input: &Input, pieces: &Pieces, _| {
-            let (mut text, mut buffer) = (Vec::new(), Buffer::default());
-            while let Some((_, bytes)) =
-                pieces.next(&mut buffer).map_err(|error| Error::input(input.name(), &error))?
-            {
-                self.advance(bytes)?;
-                text.extend_from_slice(bytes);
-            }
+            let mut text = Vec::new();
+            self.read_in_order(input, pieces, |bytes| text.extend_from_slice(bytes))?;
             Ok(text)
         };
         self.for_each_text(collect, |text| {
             String::from_utf8(text).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into())
         })
+    }
+
+    /// Reads all texts, but keeps only their names and fields.
+    pub(crate) fn list(&self) -> Result<Vec<Text<Position>>, Error> {
+        self.for_each_position(
+            |input, pieces, _| self.read_in_order(input, pieces, |_| {}),
+            |position, ()| position,
+        )
+    }
+
+    fn read_in_order(
+        &self,
+        input: &Input,
+        pieces: &Pieces,
+        mut take: impl FnMut(&[u8]),
+    ) -> Result<(), Error> {
+        let mut buffer = Buffer::default();
+        while let Some((_, bytes)) =
+            pieces.next(&mut buffer).map_err(|error| Error::input(input.name(), &error))?
+        {
+            self.advance(bytes)?;
+            take(bytes);
+        }
+        Ok(())
     }
 
     /// Describes each file that can be read, with the first `rows` records of its tables.
@@ -80,23 +106,55 @@ impl Files {
         make: impl Fn(&Input, &Pieces, usize) -> Result<M, Error> + Sync,
         end: impl Fn(M) -> T + Sync,
     ) -> Result<Vec<Text<T>>, Error> {
-        let per_input = for_each_input(&self.inputs, self.threads, |input, size, threads| {
+        self.for_each_position(make, |_, made| end(made))
+    }
+
+    fn for_each_position<M, T: Send>(
+        &self,
+        make: impl Fn(&Input, &Pieces, usize) -> Result<M, Error> + Sync,
+        end: impl Fn(Position, M) -> T + Sync,
+    ) -> Result<Vec<Text<T>>, Error> {
+        let chosen = self.chosen.lock().clone();
+        let per_input = for_each_input(&self.inputs, self.threads, |number, size, threads| {
+            if chosen.as_ref().is_some_and(|chosen| !chosen.has_input(number)) {
+                return Ok(InputResults { made: Vec::new(), refused: Vec::new() });
+            }
+
+            // A text that is not selected is dropped like an unreadable one.
+            let end_if_chosen = |text, made| {
+                let position = Position { input: number, text };
+                if chosen.as_ref().is_some_and(|chosen| !chosen.texts.contains(&position)) {
+                    return None;
+                }
+                Some(end(position, made))
+            };
+            let input = &self.inputs[number];
+            let extraction = self.extraction().filter(|_| !input.is_text());
             extract(
                 (input, size),
-                self.extraction().filter(|_| !input.is_text()),
+                extraction,
                 threads,
                 |pieces, threads| make(input, pieces, threads),
-                &end,
+                end_if_chosen,
             )
         })?;
-        let (mut texts, mut refused) = (Vec::new(), Vec::new());
+
+        let mut texts = Vec::new();
+        let mut refused = Vec::new();
         for ((input, name), found) in self.inputs.iter().zip(document_names(&self.inputs)).zip(per_input) {
-            let (is_one, shared) = (found.made.len() == 1, input.name().len() - name.len());
+            let is_one = found.made.len() == 1;
+            let shared_folders = input.name().len() - name.len();
             for (path, about, value) in found.made {
-                let name = path.get(shared..).filter(|_| !is_one).unwrap_or(&name).to_owned();
+                let Some(value) = value else { continue };
+                let name = path.get(shared_folders..).filter(|_| !is_one).unwrap_or(&name).to_owned();
                 texts.push(Text { fields: self.note_and_describe(&path, about), path, name, value });
             }
             refused.extend(found.refused);
+        }
+
+        if let Some(chosen) = chosen {
+            refused.retain(|file| !chosen.refused.contains(file));
+            refused.extend_from_slice(&chosen.refused);
         }
         *self.refused.lock() = refused;
         self.texts_read.store(texts.len(), Ordering::Relaxed);
@@ -123,7 +181,7 @@ impl Files {
 fn for_each_input<T: Send>(
     inputs: &[Input],
     threads: usize,
-    work: impl Fn(&Input, Option<u64>, usize) -> Result<T, Error> + Sync,
+    work: impl Fn(usize, Option<u64>, usize) -> Result<T, Error> + Sync,
 ) -> Result<Vec<T>, Error> {
     let shares = on_threads(inputs.chunks(inputs.len().div_ceil(threads).max(100)), |share| {
         share.iter().map(Input::size).collect::<Vec<_>>()
@@ -136,7 +194,7 @@ fn for_each_input<T: Send>(
     let (helpers, small) = (threads.min(small.len()), Mutex::new(small.into_iter()));
     let next_small = || small.lock().next();
     let take_small = |_| {
-        let results = std::iter::from_fn(next_small).map(|at| Ok((at, work(&inputs[at], sizes[at], 1)?)));
+        let results = std::iter::from_fn(next_small).map(|at| Ok((at, work(at, sizes[at], 1)?)));
         results.collect::<Result<Vec<_>, Error>>().inspect_err(|_| small.lock().by_ref().for_each(drop))
     };
     let mut done = Vec::new();
@@ -144,7 +202,7 @@ fn for_each_input<T: Send>(
         done.extend(share?);
     }
     for at in large {
-        done.push((at, work(&inputs[at], sizes[at], threads)?));
+        done.push((at, work(at, sizes[at], threads)?));
     }
     Ok(in_order(done).collect())
 }
@@ -154,18 +212,18 @@ fn in_order<T>(mut numbered: Vec<(usize, T)>) -> impl Iterator<Item = T> {
     numbered.into_iter().map(|(_, item)| item)
 }
 
-/// `options` is `None` to take the bytes as they are.
+/// `options` is `None` to take the bytes as they are. `end` also gets the number of the text.
 fn extract<M, T: Send>(
     (input, size): (&Input, Option<u64>),
     options: Option<Extraction>,
     threads: usize,
     make: impl Fn(&Pieces, usize) -> Result<M, Error> + Sync,
-    end: impl Fn(M) -> T + Sync,
+    end: impl Fn(usize, M) -> T + Sync,
 ) -> Result<InputResults<T>, Error> {
     // Starting a thread takes longer than counting a short text.
     let for_plain = if size.is_some_and(|bytes| bytes <= SHORT_BYTES as u64) { 1 } else { threads };
     let Some(options) = options else {
-        return Ok(InputResults::one(input, end(make(&Pieces::of(input)?, for_plain)?), Vec::new()));
+        return Ok(InputResults::one(input, end(0, make(&Pieces::of(input)?, for_plain)?), Vec::new()));
     };
     // The fast path: all threads can read plain UTF-8 in parallel.
     if options.is_default()
@@ -173,7 +231,7 @@ fn extract<M, T: Send>(
     {
         let made = make(&pieces, for_plain);
         if pieces.were_utf_8() {
-            return Ok(InputResults::one(input, end(made?), notes));
+            return Ok(InputResults::one(input, end(0, made?), notes));
         }
     }
     let events = Events::start(input, size, options, threads)?;
@@ -181,7 +239,7 @@ fn extract<M, T: Send>(
     let work = |_| {
         let outcomes = std::iter::from_fn(|| next_text(input, &queue, threads, &make).transpose());
         let ended = outcomes.map(|next| {
-            next.map(|(at, text)| (at, text.map(|(name, about, made)| (name, about, end(made)))))
+            next.map(|(at, text)| (at, text.map(|(name, about, made)| (name, about, end(at, made)))))
         });
         ended.collect::<Result<Vec<_>, Error>>().inspect_err(|_| queue.lock().0 = Events::default())
     };

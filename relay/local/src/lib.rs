@@ -1,6 +1,7 @@
 #![doc = include_str!("../README.md")]
 #![warn(missing_docs)]
 
+mod ask;
 #[cfg(any(unix, windows))]
 mod clock;
 mod corpus;
@@ -15,8 +16,10 @@ mod ngrams;
 mod paths;
 mod pieces;
 mod read_at;
+mod selection;
 mod stop_words;
 
+pub use ask::Counted;
 #[cfg(any(unix, windows))]
 pub use clock::time_with_sleep;
 pub use corpus::value_of;
@@ -28,7 +31,7 @@ pub use list::read_list;
 pub use name_fields::NamePattern;
 pub use ngrams::Ngrams;
 pub use paths::{Disk, FileSystem, FolderEntry, expand};
-pub use stop_words::{stop_list, stop_lists};
+pub use stop_words::{stop_list, stop_lists, stop_words};
 pub use {questions, texts, words};
 
 use parking_lot::Mutex;
@@ -74,6 +77,8 @@ pub struct Files {
     texts_read: AtomicUsize,
     /// The fields of each text of the last scan.
     fields: Mutex<Vec<Arc<Fields>>>,
+    /// `None` if all texts are read.
+    chosen: Mutex<Option<Arc<selection::Chosen>>>,
 }
 
 impl Files {
@@ -90,6 +95,7 @@ impl Files {
             refused: Mutex::default(),
             texts_read: AtomicUsize::new(0),
             fields: Mutex::default(),
+            chosen: Mutex::default(),
         }
     }
 
@@ -131,6 +137,14 @@ impl Files {
     /// The number of texts that the last call read.
     pub fn texts_read(&self) -> usize {
         self.texts_read.load(Ordering::Relaxed)
+    }
+
+    /// Fails if an input is a pipe.
+    fn check_second_pass(&self, what_needs: &str) -> Result<(), Error> {
+        let Some(pipe) = self.inputs.iter().find(|input| input.size().is_none()) else { return Ok(()) };
+        pipe.check()?;
+        let message = format!("{what_needs} two passes, but {} can be read only once", pipe.name());
+        Err(Error::new(ErrorKind::Invalid, message, "save it as a file first"))
     }
 
     fn advance(&self, bytes: &[u8]) -> Result<(), Error> {

@@ -1,7 +1,7 @@
 //! The built-in lists of stop words. The build script selects them.
 
-use questions::EXTENDED_STOP_WORDS;
-use std::sync::OnceLock;
+use questions::{EXTENDED_STOP_WORDS, Error, ErrorKind};
+use std::sync::{LazyLock, OnceLock};
 
 /// Each language with the number of its stop words, and these, one per line.
 const STOP_WORDS: &[(&str, usize, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
@@ -24,6 +24,18 @@ pub fn stop_list(language: &str) -> Option<&'static str> {
         );
     }
     STOP_WORDS.iter().find(|(name, ..)| name.eq_ignore_ascii_case(language.trim())).map(|(.., words)| *words)
+}
+
+/// Like [`stop_list`], for [`Ask::new`](questions::Ask::new).
+pub fn stop_words(language: &str) -> Result<&'static str, Error> {
+    static HINT: LazyLock<String> = LazyLock::new(|| {
+        let languages: Vec<&str> = stop_lists().map(|(name, _)| name).collect();
+        format!("hide single words with the option without, or choose from: {}", languages.join(", "))
+    });
+    stop_list(language).ok_or_else(|| {
+        ErrorKind::Invalid
+            .error(format!("there are no stop words for the language \"{language:.40}\""), &HINT)
+    })
 }
 
 #[cfg(test)]

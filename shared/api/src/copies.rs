@@ -1,5 +1,7 @@
 //! Copies are texts with the same content and, apart from leading folders, the same name. Questions use one of them.
 
+pub use questions::selection::is_end;
+
 use base::ids::DocumentId;
 use base::time::Time;
 use std::cmp::Reverse;
@@ -44,11 +46,6 @@ pub fn redundant<Block: Ord>(mut texts: Vec<Text<'_, Block>>) -> BTreeSet<Docume
 
 pub fn last_part(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
-}
-
-/// Whether `end` is a suffix of `path` in whole components.
-pub fn is_end(end: &str, path: &str) -> bool {
-    path.strip_suffix(end).is_some_and(|before| before.is_empty() || before.ends_with('/'))
 }
 
 /// Whether two names differ only in leading folders.

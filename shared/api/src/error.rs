@@ -24,7 +24,7 @@ pub mod code {
     pub const UNREACHABLE: &str = "unreachable";
 }
 
-/// Begins the hint of a `conflict` that says that an upload lacks an earlier part. A full cluster has the same code.
+/// Up to 0.3.0, relays and clients have only this beginning of a hint in place of [`Error::received`].
 pub const GAP_HINT: &str = "resume at byte";
 
 /// The body of every error response.
@@ -48,6 +48,9 @@ pub struct Error {
     #[cfg_attr(feature = "schema", schema(required))]
     #[serde(default)]
     pub hint: String,
+    /// If a part of an upload would leave a gap: the number of bytes that the relay has
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub received: Option<u64>,
     #[serde(skip)]
     pub cause: Cause,
 }
@@ -71,7 +74,13 @@ pub enum Cause {
 
 impl Error {
     pub fn new(code: &str, message: impl Into<String>, hint: impl Into<String>) -> Error {
-        Error { code: code.to_owned(), message: message.into(), hint: hint.into(), cause: Cause::Local }
+        Error {
+            code: code.to_owned(),
+            message: message.into(),
+            hint: hint.into(),
+            received: None,
+            cause: Cause::Local,
+        }
     }
 
     pub fn invalid(message: impl Into<String>, hint: impl Into<String>) -> Error {

@@ -41,11 +41,15 @@ pub struct Collocates {
     #[serde(default = "min")]
     pub min: u64,
     /// The measure to sort by
-    #[cfg_attr(feature = "describe", arg(long, value_enum, default_value_t), param(inline))]
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, visible_alias = "order", value_enum, default_value_t),
+        param(inline)
+    )]
     #[serde(default)]
     pub sort: CollocateSort,
     /// Show only this word, with its formulas
-    #[cfg_attr(feature = "describe", arg(long, value_name = "WORD", conflicts_with_all = ["stop_words", "without", "output"]))]
+    #[cfg_attr(feature = "describe", arg(long, value_name = "WORD", conflicts_with_all = ["stop_words", "without", "output", "csv"]))]
     pub explain: Option<String>,
 }
 

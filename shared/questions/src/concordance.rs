@@ -36,7 +36,11 @@ pub struct Find {
     #[serde(default = "width")]
     pub width: usize,
     /// The order of the hits
-    #[cfg_attr(feature = "describe", arg(long, value_enum, default_value_t), param(inline))]
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, visible_alias = "order", value_enum, default_value_t),
+        param(inline)
+    )]
     #[serde(default)]
     pub sort: HitOrder,
 }

@@ -25,7 +25,7 @@ pub struct Distinctive {
     #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "author"))]
     pub by: Option<String>,
     /// Number of keywords per text or group
-    #[cfg_attr(feature = "describe", arg(long, value_name = "N", default_value_t = top()))]
+    #[cfg_attr(feature = "describe", arg(long, visible_alias = "limit", value_name = "N", default_value_t = top()))]
     #[cfg_attr(feature = "describe", param(minimum = 1, maximum = 1000, default = top))]
     #[serde(default = "top")]
     pub top: usize,

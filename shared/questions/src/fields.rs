@@ -2,11 +2,32 @@
 
 use search::collation::name_key;
 use std::collections::BTreeMap;
+use unicode_normalization::UnicodeNormalization as _;
 
 /// Words that may precede the number in a date. Months count by their first three letters too.
 const QUALIFIERS: &str = "about ad after approx around before c ca cca circa early etwa hacia late nach um v vers verso vor ok ок около";
 const MONTHS: &str = "january february march april may june july august september october november december";
 const ERAS_BEFORE_CHRIST: [&str; 5] = [" bc", " bce", " b.c.", "v. chr.", "av. j.-c."];
+
+/// Looks up a field, ignoring case, Unicode normalisation and surrounding space in its name.
+pub fn value_of<'a>(fields: &'a BTreeMap<String, String>, name: &str) -> Option<&'a String> {
+    let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
+    // A selection asks this of every text in the room, and folding is slow.
+    let is_wanted = |known: &str| {
+        if known.is_ascii() && name.is_ascii() {
+            known.trim().eq_ignore_ascii_case(name.trim())
+        } else {
+            folded(known) == folded(name)
+        }
+    };
+    fields.iter().find(|(known, _)| is_wanted(known)).map(|(_, value)| value)
+}
+
+/// A name or value as it is stored and compared: trimmed, and in NFC.
+pub fn normalised(text: &str) -> String {
+    let text = text.trim();
+    if text.is_ascii() { text.to_owned() } else { text.nfc().collect() }
+}
 
 /// Returns the number that a value stands for: the value itself, the year of a date, or the number that it starts with.
 ///

@@ -76,8 +76,10 @@ impl Hidden {
         // In a list of lines, a comma can be part of a word: `1,000`.
         let is_one = |line: &str| text.contains('\n') && words(line) == 1 && !line.contains(['*', '?']);
         let entries = |line| if is_one(line) { vec![line] } else { list::entries(std::iter::once(line)) };
-        let entries: Vec<&str> =
-            list::lines(text).filter(|line| !line.is_empty()).flat_map(entries).collect();
+        let comment_signs: &[char] = if list::is_snowball_list(text) { &['|'] } else { &[] };
+        let lines = list::lines(text).filter_map(|line| line.split(comment_signs).next());
+        let entries: Vec<&str> = lines.filter(|line| !line.is_empty()).flat_map(entries).collect();
+
         let has_phrases = entries.iter().filter(|entry| words(entry) == 1).count() * 2 >= entries.len();
         for entry in entries {
             // Published lists have `*` and `?` among their punctuation.
@@ -113,6 +115,28 @@ impl Hidden {
     /// The entries of a user's list that could be phrases, but hide each of their words.
     pub fn split_entries(&self) -> &[String] {
         &self.split
+    }
+
+    /// Says how entries of several words were understood.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let (phrases, compounds): (Vec<_>, Vec<_>) =
+            self.phrases.iter().cloned().partition(|entry| entry.contains(char::is_whitespace));
+
+        let mut warnings = Vec::new();
+        for (entries, effect) in [
+            (&phrases, "that phrase, but none of its words"),
+            (&compounds, "each of them in a word list"),
+            (&self.split, "each of them, because most entries have several"),
+        ] {
+            let [first, others @ ..] = entries.as_slice() else { continue };
+            let others =
+                if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
+            warnings.push(format!(
+                "the entry \"{}\"{others} has several words, and hides {effect}",
+                first.trim()
+            ));
+        }
+        warnings
     }
 
     /// Shows the negations among the words that were added so far. They are often what sets complaints apart.
@@ -217,6 +241,18 @@ mod tests {
                 [true, true, true, false]
             );
             assert!(hidden.phrases().is_empty() && !hidden.split_entries().is_empty(), "{list}");
+        }
+    }
+
+    #[test]
+    fn a_bar_separates_alternatives_except_in_a_snowball_list() {
+        for (list, hides_both) in [("herring|steam\n|\n", true), (" | A list.\nherring   | steam\n", false)] {
+            let mut hidden = Hidden::default();
+            hidden.add_list(Mode::Words, list);
+            assert_eq!(
+                ["herring", "steam", "list"].map(|word| hidden.hides(word.as_bytes())),
+                [true, hides_both, false]
+            );
         }
     }
 

@@ -23,7 +23,7 @@ pub struct Compare {
     #[serde(default = "min")]
     pub min: u64,
     /// Show the formulas for this word, with its numbers
-    #[cfg_attr(feature = "describe", arg(long, value_name = "WORD", conflicts_with_all = ["stop_words", "without", "output"]))]
+    #[cfg_attr(feature = "describe", arg(long, value_name = "WORD", conflicts_with_all = ["stop_words", "without", "output", "csv"]))]
     pub explain: Option<String>,
 }
 

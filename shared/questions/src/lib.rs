@@ -1,13 +1,13 @@
 //! Questions about texts, each defined once.
 //!
 //! A question's module has its parameters, its answer, its export table, its report for a terminal, and the computation
-//! over a [`Corpus`]. The command line and the HTTP API are generic over [`Question`], and take their help from the
-//! parameters' documentation, so `--local` and the cluster cannot drift apart. [`keywords`] compares two [`Count`]s
-//! instead of reading one corpus, and has its own command and route. [`Analysed`] adds word forms, regular expressions and
-//! parts of texts to a question.
+//! over a [`Corpus`]. An [`Ask`] adds the options that questions share. The command line, the HTTP API and the packages only fill it
+//! in, and take their help from the parameters' documentation, so they cannot drift apart.
 #![warn(missing_docs)]
 
 mod analysis;
+mod answered;
+mod ask;
 mod budget;
 pub mod collocates;
 pub mod concordance;
@@ -24,6 +24,8 @@ mod list;
 pub mod parts;
 pub mod passage;
 pub mod report;
+pub mod selection;
+mod subject;
 pub mod survey;
 mod syntax;
 #[cfg(test)]
@@ -33,11 +35,14 @@ pub mod variety;
 pub mod word_list;
 
 pub use analysis::{Analysed, Analysis};
+pub use answered::Answered;
+pub use ask::{Ask, Common, StopLists};
 pub use budget::{Budget, Cached, Paced};
 pub use corpus::{Corpus, Count, MergedCounts, Scan, Spool, Text};
 pub use frequency_list::read_frequency_list;
 pub use hidden::{EXTENDED_STOP_WORDS, Hidden};
-pub use list::{named as named_row, patterns as list_patterns, sheet_of_list};
+pub use list::{is_snowball_list, named as named_row, patterns as list_patterns, sheet_of_list};
+pub use subject::{Counting, Listing, Signature, Subject};
 pub use syntax::Syntax;
 
 use base::ids::JobId;

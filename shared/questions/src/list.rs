@@ -14,6 +14,11 @@ pub fn lines(list: &str) -> impl Iterator<Item = &str> {
         .filter_map(|line| line.split(" # ").next()?.split("\t# ").next())
 }
 
+/// Whether `|` begins a comment, as in the stop lists of the Snowball project. They have lines with nothing else.
+pub fn is_snowball_list(list: &str) -> bool {
+    lines(list).any(|line| line.starts_with('|') && line.contains(char::is_alphabetic))
+}
+
 /// Splits at commas and their like, and drops repeated entries.
 pub fn entries<'a>(lists: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     patterns(lists, false)

@@ -38,7 +38,11 @@ pub struct WordList {
     #[serde(default)]
     pub min: u64,
     /// The order of the words
-    #[cfg_attr(feature = "describe", arg(long, value_enum, default_value_t), param(inline))]
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, visible_alias = "sort", value_enum, default_value_t),
+        param(inline)
+    )]
     #[serde(default)]
     pub order: Order,
 }

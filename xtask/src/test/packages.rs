@@ -18,8 +18,9 @@ pub fn test(run: &mut Run) -> anyhow::Result<()> {
     let programs = run.programs()?;
     let Run { workspace, tally, .. } = run;
     tally.check("Packaged crates", "they must compile by themselves", || crates(workspace));
-    tally.check("Python package", "the wheel, its docstrings and the notebook", || python(workspace));
     tally.check("npm package", "in Node and in Chromium, and its types", || javascript(workspace));
+    // One of these tests compares all interfaces, so it needs the npm package.
+    tally.check("Python package", "the wheel, its docstrings and the notebook", || python(workspace));
     let installed = workspace.target().join("package-tests");
     let with_packages = |mut test: Command| {
         test.env("PYTHON", test_tools::python_tool(workspace, "python"))
@@ -82,6 +83,10 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let tool = |name| {
         let mut command = workspace.command(test_tools::python_tool(workspace, name));
         command.env("WORDRAFT", workspace.program()).envs(SLOW_FAILURE_DETECTION);
+        command.env(
+            "JAVASCRIPT_ANSWERS",
+            workspace.target().join("package-tests/javascript/answer-requests.js"),
+        );
         command.env("PYTHONPATH", &installed).env("PYTHONDONTWRITEBYTECODE", "1");
         command
     };

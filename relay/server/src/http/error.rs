@@ -1,6 +1,6 @@
 //! The errors of all routes, and the mapping from a node's errors to HTTP statuses.
 
-use api::{Error, ErrorResponse, code};
+use api::{Error, ErrorResponse, GAP_HINT, code};
 use axum::Json;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
@@ -14,6 +14,7 @@ pub struct ApiError {
     code: &'static str,
     message: String,
     hint: String,
+    received: Option<u64>,
     /// Boxed to keep [`ApiResult`] small: few errors have a header.
     header: Option<Box<(HeaderName, HeaderValue)>>,
 }
@@ -26,7 +27,7 @@ pub type ApiResult<T> = Result<T, ApiError>;
 
 impl ApiError {
     pub fn new(status: StatusCode, code: &'static str, message: impl Into<String>) -> ApiError {
-        ApiError { status, code, message: message.into(), hint: String::new(), header: None }
+        ApiError { status, code, message: message.into(), hint: String::new(), received: None, header: None }
     }
 
     pub fn hint(self, hint: impl Into<String>) -> ApiError {
@@ -47,6 +48,13 @@ impl ApiError {
 
     pub fn conflict(message: impl Into<String>) -> ApiError {
         ApiError::new(StatusCode::CONFLICT, code::CONFLICT, message)
+    }
+
+    /// A part of an upload begins after the bytes that have been `received`.
+    pub fn gap(first: u64, received: u64) -> ApiError {
+        let message = format!("this part begins with byte {first}, and only {received} bytes are here");
+        ApiError { received: Some(received), ..ApiError::conflict(message) }
+            .hint(format!("{GAP_HINT} {received}"))
     }
 
     /// The request has stopped arriving.
@@ -124,14 +132,14 @@ impl From<RequestError> for ApiError {
         };
         let wait = matches!(error.code, ErrorCode::NoQuorum | ErrorCode::NotReady | ErrorCode::Busy);
         let header = wait.then(|| Box::new((header::RETRY_AFTER, HeaderValue::from_static("1"))));
-        ApiError { status, code, message: error.message, hint: error.hint, header }
+        ApiError { status, code, message: error.message, hint: error.hint, received: None, header }
     }
 }
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let ApiError { status, code, message, hint, header } = self;
-        let body = ErrorResponse { error: Error::new(code, message, hint) };
+        let ApiError { status, code, message, hint, received, header } = self;
+        let body = ErrorResponse { error: Error { received, ..Error::new(code, message, hint) } };
         let mut response = (status, Json(body)).into_response();
         response.extensions_mut().insert(Reason(code));
         if let Some((name, value)) = header.map(|header| *header) {

@@ -5,10 +5,12 @@
 
 pub(crate) mod access;
 mod ask;
+mod asked;
 pub(crate) mod body;
 pub(crate) mod certificate;
 mod client;
 mod cluster;
+mod compare;
 mod count;
 pub(crate) mod cross_origin;
 mod description;
@@ -40,6 +42,7 @@ mod room_problems;
 mod rooms;
 mod safety;
 mod schemas;
+mod stop_words;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls_onboarding;
@@ -137,8 +140,8 @@ fn described(state: &AppState) -> Described {
         .of_room(Contribute, routes!(jobs::cancel))
         .of_room_with_lists(View, routes!(words::words))
         .of_room(View, routes!(events::of_job))
-        .of_room_with_lists(View, routes!(ask::compare))
-        .of_room(View, routes!(ask::stop_words))
+        .of_room_with_lists(View, routes!(compare::compare))
+        .of_room(View, routes!(stop_words::stop_words))
         .of_room_with_lists(Manage, routes!(cluster::backup))
         .of_room(Contribute, routes!(kv::list))
         .of_room(Contribute, routes!(kv::watch::events))

@@ -1,7 +1,7 @@
 //! The word list of a finished job, as pages of JSON or as a stream of CSV.
 
 use super::access::{Access, Id};
-use super::ask::Hiding;
+use super::asked::{Asked, parameters};
 use super::documents::attachment;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
@@ -16,12 +16,13 @@ use axum::response::{IntoResponse, Response};
 use base::ids::JobId;
 use base::limits;
 use node::state_machine::Job;
-use questions::Paced;
 use questions::word_list::{Order, Selected, Selection};
+use questions::{Answered, Ask, Count, Listing, Paced};
 use serde::Deserialize;
 use std::io;
 use std::sync::Arc;
 use tokio::sync::mpsc;
+use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::{IntoParams, ToSchema};
 use words::{CSV_HEADER, ReportWord, prefix_as_counted, put_csv_line};
 
@@ -63,10 +64,20 @@ enum Format {
     Csv,
 }
 
+struct AllParameters;
+
+impl IntoParams for AllParameters {
+    fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Parameter> {
+        parameters::<Listing>(&["stop_words", "without"], Parameters::into_params(|| None))
+    }
+}
+
 /// Read the words of a finished job
+///
+/// JSON may also have `warnings`, as for `words`.
 #[utoipa::path(
     get, path = "/jobs/{job}/words", tag = "counts", operation_id = "read_words",
-    params(("job" = JobId, Path, description = "The job's id"), Hiding, Parameters),
+    params(("job" = JobId, Path, description = "The job's id"), AllParameters),
     responses(
         (status = 200, content((WordList = "application/json"), (String = "text/csv"))),
         (status = 409, description = "`conflict`: the job is still running"),
@@ -76,55 +87,87 @@ pub async fn words(
     access: Access,
     sender: Sender,
     Id(job): Id<JobId>,
-    Query(hiding): Query<Hiding>,
+    Asked(mut ask): Asked<Listing>,
     Query(parameters): Query<Parameters>,
 ) -> ApiResult<Response> {
     let Parameters { prefix, min, order, limit, cursor, format, raw } = parameters;
     let after = cursor.map(|cursor| cursor.parse()).transpose()?;
     let job = Arc::new(access.node.job(job).await?);
     access.check_table(&job)?;
-    let hidden = hiding.read(job.options.mode)?;
-    let prefix = prefix_as_counted(job.options.mode, &prefix);
-    let selection = Selection { prefix, min, order, after, only: None, hidden };
+    access.check_analysis(ask.analysed.analysis.reveals_order())?;
     result_of(&job)?;
-    let is_for_people = !raw && !sender.is_command;
+
+    let mode = job.options.mode;
+    ask.common.mode = mode;
+    let prefix = prefix_as_counted(mode, &prefix);
+    let selection = Selection { prefix, min, order, after, only: None, hidden: ask.hidden(mode) };
+    let rows = Rows { node: access.node, job, ask, selection };
     if format == Format::Csv {
-        return Ok(csv(access.node, job, selection, limit.unwrap_or(u64::MAX), is_for_people));
+        // Once the stream has begun, it cannot say why it fails.
+        if rows.ask.groups_forms() {
+            rows.first(1).await?;
+        }
+        let is_for_people = !raw && !sender.is_command;
+        return Ok(csv(rows, limit.unwrap_or(u64::MAX), is_for_people));
     }
+
     let limit = limit.unwrap_or(limits::WORDS_PAGE_DEFAULT);
     if !(1..=limits::WORDS_PAGE_MAX).contains(&limit) {
         let max = limits::WORDS_PAGE_MAX;
         return Err(ApiError::bad_request(format!("limit={limit} is not within 1 to {max}"))
             .hint("follow the cursor from page to page, or use format=csv"));
     }
-    let (found, last) = select(&access.node, &job, &selection, limit).await?;
+    let (found, last) = rows.first(limit).await?;
     let cursor = last.map(|last| last.to_string());
     let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
-    Ok(Json(WordList { words, cursor }).into_response())
+    Ok(Json(Answered::plain(WordList { words, cursor }, rows.ask.option_warnings())).into_response())
 }
 
-/// Words of equal frequency stay in byte order, as in the job's stored summary.
-async fn select(node: &NodeHandle, job: &Arc<Job>, selection: &Selection, limit: u64) -> ApiResult<Selected> {
-    let result = result_of(job)?;
-    let is_collated =
-        selection.order != Order::Count && selection.order.is_collated(result.summary.totals.unique);
-    // A plain page costs no more than reading the table, so it does not queue behind the room's searches.
-    if !is_collated && !selection.hidden.has_patterns() {
-        return Ok(StoredTable::new(node, result).select(selection, limit).await?);
+/// The words of a job that a request wants.
+#[derive(Clone)]
+struct Rows {
+    node: NodeHandle,
+    job: Arc<Job>,
+    ask: Ask<Listing>,
+    selection: Selection,
+}
+
+impl Rows {
+    async fn first(&self, limit: u64) -> ApiResult<Selected> {
+        // A plain page costs no more than reading the table, so it does not queue behind the room's searches.
+        let result = result_of(&self.job)?;
+        let is_collated = self.is_collated(result.summary.totals.unique);
+        if !is_collated && !self.ask.groups_forms() && !self.selection.hidden.has_patterns() {
+            return Ok(StoredTable::new(&self.node, result).select(&self.selection, limit).await?);
+        }
+
+        let mut rows = self.clone();
+        let select = move |cluster: Blocking| {
+            let count = StoredCount::new(&cluster, rows.job.clone())?;
+            if !rows.ask.groups_forms() {
+                return Ok(rows.first_of(&Paced::new(&count, cluster.budget()), limit)?);
+            }
+
+            cluster.load_lemmas(&mut rows.ask)?;
+            let (groups, hidden) = rows.ask.grouped(&count, Some(cluster.budget()))?;
+            rows.selection.hidden = hidden;
+            Ok(rows.first_of(&Paced::new(&groups, cluster.budget()), limit)?)
+        };
+        Blocking::run(self.node.clone(), select).await
     }
 
-    let job = job.clone();
-    let selection = selection.clone();
-    let select = move |cluster: Blocking| {
-        let count = StoredCount::new(&cluster, job)?;
-        let count = Paced::new(&count, cluster.budget());
-        if is_collated {
-            selection.collated(&count, limit as usize)
+    fn first_of<C: Count>(&self, count: &C, limit: u64) -> Result<Selected, C::Error> {
+        if self.is_collated(count.totals().unique) {
+            self.selection.collated(count, limit as usize)
         } else {
-            selection.uncollated(&count, limit as usize)
+            self.selection.uncollated(count, limit as usize)
         }
-    };
-    Ok(Blocking::run(node.clone(), select).await?)
+    }
+
+    /// Words of equal frequency stay in byte order, as in the job's stored summary.
+    fn is_collated(&self, different_words: u64) -> bool {
+        self.selection.order != Order::Count && self.selection.order.is_collated(different_words)
+    }
 }
 
 /// Pieces of CSV that wait for a slow reader.
@@ -133,12 +176,12 @@ const PIECES_WAITING: usize = 4;
 /// Bytes of a piece of CSV.
 const PIECE_BYTES: usize = 64 << 10;
 
-fn csv(node: NodeHandle, job: Arc<Job>, selection: Selection, limit: u64, is_for_people: bool) -> Response {
+fn csv(rows: Rows, limit: u64, is_for_people: bool) -> Response {
     let (pieces, mut waiting) = mpsc::channel(PIECES_WAITING);
-    let name = attachment(&format!("words-{}.csv", job.id));
+    let name = attachment(&format!("words-{}.csv", rows.job.id));
     tokio::spawn(async move {
         let written = tokio::select! {
-            written = write_csv(&node, &job, selection, limit, is_for_people, &pieces) => written,
+            written = write_csv(rows, limit, is_for_people, &pieces) => written,
             () = pieces.closed() => return,
         };
         if let Err(error) = written {
@@ -164,9 +207,7 @@ const BATCH_WORDS: u64 = if cfg!(test) { 2 } else { limits::CSV_BATCH_WORDS as u
 
 /// Sorts in bounded memory, one batch at a time.
 async fn write_csv(
-    node: &NodeHandle,
-    job: &Arc<Job>,
-    mut selection: Selection,
+    mut rows: Rows,
     mut left: u64,
     is_for_people: bool,
     pieces: &mpsc::Sender<io::Result<Bytes>>,
@@ -174,7 +215,7 @@ async fn write_csv(
     let mut piece = CSV_HEADER.to_vec();
     loop {
         let batch = left.min(BATCH_WORDS);
-        let (found, last) = select(node, job, &selection, batch).await?;
+        let (found, last) = rows.first(batch).await?;
         for (word, rank) in &found {
             let is_escaped = is_for_people && !is_number(word);
             let word = if is_escaped { tables::escape_formulas(word.into()) } else { word.into() };
@@ -188,7 +229,7 @@ async fn write_csv(
         if left == 0 || last.is_none() {
             break;
         }
-        selection.after = last;
+        rows.selection.after = last;
     }
     let _reader_is_there = pieces.send(Ok(piece.into())).await;
     Ok(())

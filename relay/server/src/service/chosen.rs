@@ -1,13 +1,14 @@
 //! Selects stored texts by id, by name, or by conditions on their fields.
 
-use super::conditions::{Condition, has_condition};
 use super::names::{Names, some_of, with_copies, without_copies};
 use super::{ServiceResult, request_error, sort_key, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
-use base::limits;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Document, TextFields};
+use questions::fields::value_of;
+use questions::report::counted;
+use questions::selection::{Condition, Selection};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -56,38 +57,24 @@ impl NodeHandle {
         let texts = list(&catalogue.texts, &catalogue.fields, which, stored)?;
         Ok((texts, catalogue.fields.clone()))
     }
-
-    /// The name and the content of a stored list of lemmas or frequencies.
-    pub async fn read_list(&self, which: &str) -> ServiceResult<(String, String)> {
-        let found = <[_; 1]>::try_from(self.chosen_texts(which, Stored::Once).await?.0).ok();
-        let Some([Document { name, bytes, blocks, .. }]) = found.filter(|_| !which.trim().is_empty()) else {
-            return Err(refusal(ErrorCode::BadRequest, "a list must be exactly one stored text".to_owned()));
-        };
-        let name = name.trim_start_matches(api::WORD_LIST_PREFIX);
-        if bytes > limits::WORD_LIST_BYTES_MAX {
-            let message = format!("{name} is larger than {} MiB", limits::WORD_LIST_BYTES_MAX >> 20);
-            return Err(request_error(
-                ErrorCode::TooLarge,
-                message,
-                "leave out its rarest words, or use --local",
-            ));
-        }
-        let mut list = Vec::new();
-        for block in blocks {
-            list.extend_from_slice(&self.read_block(block).await?);
-        }
-        Ok((name.to_owned(), String::from_utf8_lossy(&list).into_owned()))
-    }
 }
-
-/// Commas in one name of a list.
-const COMMAS_MAX: usize = 7;
 
 pub fn choose(texts: &[Document], fields: &AllFields, which: &str) -> ServiceResult<Vec<Document>> {
     list(texts, fields, which, Stored::Once)
 }
 
 fn list(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> ServiceResult<Vec<Document>> {
+    list_noting(all, fields, which, stored, &mut Vec::new())
+}
+
+/// Adds a warning if it leaves out copies.
+pub(super) fn list_noting(
+    all: &[Document],
+    fields: &AllFields,
+    which: &str,
+    stored: Stored,
+    warnings: &mut Vec<String>,
+) -> ServiceResult<Vec<Document>> {
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
         return Ok(all.to_vec());
@@ -104,7 +91,14 @@ fn list(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> Se
 
     let mut texts: Vec<Document> = texts.into_iter().cloned().collect();
     if stored == Stored::Once {
+        let with_copies = texts.len();
         texts = without_copies(texts, &choice.by_id, fields);
+        if let copies @ 1.. = (with_copies - texts.len()) as u64 {
+            warnings.push(format!(
+                "left out: {} with the same name and content as another",
+                counted(copies, "text")
+            ));
+        }
     }
     texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
     Ok(texts)
@@ -122,19 +116,21 @@ impl Choice {
         let names = Names::of(all);
         let ids: BTreeSet<DocumentId> = all.iter().map(|text| text.id).collect();
 
+        let is_text = |name: &str| names.is_known(name) || name.parse::<DocumentId>().is_ok();
+
         let mut choice = Choice::default();
-        for part in with_commas(&names, &parts(&names, which)) {
-            let id = part.parse().ok().filter(|id| ids.contains(id));
-            let mut named = names.exactly(&part);
+        for term in Selection::from(which).terms(&is_text) {
+            let id = term.name.parse().ok().filter(|id| ids.contains(id));
+            let mut named = names.exactly(&term.name);
             if id.is_none() && named.is_empty() {
-                named = if part == "*" {
+                named = if term.is_all() {
                     all.iter().filter(|text| stored != Stored::Once || !is_word_list(text)).collect()
                 } else {
-                    names.by_end(&part)?
+                    names.by_end(&term.name)?
                 };
             }
             if id.is_none() && named.is_empty() {
-                let conditions = Condition::all(&part).ok_or_else(|| unknown(&names, &[&part]))?;
+                let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
                 named = matching(all, fields, &conditions)?;
                 if stored == Stored::Once {
                     named = kept(named);
@@ -159,8 +155,11 @@ fn matching<'a>(
     fields: &AllFields,
     conditions: &[Condition],
 ) -> ServiceResult<Vec<&'a Document>> {
-    for condition in conditions {
-        condition.check(fields)?;
+    // A field that no text has is probably misspelt.
+    for name in conditions.iter().map(Condition::field) {
+        if fields.values().all(|fields| value_of(fields, name).is_none()) {
+            return Err(no_field(fields.values(), &format!("no text has the field \"{name}\"")));
+        }
     }
 
     let nothing = TextFields::new();
@@ -185,39 +184,15 @@ fn kept(mut texts: Vec<&Document>) -> Vec<&Document> {
     texts
 }
 
-/// Splits at commas, except those in names and values.
-fn parts(names: &Names<'_>, which: &str) -> Vec<String> {
-    let is_text = |part: &str| names.is_known(part) || part.parse::<DocumentId>().is_ok();
-    if is_text(which) {
-        return vec![which.to_owned()];
-    }
-    let mut parts: Vec<String> = Vec::new();
-    for part in which.split(',') {
-        let goes_on = !part.split('&').next().is_some_and(has_condition);
-        match parts.last_mut() {
-            Some(before) if has_condition(before) && goes_on && !is_text(part.trim()) => {
-                before.push(',');
-                before.push_str(part);
-            }
-            _ if part.trim().is_empty() => {}
-            _ => parts.push(part.trim().to_owned()),
-        }
-    }
-    parts
-}
-
-/// Puts names together that have commas in them, such as those of rows of a table.
-fn with_commas(names: &Names<'_>, mut parts: &[String]) -> Vec<String> {
-    let mut whole = Vec::new();
-    while let [first, ..] = parts {
-        let several = (2..=parts.len().min(COMMAS_MAX + 1)).rev();
-        let name =
-            several.map(|pieces| (pieces, parts[..pieces].join(", "))).find(|(_, name)| names.is_known(name));
-        let (pieces, part) = name.unwrap_or_else(|| (1, first.clone()));
-        whole.push(part);
-        parts = &parts[pieces..];
-    }
-    whole
+/// An error whose hint lists the existing fields.
+pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str) -> RequestError {
+    let names = fields.flat_map(BTreeMap::keys);
+    let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
+    let hint = match known.is_empty() {
+        true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),
+        false => format!("there are {}", known.into_values().collect::<Vec<_>>().join(", ")),
+    };
+    RequestError { code: ErrorCode::NotFound, message: message.to_owned(), hint }
 }
 
 pub(super) fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {

@@ -3,8 +3,7 @@
 //! Questions are synchronous and CPU-bound, so each runs on a blocking thread, which waits for the node when it needs a block.
 
 use super::ServiceResult;
-use super::chosen::{AllFields, Stored};
-use super::conditions::{no_field, value_of};
+use super::chosen::{AllFields, Stored, list_noting, no_field};
 use super::sides::is_count_of;
 use super::table::{self, BLOCKS_AHEAD, result_of};
 use crate::budget::{self, QuestionBudget};
@@ -18,6 +17,7 @@ use node::api::{ErrorCode, RequestError};
 use node::authorship;
 use node::state_machine::{BlockRef, Document, Job, JobKind};
 use parking_lot::Mutex;
+use questions::fields::value_of;
 use questions::survey::{Order, Take};
 use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
 use search::{Segment, Segmenter};
@@ -118,6 +118,8 @@ pub struct Selected {
     fields: Arc<AllFields>,
     /// Their count, if the question needs one.
     pub job: Option<Arc<Job>>,
+    /// What was left out.
+    pub warnings: Vec<String>,
 }
 
 impl Selected {
@@ -137,16 +139,44 @@ impl NodeHandle {
     /// The texts of `job`, or else those that `which` selects.
     pub async fn select(&self, which: &str, mode: Mode, job: Option<JobId>) -> Result<Selected> {
         let Some(job) = job else {
-            let (documents, fields) =
-                self.chosen_texts(&self.texts_of_job(which).await, Stored::Once).await?;
-            return Ok(Selected { mode: self.mode_in_use(mode).await?, documents, fields, job: None });
+            let which = self.texts_of_job(which).await;
+            let catalogue = self.catalogue().await?;
+            let fields = catalogue.fields.clone();
+            let mut warnings = Vec::new();
+            let documents = list_noting(&catalogue.texts, &fields, &which, Stored::Once, &mut warnings)?;
+            return Ok(Selected {
+                mode: self.mode_in_use(mode).await?,
+                documents,
+                fields,
+                job: None,
+                warnings,
+            });
         };
+
         let job = Arc::new(self.job(job).await?);
         result_of(&job)?;
         // The count of a single text says all about it, and outlives it.
         let documents =
             if job.documents.len() > 1 { self.documents_by_id(&job.documents).await? } else { Vec::new() };
-        Ok(Selected { mode: job.options.mode, documents, fields: Arc::default(), job: Some(job) })
+        Ok(Selected {
+            mode: job.options.mode,
+            documents,
+            fields: Arc::default(),
+            job: Some(job),
+            warnings: Vec::new(),
+        })
+    }
+
+    /// The newest finished count of exactly these texts.
+    pub(crate) async fn count_of(&self, texts: &Selected) -> ServiceResult<Option<Arc<Job>>> {
+        if texts.job.is_some() {
+            return Ok(texts.job.clone());
+        }
+
+        let ids = texts.documents.iter().map(|text| text.id).collect();
+        let mut jobs = self.jobs().await?;
+        jobs.retain(|job| is_count_of(job, &ids, (texts.mode, JobKind::Words)) && result_of(job).is_ok());
+        Ok(jobs.into_iter().max_by_key(|job| (job.submitted_at, job.id)).map(Arc::new))
     }
 
     /// A job's id stands for its texts, whose ids might not fit into a URL. Anything else is returned unchanged.
@@ -333,13 +363,8 @@ impl Corpus for StoredCorpus {
     }
 
     fn finished_count(&self) -> Result<Option<StoredCount>> {
-        if let Some(job) = &self.selected.job {
-            return StoredCount::new(&self.cluster, job.clone()).map(Some);
-        }
-        let ids = self.selected.documents.iter().map(|text| text.id).collect();
-        let jobs = self.cluster.wait(self.cluster.node.jobs())??.into_iter();
-        let mut jobs = jobs.filter(|job| is_count_of(job, &ids, (self.mode(), JobKind::Words)));
-        Ok(jobs.find_map(|job| StoredCount::new(&self.cluster, job.into()).ok()))
+        let job = self.cluster.wait(self.cluster.node.count_of(&self.selected))??;
+        job.map(|job| StoredCount::new(&self.cluster, job)).transpose()
     }
 
     fn cached_size(&self, text: usize) -> Option<u64> {

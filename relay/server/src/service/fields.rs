@@ -7,8 +7,8 @@ use crate::driver::NodeHandle;
 use base::ids::DocumentId;
 use node::api::{ErrorCode, Request, RequestError};
 use node::state_machine::{Document, TextFields, check_fields};
+use questions::fields::normalised;
 use std::collections::{BTreeMap, BTreeSet};
-use unicode_normalization::UnicodeNormalization as _;
 
 impl NodeHandle {
     /// Sets fields of the texts with these names or ids. An empty value removes a field. Returns the number of texts.
@@ -32,10 +32,10 @@ impl NodeHandle {
         }
         let known = self.fields().await?.into_values().flatten();
         let known: BTreeMap<String, String> =
-            known.map(|(name, _)| (neat(&name).to_lowercase(), name)).collect();
+            known.map(|(name, _)| (normalised(&name).to_lowercase(), name)).collect();
         let spelt = |(name, value): (String, String)| {
-            let name = neat(&name);
-            (known.get(&name.to_lowercase()).cloned().unwrap_or(name), neat(&value))
+            let name = normalised(&name);
+            (known.get(&name.to_lowercase()).cloned().unwrap_or(name), normalised(&value))
         };
         let (mut batch, mut bytes) = (AllFields::new(), 0);
         for (id, fields) in texts {
@@ -56,12 +56,6 @@ impl NodeHandle {
 
 /// The target size of one command, well below the limit.
 const BATCH_BYTES: usize = 128 << 10;
-
-/// Trims the text and normalises it to NFC.
-pub fn neat(text: &str) -> String {
-    let text = text.trim();
-    if text.is_ascii() { text.to_owned() } else { text.nfc().collect() }
-}
 
 /// Matches each name exactly, then as an id, then as a path. Copies that are not named get their original's fields.
 fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceResult<AllFields> {

@@ -5,7 +5,6 @@
 mod archive;
 mod catalogue;
 mod chosen;
-mod conditions;
 mod corpus;
 mod fields;
 mod files;
@@ -18,15 +17,16 @@ mod sides;
 mod survey;
 mod table;
 mod upload;
+mod word_lists;
 
 pub(crate) use catalogue::CatalogueCache;
 pub use chosen::Stored;
-pub use conditions::value_of;
-pub use corpus::{Blocking, CorpusError, StoredCorpus, StoredCount};
+pub use corpus::{Blocking, CorpusError, Selected, StoredCorpus, StoredCount};
 pub use files::{StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
 pub use local::{stop_list, stop_lists};
 pub use names::some_of;
+pub use questions::fields::value_of;
 #[doc(hidden)] // The released names.
 pub use questions::{
     Hidden, MergedCounts as Whole,

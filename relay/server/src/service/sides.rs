@@ -2,7 +2,6 @@
 
 use super::catalogue::Catalogue;
 use super::chosen::choose;
-use super::conditions::has_condition;
 use super::names::with_copies;
 use super::table::result_of;
 use super::{ServiceResult, request_error};
@@ -11,6 +10,7 @@ use base::ids::{DocumentId, JobId};
 use futures_util::future::try_join;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Job, JobKind, JobOptions, JobState, mode_at};
+use questions::selection::has_condition;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use words::Mode;

@@ -1,20 +1,20 @@
 //! The commands for questions about texts. One generic implementation serves every [`Question`].
 
-use super::client::{self};
 use super::corpus::CorpusArguments;
 use super::failure::Failure;
-use super::hiding::Hiding;
 use super::output::Output;
-use super::reading::{check_refused, first_text};
+use super::reading::{check_refused, first_text, left_out};
+use super::shared_options::{SharedOptions, check_length, print_warnings};
 use super::size::thousands;
-use super::table_file::TableFile;
-use super::{Global, analysis, answer, progress};
-use api::client::Request;
+use super::table_file::{Export, TableFile};
+use super::{Global, answer, client, progress};
+use api::RefusedFile;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use futures_util::StreamExt as _;
 use futures_util::future::LocalBoxFuture;
-use questions::{Analysed, Analysis, Answer as _, Options, Paging, Question, Registry};
-use std::path::PathBuf;
+use questions::selection::Selection;
+use questions::{Analysis, Answer as _, Answered, Ask, Paging, Question, Registry};
+use std::path::Path;
 use std::pin::pin;
 use tokio::runtime::Handle;
 use tokio::task::block_in_place;
@@ -90,22 +90,19 @@ impl FromArgMatches for Arguments {
 
 /// The question's own arguments, followed by those that all questions share.
 fn command<Q: Question + Args>() -> Command {
-    let mut command = analysis::augment(Q::augment_args(Command::new(Q::NAME)), Q::ANALYSIS);
+    let mut command = Q::augment_args(Command::new(Q::NAME));
     let takes_list = command.get_positionals().any(|it| matches!(it.get_action(), ArgAction::Append));
-    if Q::HIDES_WORDS {
-        command = Hiding::augment_args(command);
-    }
     if let Some(Paging { rows, shown, max, .. }) = Q::PAGING {
         let all = if max == u64::MAX { "all".to_owned() } else { format!("up to {}", thousands(max)) };
-        let help = format!("Number of {rows} to show [default: {shown}; in a file {all}]");
+        let help = format!("Number of {rows} to show [default: {shown}; exported {all}]");
         let limit = Arg::new("limit").long("limit").visible_alias("top").value_name("N").help(help);
         command = command.arg(limit.value_parser(value_parser!(u64).range(1..=max)));
     }
-    let file = Arg::new("output").long("output").value_name("FILE").value_parser(value_parser!(PathBuf));
-    command = command.arg(file.help("Write the table to a file: .xlsx, .csv or .json"));
-    command = CorpusArguments::augment_args(command.next_help_heading("Texts"));
+    command = SharedOptions::<Q>::augment_args(Export::augment_args(command));
+    command = CorpusArguments::augment_args(command.next_help_heading("Files"));
+
     // Only one positional argument can be a list.
-    if takes_list { command.mut_arg("files", |it| it.long("files").help_heading("Texts")) } else { command }
+    if takes_list { command.mut_arg("files", |it| it.long("files").help_heading("Files")) } else { command }
 }
 
 async fn run<Q: Question + Args>(
@@ -113,88 +110,159 @@ async fn run<Q: Question + Args>(
     matches: &ArgMatches,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let (question, texts): (Q, CorpusArguments) = (parsed(matches)?, parsed(matches)?);
-    let mut question =
-        Analysed { question, analysis: analysis::loaded(analysis::parsed(matches, Q::ANALYSIS))? };
-    let hiding = if Q::HIDES_WORDS { parsed(matches)? } else { Hiding::default() };
-    question.read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
-    question.check(texts.mode)?;
-    let mut file = matches.get_one::<PathBuf>("output").map(|path| TableFile::create(path)).transpose()?;
+    let texts: CorpusArguments = parsed(matches)?;
+    let options: SharedOptions<Q> = parsed(matches)?;
+    let mut ask = options.ask(parsed(matches)?)?;
+    ask.analysed
+        .read_files(|path| first_text(path).map(|text| String::from_utf8_lossy(&text).into_owned()))?;
+    ask.check()?;
+    warn_of_files_among_words::<Q>(matches, &texts);
+
+    let mut file = parsed::<Export>(matches)?.open(output)?;
     if let Some(file) = &mut file {
-        file.note("question", &(Q::NAME, &question, &hiding));
+        file.note("question", &(Q::NAME, &ask.analysed.question));
+        options.describe(file, ask.common.mode);
         texts.describe(file);
     }
-    let limit = Q::PAGING.map_or(0, |Paging { shown, max, .. }| {
-        matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown })
-    });
-    // A table of any length goes to the file page by page, unless it is also to be printed.
-    let unlimited = Q::PAGING
-        .filter(|_| limit == u64::MAX && !output.is_json() && question.analysis == Analysis::default());
-    let streamed = |file: &mut Option<_>| unlimited.and_then(|paging| Some((file.take()?, paging.rows)));
+    if let Some(Paging { shown, max, .. }) = Q::PAGING {
+        let limit = matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown });
+        ask.limit = Some(limit).filter(|limit| *limit < u64::MAX);
+    }
+
+    let mut destination = Destination { file, output };
     let (answer, refused) = if texts.local {
-        let limit = limit.try_into().unwrap_or(usize::MAX);
-        let options = Options { hidden: hiding.read(texts.mode)?, limit, ..Options::default() };
-        if let Some((mut file, field)) = streamed(&mut file) {
-            let (written, refused) = texts.locally(|files| {
-                question.ask_for_all(files, &options, |first, more| {
-                    file.note("texts", &files.texts_read());
-                    file.write_pages(field, first, more.map(Ok))
-                })
-            })?;
-            return written.and_then(|()| check_refused(&refused));
-        }
-        let mut note = |texts| file.iter_mut().for_each(|file| file.note("texts", &texts));
-        texts.locally(|files| question.ask(files, &options).inspect(|_| note(files.texts_read())))?
+        ask_files(&ask, &texts, &mut destination)?
     } else {
-        let (client, hiding) = (client::of(&global.relay)?, hiding.parameters()?);
-        let (selection, refused) = texts.on_cluster(&client).await?;
-        client.store_lemmas(&mut question.analysis).await?;
-        if let Some(file) = &mut file {
-            let which = selection.iter().find(|(name, _)| *name == "documents");
-            file.note_stored("texts", &client, which.map(|(_, which)| which.as_str())).await?;
-        }
-        let request = Request::get(Q::NAME).query(&selection).query(&hiding).query(&question);
-        let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
-        let mut pages = pin!(client.pages::<Analysed<Q>>(request, limit).map(move |page| {
-            let (rows, page) = page?;
-            bar.iter().for_each(|bar| bar.set_position(rows));
-            Ok::<_, Failure>(page)
-        }));
-        let mut answer = pages.next().await.expect("there is a first page")?;
-        if let Some((file, field)) = streamed(&mut file) {
-            let more = std::iter::from_fn(|| Handle::current().block_on(pages.next()));
-            block_in_place(|| file.write_pages(field, answer, more))?;
-            return check_refused(&refused);
-        }
-        while let Some(page) = pages.next().await {
-            answer.append(page?);
-        }
-        (answer, refused)
+        ask_cluster(global, &mut ask, &texts, &mut destination).await?
     };
-    write(&question, &answer, file, output)?;
+    if let Some(answer) = answer {
+        destination.write(&ask, answer, &refused)?;
+    }
     check_refused(&refused)
 }
 
-fn write<Q: Question>(
-    question: &Q,
-    answer: &Q::Answer,
-    file: Option<TableFile>,
-    output: &mut Output,
-) -> Result<(), Failure> {
-    if let Some(file) = file {
-        let sheet = answer.sheet();
-        if let Some(Paging { rows, max, .. }) = Q::PAGING.filter(|it| it.max == sheet.rows.len() as u64) {
-            print_message!("wordraft: only the first {} {rows} are in the file", thousands(max));
+/// `trend sail mine.txt` searches for two words, whereas `find sail mine.txt` searches that file.
+fn warn_of_files_among_words<Q: Args>(matches: &ArgMatches, texts: &CorpusArguments) {
+    for argument in Q::augment_args(Command::new("own")).get_positionals() {
+        let is_list = matches!(argument.get_action(), ArgAction::Append);
+        let remedy = if is_list { "put --files before it" } else { "name it after the search" };
+        for word in matches.get_raw(argument.get_id().as_str()).into_iter().flatten().map(Path::new) {
+            // Folders often have ordinary words as names.
+            if word.is_file() || texts.files.is_empty() && word.is_dir() {
+                print_warnings(&[format!(
+                    "{} is taken as a word to search for. To read that file or folder, {remedy}",
+                    word.display()
+                )]);
+            }
         }
-        file.write_sheet(&sheet, answer)?;
-    } else if !output.is_json() {
-        answer::write(question.report(answer)?, output)?;
     }
-    if output.is_json() {
-        output.json(&question.json(answer)?)?;
+}
+
+/// The answer, unless it has been written page by page, and the unreadable files.
+type Outcome<Q> = (Option<Answered<<Q as Question>::Answer>>, Vec<RefusedFile>);
+
+fn ask_files<Q: Question>(
+    ask: &Ask<Q>,
+    texts: &CorpusArguments,
+    destination: &mut Destination<'_>,
+) -> Result<Outcome<Q>, Failure> {
+    let (answer, refused) = texts.locally(ask.common.mode, |files| {
+        files.answer(ask, |first, more| {
+            if let Some(file) = &mut destination.file {
+                file.note("texts", &files.texts_read());
+            }
+            destination.stream_or_collect(ask, first, &mut more.map(Ok))
+        })
+    })?;
+    Ok((answer?, refused))
+}
+
+async fn ask_cluster<Q: Question>(
+    global: &Global,
+    ask: &mut Ask<Q>,
+    texts: &CorpusArguments,
+    destination: &mut Destination<'_>,
+) -> Result<Outcome<Q>, Failure> {
+    check_length(ask)?;
+    let client = client::of(&global.relay)?;
+    let refused = texts.on_cluster(&client, &mut ask.common).await?;
+    if let Some(file) = &mut destination.file {
+        file.note_stored("texts", &client, ask.common.documents.as_ref().map(Selection::as_str)).await?;
     }
-    question.warning(answer).into_iter().for_each(|warning| print_message!("wordraft: {warning}"));
-    Ok(())
+
+    let bar = Q::PAGING.map(|paging| progress::rows(paging.rows));
+    let show = |page: &Answered<Q::Answer>| {
+        if let (Some(bar), Some((rows, _))) = (&bar, page.next_page()) {
+            bar.inc(rows as u64);
+        }
+    };
+    let (first, more) = client.answer(ask).await?;
+    show(&first);
+
+    // The writers of tables block, so they pull the pages.
+    let mut more = pin!(more.map(|page| Ok(page.inspect(show)?)));
+    let mut more = std::iter::from_fn(|| Handle::current().block_on(more.next()));
+    let answer = block_in_place(|| destination.stream_or_collect(ask, first, &mut more))?;
+    Ok((answer, refused))
+}
+
+struct Destination<'a> {
+    file: Option<TableFile>,
+    output: &'a mut Output,
+}
+
+impl Destination<'_> {
+    /// A table of any length goes to its file page by page, unless it is also to be printed. Others are returned whole.
+    fn stream_or_collect<Q: Question>(
+        &mut self,
+        ask: &Ask<Q>,
+        mut first: Answered<Q::Answer>,
+        more: &mut dyn Iterator<Item = Result<Answered<Q::Answer>, Failure>>,
+    ) -> Result<Option<Answered<Q::Answer>>, Failure> {
+        let is_streamed =
+            ask.limit.is_none() && !self.output.is_json() && ask.analysed.analysis == Analysis::default();
+        if is_streamed
+            && let Some(paging) = Q::PAGING
+            && let Some(mut file) = self.file.take()
+        {
+            print_warnings(&first.warnings);
+            file.note("warning", &first.warnings);
+            file.write_pages(paging.rows, first, more)?;
+            return Ok(None);
+        }
+
+        for page in more {
+            first.append(page?);
+        }
+        Ok(Some(first))
+    }
+
+    fn write<Q: Question>(
+        self,
+        ask: &Ask<Q>,
+        mut answer: Answered<Q::Answer>,
+        refused: &[RefusedFile],
+    ) -> Result<(), Failure> {
+        print_warnings(&answer.warnings);
+        answer.warn(left_out(refused));
+
+        if let Some(mut file) = self.file {
+            let sheet = answer.sheet();
+            if let Some(Paging { rows, max, .. }) = Q::PAGING.filter(|it| it.max == sheet.rows.len() as u64) {
+                print_message!("wordraft: only the first {} {rows} are in the file", thousands(max));
+            }
+            file.note("warning", &answer.warnings);
+            file.write_sheet(&sheet, &answer)?;
+        } else if !self.output.is_json() {
+            answer::write(ask.analysed.report(&answer.found)?, self.output)?;
+        }
+
+        if self.output.is_json() {
+            let json = ask.analysed.json(&answer.found)?;
+            self.output.json(&Answered::plain(json, answer.warnings))?;
+        }
+        Ok(())
+    }
 }
 
 fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> Result<T, Failure> {

@@ -1,12 +1,14 @@
 //! Runs a count on the cluster: uploads the texts, submits the job and prints its result.
 
 use super::client::{self, Client, Response};
+use super::corpus::check_selection;
 use super::count::{CountOptions, write_report};
 use super::failure::Failure;
 use super::output::{Output, printable};
+use super::shared_options::check_length;
 use super::table_file::TableFile;
 use super::{Global, documents, input, progress, reading, report, signals, upload};
-use api::client::{JobEvent, Request, check_done};
+use api::client::{JobEvent, check_done};
 use api::{JobView, Options, RefusedFile, Submission, code};
 use base::ids::{DocumentId, JobId};
 use base::limits;
@@ -26,7 +28,7 @@ pub async fn run(
     sequence: u8,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let top = arguments.top.filter(|_| !arguments.csv);
+    let top = arguments.top.filter(|_| !arguments.export.is_printed());
     top.map_or(Ok(()), report::check_top)?;
     let client = client::of(&global.relay)?;
     let cleanup = Arc::new(Cleanup::default());
@@ -121,11 +123,16 @@ async fn run_on_cluster(
     cleanup: &Cleanup,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let file = arguments.output.as_deref().map(TableFile::create).transpose()?;
-    let (hiding, hidden) = (arguments.hiding.parameters()?, arguments.hiding.read(arguments.mode)?);
-    let (documents, refused) = match &arguments.documents {
-        Some(which) => {
-            let stored = documents::chosen_once(client, which).await?;
+    let ask = arguments.ask(sequence)?;
+    check_length(&ask)?;
+    check_selection(&arguments.files, &ask.common)?;
+    let file = arguments.export.open(output)?;
+    let mode = ask.common.mode;
+
+    let (documents, refused) = match &ask.common.documents {
+        Some(selection) => {
+            arguments.reading.check_unused()?;
+            let stored = documents::chosen_once(client, selection.as_str()).await?;
             (stored.into_iter().map(|text| text.id).collect(), Vec::new())
         }
         None => upload_files(client, arguments, cleanup).await?,
@@ -134,47 +141,45 @@ async fn run_on_cluster(
         return reading::check_refused(&refused);
     }
     check_number(documents.len())?;
+
     let top = arguments.top() as u32;
-    let options = Options {
-        mode: arguments.mode,
-        top: top.min(limits::SUMMARY_TOP_MAX as u32),
-        verify: arguments.verify,
-        sequence,
-    };
+    let options =
+        Options { mode, top: top.min(limits::SUMMARY_TOP_MAX as u32), verify: arguments.verify, sequence };
     let id = client.submit(&Submission { documents, options }).await?;
     wait_for_job(client, id, cleanup).await?;
-    // CSV output and lists with hidden words are fetched separately, not as part of the report.
-    let in_report = if arguments.csv || !hidden.is_empty() { 0 } else { top };
-    let path = format!("jobs/{id}?top={in_report}");
+
+    // The job's own report neither hides nor groups words.
+    let needs_listing = arguments.export.is_printed() || ask.groups_forms() || !ask.hidden(mode).is_empty();
+    let path = format!("jobs/{id}?top={}", if needs_listing { 0 } else { top });
     let later = |error: api::Error| {
         Failure::from(error)
             .hint(format!("the count is finished: `wordraft jobs show {id}` shows its result"))
     };
     let bar = ProgressBar::hidden();
-    let (waiting, fetch) = (upload::show_waiting(&bar), async || client.get(&path).await);
-    let view: JobView = client.retry(true, &waiting, fetch).await.map_err(later)?;
+    let fetch = async || client.get(&path).await;
+    let view: JobView = client.retry(true, &upload::show_waiting(&bar), fetch).await.map_err(later)?;
     if view.sequence.unwrap_or(1) != sequence {
         return Err(Failure::failed("the relay runs an earlier version, which counted single words")
             .hint("update it, or count with --local"));
     }
-    warn_of_other_rules(&view, arguments.mode);
-    let min = (arguments.min > 1).then_some(("min", arguments.min));
-    let csv = Request::get(format!("jobs/{id}/words"));
-    let csv = csv.query(&[("format", "csv")]).query(min.as_slice()).query(&hiding);
-    if arguments.csv {
-        let response = client.send(csv.query(&[("limit", arguments.top)])).await.map_err(later)?;
+    warn_of_other_rules(&view, mode);
+
+    let listing = client.listing(id, &ask, arguments.min).await?;
+    let csv = listing.clone().query(&[("format", "csv")]).query(&[("limit", ask.limit)]);
+    if arguments.export.is_printed() {
+        let response = client.send(csv).await.map_err(later)?;
         client::copy(response, output).await?;
     } else {
         let mut report = view.result.ok_or_else(|| Failure::failed(format!("job {id} has no result")))?;
-        if !hidden.is_empty() {
-            report.top = client.words(id, &hiding, top.into()).await?.words;
+        if needs_listing {
+            report.top = client.words(&listing, top.into()).await?.words;
         }
         report.top.retain(|word| word.count >= arguments.min);
         if let Some(file) = file {
             let response = client.send(csv).await.map_err(later)?;
             export(file, &report, response, later)?;
         }
-        write_report(&report, &hidden, output)?;
+        write_report(&report, &ask, &refused, output)?;
     }
     reading::check_refused(&refused)
 }

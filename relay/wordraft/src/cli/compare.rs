@@ -1,62 +1,62 @@
 //! `wordraft compare`: chooses the two corpora, as files or stored texts, and prints their keywords.
 
-use super::client;
-use super::count::ModeParser;
 use super::failure::Failure;
-use super::hiding::Hiding;
 use super::output::Output;
 use super::reading::{self, Reading};
-use super::table_file::TableFile;
-use super::{Global, analysis, answer, input, report};
+use super::shared_options::{SharedOptions, check_length, print_warnings};
+use super::table_file::{Export, TableFile};
+use super::{Global, answer, client, input, name_fields, report};
 use api::RefusedFile;
-use api::client::Request;
-use base::limits;
-use local::{Input, read_list};
+use api::client::Sides;
+use local::{Files, Input, NamePattern, read_list};
 use questions::forms::WithForms;
 use questions::keywords::{Compare, Compared, Reference};
-use questions::{Analysis, Options};
+use questions::selection::Selection;
+use questions::{Answered, Ask};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use tables::Sheet;
-use words::{Mode, Table};
+use words::Table;
 
 /// Find words that are unusually frequent in one text compared with another (keyness)
 ///
-/// Each side is a file, a directory or a pattern such as 'novels/*.txt', counted in this process; or, with --stored, a selection of stored
-/// texts.
+/// Each side is a file, a directory or a pattern such as 'novels/*.txt', counted in this process. With --stored or --files, it is a
+/// selection of texts.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// The text to examine
     #[arg(value_name = "A")]
     target: PathBuf,
-    /// The text to compare it with [default with --stored: all other texts]
-    #[arg(value_name = "B", required_unless_present_any = ["stored", "reference_list"])]
+    /// The text to compare it with [default with --stored or --files: all other texts]
+    #[arg(value_name = "B", required_unless_present_any = ["stored", "files", "reference_list"])]
     reference: Option<PathBuf>,
     /// Instead of B: a table with a word and its frequency in each row
     #[arg(long, value_name = "FILE", conflicts_with = "reference")]
     reference_list: Option<PathBuf>,
-    /// Group word forms, as for `wordraft words`
-    #[arg(long, value_name = "LANGUAGE")]
-    forms: Option<String>,
-    /// Group word forms by this list, as for `wordraft words`
-    #[arg(long, value_name = "FILE")]
-    lemmas: Option<String>,
     /// Compare stored texts: A and B are names, ids or conditions such as 'year<1815', separated by commas, or the id of a finished job
     #[arg(long, conflicts_with_all = ["local", "threads", "encoding", "column", "taken_as"])]
     pub stored: bool,
-    /// Word rules, as for `wordraft count`
-    #[arg(long, default_value_t, value_parser = ModeParser)]
-    mode: Mode,
     #[command(flatten)]
     question: Compare,
     #[command(flatten)]
-    hiding: Hiding,
-    /// Number of words to show for each text [default: 10; in a file all]
-    #[arg(long, alias = "limit", value_name = "N")]
+    shared: SharedOptions<Compare>,
+    /// Number of words to show for each text [default: 10; exported all]
+    #[arg(long, visible_alias = "limit", value_name = "N")]
     top: Option<u32>,
-    /// Also write the words to a file: .xlsx, .csv or .json
-    #[arg(long, value_name = "FILE")]
-    output: Option<PathBuf>,
+    #[command(flatten)]
+    export: Export,
+    /// Compare texts of these files: A and B are then selections, as with --stored
+    #[arg(long, help_heading = "Files", value_name = "FILE", num_args = 1.., conflicts_with = "stored")]
+    files: Vec<PathBuf>,
+    #[arg(
+        long,
+        help_heading = "Files",
+        value_name = "PATTERN",
+        requires = "files",
+        conflicts_with = "stored"
+    )]
+    #[arg(help = name_fields::HELP, value_parser = name_fields::parse)]
+    fields: Option<NamePattern>,
     /// Count in this process; the default without --stored
     #[arg(long, help_heading = "Files")]
     local: bool,
@@ -74,97 +74,153 @@ const TEXTS: [&str; 2] = ["texts of A", "texts of B"];
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     arguments.top.map_or(Ok(()), report::check_top)?;
-    let mut file = arguments.output.as_deref().map(TableFile::create).transpose()?;
-    let top = arguments.top.unwrap_or(if file.is_some() { limits::REPORT_TOP_MAX } else { TOP_DEFAULT });
-    let Arguments { target, reference, mode, question, hiding, forms, lemmas, .. } = &arguments;
-    let (sides, mut refused) = ([target, reference.as_deref().unwrap_or(Path::new(""))], Vec::new());
-    let mut analysis =
-        analysis::loaded(Analysis { forms: forms.clone(), lemmas: lemmas.clone(), ..Analysis::default() })?;
-    analysis.check(*mode)?;
-    let list = arguments.reference_list.as_ref().map(|path| {
+    let mut ask = arguments.shared.ask(arguments.question.clone())?;
+    ask.analysed.analysis.check(ask.common.mode)?;
+    let list = arguments.reference_list.as_deref().map(FrequencyList::read).transpose()?;
+
+    let file = arguments.export.open(output)?;
+    let top = if file.is_some() { arguments.top } else { arguments.top.or(Some(TOP_DEFAULT)) };
+    ask.limit = top.map(u64::from);
+
+    let mut comparison = Comparison { arguments: &arguments, ask, file, refused: Vec::new() };
+    let compared = if arguments.stored {
+        comparison.on_cluster(global, list).await?
+    } else {
+        comparison.on_files(list)?
+    };
+    comparison.write(compared, output)
+}
+
+struct FrequencyList {
+    name: String,
+    content: String,
+}
+
+impl FrequencyList {
+    fn read(path: &Path) -> Result<FrequencyList, Failure> {
         let name = path.file_name().unwrap_or_default().display().to_string();
-        read_list(Input::file(path.clone())).map(|list| (name, list))
-    });
-    let list = list.transpose()?;
-    file.iter_mut().for_each(|file| file.note("question", &("compare", question, &analysis, hiding)));
-    let mut compared = if arguments.stored {
-        let (client, [a, b]) = (client::of(&global.relay)?, sides.map(|side| side.display().to_string()));
-        client.store_lemmas(&mut analysis).await?;
-        let mut request =
-            Request::get("compare").query(question).query(&analysis).query(&hiding.parameters()?);
-        if let Some((name, list)) = list {
-            request = request.query(&[("reference_list", client.store_list(&name, &list).await?)]);
-        }
-        let sides = [("a", a), ("b", b), ("mode", mode.to_string()), ("top", top.to_string())];
-        let compared: WithForms<_> = client.fetch(request.query(&sides)).await?;
-        if let (Some(file), Compared::Words(report)) = (&mut file, &compared.answer) {
+        Ok(FrequencyList { name, content: read_list(Input::file(path.to_owned()))? })
+    }
+}
+
+struct Comparison<'a> {
+    arguments: &'a Arguments,
+    ask: Ask<Compare>,
+    file: Option<TableFile>,
+    refused: Vec<RefusedFile>,
+}
+
+impl Comparison<'_> {
+    async fn on_cluster(
+        &mut self,
+        global: &Global,
+        list: Option<FrequencyList>,
+    ) -> Result<Answered<Compared>, Failure> {
+        check_length(&self.ask)?;
+        let client = client::of(&global.relay)?;
+        let reference = self.arguments.reference.as_deref().map(Path::to_string_lossy);
+        let sides = Sides {
+            target: &self.arguments.target.to_string_lossy(),
+            reference: reference.as_deref(),
+            reference_list: list.as_ref().map(|list| (list.name.as_str(), list.content.as_str())),
+        };
+        let compared = client.compare(&self.ask, sides).await?;
+
+        if let (Some(file), Compared::Words(report)) = (&mut self.file, &compared.found.answer) {
             for (label, job) in TEXTS.iter().zip(report.texts.iter().map_while(|side| side.job)) {
                 file.note_stored(label, &client, Some(&job.to_string())).await?;
             }
         }
-        compared
-    } else if sides.iter().all(|path| path.as_os_str() == "-") {
-        return Err(Failure::usage("standard input cannot be both texts").hint("name a file for one of them"));
-    } else {
-        let options = Options { hidden: hiding.read(*mode)?, limit: top as usize, ..Options::default() };
-        let mut count = |side: usize| {
-            let (name, table, texts) = count(sides[side], &arguments, &mut refused)?;
-            file.iter_mut().for_each(|file| file.note(TEXTS[side], &texts));
-            Ok::<_, Failure>((name, table))
-        };
-        let target = count(0)?;
+        Ok(compared)
+    }
+
+    fn on_files(&mut self, list: Option<FrequencyList>) -> Result<Answered<Compared>, Failure> {
+        let Arguments { target, reference, .. } = self.arguments;
+        if target.as_os_str() == "-" && reference.as_ref() == Some(target) {
+            return Err(
+                Failure::usage("standard input cannot be both texts").hint("name a file for one of them")
+            );
+        }
+
+        let target = self.count(Some(target), TEXTS[0])?;
         let reference = match list {
-            Some((name, list)) => (name, Reference::List(list)),
-            None => count(1).map(|(name, table)| (name, Reference::Count(table)))?,
+            Some(FrequencyList { name, content }) => (name, Reference::List(content)),
+            None => {
+                let (name, table) = self.count(reference.as_deref(), TEXTS[1])?;
+                (name, Reference::Count(table))
+            }
         };
-        question.ask_with(target, reference, &analysis, &options)?
-    };
-    if let Some(file) = file {
-        export(
-            file,
-            &mut compared,
-            arguments.top.filter(|_| output.is_json()).unwrap_or(TOP_DEFAULT) as usize,
-        )?;
+        Ok(self.ask.compare(target, reference, None)?)
     }
-    match output.is_json() {
-        true => output.json(&compared)?,
-        false => answer::write(compared.add_to_report(compared.answer.report()), output)?,
+
+    /// Counts one side in this process, and returns its name too. `None` is all of --files but the target.
+    fn count(&mut self, side: Option<&Path>, label: &str) -> Result<(String, Table), Failure> {
+        let Arguments { target, files: shared, fields, threads, reading, .. } = self.arguments;
+        let paths =
+            if shared.is_empty() { side.into_iter().map(Path::to_owned).collect() } else { shared.clone() };
+        let inputs = input::all_or_suggest(paths, "--stored")?;
+        let mut settings = reading.settings(self.ask.common.mode, *threads);
+        settings.0.fields.clone_from(fields);
+
+        let selection = |side: &Path| Selection::from(&*side.to_string_lossy());
+        let count = |files: &Files| {
+            match side {
+                None => files.select_others(&selection(target))?,
+                Some(side) if !shared.is_empty() => files.select(Some(&selection(side)))?,
+                Some(_) => {}
+            }
+            let table = files.count()?.table;
+            if let Some(file) = &mut self.file {
+                file.note(label, &files.texts_read());
+            }
+            Ok(table)
+        };
+        let (table, mut refused) =
+            tokio::task::block_in_place(|| input::read("counting", inputs, settings, count))?;
+
+        if table.totals().total == 0 {
+            reading::check_refused(&refused)?;
+        }
+        refused.retain(|file| self.refused.iter().all(|known| known.name != file.name));
+        self.refused.append(&mut refused);
+        Ok((side.map_or_else(|| "the rest".to_owned(), |side| side.display().to_string()), table))
     }
-    reading::check_refused(&refused)
+
+    fn write(self, mut compared: Answered<Compared>, output: &mut Output) -> Result<(), Failure> {
+        let Arguments { question, shared, export, top, .. } = self.arguments;
+        print_warnings(&compared.warnings);
+        compared.warn(reading::left_out(&self.refused));
+
+        if let (Some(mut file), Compared::Words(report)) = (self.file, &compared.found.answer) {
+            file.note("question", &("compare", question));
+            file.note("A", &report.texts[0].name);
+            file.note("B", &report.texts[1].name);
+            shared.describe(&mut file, report.mode);
+            file.note("warning", &compared.warnings);
+            file.write_sheet(&compared.found.add_to_sheet(Sheet::from(report)), &compared)?;
+
+            // The file has all keywords, and the terminal only the first.
+            let shown = top.filter(|_| output.is_json()).unwrap_or(TOP_DEFAULT);
+            truncate(&mut compared.found, shown as usize);
+        }
+
+        if output.is_json() {
+            output.json(&compared)?;
+        } else if !export.is_printed() {
+            answer::write(compared.found.add_to_report(compared.found.answer.report()), output)?;
+        }
+        reading::check_refused(&self.refused)
+    }
 }
 
-/// Writes all keywords, and keeps those to be `shown`.
-fn export(mut file: TableFile, compared: &mut WithForms<Compared>, shown: usize) -> Result<(), Failure> {
-    if let Compared::Words(report) = &compared.answer {
-        ["A", "B"].iter().zip(&report.texts).for_each(|(label, side)| file.note(label, &side.name));
-        file.note("word rules", &report.mode);
-        file.write_sheet(&compared.add_to_sheet(Sheet::from(report)), compared)?;
-    }
-    if let Compared::Words(report) = &mut compared.answer {
-        for side in [&mut report.typical.a, &mut report.typical.b] {
-            for word in side.drain(shown.min(side.len())..) {
-                compared.forms.iter_mut().for_each(|forms| _ = forms.remove(&word.word));
+/// Keeps the first keywords of each side, with their forms.
+fn truncate(compared: &mut WithForms<Compared>, length: usize) {
+    let Compared::Words(report) = &mut compared.answer else { return };
+    for side in [&mut report.typical.a, &mut report.typical.b] {
+        for dropped in side.drain(length.min(side.len())..) {
+            if let Some(forms) = &mut compared.forms {
+                forms.remove(&dropped.word);
             }
         }
     }
-    Ok(())
-}
-
-/// Counts one side in this process, and adds its unreadable files to `refused`. Also returns the number of texts.
-fn count(
-    path: &Path,
-    arguments: &Arguments,
-    refused: &mut Vec<RefusedFile>,
-) -> Result<(String, Table, usize), Failure> {
-    let Arguments { mode, threads, reading, .. } = arguments;
-    let inputs = input::all_or_suggest(vec![path.to_owned()], "--stored")?;
-    let settings = reading.settings(*mode, *threads);
-    let count = |files: &local::Files| Ok((files.count()?.table, files.texts_read()));
-    let ((table, texts), unreadable) =
-        tokio::task::block_in_place(|| input::read("counting", inputs, settings, count))?;
-    if table.totals().total == 0 {
-        reading::check_refused(&unreadable)?;
-    }
-    refused.extend(unreadable);
-    Ok((path.display().to_string(), table, texts))
 }

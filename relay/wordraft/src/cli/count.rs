@@ -1,21 +1,19 @@
 //! `wordraft count`.
 
 use super::failure::Failure;
-use super::hiding::Hiding;
 use super::output::Output;
 use super::reading::{self, Reading};
-use super::table_file::TableFile;
-use super::{input, report};
+use super::shared_options::{SharedOptions, print_warnings};
+use super::table_file::Export;
+use super::{input, name_fields, report};
 use api::RefusedFile;
 use base::limits;
-use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
-use local::Files;
-use questions::Hidden;
-use std::ffi::OsStr;
+use local::{Files, NamePattern};
+use questions::{Answered, Ask, Counting};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Instant;
-use words::{ByCount, CSV_HEADER, CountReport, Mode, Sums, WordOptions, put_csv_line};
+use words::{CSV_HEADER, CountReport, Sums, put_csv_line};
 
 const TOP_DEFAULT: u32 = 10;
 
@@ -31,38 +29,28 @@ pub struct Arguments {
     #[command(flatten)]
     pub counting: CountOptions,
     /// Count only words, lines and bytes, which is as fast as reading the text. A word hyphenated at the end of a line counts as two
-    #[arg(long, help_heading = None, requires = "local", conflicts_with_all = ["csv", "top", "min", "output", "stop_words", "without"])]
+    #[arg(long, help_heading = None, requires = "local", conflicts_with_all = ["csv", "top", "min", "output", "stop_words", "without", "forms", "lemmas"])]
     totals: bool,
 }
 
 // Options shared by `count` and `ngrams`. A doc comment here would replace the command's description.
 #[derive(Debug, clap::Args)]
 pub struct CountOptions {
-    /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input
+    /// Files, directories, or patterns such as 'docs/**/*.txt'; - reads standard input. For all stored texts, use --documents '*'
     #[arg(required_unless_present = "documents", value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// Count stored texts instead: ids, names, or conditions such as 'author=Jane Austen & year<1815'
-    #[arg(long, value_name = "TEXTS", conflicts_with_all = ["files", "local", "keep", "forget", "forget_all", "encoding", "column", "sheet", "rows", "taken_as"])]
-    pub documents: Option<String>,
-    /// Word rules. Options follow `words`, separated by commas
-    #[arg(long, default_value_t, value_parser = ModeParser)]
-    pub mode: Mode,
     /// Number of entries to show, by frequency [default: 10; with --csv all]
-    #[arg(long, alias = "limit", value_name = "N")]
+    #[arg(long, visible_alias = "limit", value_name = "N")]
     pub top: Option<u32>,
     /// Minimum frequency. Totals stay the same
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub min: u64,
     #[command(flatten)]
-    pub hiding: Hiding,
-    /// Print all entries as CSV
-    #[arg(long, conflicts_with = "json")]
-    pub csv: bool,
-    /// Write all entries to a file: .xlsx, .csv or .json
-    #[arg(long, value_name = "FILE", conflicts_with = "csv")]
-    pub output: Option<PathBuf>,
+    pub export: Export,
+    #[command(flatten)]
+    pub shared: SharedOptions<Counting>,
     /// Count in this process, without a cluster
-    #[arg(long, help_heading = PLACE)]
+    #[arg(long, help_heading = PLACE, requires = "files")]
     pub local: bool,
     /// Number of threads for --local [default: one per core]
     #[arg(long, help_heading = PLACE, value_name = "N", requires = "local")]
@@ -71,40 +59,49 @@ pub struct CountOptions {
     #[arg(long, help_heading = PLACE, value_name = "K", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=i64::from(limits::VERIFY_MAX)))]
     pub verify: u8,
     /// Store the texts permanently
-    #[arg(long, help_heading = PLACE, conflicts_with_all = ["forget", "local"])]
+    #[arg(long, help_heading = PLACE, requires = "files", conflicts_with_all = ["forget", "local"])]
     pub keep: bool,
     /// Delete the texts after counting. The result stays; `wordraft jobs rm` deletes it
-    #[arg(long, help_heading = PLACE, conflicts_with = "local")]
+    #[arg(long, help_heading = PLACE, requires = "files", conflicts_with = "local")]
     pub forget: bool,
     /// Delete both the texts and the result after counting
-    #[arg(long, help_heading = PLACE, conflicts_with_all = ["local", "keep", "forget"])]
+    #[arg(long, help_heading = PLACE, requires = "files", conflicts_with_all = ["local", "keep", "forget"])]
     pub forget_all: bool,
     #[command(flatten, next_help_heading = "How files are read")]
     pub reading: Reading,
+    #[arg(long, value_name = "PATTERN", requires_all = ["local", "documents"], help = name_fields::HELP, value_parser = name_fields::parse)]
+    fields: Option<NamePattern>,
 }
 
 impl CountOptions {
-    pub fn check_local(&self) -> Result<(), Failure> {
-        match self.verify {
-            ..=1 => Ok(()),
-            _ => Err(Failure::usage("--verify needs a cluster, and --local does not use one")
-                .hint("remove one of them")),
+    /// The request for phrases of this length, or words for 1. Prints its warnings.
+    pub fn ask(&self, length: u8) -> Result<Ask<Counting>, Failure> {
+        if self.local && self.verify > 1 {
+            return Err(Failure::usage("--verify needs a cluster, and --local does not use one")
+                .hint("remove one of them"));
         }
+
+        let mut ask = self.shared.ask(Counting::new(length, self.min))?;
+        ask.analysed.analysis.check(ask.common.mode)?;
+        // Otherwise --top is the length of the report, and a file has all rows.
+        if self.export.is_printed() {
+            ask.limit = self.top.map(u64::from);
+        }
+        print_warnings(&ask.option_warnings());
+        Ok(ask)
     }
 
-    /// Runs `count` on the files in this process.
-    pub fn locally<T>(
+    /// Runs `count` on the files in this process. It has no result if none could be read.
+    fn locally<T>(
         &self,
         count: impl FnOnce(&Files) -> Result<T, local::Error>,
-    ) -> Result<(T, Vec<RefusedFile>), Failure> {
-        let settings = self.reading.settings(self.mode, self.threads);
-        input::read("counting", input::all(self.files.clone())?, settings, count)
-    }
-
-    /// Adds the time to a local report, and applies `--min`.
-    pub fn complete(&self, mut report: CountReport, start: Instant) -> CountReport {
-        report.top.retain(|word| word.count >= self.min);
-        CountReport { seconds: start.elapsed().as_secs_f64(), ..report }
+    ) -> Result<(Option<T>, Vec<RefusedFile>), Failure> {
+        let mut settings = self.reading.settings(self.shared.common.mode, self.threads);
+        settings.0.fields.clone_from(&self.fields);
+        input::read("counting", input::all(self.files.clone())?, settings, |files| {
+            let counted = count(files)?;
+            Ok(if files.texts_read() > 0 { Some(counted) } else { None })
+        })
     }
 
     /// Returns the number of entries in a report.
@@ -113,112 +110,86 @@ impl CountOptions {
     }
 }
 
-/// Parses a mode, and lists the possible values for help and completion.
-#[derive(Clone)]
-pub struct ModeParser;
-
-impl TypedValueParser for ModeParser {
-    type Value = Mode;
-
-    fn parse_ref(
-        &self,
-        command: &clap::Command,
-        argument: Option<&clap::Arg>,
-        value: &OsStr,
-    ) -> Result<Mode, clap::Error> {
-        StringValueParser::new().try_map(|text| text.parse()).parse_ref(command, argument, value)
-    }
-
-    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        let plain = Mode::ALL.into_iter().map(|mode| {
-            let help = match mode.is_words() {
-                true => "Words as a reader sees them, also in languages without spaces".to_owned(),
-                false => mode.description(),
-            };
-            PossibleValue::new(mode.as_str()).help(help)
-        });
-        let with_option = |option: WordOptions| {
-            let help = option.descriptions().collect::<String>();
-            PossibleValue::new(Mode::WordsWith(option).as_str()).help(help)
-        };
-        Some(Box::new(plain.chain(WordOptions::each().map(with_option))))
+/// Counts words in this process.
+pub fn run_local(arguments: &Arguments, output: &mut Output) -> Result<(), Failure> {
+    if arguments.totals {
+        count_totals(&arguments.counting, output)
+    } else {
+        count_files(&arguments.counting, 1, output)
     }
 }
 
-/// Counts in this process.
-pub fn run_local(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    let Arguments { counting: arguments, totals } = arguments;
-    arguments.check_local()?;
-    let (top, hidden) = (arguments.top(), arguments.hiding.read(arguments.mode)?);
-    let (file, start) = (arguments.output.as_deref().map(TableFile::create).transpose()?, Instant::now());
-    if totals {
-        let (texts, refused) = arguments.locally(Files::sums)?;
-        if !texts.is_empty() {
-            let mut all = Sums::default();
-            texts.iter().for_each(|text| all += text.value);
-            write_sums(arguments.mode, all, output)?;
+/// Counts phrases of this length in this process, or words for 1.
+pub fn count_files(options: &CountOptions, length: u8, output: &mut Output) -> Result<(), Failure> {
+    let ask = options.ask(length)?;
+    let start = Instant::now();
+    let timed = |report| CountReport { seconds: start.elapsed().as_secs_f64(), ..report };
+
+    let Some(file) = options.export.open(output)? else {
+        let (report, refused) = options.locally(|files| files.answer_with_report(&ask, options.top()))?;
+        if let Some(report) = report {
+            write_report(&timed(report), &ask, &refused, output)?;
         }
         return reading::check_refused(&refused);
-    }
-    if !arguments.csv && file.is_none() && hidden.is_empty() {
-        let (report, refused) = arguments.locally(|files| files.report(top))?;
-        if !report.documents.is_empty() {
-            write_report(&arguments.complete(report, start), &hidden, output)?;
-        }
-        return reading::check_refused(&refused);
-    }
-    let (counts, refused) = arguments.locally(Files::count)?;
-    if counts.is_empty() {
-        return reading::check_refused(&refused);
-    }
-    if arguments.csv && arguments.top.is_some() {
-        let words = counts.top(top, &hidden).into_iter().map(|word| (word.word, word.count));
-        write_rows(words, &arguments, &hidden, output)?;
-    } else if arguments.csv {
-        write_rows(ByCount::of(&mut counts.table.entries()).iter(), &arguments, &hidden, output)?;
+    };
+
+    let (counted, refused) = options.locally(|files| files.answer_count(&ask))?;
+    let Some(counted) = counted else { return reading::check_refused(&refused) };
+    if options.export.is_printed() {
+        counted.rows(ask.limit, |rows| write_csv(rows, output))??;
     } else {
-        let report = arguments.complete(counts.report(top, &hidden), start);
-        if let Some(file) = file {
-            let words = ByCount::of(&mut counts.table.entries());
-            let words = words.iter().take_while(|(_, count)| *count >= arguments.min);
-            let words = words.filter(|(word, _)| !hidden.hides(word));
-            file.write(&report, words.map(|(word, count)| Ok((word.into(), count))))?;
-        }
-        write_report(&report, &hidden, output)?;
+        let report = timed(counted.report(options.top())?);
+        counted.rows(None, |rows| file.write(&report, rows.map(Ok)))??;
+        write_report(&report, &ask, &refused, output)?;
     }
     reading::check_refused(&refused)
 }
 
 /// Like `wc`: lines, words, bytes.
-fn write_sums(mode: Mode, sums: Sums, output: &mut Output) -> Result<(), Failure> {
-    if output.is_json() {
-        return output.json(&serde_json::json!({
-            "mode": mode, "bytes": sums.bytes, "lines": sums.lines, "total": sums.total
-        }));
+fn count_totals(options: &CountOptions, output: &mut Output) -> Result<(), Failure> {
+    let common = options.ask(1)?.common;
+    let (texts, refused) = options.locally(|files| {
+        files.select(common.documents.as_ref())?;
+        files.sums()
+    })?;
+    let Some(texts) = texts else { return reading::check_refused(&refused) };
+
+    let mut sums = Sums::default();
+    for text in texts {
+        sums += text.value;
     }
-    output.line(format_args!("{} {} {}", sums.lines, sums.total, sums.bytes))
+
+    let Sums { lines, total, bytes, .. } = sums;
+    if output.is_json() {
+        output.json(
+            &serde_json::json!({ "mode": common.mode, "bytes": bytes, "lines": lines, "total": total }),
+        )?;
+    } else {
+        output.line(format_args!("{lines} {total} {bytes}"))?;
+    }
+    reading::check_refused(&refused)
 }
 
-pub fn write_report(report: &CountReport, hidden: &Hidden, output: &mut Output) -> Result<(), Failure> {
-    if output.is_json() { output.json(report) } else { report::write(report, hidden.is_empty(), output) }
-}
-
-/// Writes CSV. `rows` must be sorted by descending count.
-pub fn write_rows(
-    rows: impl Iterator<Item = (impl AsRef<[u8]>, u64)>,
-    arguments: &CountOptions,
-    hidden: &Hidden,
+pub fn write_report(
+    report: &CountReport,
+    ask: &Ask<Counting>,
+    refused: &[RefusedFile],
     output: &mut Output,
 ) -> Result<(), Failure> {
+    if !output.is_json() {
+        return report::write(report, ask.hidden(report.mode).is_empty(), output);
+    }
+    let warnings = [ask.option_warnings(), reading::left_out(refused)].concat();
+    output.json(&Answered::plain(report, warnings))
+}
+
+/// Unlike an exported table, this has the words byte for byte.
+fn write_csv<'a>(rows: impl Iterator<Item = tables::Row<'a>>, output: &mut Output) -> Result<(), Failure> {
     output.bytes(CSV_HEADER)?;
     let mut line = Vec::new();
-    let top = arguments.top.map_or(usize::MAX, |top| top as usize);
-    let rows = rows
-        .take_while(|(_, count)| *count >= arguments.min)
-        .filter(|(word, _)| !hidden.hides(word.as_ref()));
-    for (word, count) in rows.take(top) {
+    for (word, count) in rows {
         line.clear();
-        put_csv_line(&mut line, word.as_ref(), count);
+        put_csv_line(&mut line, &word, count);
         output.bytes(&line)?;
     }
     Ok(())

@@ -69,6 +69,7 @@ enum Command {
         name: String,
     },
     /// Delete texts, and the results of their counts
+    #[command(aliases = ["remove", "delete"])]
     Rm {
         /// Ids, names, or conditions such as 'group=novels'
         #[arg(required = true, value_name = "TEXTS")]

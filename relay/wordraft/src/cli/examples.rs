@@ -25,6 +25,10 @@ const OTHERS: &[Example] = &[
     ("Count pairs of words", "wordraft ngrams --length 2 --local texts"),
     ("List the stored words that begin with sea", "wordraft words --prefix sea --order word"),
     ("Follow three words through the years", "wordraft frequencies sail steam herring --by year"),
+    (
+        "Print some of the files' words as CSV",
+        "wordraft words --csv --local texts --fields 'year author *' --documents 'year<1900'",
+    ),
     ("Group the forms of each word", "wordraft words --forms english"),
     (
         "Compare authors over time, with a named row",

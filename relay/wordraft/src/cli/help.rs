@@ -6,6 +6,11 @@ use clap::builder::StyledStr;
 use clap::error::{ContextKind, ContextValue};
 use clap::{Command, CommandFactory as _};
 
+/// The examples are in `before-help`.
+const INTRODUCTION: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n";
+
+const GLOBAL_OPTIONS: &str = "Every command also takes --relay LINK, --json and others: see `wordraft help`.";
+
 /// The commands under their headings.
 pub fn groups() -> [(&'static str, Vec<&'static str>); 6] {
     [
@@ -31,7 +36,10 @@ fn program() -> Command {
     let program = complete(Cli::command(), "wordraft");
     let first_steps = list_examples(&program, &examples::FIRST_STEPS);
     let template = template(&program);
-    program.help_template(template).after_help(first_steps)
+
+    // The template has them already, and the help of each command only names them.
+    let program = program.mut_args(|argument| argument.hide(true));
+    program.help_template(template).before_help(first_steps)
 }
 
 fn complete(command: Command, path: &str) -> Command {
@@ -44,11 +52,13 @@ fn complete(command: Command, path: &str) -> Command {
         let path = format!("{path} {}", own.get_name());
         complete(own, &path)
     });
+
+    let command = command.help_template(format!("{INTRODUCTION}{{all-args}}\n\n{GLOBAL_OPTIONS}"));
     match examples::of(path).as_slice() {
         [] => command,
         examples => {
             let text = list_examples(&command, examples);
-            command.after_help(text)
+            command.before_help(text)
         }
     }
 }
@@ -67,7 +77,7 @@ fn list_examples(command: &Command, examples: &[Example]) -> StyledStr {
 fn template(program: &Command) -> String {
     let mut program = program.clone();
     program.build();
-    let mut template = "{about-with-newline}\n{usage-heading} {usage}\n\n".to_owned();
+    let mut template = INTRODUCTION.to_owned();
     for (title, names) in groups() {
         let commands = names.into_iter().enumerate().filter_map(|(place, name)| {
             let about = program.find_subcommand(name)?.get_about()?.clone();
@@ -77,7 +87,10 @@ fn template(program: &Command) -> String {
         let list = group.help_template("{subcommands}").render_help();
         template += &format!("{}\n{}\n", heading(&program, title), list.ansi());
     }
-    template + &heading(&program, "Options of every command") + "\n{options}{after-help}"
+
+    let title = heading(&program, "Options of every command");
+    let options = program.help_template("{options}").render_help();
+    format!("{template}{title}\n{}", options.ansi())
 }
 
 /// Clap quotes what it rejects, which may be a link from the environment.
@@ -180,7 +193,13 @@ mod tests {
             [texts, stored, keys, vec!["relay", "node", "link", "status", "backup", "restore"]].concat()
         {
             let help = program().try_get_matches_from(["wordraft", name, "-h"]).unwrap_err().to_string();
-            let shown = help.split_once("Examples:\n").map_or("", |(_, examples)| examples);
+            let shown = help
+                .split("Usage:")
+                .next()
+                .unwrap()
+                .split_once("Examples:\n")
+                .map_or("", |(_, examples)| examples);
+            assert!(!help.contains("--log-level"), "{help}");
             assert!(shown.contains(&format!(" wordraft {name}")), "add an example of {name} to examples.rs");
         }
     }

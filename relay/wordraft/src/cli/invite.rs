@@ -22,7 +22,7 @@ use server::api::LinkList;
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// A view-only link: shows the cluster and word counts, but no texts or keys
-    #[arg(long)]
+    #[arg(long, visible_alias = "view")]
     watch: bool,
     /// A link to contribute: add texts, count, ask questions, and delete your own texts
     #[arg(long, conflicts_with = "watch")]

@@ -2,16 +2,16 @@
 
 use super::client::{self, Client};
 use super::failure::Failure;
-use super::hiding::Hiding;
 use super::output::{Output, printable};
+use super::shared_options::{SharedOptions, check_length, print_warnings};
 use super::size::{counted, show as show_bytes, thousands};
 use super::text_table::{self, left, right, word};
 use super::{Global, progress, report, time};
-use api::client::{JobEvent, Request, check_done};
+use api::client::{JobEvent, check_done};
 use api::{DeletedView, JobList, JobView, StateView};
 use base::ids::JobId;
 use base::limits;
-use clap::ValueEnum as _;
+use questions::Listing;
 use questions::word_list::Order;
 
 /// List, show, watch, cancel and delete counts
@@ -39,13 +39,14 @@ enum Command {
         job: JobId,
     },
     /// Print the word list of a count
-    Words(WordsArguments),
+    Words(Box<WordsArguments>),
     /// Cancel a running count
     Cancel {
         /// Id of the count, as `wordraft jobs ls` shows it
         job: JobId,
     },
     /// Delete finished counts and their results
+    #[command(aliases = ["remove", "delete"])]
     Rm {
         /// Ids of the counts, as `wordraft jobs ls` shows them
         #[arg(required = true, value_name = "JOB")]
@@ -61,13 +62,13 @@ struct WordsArguments {
     #[arg(long, default_value = "")]
     prefix: String,
     /// The order of the words
-    #[arg(long, value_enum, default_value_t)]
+    #[arg(long, visible_alias = "sort", value_enum, default_value_t)]
     order: Order,
     /// Number of words to print [default: 100; with --csv all]
     #[arg(long, alias = "top", value_name = "N")]
     limit: Option<u64>,
     #[command(flatten)]
-    hiding: Hiding,
+    shared: SharedOptions<Listing>,
     /// Print CSV
     #[arg(long, conflicts_with = "json")]
     csv: bool,
@@ -79,7 +80,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Command::Ls => list(&client, output).await,
         Command::Show { job, top } => show(&client, job, top, output).await,
         Command::Watch { job } => follow(&client, job, output).await,
-        Command::Words(arguments) => words(&client, arguments, output).await,
+        Command::Words(arguments) => words(&client, *arguments, output).await,
         Command::Cancel { job } => {
             client.delete(&format!("jobs/{job}")).await?;
             output.json_if_wanted(serde_json::json!({"cancelled": job}))
@@ -179,15 +180,17 @@ async fn follow(client: &Client, job: JobId, output: &mut Output) -> Result<(), 
 }
 
 async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) -> Result<(), Failure> {
-    let WordsArguments { job, prefix, order, limit, hiding, csv } = arguments;
-    let order = order.to_possible_value().expect("no order is hidden").get_name().to_owned();
-    let parameters = [vec![("prefix", prefix), ("order", order)], hiding.parameters()?].concat();
+    let WordsArguments { job, prefix, order, limit, shared, csv } = arguments;
+    let ask = shared.ask(Listing::default())?;
+    check_length(&ask)?;
+    print_warnings(&ask.option_warnings());
+
+    let request = client.listing(job, &ask, 1).await?.query(&[("prefix", prefix)]).query(&[("order", order)]);
     if csv {
-        let request = Request::get(format!("jobs/{job}/words")).query(&parameters);
         let request = request.query(&[("format", "csv")]).query(&[("limit", limit)]);
         return client::copy(client.send(request).await?, output).await;
     }
-    let found = client.words(job, &parameters, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;
+    let found = client.words(&request, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;
     if output.is_json() {
         return output.json(&found);
     }

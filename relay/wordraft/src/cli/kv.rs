@@ -46,6 +46,7 @@ enum Command {
         value: Value,
     },
     /// Delete a key
+    #[command(visible_alias = "rm", alias = "remove")]
     Delete {
         /// Name of the key
         #[arg(value_parser = reachable)]

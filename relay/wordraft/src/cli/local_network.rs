@@ -4,7 +4,6 @@ use super::failure::{Failure, Kind};
 use super::link::Link;
 use super::output::printable;
 use ::relay::discovery::{self, Announcement, Certificate, FoundRelay};
-use base::ids::RoomName;
 use node::wire::fragment::Pass;
 use server::host::RunningRelay;
 use std::path::{Path, PathBuf};
@@ -18,9 +17,9 @@ pub struct Search {
     /// Find the relay in the local network, if no link is given
     #[arg(long, global = true)]
     mdns: bool,
-    /// With --mdns: choose the relay that hosts this room
+    /// Use this room of the relay, by name or id. With --mdns: choose the relay that hosts it
     #[arg(long, global = true, value_name = "ROOM")]
-    room: Option<RoomName>,
+    room: Option<String>,
     /// File with the room's secret, if the link does not contain it
     #[arg(long, global = true, value_name = "FILE")]
     secret_file: Option<PathBuf>,
@@ -31,18 +30,17 @@ impl Search {
     pub async fn link(&self, given: &Link) -> Result<Link, Failure> {
         let secret = self.secret_file.as_deref().map(read_secret).transpose()?;
         let searches = self.mdns && given.is_default();
-        if self.room.is_some() && !searches {
-            return Err(Failure::usage("--room requires --mdns")
-                .hint("otherwise the link names the room: --relay http://HOST:PORT/r/ROOM"));
-        }
         if !searches {
-            return Ok(given.clone().or_pass(secret));
+            let link = given.clone().or_pass(secret);
+            let Some(room) = &self.room else { return Ok(link) };
+            return super::rooms::link_to(&link, room).await;
         }
+
         let found = discovery::find().await.map_err(|error| {
             Failure::failed(error.to_string())
                 .hint("stop the program that uses UDP port 5353, or use --relay LINK")
         })?;
-        let relay = choose(&found, self.room.as_ref())?;
+        let relay = choose(&found, self.room.as_deref())?;
         let others = found.iter().filter(|other| other.has_cluster_of(relay));
         let link = others.fold(link_to(relay), |link, other| link.with_hosts_of(&link_to(other)));
         if relay.needs_secret && secret.is_none() {
@@ -54,8 +52,8 @@ impl Search {
 }
 
 /// Picks the matching relay. Fails unless there is exactly one, or all belong to one cluster.
-fn choose<'a>(found: &'a [FoundRelay], room: Option<&RoomName>) -> Result<&'a FoundRelay, Failure> {
-    let fits = |relay: &&FoundRelay| room.is_none_or(|room| relay.room == *room);
+fn choose<'a>(found: &'a [FoundRelay], room: Option<&str>) -> Result<&'a FoundRelay, Failure> {
+    let fits = |relay: &&FoundRelay| room.is_none_or(|room| relay.room.as_str() == room);
     let fitting: Vec<&FoundRelay> = found.iter().filter(fits).collect();
     match (fitting.as_slice(), room) {
         ([relay, others @ ..], _) if others.iter().all(|other| other.has_cluster_of(relay)) => Ok(relay),

@@ -6,7 +6,6 @@ macro_rules! print_message {
     ($($text:tt)*) => { $crate::cli::output::message(format_args!($($text)*)) };
 }
 
-mod analysis;
 mod answer;
 mod ask;
 mod backup;
@@ -21,7 +20,6 @@ mod failure;
 mod fields;
 mod folder;
 mod help;
-mod hiding;
 mod input;
 mod invite;
 mod jobs;
@@ -51,6 +49,7 @@ mod report;
 mod rooms;
 mod safety;
 mod sample;
+mod shared_options;
 mod signals;
 mod size;
 mod status;
@@ -148,10 +147,10 @@ fn parse_and_run(arguments: Vec<OsString>) -> ExitCode {
     let end = match command {
         // Local counts skip the async runtime and logging, which take longer to start than a small text to count.
         Command::Count(arguments) if arguments.counting.local => {
-            run_local(&global, || count::run_local(arguments, &mut output))
+            run_local(&global, || count::run_local(&arguments, &mut output))
         }
         Command::Ngrams(arguments) if arguments.counting.local => {
-            run_local(&global, || ngrams::run_local(arguments, &mut output))
+            run_local(&global, || count::count_files(&arguments.counting, arguments.length, &mut output))
         }
         command => connect(&global, command, &mut output),
     };

@@ -47,6 +47,13 @@ impl Reading {
         (Settings { mode, reading, fields: None, threads }, self.sheet.clone())
     }
 
+    /// For a command about stored texts.
+    pub fn check_unused(&self) -> Result<(), Failure> {
+        let [(option, _), ..] = self.parameters()[..] else { return Ok(()) };
+        Err(Failure::usage(format!("--{option} is for files, but there are none"))
+            .hint("it has no effect on stored texts. Add files to search them instead"))
+    }
+
     /// The options as query parameters.
     pub fn parameters(&self) -> Vec<(&'static str, &str)> {
         let encoding = self.encoding.map(|encoding| ("encoding", encoding.name()));
@@ -83,6 +90,11 @@ pub fn remark_on(name: &str, guess: Option<&str>, notes: &[impl ToString]) {
         );
     }
     notes.iter().for_each(|note| print_message!("wordraft: {name}: {}", printable_lines(&note.to_string())));
+}
+
+/// The warnings about unreadable files that an answer in JSON carries. People learn of them from [`check_refused`].
+pub fn left_out(refused: &[RefusedFile]) -> Vec<String> {
+    refused.iter().map(|file| format!("{} was left out: {}", file.name, file.message)).collect()
 }
 
 /// Fails if any file was unreadable. Called last, after the other files have been processed.

@@ -45,7 +45,8 @@ pub struct Arguments {
     data: Option<PathBuf>,
     /// Room that the relay's nodes join [default: lobby, or the room in --join]
     #[arg(long, value_name = "ROOM")]
-    room: Option<RoomName>,
+    // It shares its id, and so its type, with the global option.
+    room: Option<String>,
     /// File with the room's secret [default: a generated one; none on a loopback address]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
@@ -110,9 +111,11 @@ impl Arguments {
         }
         let (tls, public_url) = self.tls.with(self.public_url)?;
         let only_here = listen.ip().is_loopback() && public_url.is_none();
+        let room = self.room.as_deref().map(str::parse::<RoomName>).transpose();
+        let room = room.map_err(|error| Failure::usage(format!("--room is invalid: {error}")))?;
         let (join, room) = match self.join {
-            Some(link) => (joining(&link, self.room, only_here)?, link.room().clone()),
-            None => (Join::default(), self.room.unwrap_or_default()),
+            Some(link) => (joining(&link, room, only_here)?, link.room().clone()),
+            None => (Join::default(), room.unwrap_or_default()),
         };
         Ok(RelayOptions {
             listen,

@@ -19,6 +19,7 @@ enum Command {
     /// List relays
     Ls,
     /// Remove a relay that will not return
+    #[command(visible_alias = "rm", alias = "delete")]
     Remove {
         /// Id or address
         // Not `relay`, which is the id of the option --relay.

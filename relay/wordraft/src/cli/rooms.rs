@@ -3,6 +3,7 @@
 use super::backup::temporary_file;
 use super::client::{self, Client};
 use super::failure::{Failure, Kind};
+use super::link::Link;
 use super::output::{Output, printable};
 use super::text_table::{self, left, or_dash, right};
 use super::{Global, recover, signals, size, time};
@@ -59,6 +60,7 @@ enum Command {
         file: PathBuf,
     },
     /// Delete a room with its texts, results and keys, on all relays
+    #[command(aliases = ["remove", "delete"])]
     Rm {
         /// Name or id
         #[arg(value_name = "ROOM")]
@@ -73,7 +75,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     if !matches!(arguments.command, Command::Download { .. }) {
         signals::exit_on_signal(global.json, || std::future::ready(()));
     }
-    let rooms = Rooms { client: client::of(&global.relay)?, global };
+    let rooms = Rooms { client: client::of(&global.relay)?, link: &global.relay };
     match arguments.command {
         Command::Ls => write(&rooms.list().await?, output),
         Command::Create { name } => {
@@ -103,13 +105,24 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     }
 }
 
+/// The link to the room with this name or id, on the same relays.
+pub async fn link_to(link: &Link, which: &str) -> Result<Link, Failure> {
+    if link.room().as_str() == which {
+        return Ok(link.clone());
+    }
+    let found = Rooms { client: client::of(link)?, link }.find(which).await?;
+    let id =
+        found.room.parse().map_err(|error| Failure::failed(format!("the room's id is invalid: {error}")))?;
+    Ok(link.to_room(id))
+}
+
 fn path(room: &RoomView, below: &str) -> String {
     format!("{ROOMS_PATH}/{}{below}", room.room)
 }
 
 struct Rooms<'a> {
     client: Client,
-    global: &'a Global,
+    link: &'a Link,
 }
 
 impl Rooms<'_> {
@@ -118,9 +131,9 @@ impl Rooms<'_> {
     }
 
     async fn list(&self) -> Result<RoomList, Failure> {
-        match self.global.relay.pass() {
+        match self.link.pass() {
             Some(Pass::Invitation(_)) => {
-                Ok(RoomList { rooms: vec![self.show(self.global.relay.room()).await?], rooms_max: 0 })
+                Ok(RoomList { rooms: vec![self.show(self.link.room()).await?], rooms_max: 0 })
             }
             _ => Ok(self.client.get(ROOMS_PATH).await?),
         }

@@ -46,6 +46,7 @@ enum MembersCommand {
         policy: PolicyArgument,
     },
     /// Remove an offline member. Use `set MEMBER blocked` for a connected one
+    #[command(visible_alias = "rm", alias = "delete")]
     Remove {
         /// Id or name
         member: String,

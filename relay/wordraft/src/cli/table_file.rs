@@ -1,7 +1,8 @@
-//! `--output FILE`: exports a table in the format of the file's extension.
+//! `--output FILE`: exports a table in the format of the file's extension, or as CSV to standard output.
 
 use super::client::Client;
 use super::failure::Failure;
+use super::output::{Output, printable_lines};
 use super::size::counted;
 use api::client::Request;
 use base::ids::JobId;
@@ -9,7 +10,7 @@ use parking_lot::Mutex;
 use questions::Answer;
 use serde::Serialize;
 use serde_json::Value;
-use std::io::{self, BufWriter, Write as _};
+use std::io::{self, BufWriter, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 use tables::{Format, Row, Sheet};
 use tempfile::NamedTempFile;
@@ -18,17 +19,51 @@ use words::CountReport;
 /// The temporary file, for the signal handler to delete.
 static UNFINISHED: Mutex<Option<PathBuf>> = Mutex::new(None);
 
-/// An output file that is written under a temporary name, then renamed.
+// A doc comment here would replace the command's description.
+#[derive(Debug, clap::Args)]
+pub struct Export {
+    /// Print the table as CSV
+    #[arg(long, conflicts_with = "json")]
+    csv: bool,
+    /// Write the table to a file: .xlsx, .csv or .json; - is the same as --csv
+    #[arg(long, value_name = "FILE", conflicts_with = "csv")]
+    output: Option<PathBuf>,
+}
+
+impl Export {
+    pub fn is_printed(&self) -> bool {
+        self.csv || self.output.as_deref() == Some(Path::new("-"))
+    }
+
+    /// Call this before counting, so that an unwritable path fails early.
+    pub fn open(&self, output: &Output) -> Result<Option<TableFile>, Failure> {
+        if !self.is_printed() {
+            return self.output.as_deref().map(TableFile::create).transpose();
+        }
+        if output.is_json() {
+            return Err(
+                Failure::usage("standard output cannot have both CSV and JSON").hint("leave out --json")
+            );
+        }
+        Ok(Some(TableFile { form: Format::Csv, target: Target::StandardOutput, about: Vec::new() }))
+    }
+}
+
+enum Target {
+    /// It is written under a temporary name, then renamed.
+    File(NamedTempFile, PathBuf),
+    StandardOutput,
+}
+
+/// Where a table is exported to.
 pub struct TableFile {
-    path: PathBuf,
     form: Format,
-    file: NamedTempFile,
+    target: Target,
     about: Vec<[String; 2]>,
 }
 
 impl TableFile {
-    /// Call this before counting, so that an unwritable path fails early.
-    pub fn create(path: &Path) -> Result<TableFile, Failure> {
+    fn create(path: &Path) -> Result<TableFile, Failure> {
         let ending = path.extension().unwrap_or_default().to_string_lossy();
         let form = Format::from_extension(&ending).ok_or_else(|| {
             Failure::usage(format!("{} has an unknown file extension", path.display()))
@@ -44,9 +79,8 @@ impl TableFile {
             .map_err(|error| Failure::unwritable(path, &error))?;
         *UNFINISHED.lock() = Some(file.path().to_owned());
         Ok(TableFile {
-            path: path.to_owned(),
             form,
-            file,
+            target: Target::File(file, path.to_owned()),
             about: vec![["program".into(), concat!("wordraft ", env!("CARGO_PKG_VERSION")).into()]],
         })
     }
@@ -142,18 +176,33 @@ impl TableFile {
         write: impl FnOnce(
             Format,
             &mut dyn Iterator<Item = T>,
-            &mut BufWriter<&mut NamedTempFile>,
+            &mut BufWriter<&mut (dyn Write + Send)>,
         ) -> io::Result<(usize, u64)>,
     ) -> Result<(), Failure> {
-        let TableFile { path, form, mut file, .. } = self;
-        let (mut out, mut complete) = (BufWriter::new(&mut file), Ok(()));
+        let TableFile { form, mut target, .. } = self;
+        let out: &mut (dyn Write + Send) = match &mut target {
+            Target::File(file, _) => file,
+            Target::StandardOutput => &mut Printed::default(),
+        };
+        let mut out = BufWriter::new(out);
+
+        let mut complete = Ok(());
         let mut source = source.map_while(|item| item.map_err(|failure| complete = Err(failure)).ok()).fuse();
         let written = write(form, &mut source, &mut out).and_then(|written| out.flush().map(|()| written));
         drop((source, out));
         complete?;
-        let (rows, formulas) = written
-            .and_then(|written| file.persist(&path).map(|_| written).map_err(|error| error.error))
-            .map_err(|error| Failure::unwritable(&path, &error))?;
+
+        let mut path = None;
+        let (rows, formulas) = match target {
+            Target::StandardOutput => written.map_err(Failure::output)?,
+            Target::File(file, wanted) => {
+                let written = written.map_err(|error| Failure::unwritable(&wanted, &error))?;
+                file.persist(&wanted).map_err(|error| Failure::unwritable(&wanted, &error.error))?;
+                path = Some(wanted);
+                written
+            }
+        };
+
         if form == Format::Workbook && rows > tables::ROWS_MAX {
             print_message!("wordraft: a sheet ends at row 1,048,576, so the table continues on the next");
         }
@@ -163,8 +212,42 @@ impl TableFile {
                 counted(formulas, "cell")
             );
         }
-        print_message!("wordraft: the table is in {}", path.display());
+        if let Some(path) = path {
+            print_message!("wordraft: the table is in {}", path.display());
+        }
         Ok(())
+    }
+}
+
+/// Standard output for CSV. Unlike Excel, programs in a pipe expect neither a byte order mark nor carriage returns.
+#[derive(Default)]
+struct Printed {
+    unfinished_line: Vec<u8>,
+    has_begun: bool,
+}
+
+impl Write for Printed {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let Some(last) = bytes.iter().rposition(|byte| *byte == b'\n') else {
+            return self.unfinished_line.write(bytes);
+        };
+        let (ended, rest) = bytes.split_at(last + 1);
+        self.unfinished_line.extend_from_slice(ended);
+        let lines = String::from_utf8_lossy(&self.unfinished_line).replace("\r\n", "\n");
+        self.unfinished_line = rest.to_vec();
+
+        let lines = if self.has_begun { &lines } else { lines.trim_start_matches('\u{FEFF}') };
+        self.has_begun = true;
+        if io::stdout().is_terminal() {
+            writeln!(io::stdout(), "{}", printable_lines(lines))?;
+        } else {
+            io::stdout().write_all(lines.as_bytes())?;
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stdout().flush()
     }
 }
 

@@ -19,6 +19,7 @@ mod questions;
 mod recording;
 mod released_answers;
 mod sample;
+mod shared_options;
 mod signals;
 mod tables;
 mod wine;

@@ -8,11 +8,11 @@
 //! | the cluster is not ready, as just after its start | repeats the request for 20 seconds |
 //! | no relay can serve | fails, except in uploads, watches and locks that have begun: those wait |
 
+mod ask;
 mod events;
 mod hosts;
 mod jobs;
 mod lease;
-mod pages;
 mod parts;
 mod request;
 mod retry;
@@ -21,6 +21,7 @@ mod tests;
 mod transport;
 mod upload;
 
+pub use ask::Sides;
 pub use events::{Event, Events};
 pub use hosts::are_loopback;
 pub use http::{HeaderMap, HeaderName, Method, StatusCode};

@@ -125,6 +125,7 @@ impl<T: Transport> Transfer<'_, T> {
 /// Whether the relay lacks the route, the upload or one of its earlier parts.
 fn is_lost(error: &Error) -> bool {
     error.status() == Some(StatusCode::NOT_FOUND)
+        || error.received.is_some()
         || error.is(code::CONFLICT) && error.hint.starts_with(GAP_HINT)
 }
 

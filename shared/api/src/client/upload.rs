@@ -82,14 +82,6 @@ impl<T: Transport> Client<T> {
         Ok(added.first.document.id.to_string())
     }
 
-    /// Stores the list of lemmas, if there is one, and refers to it.
-    pub async fn store_lemmas(&self, analysis: &mut questions::Analysis) -> Result<(), Error> {
-        if let Some(list) = &analysis.lemma_list {
-            analysis.lemmas = Some(self.store_list("lemmas", list).await?);
-        }
-        Ok(())
-    }
-
     /// Stores a file once, however often it has to be sent.
     pub async fn upload(&self, file: Upload<'_>) -> Result<AddedFile, Error> {
         let transfer = Transfer { client: self, file, key: self.unique_name() };

@@ -100,7 +100,7 @@ impl Cluster {
         let (run, Some(node)) = (member.run, member.node.as_mut()) else { return };
         let mut ready = Ready::default();
         self.steps_max = self.steps_max.max(steps::count(|| node.handle(now + ahead, input, &mut ready)));
-        let server_tasks = node.take_server_tasks();
+        let mut server_tasks = node.take_server_tasks();
         let Ready {
             send_now,
             persist,
@@ -108,8 +108,7 @@ impl Cluster {
             to_relay,
             blocks,
             compute,
-            // Cancellation is best effort, so it can be ignored.
-            call_off: _,
+            call_off,
             replies,
             events,
             deadline,
@@ -133,6 +132,11 @@ impl Cluster {
         }
         for task in compute {
             self.later(COMPUTE, id, Coming::Compute { run, task });
+        }
+        // Cancellation is best effort, so other tasks ignore it.
+        if let Some(endless) = &mut self.endless_tasks {
+            endless.extend(server_tasks.drain(..).map(|task| (id, task.ticket)));
+            endless.retain(|(node, ticket)| *node != id || !call_off.contains(ticket));
         }
         for task in server_tasks {
             self.later(COMPUTE, id, Coming::Serve { run, task: Box::new(task) });

@@ -46,6 +46,8 @@ pub(super) struct Cluster {
     pub link: Box<dyn Fn(NodeId, NodeId) -> bool>,
     /// The most [steps](crate::steps) that an input has taken.
     pub steps_max: usize,
+    /// If set, server tasks never end. Each is listed here until it is cancelled.
+    pub endless_tasks: Option<Vec<(NodeId, crate::Ticket)>>,
     rng: Rng,
     members: BTreeMap<NodeId, Member>,
     relay: Relay,
@@ -108,6 +110,7 @@ impl Cluster {
             ahead: BTreeMap::new(),
             link: Box::new(|_, _| true),
             steps_max: 0,
+            endless_tasks: None,
             rng: Rng::from_u64(seed),
             members: BTreeMap::new(),
             relay: Relay::new(now),

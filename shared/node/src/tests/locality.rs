@@ -192,6 +192,26 @@ fn a_survey_survives_a_server_that_dies_or_freezes() {
 }
 
 #[test]
+fn the_tasks_of_a_survey_end_when_its_client_leaves_or_its_server_dies() {
+    for is_crash in [false, true] {
+        let mut room = Room::new(1311, 5, &[20_000, 2_000, 100]);
+        let asker = room.cluster.follower();
+        room.cluster.endless_tasks = Some(Vec::new());
+        let request = room.cluster.request(asker, room.survey(&[0, 1, 2], None));
+        room.cluster.run_for(Duration::from_secs(5));
+        assert!(room.cluster.endless_tasks.iter().flatten().any(|(node, _)| *node != asker));
+
+        if is_crash {
+            room.cluster.crash(asker);
+        } else {
+            room.cluster.handle(asker, crate::Input::Abandoned { id: request });
+        }
+        room.cluster.run_for(Duration::from_secs(1));
+        assert!(room.cluster.endless_tasks.iter().flatten().all(|(node, _)| is_crash && *node == asker));
+    }
+}
+
+#[test]
 fn a_lookup_finds_few_words_and_many() {
     let mut room = Room::new(1307, 1, &[5_500]);
     let expected = count_all(MODE, [&room.texts[0]]).unwrap();

@@ -1,7 +1,7 @@
 //! One upload. Requests append parts to the spool, while a storing task reads it and sends the text to the cluster.
 
 use super::spool::{self, Spool};
-use crate::api::{AddedFile, GAP_HINT};
+use crate::api::AddedFile;
 use crate::http::body::check_file_length;
 use crate::http::documents::AddParameters;
 use crate::http::error::{ApiError, ApiResult};
@@ -172,9 +172,7 @@ impl Upload {
     ) -> ApiResult<()> {
         let here = self.received().await?;
         if part.first > here {
-            let message =
-                format!("this part begins with byte {}, and only {here} bytes are here", part.first);
-            return Err(ApiError::conflict(message).hint(format!("{GAP_HINT} {here}")));
+            return Err(ApiError::gap(part.first, here));
         }
         if part.total.is_some_and(|total| total < here) {
             let message = format!("the total length is less than the {here} bytes already received");

@@ -1,11 +1,6 @@
 //! Parses and evaluates conditions on fields, such as `author=Jane Austen & year<1815`.
 
-use super::ServiceResult;
-use super::chosen::AllFields;
-use super::fields::neat;
-use node::api::{ErrorCode, RequestError};
-use node::state_machine::TextFields;
-use questions::fields::number_of;
+use crate::fields::{normalised, number_of, value_of};
 use search::collation::compare_names;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -13,6 +8,7 @@ use std::collections::BTreeMap;
 /// The first characters of the operators.
 const SIGNS: [char; 4] = ['=', '!', '<', '>'];
 
+/// Whether a selection seems to compare fields.
 pub fn has_condition(which: &str) -> bool {
     which.contains(SIGNS)
 }
@@ -41,7 +37,7 @@ const OPERATORS: [Operator; 6] = [
 
 impl Condition {
     /// Returns `None` if the text is not a condition.
-    pub fn all(text: &str) -> Option<Vec<Condition>> {
+    pub(super) fn all(text: &str) -> Option<Vec<Condition>> {
         let mut parts: Vec<String> = Vec::new();
         for part in text.split('&') {
             match parts.last_mut() {
@@ -56,25 +52,31 @@ impl Condition {
     fn read(text: &str) -> Option<Condition> {
         let (name, rest) = text.split_at(text.find(SIGNS)?);
         let (sign, accepts) = OPERATORS.into_iter().find(|(sign, _)| rest.starts_with(sign))?;
-        let (name, value) = (name.trim().to_owned(), neat(&rest[sign.len()..]));
-        (!name.is_empty()).then_some(Condition { name, sign, accepts, value })
+        if name.trim().is_empty() {
+            return None;
+        }
+        Some(Condition {
+            name: name.trim().to_owned(),
+            sign,
+            accepts,
+            value: normalised(&rest[sign.len()..]),
+        })
     }
 
-    /// A field that no text has is probably misspelt.
-    pub fn check(&self, fields: &AllFields) -> ServiceResult<()> {
-        match fields.values().any(|fields| value_of(fields, &self.name).is_some()) {
-            true => Ok(()),
-            false => Err(no_field(fields.values(), &format!("no text has the field \"{}\"", self.name))),
-        }
+    /// The name of the field.
+    pub fn field(&self) -> &str {
+        &self.name
     }
 
     /// Ignores case. In a range of numbers, `c. 1790` counts as 1790, and a name is neither above nor below.
-    pub fn holds(&self, fields: &TextFields) -> bool {
+    pub fn holds(&self, fields: &BTreeMap<String, String>) -> bool {
         let Some(value) = value_of(fields, &self.name) else { return self.sign == "!=" };
-        let value = neat(value);
+        let value = normalised(value);
         let is_range = self.sign.starts_with(['<', '>']);
         let number = if is_range { number_of(&value) } else { value.parse().ok() };
-        let (text, than) = (value.to_lowercase(), self.value.to_lowercase());
+
+        let text = value.to_lowercase();
+        let than = self.value.to_lowercase();
         let order = match (number, than.parse::<f64>()) {
             (Some(number), Ok(than)) => number.total_cmp(&than),
             (None, Ok(_)) if is_range => return false,
@@ -83,17 +85,4 @@ impl Condition {
         };
         (self.accepts)(order)
     }
-}
-
-pub use local::value_of;
-
-/// An error whose hint lists the existing fields.
-pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str) -> RequestError {
-    let names = fields.flat_map(BTreeMap::keys);
-    let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
-    let hint = match known.is_empty() {
-        true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),
-        false => format!("there are {}", known.into_values().collect::<Vec<_>>().join(", ")),
-    };
-    RequestError { code: ErrorCode::NotFound, message: message.to_owned(), hint }
 }

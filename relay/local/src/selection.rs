@@ -1,0 +1,148 @@
+//! Selects some of the texts in files. A text's name and fields are known only once it has been read, so that takes a pass of its own.
+
+use crate::extract::Position;
+use crate::{Error, ErrorKind, Files, Refused, Text};
+use questions::fields::value_of;
+use questions::selection::{Condition, Selection, Term, is_end};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+pub(crate) struct Chosen {
+    pub texts: BTreeSet<Position>,
+    /// Nobody knows whether these would have been selected.
+    pub refused: Vec<Refused>,
+}
+
+impl Chosen {
+    pub fn has_input(&self, input: usize) -> bool {
+        self.texts.range(Position { input, text: 0 }..).next().is_some_and(|first| first.input == input)
+    }
+}
+
+impl Files {
+    /// Makes later calls read only the selected texts, or all for `None`.
+    pub fn select(&self, selection: Option<&Selection>) -> Result<(), Error> {
+        match selection {
+            Some(selection) => self.choose(selection, true),
+            None => {
+                *self.chosen.lock() = None;
+                Ok(())
+            }
+        }
+    }
+
+    /// Makes later calls read only the texts that are not selected.
+    pub fn select_others(&self, selection: &Selection) -> Result<(), Error> {
+        self.choose(selection, false)
+    }
+
+    fn choose(&self, selection: &Selection, wants_matches: bool) -> Result<(), Error> {
+        self.check_second_pass("a selection needs")?;
+        *self.chosen.lock() = None;
+        let texts = self.list()?;
+
+        let mut matches = BTreeSet::new();
+        for term in selection.terms(&|name| texts.iter().any(|text| is_called(text, name))) {
+            matches.extend(texts_of(&term, &texts)?.iter().map(|text| text.value));
+        }
+        if matches.is_empty() {
+            return Err(not_found(format!("no text has {}", selection.as_str())));
+        }
+
+        let wanted = texts.into_iter().filter(|text| matches.contains(&text.value) == wants_matches);
+        let texts = wanted.map(|text| text.value).collect();
+        *self.chosen.lock() = Some(Arc::new(Chosen { texts, refused: self.take_refused() }));
+        Ok(())
+    }
+}
+
+fn is_called(text: &Text<Position>, name: &str) -> bool {
+    is_end(name, &text.name) || is_end(name, &text.path)
+}
+
+/// As on a cluster, a whole name comes first, then the end of a path, and then conditions.
+fn texts_of<'a>(term: &Term, all: &'a [Text<Position>]) -> Result<Vec<&'a Text<Position>>, Error> {
+    let name = &term.name;
+    let mut named: Vec<_> = all.iter().filter(|text| is_called(text, name)).collect();
+    if named.iter().any(|text| text.name == *name) {
+        named.retain(|text| text.name == *name);
+    }
+    if named.iter().any(|text| text.name != named[0].name) {
+        return Err(Error::new(
+            ErrorKind::Invalid,
+            format!("several texts are called \"{name}\""),
+            "write more of the path",
+        ));
+    }
+    if !named.is_empty() {
+        return Ok(named);
+    }
+    if term.is_all() {
+        return Ok(all.iter().collect());
+    }
+
+    let Some(conditions) = &term.conditions else {
+        return Err(not_found(format!("there is no text called \"{name}\"")));
+    };
+    for field in conditions.iter().map(Condition::field) {
+        if all.iter().all(|text| value_of(&text.fields, field).is_none()) {
+            return Err(not_found(format!("no text has the field \"{field}\"")));
+        }
+    }
+    Ok(all.iter().filter(|text| conditions.iter().all(|condition| condition.holds(&text.fields))).collect())
+}
+
+fn not_found(message: String) -> Error {
+    let hint = "a text is named after its file. It gets fields from that name with the option fields, or from its table with the option rows";
+    Error::new(ErrorKind::NotFound, message, hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Files, Input, Settings};
+    use texts::{Options, TextColumn};
+
+    fn read(files: &Files, selection: &str) -> Result<String, String> {
+        files.select(Some(&selection.into())).map_err(|error| error.message)?;
+        Ok(files.read().unwrap().into_iter().map(|text| text.value).collect())
+    }
+
+    #[test]
+    fn files_are_selected_by_name_or_field() {
+        let named = [("a/Ash 1901.txt", "1"), ("b/Ash 1901.txt", "2"), ("b/Birch 1950.txt", "3")];
+        let inputs = named.map(|(name, text)| Input::bytes(name, text)).into();
+        let files =
+            Files::new(inputs, Settings { fields: "author year".parse().ok(), ..Settings::default() });
+
+        for (selection, expected) in [
+            ("author=ash", Ok("12")),
+            ("year>1901, a/Ash 1901.txt", Ok("13")),
+            ("Birch 1950.txt", Ok("3")),
+            ("*", Ok("123")),
+            ("Ash 1901.txt", Err("several texts are called \"Ash 1901.txt\"")),
+            ("Elm", Err("there is no text called \"Elm\"")),
+            ("auhtor!=Ash", Err("no text has the field \"auhtor\"")),
+            ("year=1900", Err("no text has year=1900")),
+        ] {
+            assert_eq!(read(&files, selection).as_deref().map_err(String::as_str), expected);
+        }
+
+        files.select_others(&"author=Ash".into()).unwrap();
+        assert_eq!(files.read().unwrap().iter().map(|text| &text.value).collect::<Vec<_>>(), ["3"]);
+    }
+
+    #[test]
+    fn a_selected_row_keeps_its_name_and_the_others_count_for_nothing() {
+        let table = "name,stars,text\nsame,1,too late\nsame,5,calm open sea\n";
+        let column = Some(TextColumn { name: "text".to_owned(), by_row: true });
+        let settings = Settings { reading: Some(Options { encoding: None, column }), ..Settings::default() };
+        let files = Files::new(vec![Input::bytes("reviews.csv", table)], settings);
+        let all = files.read().unwrap();
+
+        files.select(Some(&"stars>3".into())).unwrap();
+        assert_eq!(files.read().unwrap(), all[1..]);
+        assert_eq!(files.count().unwrap().table.totals().total, 3);
+        let pairs = files.ngrams(words::NgramLength::new(2).unwrap()).unwrap().table().unwrap();
+        assert!(pairs.iter().eq([(b"calm open".to_vec(), 1), (b"open sea".to_vec(), 1)]));
+    }
+}

@@ -1,0 +1,103 @@
+//! The route that compares two counts.
+
+use super::access::Access;
+use super::asked::{Asked, parameters, respond};
+use super::error::{ApiError, ApiResult};
+use super::jobs::check_top;
+use super::query::Query;
+use crate::service::{Blocking, StoredCount};
+use axum::response::Response;
+use questions::keywords::{Compare, Compared, Reference};
+use questions::{Answered, Ask};
+use serde::Deserialize;
+use utoipa::IntoParams;
+use utoipa::openapi::path::{Parameter, ParameterIn};
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct Sides {
+    /// The target corpus: ids, names or conditions, separated by commas, or the id of a finished job, whose word rules then apply
+    a: String,
+    /// The reference corpus, in the same form. By default all other texts
+    #[serde(default)]
+    b: String,
+    /// Number of words for each side
+    #[param(maximum = 100_000, default = top)]
+    #[serde(default = "top")]
+    top: u32,
+    /// Instead of `b`: the id or name of a stored text with a word and its frequency in each row
+    reference_list: Option<String>,
+}
+
+fn top() -> u32 {
+    50
+}
+
+struct AllParameters;
+
+impl IntoParams for AllParameters {
+    fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Parameter> {
+        let own = [Compare::into_params(|| None), Sides::into_params(|| None)].concat();
+        parameters::<Compare>(&["stop_words", "without", "a", "b", "mode", "top", "keep_negations"], own)
+    }
+}
+
+/// Find words that are unusually frequent in some texts compared with others (keyness)
+///
+/// Texts that have not been counted together are counted first. The answer may also have `forms` and `warnings`, as for `words`.
+#[utoipa::path(
+    get, path = "/compare", tag = "counts", operation_id = "compare",
+    params(AllParameters),
+    responses(
+        (status = 200, body = Compared),
+        (status = 409, description = "`conflict`: a job is still running, or a count is needed and the link is view-only"),
+    ),
+)]
+pub async fn compare(access: Access, Asked(ask): Asked<Compare>, Query(sides): Query<Sides>) -> Response {
+    respond(answer(access, ask, sides)).await
+}
+
+async fn answer(access: Access, mut ask: Ask<Compare>, sides: Sides) -> ApiResult<Answered<Compared>> {
+    ask.limit = Some(sides.top.into());
+    ask.view_only = !access.may_read();
+    let mode = ask.common.mode;
+    let analysis = &ask.analysed.analysis;
+
+    // Report mistakes before anything is counted.
+    check_top(sides.top)?;
+    access.check_analysis(sides.reference_list.is_some() || analysis.reveals_order())?;
+    analysis.check(mode)?;
+    if let Some(which) = &analysis.lemmas {
+        access.node.word_list(which).await?;
+    }
+    let list = match &sides.reference_list {
+        None => None,
+        Some(which) if sides.b.is_empty() => Some(access.node.word_list(which).await?),
+        Some(_) => {
+            return Err(
+                ApiError::bad_request("there are two references").hint("leave out b or reference_list")
+            );
+        }
+    };
+
+    // With a list, only one side needs a count.
+    let b = if list.is_some() { &sides.a } else { &sides.b };
+    let [(name, target), (other_name, other)] =
+        access.node.pair(&sides.a, b, mode, access.may_count(mode).await).await?;
+    if list.is_some() && target.kind.sequence().is_some() {
+        let message = "a reference list has single words, and this count has phrases";
+        return Err(ApiError::bad_request(message).hint("compare two counts"));
+    }
+    access.check_table(&target)?;
+    access.check_table(&other)?;
+
+    let compare = move |cluster: Blocking| {
+        cluster.load_lemmas(&mut ask)?;
+        let reference = match list {
+            Some(list) => (list.name().to_owned(), Reference::List(list.read(&cluster)?)),
+            None => (other_name, Reference::Count(StoredCount::new(&cluster, other)?)),
+        };
+        Ok(ask.compare((name, StoredCount::new(&cluster, target)?), reference, Some(cluster.budget()))?)
+    };
+    Blocking::run(access.node, compare).await
+}

@@ -1,0 +1,126 @@
+//! Has a cluster answer an [`Ask`], and follows the cursors of long answers.
+
+use super::{Client, Request, Transport};
+use crate::{Error, WordList};
+use base::ids::JobId;
+use base::limits;
+use futures_util::{Stream, stream};
+use questions::keywords::{Compare, Compared};
+use questions::{Answer as _, Answered, Ask, Common, Listing, Question, Signature, Subject};
+use serde_json::{Map, Value, json};
+
+/// The sides of a comparison of stored texts.
+pub struct Sides<'a> {
+    pub target: &'a str,
+    /// Without this or a list, it is all other texts.
+    pub reference: Option<&'a str>,
+    /// The name and the content of a frequency list.
+    pub reference_list: Option<(&'a str, &'a str)>,
+}
+
+/// Where the next page begins.
+#[derive(Default)]
+struct Progress {
+    rows: u64,
+    cursor: Option<String>,
+}
+
+impl<T: Transport> Client<T> {
+    /// The first page of the answer, and those that follow up to the limit.
+    pub async fn answer<Q: Question>(
+        &self,
+        ask: &Ask<Q>,
+    ) -> Result<(Answered<Q::Answer>, impl Stream<Item = Result<Answered<Q::Answer>, Error>>), Error> {
+        let request = self.with_options(Q::NAME, ask, Q::SIGNATURE).await?.query(&ask.analysed.question);
+        let limit = ask.limit.unwrap_or(u64::MAX);
+        let (mut first, next) = self.page::<Q>(request.clone(), limit, Progress::default()).await?;
+
+        // Earlier relays send no warnings.
+        first.warn(ask.warnings(&first.found));
+        if let Some(paging) = Q::PAGING
+            && paging.cursor.is_none()
+            && limit > paging.page_max
+            && first.sheet().rows.len() as u64 == paging.page_max
+        {
+            first
+                .warnings
+                .push(format!("a cluster lists only the first {} {}", paging.page_max, paging.rows));
+        }
+
+        let more = stream::try_unfold(next, move |next| {
+            let request = request.clone();
+            async move {
+                let Some(progress) = next else { return Ok(None) };
+                self.page::<Q>(request, limit, progress).await.map(Some)
+            }
+        });
+        Ok((first, more))
+    }
+
+    async fn page<Q: Question>(
+        &self,
+        request: Request,
+        limit: u64,
+        progress: Progress,
+    ) -> Result<(Answered<Q::Answer>, Option<Progress>), Error> {
+        let wanted = Q::PAGING.map(|paging| paging.page_max.min(limit - progress.rows));
+        let request = request.query(&[("limit", wanted)]).query(&[("cursor", progress.cursor)]);
+        let page: Answered<Q::Answer> = self.fetch(request).await?;
+
+        let next = page.next_page().map(|(rows, cursor)| Progress {
+            rows: progress.rows + rows as u64,
+            cursor: Some(cursor.to_owned()),
+        });
+        Ok((page, next.filter(|next| next.rows < limit)))
+    }
+
+    pub async fn compare(&self, ask: &Ask<Compare>, sides: Sides<'_>) -> Result<Answered<Compared>, Error> {
+        let request =
+            self.with_options("compare", ask, Compare::SIGNATURE).await?.query(&ask.analysed.question);
+        let mut request =
+            request.query(&[("a", Some(sides.target)), ("b", sides.reference)]).query(&[("top", ask.top())]);
+        if let Some((name, list)) = sides.reference_list {
+            request = request.query(&[("reference_list", self.store_list(name, list).await?)]);
+        }
+
+        let mut compared: Answered<Compared> = self.fetch(request).await?;
+        compared.warn(ask.option_warnings());
+        Ok(compared)
+    }
+
+    /// The request for the words of a finished count that occur at least `min` times.
+    pub async fn listing<Q>(&self, job: JobId, ask: &Ask<Q>, min: u64) -> Result<Request, Error> {
+        let request = self.with_options(&format!("jobs/{job}/words"), ask, Listing::SIGNATURE).await?;
+        Ok(if min > 1 { request.query(&[("min", min)]) } else { request })
+    }
+
+    /// A request with the shared options that its route takes. A list of lemmas is stored first.
+    async fn with_options<Q>(&self, path: &str, ask: &Ask<Q>, route: Signature) -> Result<Request, Error> {
+        let mut analysis = ask.analysed.analysis.clone();
+        if let Some(list) = &analysis.lemma_list {
+            analysis.lemmas = Some(self.store_list("lemmas", list).await?);
+        }
+
+        // An earlier relay refuses an option that it does not know, so those that were not given are left out.
+        let defaults = json!(Common::default());
+        let mut common: Map<String, Value> = json!(ask.common).as_object().cloned().unwrap_or_default();
+        common.retain(|name, value| route.takes(name) && *value != defaults[name]);
+        Ok(Request::get(path).query(&common).query(&analysis))
+    }
+
+    /// The first `limit` words of a [listing](Client::listing).
+    pub async fn words(&self, request: &Request, limit: u64) -> Result<WordList, Error> {
+        let mut found = WordList { words: Vec::new(), cursor: None };
+        while let left @ 1.. = limit.saturating_sub(found.words.len() as u64) {
+            let page = request.clone().query(&[("limit", left.min(limits::WORDS_PAGE_MAX))]);
+            let WordList { words, cursor } =
+                self.fetch(page.query(&[("cursor", found.cursor.take())])).await?;
+            found.words.extend(words);
+            found.cursor = cursor;
+            if found.cursor.is_none() {
+                break;
+            }
+        }
+        Ok(found)
+    }
+}

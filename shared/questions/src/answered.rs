@@ -1,0 +1,55 @@
+//! An answer as every interface passes it on.
+
+use crate::Answer;
+use crate::forms::WithForms;
+use serde::{Deserialize, Serialize};
+use tables::Sheet;
+
+/// The answer to an [`Ask`](crate::Ask).
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Answered<A> {
+    /// The rows and figures.
+    #[serde(flatten)]
+    pub found: WithForms<A>,
+    /// What was guessed or left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+impl<A> Answered<A> {
+    /// Takes its two fields.
+    pub fn new(found: WithForms<A>, warnings: Vec<String>) -> Answered<A> {
+        Answered { found, warnings }
+    }
+
+    /// An answer that lists no word forms.
+    pub fn plain(answer: A, warnings: Vec<String>) -> Answered<A> {
+        Answered::new(answer.into(), warnings)
+    }
+
+    /// Adds the warnings that it does not have yet.
+    pub fn warn(&mut self, mut warnings: Vec<String>) {
+        warnings.retain(|warning| !self.warnings.contains(warning));
+        self.warnings.append(&mut warnings);
+    }
+}
+
+impl<A: Answer> Answer for Answered<A> {
+    fn sheet(&self) -> Sheet<'_> {
+        self.found.sheet()
+    }
+
+    fn next_page(&self) -> Option<(usize, &str)> {
+        self.found.next_page()
+    }
+
+    /// The first page has the warnings about the whole answer.
+    fn append(&mut self, page: Self) {
+        self.found.append(page.found);
+    }
+
+    fn take_rows(&mut self) -> Vec<impl Serialize + use<A>> {
+        self.found.take_rows()
+    }
+}

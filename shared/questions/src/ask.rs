@@ -1,0 +1,227 @@
+//! The request that every interface fills in, and what its options mean.
+//!
+//! To add an option, add a field to [`Common`], say in [`Signature::takes`] who takes it, and apply it in [`Ask`]. The command line, the
+//! HTTP API and the packages then offer it.
+
+use crate::budget::{Budget, Unlimited};
+use crate::corpus::in_memory;
+use crate::forms::{Groups, Rules, WithForms};
+use crate::keywords::{Compare, Compared, Reference};
+use crate::selection::Selection;
+use crate::subject::{Input, Signature};
+use crate::{Analysed, Analysis, Answered, Corpus, Count, Error, ErrorKind, Hidden, Options, Question};
+use serde::{Deserialize, Serialize};
+use words::{Mode, Table};
+
+/// What a row costs in an answer, with its formulas.
+const ROW_BYTES: usize = 512;
+
+/// Returns the stop words of a language, one per line. The lists are not in this crate, so that a page can do without them.
+pub type StopLists = fn(&str) -> Result<&'static str, Error>;
+
+/// The options that requests share, apart from those of [`Analysis`].
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
+#[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Common {
+    /// Only these texts: ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. The id of a job stands for its texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "TEXTS"), param(value_type = String, pattern = r"\S"))]
+    pub documents: Option<Selection>,
+    /// Word rules. Options follow `words`, separated by commas
+    #[cfg_attr(feature = "describe", arg(long, default_value_t), param(inline))]
+    pub mode: Mode,
+    /// Hide the stop words of these languages, such as `english,german` or `english-extended`. Counts and totals stay the same
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, value_name = "LANGUAGES", required = false),
+        param(example = "english")
+    )]
+    pub stop_words: String,
+    /// Show negations such as `not` and `never`, although they are stop words
+    #[cfg_attr(feature = "describe", arg(long))]
+    pub keep_negations: bool,
+    /// Hide these words or phrases, and phrases that begin or end with one. They may have wildcards. Separate them by commas or line ends
+    #[cfg_attr(feature = "describe", arg(long, required = false), param(example = "ship,boat"))]
+    pub without: String,
+}
+
+impl Signature {
+    /// Whether it takes this field of [`Common`].
+    pub fn takes(&self, option: &str) -> bool {
+        match option {
+            "documents" => self.input == Input::Selection,
+            "mode" => self.input != Input::FinishedCount,
+            "stop_words" | "keep_negations" | "without" => self.hides_words,
+            _ => false,
+        }
+    }
+}
+
+/// A whole request: which texts, by which rules, what about them, and how much of the answer.
+#[derive(Clone, Debug)]
+pub struct Ask<Q> {
+    /// The question, with its word forms, regular expressions and parts.
+    pub analysed: Analysed<Q>,
+    /// The texts, the word rules and the hidden words.
+    pub common: Common,
+    /// The maximum number of rows. `None` is all.
+    pub limit: Option<u64>,
+    /// The cursor of the previous page.
+    pub cursor: Option<String>,
+    /// Leave out the positions of hits.
+    pub view_only: bool,
+    /// The lists that [`Common::stop_words`] names.
+    stop_lists: Vec<&'static str>,
+}
+
+impl<Q> Ask<Q> {
+    /// Asks for all rows. Fails if a language has no stop words.
+    pub fn new(
+        question: Q,
+        common: Common,
+        mut analysis: Analysis,
+        stop_lists: StopLists,
+    ) -> Result<Ask<Q>, Error> {
+        analysis.unstemmed = analysis.forms.as_deref().and_then(|language| stop_lists(language).ok());
+        let languages = common.stop_words.split(',').filter(|language| !language.trim().is_empty());
+        let stop_lists = languages.map(stop_lists).collect::<Result<_, _>>()?;
+        Ok(Ask {
+            analysed: Analysed { question, analysis },
+            common,
+            limit: None,
+            cursor: None,
+            view_only: false,
+            stop_lists,
+        })
+    }
+
+    /// The limit as a number.
+    pub fn rows(&self) -> usize {
+        self.limit.and_then(|limit| limit.try_into().ok()).unwrap_or(usize::MAX)
+    }
+
+    /// The words to leave out of a table in this mode. A finished count may have another than the one that was asked for.
+    pub fn hidden(&self, mode: Mode) -> Hidden {
+        let mut hidden = Hidden::default();
+        for list in &self.stop_lists {
+            hidden.add(mode, list.as_bytes());
+        }
+
+        // A negation in the user's own list stays hidden.
+        if self.common.keep_negations {
+            hidden.show_negations(mode);
+        }
+        hidden.add_list(mode, &self.common.without);
+        hidden
+    }
+
+    /// The warnings that do not depend on the answer.
+    pub fn option_warnings(&self) -> Vec<String> {
+        self.hidden(self.common.mode).warnings()
+    }
+
+    /// Whether the forms of a word count as one.
+    pub fn groups_forms(&self) -> bool {
+        let Analysis { forms, lemmas, lemma_list, .. } = &self.analysed.analysis;
+        forms.is_some() || lemmas.is_some() || lemma_list.is_some()
+    }
+
+    /// A count with one entry for each group of forms, and the entries to hide.
+    pub fn grouped<C: Count>(
+        &self,
+        count: &C,
+        budget: Option<&dyn Budget>,
+    ) -> Result<(Table, Hidden), C::Error> {
+        let budget = budget.unwrap_or(&Unlimited);
+        let table = in_memory(count, budget)?;
+        let mut hidden = self.hidden(count.mode());
+        let Some(rules) = Rules::of(&self.analysed.analysis, count.mode(), budget)? else {
+            return Ok((table, hidden));
+        };
+
+        let groups = Groups::new(rules, &table, budget)?;
+        groups.hide(&mut hidden, budget)?;
+        Ok((groups.table().clone(), hidden))
+    }
+
+    /// Also reserves the memory for the rows.
+    fn options(&self, mode: Mode, budget: &dyn Budget) -> Result<Options, Error> {
+        if self.limit.is_some() {
+            budget.reserve(self.rows().saturating_mul(ROW_BYTES))?;
+        }
+        Ok(Options {
+            hidden: self.hidden(mode),
+            limit: self.rows(),
+            cursor: self.cursor.clone(),
+            view_only: self.view_only,
+        })
+    }
+}
+
+impl<Q: Question> Ask<Q> {
+    /// Validates the request, before any text is read or uploaded.
+    pub fn check(&self) -> Result<(), Error> {
+        // A program whose list is empty by mistake must not get an answer about all texts.
+        if self.common.documents.as_ref().is_some_and(Selection::is_empty) {
+            return Err(
+                ErrorKind::Invalid.error("the option documents is empty", "leave it out to select all texts")
+            );
+        }
+        self.analysed.check(self.common.mode)
+    }
+
+    /// Computes the answer. The corpus has only the selected texts.
+    pub fn answer<C: Corpus>(&self, corpus: &C) -> Result<Answered<Q::Answer>, C::Error> {
+        let options = self.options(corpus.mode(), corpus.budget())?;
+        Ok(self.with_warnings(self.analysed.ask(corpus, &options)?))
+    }
+
+    /// Passes the answer to `take`. Without a limit, further pages may follow.
+    pub fn answer_in_pages<C: Corpus, T>(
+        &self,
+        corpus: &C,
+        take: impl FnOnce(Answered<Q::Answer>, &mut dyn Iterator<Item = Answered<Q::Answer>>) -> T,
+    ) -> Result<T, C::Error> {
+        if self.limit.is_some() {
+            return Ok(take(self.answer(corpus)?, &mut std::iter::empty()));
+        }
+        self.analysed.ask_for_all(corpus, &self.options(corpus.mode(), corpus.budget())?, |first, more| {
+            take(self.with_warnings(first), &mut more.map(|page| Answered::new(page, Vec::new())))
+        })
+    }
+
+    /// The warnings that follow from the request and the first page of its answer.
+    pub fn warnings(&self, found: &WithForms<Q::Answer>) -> Vec<String> {
+        let mut warnings = self.option_warnings();
+        warnings.extend(self.analysed.warning(found).map(str::to_owned));
+        warnings
+    }
+
+    fn with_warnings(&self, found: WithForms<Q::Answer>) -> Answered<Q::Answer> {
+        let warnings = self.warnings(&found);
+        Answered::new(found, warnings)
+    }
+}
+
+impl Ask<Compare> {
+    /// The limit, which applies to each side.
+    pub fn top(&self) -> usize {
+        self.rows().min(base::limits::REPORT_TOP_MAX as usize)
+    }
+
+    /// Compares two sides, each with its name.
+    pub fn compare<C: Count>(
+        &self,
+        target: (String, C),
+        reference: (String, Reference<C>),
+        budget: Option<&dyn Budget>,
+    ) -> Result<Answered<Compared>, C::Error> {
+        let Analysed { question, analysis } = &self.analysed;
+        let budget = budget.unwrap_or(&Unlimited);
+        let options = Options { limit: self.top(), ..self.options(target.1.mode(), budget)? };
+        let found = question.ask_within(budget, target, reference, analysis, &options)?;
+        Ok(Answered::new(found, self.option_warnings()))
+    }
+}

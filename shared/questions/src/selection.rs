@@ -1,0 +1,94 @@
+//! Which texts a request is about: names, ids and conditions, separated by commas.
+//!
+//! Names and values can have commas and operators too, so only who knows the names of the texts can [parse](Selection::terms) it.
+
+mod condition;
+
+pub use condition::{Condition, has_condition};
+
+use serde::{Deserialize, Serialize};
+
+/// Commas in one name of a list.
+const COMMAS_MAX: usize = 7;
+
+/// A selection as it was written.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Selection(String);
+
+/// One alternative of a selection. It names texts if there are such, and otherwise is `*` or has conditions.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Term {
+    /// As it was written.
+    pub name: String,
+    /// A text must meet all of these. `None` if the term can only be a name or `*`.
+    pub conditions: Option<Vec<Condition>>,
+}
+
+impl Term {
+    /// Whether it is `*`.
+    pub fn is_all(&self) -> bool {
+        self.name == "*"
+    }
+}
+
+impl From<&str> for Selection {
+    fn from(written: &str) -> Selection {
+        Selection(written.to_owned())
+    }
+}
+
+impl Selection {
+    /// Without surrounding space.
+    pub fn as_str(&self) -> &str {
+        self.0.trim()
+    }
+
+    /// Whether it says nothing.
+    pub fn is_empty(&self) -> bool {
+        self.as_str().is_empty()
+    }
+
+    /// `is_text` recognises the names and ids of texts.
+    pub fn terms(&self, is_text: &dyn Fn(&str) -> bool) -> Vec<Term> {
+        let pieces = self.pieces(is_text);
+        let mut rest = pieces.as_slice();
+        let mut terms = Vec::new();
+        while !rest.is_empty() {
+            // The rows of a table often have names with commas. The longest name wins.
+            let is_name = |length: &usize| is_text(&rest[..*length].join(", "));
+            let length = (2..=rest.len().min(COMMAS_MAX + 1)).rfind(is_name).unwrap_or(1);
+
+            let name = rest[..length].join(", ");
+            terms.push(Term { conditions: Condition::all(&name), name });
+            rest = &rest[length..];
+        }
+        terms
+    }
+
+    /// Splits at commas, except those in a value, as in `author=Dickens, Charles`.
+    fn pieces(&self, is_text: &dyn Fn(&str) -> bool) -> Vec<String> {
+        if is_text(self.as_str()) {
+            return vec![self.as_str().to_owned()];
+        }
+
+        let mut pieces: Vec<String> = Vec::new();
+        for piece in self.as_str().split(',') {
+            let begins_condition = piece.split('&').next().is_some_and(has_condition);
+            match pieces.last_mut() {
+                Some(before) if has_condition(before) && !begins_condition && !is_text(piece.trim()) => {
+                    before.extend([",", piece]);
+                }
+                _ if piece.trim().is_empty() => {}
+                _ => pieces.push(piece.trim().to_owned()),
+            }
+        }
+        pieces
+    }
+}
+
+/// Whether `end` is a suffix of `path` in whole components. The folders of a name are optional.
+pub fn is_end(end: &str, path: &str) -> bool {
+    path.strip_suffix(end).is_some_and(|before| before.is_empty() || before.ends_with('/'))
+}
