@@ -165,9 +165,21 @@ impl Call {
             return all_rows(&ask, &files.answer_count(&ask).map_err(file_error)?);
         }
 
+        let mut words = ByCount::new();
+        if ask.analysed.question.length > 1 {
+            // A report would count again whenever too many of its phrases are hidden.
+            let counted = files.answer_count(&ask).map_err(file_error)?;
+            let listed = counted.rows(ask.limit, |rows| {
+                for (phrase, count) in rows {
+                    words.add(Entry { word: &phrase, count, offset: 0 });
+                }
+            });
+            listed.map_err(file_error)?;
+            return Ok(counts(&ask, words, counted.sizes().map_err(file_error)?));
+        }
+
         let CountReport { top, total, unique, .. } =
             files.answer_with_report(&ask, ask.rows()).map_err(file_error)?;
-        let mut words = ByCount::new();
         for row in top {
             words.add(Entry { word: row.word.as_bytes(), count: row.count, offset: 0 });
         }

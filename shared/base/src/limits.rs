@@ -597,7 +597,7 @@ pub const LINES_PAGE_DEFAULT: u64 = 50;
 /// Hits per page of a concordance.
 pub const LINES_PAGE_MAX: u64 = 1_000;
 
-/// Questions that compute at the same time in a process. The others wait for their turn.
+/// Questions that compute at the same time in a process. The others wait for their turn, and one room cannot have all.
 pub const SEARCHES_MAX: usize = 4;
 
 /// How long a question computes before it lets a waiting one go on.

@@ -4,7 +4,7 @@
 //! HTTP API and the packages then offer it.
 
 use crate::budget::{Budget, Unlimited};
-use crate::corpus::in_memory;
+use crate::corpus::{in_memory, reserve_rows};
 use crate::forms::{Groups, Rules, WithForms};
 use crate::keywords::{Compare, Compared, Reference};
 use crate::selection::Selection;
@@ -12,9 +12,6 @@ use crate::subject::{Input, Signature};
 use crate::{Analysed, Analysis, Answered, Corpus, Count, Error, ErrorKind, Hidden, Options, Question};
 use serde::{Deserialize, Serialize};
 use words::{Mode, Table};
-
-/// What a row costs in an answer, with its formulas.
-const ROW_BYTES: usize = 512;
 
 /// Returns the stop words of a language, one per line. The lists are not in this crate, so that a page can do without them.
 pub type StopLists = fn(&str) -> Result<&'static str, Error>;
@@ -26,7 +23,7 @@ pub type StopLists = fn(&str) -> Result<&'static str, Error>;
 #[serde(default)]
 #[non_exhaustive]
 pub struct Common {
-    /// Only these texts: ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. The id of a job stands for its texts
+    /// Only these texts: ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. Except in a count, a job's id stands for its texts
     #[cfg_attr(feature = "describe", arg(long, value_name = "TEXTS"), param(value_type = String, pattern = r"\S"))]
     pub documents: Option<Selection>,
     /// Word rules. Options follow `words`, separated by commas
@@ -146,17 +143,13 @@ impl<Q> Ask<Q> {
         Ok((groups.table().clone(), hidden))
     }
 
-    /// Also reserves the memory for the rows.
-    fn options(&self, mode: Mode, budget: &dyn Budget) -> Result<Options, Error> {
-        if self.limit.is_some() {
-            budget.reserve(self.rows().saturating_mul(ROW_BYTES))?;
-        }
-        Ok(Options {
+    fn options(&self, mode: Mode) -> Options {
+        Options {
             hidden: self.hidden(mode),
             limit: self.rows(),
             cursor: self.cursor.clone(),
             view_only: self.view_only,
-        })
+        }
     }
 }
 
@@ -174,7 +167,7 @@ impl<Q: Question> Ask<Q> {
 
     /// Computes the answer. The corpus has only the selected texts.
     pub fn answer<C: Corpus>(&self, corpus: &C) -> Result<Answered<Q::Answer>, C::Error> {
-        let options = self.options(corpus.mode(), corpus.budget())?;
+        let options = self.options(corpus.mode());
         Ok(self.with_warnings(self.analysed.ask(corpus, &options)?))
     }
 
@@ -187,7 +180,7 @@ impl<Q: Question> Ask<Q> {
         if self.limit.is_some() {
             return Ok(take(self.answer(corpus)?, &mut std::iter::empty()));
         }
-        self.analysed.ask_for_all(corpus, &self.options(corpus.mode(), corpus.budget())?, |first, more| {
+        self.analysed.ask_for_all(corpus, &self.options(corpus.mode()), |first, more| {
             take(self.with_warnings(first), &mut more.map(|page| Answered::new(page, Vec::new())))
         })
     }
@@ -220,7 +213,12 @@ impl Ask<Compare> {
     ) -> Result<Answered<Compared>, C::Error> {
         let Analysed { question, analysis } = &self.analysed;
         let budget = budget.unwrap_or(&Unlimited);
-        let options = Options { limit: self.top(), ..self.options(target.1.mode(), budget)? };
+        let options = Options { limit: self.top(), ..self.options(target.1.mode()) };
+        reserve_rows(budget, options.limit, &target.1)?;
+        if let Reference::Count(count) = &reference.1 {
+            reserve_rows(budget, options.limit, count)?;
+        }
+
         let found = question.ask_within(budget, target, reference, analysis, &options)?;
         Ok(Answered::new(found, self.option_warnings()))
     }

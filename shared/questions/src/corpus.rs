@@ -232,6 +232,9 @@ impl MergedCounts {
     }
 }
 
+/// What a row costs in an answer.
+pub(crate) const ROW_BYTES: usize = 512;
+
 /// What a word costs in memory, with its figures or its group of forms.
 pub(crate) const WORD_BYTES: usize = 128;
 
@@ -242,6 +245,11 @@ pub(crate) fn check_vocabulary(different_words: u64) -> Result<(), Error> {
         return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local"));
     }
     Ok(())
+}
+
+/// Reserves the memory for an answer that lists up to `limit` words of a count.
+pub(crate) fn reserve_rows(budget: &dyn Budget, limit: usize, count: &impl Count) -> Result<(), Error> {
+    budget.reserve(limit.min(count.totals().unique as usize).saturating_mul(ROW_BYTES))
 }
 
 /// Copies a count into memory.

@@ -1,7 +1,7 @@
 //! The keywords of each text, part or group, compared with all the others.
 
 use crate::budget::{Budget, Pace};
-use crate::corpus::{check_field, check_memory, count_each};
+use crate::corpus::{ROW_BYTES, check_field, check_memory, count_each};
 use crate::fields::group;
 use crate::report::{Block, row};
 use crate::survey::Lookup;
@@ -13,8 +13,6 @@ use tables::Sheet;
 use words::{Entry, Mode, SINGLE_THREAD, Table, WordMap};
 
 const TOP_MAX: usize = 1000;
-/// What a row costs in an answer, for the memory limit.
-const ROW_BYTES: usize = 512;
 
 /// Find the words that set each text, chapter or group apart from the others
 #[derive(Clone, Debug, Serialize, Deserialize)]

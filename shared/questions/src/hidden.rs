@@ -246,7 +246,11 @@ mod tests {
 
     #[test]
     fn a_bar_separates_alternatives_except_in_a_snowball_list() {
-        for (list, hides_both) in [("herring|steam\n|\n", true), (" | A list.\nherring   | steam\n", false)] {
+        for (list, hides_both) in [
+            ("herring|steam\n|\n", true),
+            ("|,herring,steam", true),
+            (" | A list.\nherring   | steam\n", false),
+        ] {
             let mut hidden = Hidden::default();
             hidden.add_list(Mode::Words, list);
             assert_eq!(

@@ -16,7 +16,8 @@ pub fn lines(list: &str) -> impl Iterator<Item = &str> {
 
 /// Whether `|` begins a comment, as in the stop lists of the Snowball project. They have lines with nothing else.
 pub fn is_snowball_list(list: &str) -> bool {
-    lines(list).any(|line| line.starts_with('|') && line.contains(char::is_alphabetic))
+    list.contains(['\n', '\r'])
+        && lines(list).any(|line| line.starts_with("| ") && line.contains(char::is_alphabetic))
 }
 
 /// Splits at commas and their like, and drops repeated entries.

@@ -11,7 +11,7 @@ mod spread;
 pub use collated::is_collated;
 pub use selection::{Rank, Selected, Selection, Selector};
 
-use crate::corpus::count_each;
+use crate::corpus::{count_each, reserve_rows};
 use crate::forms::Groups;
 use crate::report::{Block, counted, row};
 use crate::{Answer, Corpus, Count, Error, Options, Paced, Paging, Question, invalid_cursor};
@@ -137,6 +137,8 @@ impl Question for WordList {
             }
             return Ok(page.finish());
         };
+
+        reserve_rows(corpus.budget(), options.limit, &count)?;
         let mut page = self.select(&Paced::new(&count, corpus.budget()), count.job(), options)?;
         if let Some([] | [_]) = corpus.texts() {
             page.spread.add_only_text(1);
@@ -198,6 +200,7 @@ impl WordList {
         let table = Paced::new(groups.table(), corpus.budget());
         let job = corpus.finished_count()?.and_then(|count| count.job());
         let limit = options.limit.min(table.totals().unique as usize + 1);
+        reserve_rows(corpus.budget(), limit, &table)?;
         let mut page = self.select(&table, job, &Options { limit, ..options.clone() })?;
         if let Some([] | [_]) = corpus.texts() {
             page.spread.add_only_text(page.total);

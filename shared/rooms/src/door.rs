@@ -71,7 +71,12 @@ impl Door {
 pub fn normalised_code(typed: &str) -> Option<String> {
     let mut code = typed.replace(|letter: char| !letter.is_alphanumeric(), "").to_uppercase();
     let is_valid = code.len() == CODE_LETTERS && code.bytes().all(|letter| LETTERS.contains(&letter));
-    is_valid.then(|| code.insert(CODE_LETTERS / 2, '-')).map(|()| code)
+    if !is_valid {
+        return None;
+    }
+
+    code.insert(CODE_LETTERS / 2, '-');
+    Some(code)
 }
 
 #[cfg(test)]

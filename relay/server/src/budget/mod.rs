@@ -1,6 +1,6 @@
 //! Divides the process's threads, processors and memory among the questions of all rooms.
 //!
-//! A question is first *admitted*, and until then costs no more than its request. It computes only while it has a *turn*. If it
+//! A question is first *admitted*, which gives it a thread. It computes only while it has a *turn*. If it
 //! grows large, it also waits for a share of the memory. Nobody waits for long while holding a turn, and nobody needs a second share,
 //! so questions cannot deadlock.
 
@@ -24,10 +24,19 @@ pub static PROCESS: LazyLock<Arc<Resources>> = LazyLock::new(Resources::new);
 
 /// What the questions of a process share.
 pub struct Resources {
-    threads: FairSemaphore,
+    questions: FairSemaphore,
+    listings: FairSemaphore,
     turns: FairSemaphore,
     memory: FairSemaphore,
     cache: Cache,
+}
+
+/// Where work waits to be admitted.
+#[derive(Clone, Copy)]
+pub enum Queue {
+    Questions,
+    /// The words of a finished count must not wait for the room's long searches.
+    Listings,
 }
 
 /// Dropping this ends the question at its next checkpoint.
@@ -36,16 +45,22 @@ pub type Interest = watch::Sender<()>;
 impl Resources {
     fn new() -> Arc<Resources> {
         Arc::new(Resources {
-            threads: FairSemaphore::new(limits::QUESTIONS_MAX, limits::ROOM_QUESTIONS_MAX),
-            turns: FairSemaphore::new(limits::SEARCHES_MAX, limits::SEARCHES_MAX),
+            questions: FairSemaphore::new(limits::QUESTIONS_MAX, limits::ROOM_QUESTIONS_MAX),
+            listings: FairSemaphore::new(limits::QUESTIONS_MAX, limits::ROOM_QUESTIONS_MAX),
+            turns: FairSemaphore::new(limits::SEARCHES_MAX, limits::SEARCHES_MAX - 1),
             memory: FairSemaphore::new(limits::LARGE_QUESTIONS_MAX, limits::LARGE_QUESTIONS_MAX - 1),
             cache: Cache::new(limits::QUESTION_CACHE_BYTES_MAX),
         })
     }
 
     /// Waits until the room may begin another question.
-    pub async fn admit(self: &Arc<Self>, room: &RoomName) -> (QuestionBudget, Interest) {
-        let thread = self.threads.acquire(room).await;
+    pub async fn admit(self: &Arc<Self>, room: &RoomName, queue: Queue) -> (QuestionBudget, Interest) {
+        let threads = match queue {
+            Queue::Questions => &self.questions,
+            Queue::Listings => &self.listings,
+        };
+        let thread = threads.acquire(room).await;
+
         let (interest, client) = watch::channel(());
         let budget = QuestionBudget {
             resources: self.clone(),

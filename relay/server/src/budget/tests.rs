@@ -17,14 +17,14 @@ async fn ask<T: Send + 'static>(
     name: &str,
     work: impl FnOnce(&QuestionBudget) -> T + Send + 'static,
 ) -> T {
-    let (budget, _interest) = resources.admit(&room(name)).await;
+    let (budget, _interest) = resources.admit(&room(name), Queue::Questions).await;
     let answer = spawn_blocking(move || work(&budget));
     tokio::time::timeout(Duration::from_secs(60), answer).await.expect("it gets its turn").unwrap()
 }
 
 /// Starts a question that holds `bytes`, and computes until its client leaves.
 async fn ask_endlessly(resources: &Arc<Resources>, name: &str, bytes: usize) -> Interest {
-    let (budget, interest) = resources.admit(&room(name)).await;
+    let (budget, interest) = resources.admit(&room(name), Queue::Questions).await;
     let (started, has_started) = oneshot::channel();
     spawn_blocking(move || {
         budget.reserve(bytes).unwrap();
@@ -45,7 +45,8 @@ async fn endless_questions_fill_only_their_own_room_and_end_with_their_clients()
     for _ in 0..limits::ROOM_QUESTIONS_MAX {
         clients.push(ask_endlessly(&resources, "busy", 0).await);
     }
-    assert!(resources.admit(&room("busy")).now_or_never().is_none());
+    assert!(resources.admit(&room("busy"), Queue::Questions).now_or_never().is_none());
+    assert!(resources.admit(&room("busy"), Queue::Listings).now_or_never().is_some());
     assert_eq!(ask(&resources, "other", |budget| budget.checkpoint()).await, Ok(()));
 
     clients.pop();

@@ -5,6 +5,7 @@ use super::asked::{self, Asked, respond};
 use super::description::Described;
 use super::error::ApiResult;
 use super::query::Query;
+use crate::budget::Queue;
 use crate::service::{Blocking, Selected, StoredCorpus};
 use axum::response::Response;
 use base::limits;
@@ -53,7 +54,12 @@ async fn ask<Q: Question>(
     ask.cursor = cursor;
     ask.view_only = !access.may_read();
 
-    Ok(respond(Asking { access, ask, labels }.run()).await)
+    // A long wait begins the response, after which no error has its status. Only regular expressions are too costly to check first.
+    let asking = Asking { access, ask, labels };
+    if !asking.ask.analysed.analysis.regex {
+        asking.check()?;
+    }
+    Ok(respond(asking.run()).await)
 }
 
 /// A question on its way to an answer.
@@ -69,12 +75,18 @@ enum Attempt<Q: Question> {
 }
 
 impl<Q: Question> Asking<Q> {
+    fn check(&self) -> ApiResult<()> {
+        self.ask.check()?;
+        self.access.check_passages(self.ask.analysed.reveals_order(self.ask.common.mode))
+    }
+
     async fn run(self) -> ApiResult<Answered<Q::Answer>> {
         let node = self.access.node.clone();
-        let (asking, mut texts) = match Blocking::run(node.clone(), |cluster| self.attempt(cluster)).await? {
-            Attempt::Answered(answer) => return Ok(answer),
-            Attempt::NeedsCount(asking, texts) => (asking, texts),
-        };
+        let (asking, mut texts) =
+            match Blocking::run(node.clone(), Queue::Questions, |cluster| self.attempt(cluster)).await? {
+                Attempt::Answered(answer) => return Ok(answer),
+                Attempt::NeedsCount(asking, texts) => (asking, texts),
+            };
 
         // A count can take long, so the question has given back its budget.
         let may_count = asking.access.may_count(asking.ask.common.mode).await;
@@ -83,20 +95,22 @@ impl<Q: Question> Asking<Q> {
         // A cluster that does not know the mode yet counts in another.
         texts.mode = job.options.mode;
         texts.job = Some(job);
-        Blocking::run(node, |cluster| asking.answer(cluster, texts)).await
+        Blocking::run(node, Queue::Questions, |cluster| asking.answer(cluster, texts)).await
     }
 
     fn attempt(self, cluster: Blocking) -> ApiResult<Attempt<Q>> {
         let Ask { analysed, common, cursor, .. } = &self.ask;
         if analysed.analysis.regex {
             cluster.reserve(limits::FREQUENCY_PATTERNS_MAX * limits::REGEX_BYTES_MAX)?;
+            self.check()?;
         }
-        self.ask.check()?;
-        self.access.check_passages(analysed.reveals_order(common.mode))?;
 
         let job = cursor.as_deref().map_or(Ok(None), Q::job)?;
         let which = common.documents.as_ref().map_or("", Selection::as_str);
-        let mut texts = cluster.wait(cluster.node.select(which, common.mode, job))??;
+        let mut texts = match job {
+            Some(job) => cluster.wait(cluster.node.select_counted(job))??,
+            None => cluster.select(which, common.mode)?,
+        };
         if self.labels {
             texts.label();
         }

@@ -5,6 +5,7 @@ use super::asked::{Asked, parameters, respond};
 use super::error::{ApiError, ApiResult};
 use super::jobs::check_top;
 use super::query::Query;
+use crate::budget::Queue;
 use crate::service::{Blocking, StoredCount};
 use axum::response::Response;
 use questions::keywords::{Compare, Compared, Reference};
@@ -99,5 +100,5 @@ async fn answer(access: Access, mut ask: Ask<Compare>, sides: Sides) -> ApiResul
         };
         Ok(ask.compare((name, StoredCount::new(&cluster, target)?), reference, Some(cluster.budget()))?)
     };
-    Blocking::run(access.node, compare).await
+    Blocking::run(access.node, Queue::Questions, compare).await
 }

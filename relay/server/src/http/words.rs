@@ -7,6 +7,7 @@ use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::query::Query;
 use crate::api::WordList;
+use crate::budget::Queue;
 use crate::driver::NodeHandle;
 use crate::service::{Blocking, StoredCount, StoredTable, result_of};
 use axum::Json;
@@ -134,7 +135,7 @@ struct Rows {
 
 impl Rows {
     async fn first(&self, limit: u64) -> ApiResult<Selected> {
-        // A plain page costs no more than reading the table, so it does not queue behind the room's searches.
+        // A plain page costs no more than reading the table, so it needs no thread.
         let result = result_of(&self.job)?;
         let is_collated = self.is_collated(result.summary.totals.unique);
         if !is_collated && !self.ask.groups_forms() && !self.selection.hidden.has_patterns() {
@@ -153,7 +154,7 @@ impl Rows {
             rows.selection.hidden = hidden;
             Ok(rows.first_of(&Paced::new(&groups, cluster.budget()), limit)?)
         };
-        Blocking::run(self.node.clone(), select).await
+        Blocking::run(self.node.clone(), Queue::Listings, select).await
     }
 
     fn first_of<C: Count>(&self, count: &C, limit: u64) -> Result<Selected, C::Error> {

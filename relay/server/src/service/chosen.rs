@@ -7,7 +7,6 @@ use base::ids::DocumentId;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Document, TextFields};
 use questions::fields::value_of;
-use questions::report::counted;
 use questions::selection::{Condition, Selection};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -59,49 +58,47 @@ impl NodeHandle {
     }
 }
 
-pub fn choose(texts: &[Document], fields: &AllFields, which: &str) -> ServiceResult<Vec<Document>> {
-    list(texts, fields, which, Stored::Once)
+/// A selection can test thousands of conditions on each text, so a question passes its checkpoints meanwhile.
+pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
+
+pub struct Chosen {
+    pub texts: Vec<Document>,
+    /// The number of texts that were left out as copies of these.
+    pub copies: usize,
 }
 
 fn list(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> ServiceResult<Vec<Document>> {
-    list_noting(all, fields, which, stored, &mut Vec::new())
+    Ok(choose_within(all, fields, which, stored, &|| Ok(()))?.texts)
 }
 
-/// Adds a warning if it leaves out copies.
-pub(super) fn list_noting(
+pub fn choose_within(
     all: &[Document],
     fields: &AllFields,
     which: &str,
     stored: Stored,
-    warnings: &mut Vec<String>,
-) -> ServiceResult<Vec<Document>> {
+    checkpoint: Checkpoint<'_>,
+) -> ServiceResult<Chosen> {
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
-        return Ok(all.to_vec());
+        return Ok(Chosen { texts: all.to_vec(), copies: 0 });
     }
 
     let mut texts: Vec<&Document> = all.iter().collect();
     let mut choice = Choice::default();
     if !which.is_empty() {
-        choice = Choice::of(all, fields, which, stored)?;
+        choice = Choice::of(all, fields, which, stored, checkpoint)?;
         texts.retain(|text| choice.texts.contains(&text.id));
     } else if stored == Stored::Once {
         texts = kept(texts);
     }
 
     let mut texts: Vec<Document> = texts.into_iter().cloned().collect();
+    let with_copies = texts.len();
     if stored == Stored::Once {
-        let with_copies = texts.len();
         texts = without_copies(texts, &choice.by_id, fields);
-        if let copies @ 1.. = (with_copies - texts.len()) as u64 {
-            warnings.push(format!(
-                "left out: {} with the same name and content as another",
-                counted(copies, "text")
-            ));
-        }
     }
     texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
-    Ok(texts)
+    Ok(Chosen { copies: with_copies - texts.len(), texts })
 }
 
 #[derive(Default)]
@@ -112,7 +109,13 @@ struct Choice {
 }
 
 impl Choice {
-    fn of(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> ServiceResult<Choice> {
+    fn of(
+        all: &[Document],
+        fields: &AllFields,
+        which: &str,
+        stored: Stored,
+        checkpoint: Checkpoint<'_>,
+    ) -> ServiceResult<Choice> {
         let names = Names::of(all);
         let ids: BTreeSet<DocumentId> = all.iter().map(|text| text.id).collect();
 
@@ -120,6 +123,7 @@ impl Choice {
 
         let mut choice = Choice::default();
         for term in Selection::from(which).terms(&is_text) {
+            checkpoint()?;
             let id = term.name.parse().ok().filter(|id| ids.contains(id));
             let mut named = names.exactly(&term.name);
             if id.is_none() && named.is_empty() {
@@ -131,7 +135,7 @@ impl Choice {
             }
             if id.is_none() && named.is_empty() {
                 let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
-                named = matching(all, fields, &conditions)?;
+                named = matching(all, fields, &conditions, checkpoint)?;
                 if stored == Stored::Once {
                     named = kept(named);
                 }
@@ -154,20 +158,21 @@ fn matching<'a>(
     texts: &'a [Document],
     fields: &AllFields,
     conditions: &[Condition],
+    checkpoint: Checkpoint<'_>,
 ) -> ServiceResult<Vec<&'a Document>> {
-    // A field that no text has is probably misspelt.
-    for name in conditions.iter().map(Condition::field) {
+    let nothing = TextFields::new();
+    let mut matching: Vec<&Document> = texts.iter().collect();
+    for condition in conditions {
+        checkpoint()?;
+
+        // A field that no text has is probably misspelt.
+        let name = condition.field();
         if fields.values().all(|fields| value_of(fields, name).is_none()) {
             return Err(no_field(fields.values(), &format!("no text has the field \"{name}\"")));
         }
+        matching.retain(|text| condition.holds(fields.get(&text.id).unwrap_or(&nothing)));
     }
-
-    let nothing = TextFields::new();
-    let holds = |text: &&Document| {
-        let fields = fields.get(&text.id).unwrap_or(&nothing);
-        conditions.iter().all(|condition| condition.holds(fields))
-    };
-    Ok(texts.iter().filter(holds).collect())
+    Ok(matching)
 }
 
 fn is_word_list(text: &Document) -> bool {
@@ -266,7 +271,7 @@ pub(super) mod tests {
         let id = |n: u8| DocumentId::from_bytes([n; 10]).to_string();
         let which =
             [1, 2, 5].iter().fold(which.to_owned(), |which, n| which.replace(&format!("{{{n}}}"), &id(*n)));
-        let chosen = choose(&texts, &fields.into(), &which).map_err(|error| error.message)?;
+        let chosen = list(&texts, &fields.into(), &which, Stored::Once).map_err(|error| error.message)?;
         Ok(chosen.iter().map(|text| text.id.as_bytes()[0]).collect())
     }
 

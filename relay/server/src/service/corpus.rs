@@ -3,10 +3,10 @@
 //! Questions are synchronous and CPU-bound, so each runs on a blocking thread, which waits for the node when it needs a block.
 
 use super::ServiceResult;
-use super::chosen::{AllFields, Stored, list_noting, no_field};
+use super::chosen::{AllFields, Chosen, Stored, choose_within, no_field};
 use super::sides::is_count_of;
 use super::table::{self, BLOCKS_AHEAD, result_of};
-use crate::budget::{self, QuestionBudget};
+use crate::budget::{self, QuestionBudget, Queue};
 use crate::driver::{NodeHandle, cores};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -18,6 +18,7 @@ use node::authorship;
 use node::state_machine::{BlockRef, Document, Job, JobKind};
 use parking_lot::Mutex;
 use questions::fields::value_of;
+use questions::report::counted;
 use questions::survey::{Order, Take};
 use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
 use search::{Segment, Segmenter};
@@ -74,11 +75,12 @@ pub struct Blocking {
 
 impl Blocking {
     /// Runs `work` on a blocking thread, when it is its turn. If the future is dropped, the work fails at its next checkpoint.
-    pub async fn run<T: Send + 'static, E: From<RequestError> + Send + 'static>(
+    pub(crate) async fn run<T: Send + 'static, E: From<RequestError> + Send + 'static>(
         node: NodeHandle,
+        queue: Queue,
         work: impl FnOnce(Blocking) -> std::result::Result<T, E> + Send + 'static,
     ) -> std::result::Result<T, E> {
-        let (budget, _interest) = budget::PROCESS.admit(node.room()).await;
+        let (budget, _interest) = budget::PROCESS.admit(node.room(), queue).await;
         let work = move || {
             budget.checkpoint().map_err(aborted)?;
             work(Blocking { node, budget: Arc::new(budget) })
@@ -92,6 +94,10 @@ impl Blocking {
 
     pub(crate) fn wait<T>(&self, call: impl Future<Output = T>) -> ServiceResult<T> {
         self.budget.wait(call).map_err(aborted)
+    }
+
+    pub(crate) fn checkpoint(&self) -> ServiceResult<()> {
+        self.budget.checkpoint().map_err(aborted)
     }
 
     pub(crate) fn reserve(&self, bytes: usize) -> ServiceResult<()> {
@@ -135,26 +141,33 @@ impl Selected {
     }
 }
 
-impl NodeHandle {
-    /// The texts of `job`, or else those that `which` selects.
-    pub async fn select(&self, which: &str, mode: Mode, job: Option<JobId>) -> Result<Selected> {
-        let Some(job) = job else {
-            let which = self.texts_of_job(which).await;
-            let catalogue = self.catalogue().await?;
-            let fields = catalogue.fields.clone();
-            let mut warnings = Vec::new();
-            let documents = list_noting(&catalogue.texts, &fields, &which, Stored::Once, &mut warnings)?;
-            return Ok(Selected {
-                mode: self.mode_in_use(mode).await?,
-                documents,
-                fields,
-                job: None,
-                warnings,
-            });
-        };
+impl Blocking {
+    /// The texts that `which` selects.
+    pub(crate) fn select(&self, which: &str, mode: Mode) -> ServiceResult<Selected> {
+        let which = self.wait(self.node.texts_of_job(which))?;
+        let catalogue = self.wait(self.node.catalogue())??;
+        let mode = self.wait(self.node.mode_in_use(mode))??;
 
+        let fields = catalogue.fields.clone();
+        let Chosen { texts, copies } =
+            choose_within(&catalogue.texts, &fields, &which, Stored::Once, &|| self.checkpoint())?;
+        let mut warnings = Vec::new();
+        if copies > 0 {
+            warnings.push(format!(
+                "left out: {} with the same name and content as another",
+                counted(copies as u64, "text")
+            ));
+        }
+        Ok(Selected { mode, documents: texts, fields, job: None, warnings })
+    }
+}
+
+impl NodeHandle {
+    /// The texts of a finished count.
+    pub(crate) async fn select_counted(&self, job: JobId) -> ServiceResult<Selected> {
         let job = Arc::new(self.job(job).await?);
         result_of(&job)?;
+
         // The count of a single text says all about it, and outlives it.
         let documents =
             if job.documents.len() > 1 { self.documents_by_id(&job.documents).await? } else { Vec::new() };

@@ -1,10 +1,11 @@
 //! Finds or starts the counts that questions need. Concurrent questions about the same texts share one job.
 
 use super::catalogue::Catalogue;
-use super::chosen::choose;
+use super::chosen::{Stored, choose_within};
 use super::names::with_copies;
 use super::table::result_of;
-use super::{ServiceResult, request_error};
+use super::{Blocking, ServiceResult, request_error};
+use crate::budget::Queue;
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::try_join;
@@ -39,9 +40,15 @@ impl NodeHandle {
         mode: Mode,
         may_count: bool,
     ) -> ServiceResult<[(String, Arc<Job>); 2]> {
-        let (catalogue, jobs) = try_join(self.catalogue(), self.jobs()).await?;
+        let [a, b] = [a, b].map(str::to_owned);
+        let select = move |cluster: Blocking| {
+            let (catalogue, jobs) =
+                cluster.wait(try_join(cluster.node.catalogue(), cluster.node.jobs()))??;
+            ServiceResult::Ok((sides(&cluster, &catalogue, &jobs, &a, &b)?, jobs))
+        };
+        let (sides, jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
         let mode = self.mode_in_use(mode).await?;
-        let sides = sides(&catalogue, &jobs, a, b)?;
+
         // Texts are counted as the job on the other side was.
         let mut rules = sides.iter().filter_map(|side| match &side.counted {
             Counted::Job(job) => Some((job.options.mode, job.kind)),
@@ -143,20 +150,26 @@ pub(super) fn is_count_of(job: &Job, documents: &BTreeSet<DocumentId>, rules: (M
         && job.documents.iter().copied().collect::<BTreeSet<_>>() == *documents
 }
 
-fn sides(catalogue: &Catalogue, jobs: &[Job], a: &str, b: &str) -> ServiceResult<[Side; 2]> {
+fn sides(
+    cluster: &Blocking,
+    catalogue: &Catalogue,
+    jobs: &[Job],
+    a: &str,
+    b: &str,
+) -> ServiceResult<[Side; 2]> {
     if a.trim().is_empty() {
         return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
     }
-    let a = side(catalogue, jobs, a)?;
+    let a = side(cluster, catalogue, jobs, a)?;
     if !b.trim().is_empty() {
-        return Ok([a, side(catalogue, jobs, b)?]);
+        return Ok([a, side(cluster, catalogue, jobs, b)?]);
     }
     let mut named: BTreeSet<DocumentId> = match &a.counted {
         Counted::Job(job) => job.documents.iter().copied().collect(),
         Counted::Texts(documents) => documents.iter().copied().collect(),
     };
     with_copies(&catalogue.texts, &mut named);
-    let others = choose(&catalogue.texts, &catalogue.fields, "")?;
+    let others = choose(cluster, catalogue, "")?;
     let others: Vec<&Document> = others.iter().filter(|document| !named.contains(&document.id)).collect();
     let name = match others.as_slice() {
         [] => return Err(refusal("there are no other texts", "add one to compare with")),
@@ -167,7 +180,7 @@ fn sides(catalogue: &Catalogue, jobs: &[Job], a: &str, b: &str) -> ServiceResult
     Ok([a, Side { name, counted: Counted::Texts(others) }])
 }
 
-fn side(catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side> {
+fn side(cluster: &Blocking, catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side> {
     let id = named.trim().parse::<JobId>().ok();
     if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
         result_of(job)?;
@@ -176,11 +189,16 @@ fn side(catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side>
         let name = and_more(first, job.documents.len());
         return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
     }
-    let texts = choose(&catalogue.texts, &catalogue.fields, named)?;
+    let texts = choose(cluster, catalogue, named)?;
     let first = texts.first().ok_or_else(|| refusal("there are no texts", "add some"))?;
     let name =
         if has_condition(named) { named.trim().to_owned() } else { and_more(&first.name, texts.len()) };
     Ok(Side { name, counted: Counted::Texts(texts.iter().map(|text| text.id).collect()) })
+}
+
+fn choose(cluster: &Blocking, catalogue: &Catalogue, which: &str) -> ServiceResult<Vec<Document>> {
+    Ok(choose_within(&catalogue.texts, &catalogue.fields, which, Stored::Once, &|| cluster.checkpoint())?
+        .texts)
 }
 
 /// `novel.txt and 2 more`.

@@ -74,7 +74,7 @@ fn read_hidden_words(path: &Path) -> Result<String, Failure> {
     let mut doubtful = None;
     for line in text.split(['\n', '\r']).map(str::trim_ascii) {
         let entry = match line.split_once('|') {
-            Some((entry, _)) if is_snowball => entry,
+            Some((entry, _)) if is_snowball || entry.is_empty() => entry,
             // Lines copied from such a list have a space beside the bar.
             Some((entry, rest)) if entry.ends_with([' ', '\t']) || rest.starts_with([' ', '\t']) => {
                 doubtful.get_or_insert(line);

@@ -19,15 +19,15 @@ fn word_list() -> WordList {
 const FAMILIES: [&[&str]; 5] =
     [&["free", "frees", "freed"], &["go", "going", "went"], &["city", "cities"], &["seed"], &["see"]];
 
-proptest! {
-    #![proptest_config(seeded(64))]
-
-    fn rules_of(language: &str) -> std::sync::Arc<Rules> {
+fn rules_of(language: &str) -> std::sync::Arc<Rules> {
     let analysis = Analysis { forms: Some(language.into()), ..Analysis::default() };
     Rules::of(&analysis, Mode::Words, &Unlimited).unwrap().unwrap()
 }
 
-#[test]
+proptest! {
+    #![proptest_config(seeded(64))]
+
+    #[test]
     fn grouped_counts_are_the_sums_of_their_forms(
         texts in prop::collection::vec(prop::collection::vec(prop::sample::select(FAMILIES.concat()), 1..40), 1..4),
         padding in prop::sample::select(&["", ",a,b,c,d,e,f,g,h"][..]),
@@ -140,6 +140,6 @@ fn irregular_forms_are_grouped_and_a_hidden_form_hides_its_group() {
     );
     let mut options = Options::default();
     options.hidden.add(Mode::Words, b"kreis");
-    groups.hide(&mut options);
+    groups.hide(&mut options.hidden, &Unlimited).unwrap();
     assert!(options.hidden.hides(b"kreise") && !options.hidden.hides(b"effi"));
 }
