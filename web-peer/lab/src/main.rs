@@ -20,9 +20,9 @@ mod table;
 mod tools;
 
 // These two are shared with the page of a room. Depending on its package would compile all of it a second time.
-#[path = "../../src/page/copyable.rs"]
+#[path = "../../src/page/widgets/copyable.rs"]
 mod copyable;
-#[path = "../../src/page/qr.rs"]
+#[path = "../../src/page/widgets/qr.rs"]
 mod qr;
 
 use browser::Layout;

@@ -2,81 +2,38 @@
 //!
 //! Data flows one way: `controller` sends user actions to the node, the node's notifications become `model::Action`s,
 //! and the views are functions of `model::Model`.
+//!
+//! Its layers are `browser`, `state`, `widgets`, `charts` and `views`. Each imports only from those before it.
 
-mod analysis;
-mod answer;
-mod ask;
-mod chart;
-mod cloud;
-mod cluster;
-mod collation;
-mod controller;
-mod copyable;
-mod delay;
-mod deletion;
-mod dropped;
-mod encoding;
-mod export;
-mod fields;
-mod folder;
-mod format;
-mod header;
-mod hiding;
-mod keys;
-mod lab;
-mod languages;
-mod lazy;
-mod lifecycle;
-mod link;
-mod lists;
-mod markup;
-mod model;
-mod multiples;
-mod navigation;
-mod notices;
-mod person;
-mod place;
-mod plot;
-mod popover;
-mod qr;
-mod ranking;
-mod reading;
-mod relays;
-mod room;
-mod rooms;
-mod rules;
-mod script;
-mod sharing;
-mod storage;
-mod table;
-mod tables;
-mod text;
-mod texts;
-mod ticks;
-mod top;
-mod upload;
-mod uses;
-mod watcher;
-mod word_lists;
+mod browser;
+mod charts;
+mod state;
+mod views;
+mod widgets;
 
-pub use lazy::{Part, Render};
+pub use state::loading::{Part, Render};
 
 use crate::bridge::{Connection, Notice, Remedy};
-use controller::Controller;
+use browser::navigation::{self, View};
+use browser::{address, link, person};
 use futures_util::future::join;
-use lazy::{Lazy, Loader};
-use model::{End, Model};
-use navigation::View;
+use state::controller::Controller;
+use state::loading::{self, Loader, Panel};
+use state::model::{self, End, Model};
+use state::question::Question;
+use state::{hidden_words, room, word_rules};
+use views::{cluster, header, lab, notices, texts};
+use widgets::lazy::Lazy;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
 /// Shows the page, which starts this tab's node.
 pub fn run(loader: Loader) {
-    lazy::LOADER.get_or_init(|| loader);
+    loading::LOADER.get_or_init(|| loader);
     spawn_local(async {
         // It needs to see the link before that leaves the address bar.
         person::recall().await;
-        join(link::recall(), hiding::recall()).await;
+        join(link::recall(), hidden_words::recall()).await;
         yew::Renderer::<App>::new().render();
     });
 }
@@ -84,7 +41,7 @@ pub fn run(loader: Loader) {
 #[component]
 fn App() -> Html {
     let model = use_reducer(|| Model {
-        asked: ask::Question::of_address(),
+        asked: Question::of_address(),
         is_pasting: texts::has_draft(),
         ..Model::default()
     });
@@ -117,7 +74,7 @@ fn App() -> Html {
     html! {
         <ContextProvider<Controller> context={(*controller).clone()}>
             <ContextProvider<UseStateHandle<View>> context={view.clone()}>
-                <rules::Provider>
+                <word_rules::Provider>
                     <header::Header model={model.clone()} />
                     <main>
                         if let Some(end) = &model.end {
@@ -131,7 +88,7 @@ fn App() -> Html {
                         <cluster::Announcer model={model.clone()} />
                     </main>
                     <notices::Notices model={model.clone()} />
-                </rules::Provider>
+                </word_rules::Provider>
             </ContextProvider<UseStateHandle<View>>>
         </ContextProvider<Controller>>
     }
@@ -144,9 +101,9 @@ fn refusal(model: &UseReducerHandle<Model>) -> Option<Html> {
         Some(Connection::Refused { reason, remedy: Remedy::NewPage }) => Some(html! {
             <section class="notice" id="refused" role="alert"><h2>{ "This page is out of date" }</h2><p>{ reason }</p></section>
         }),
-        _ => model.is_outside().then(
-            || html! { <Lazy part={Part::Rooms} panel={rooms::Panel::Entrance} model={model.clone()} /> },
-        ),
+        _ => model
+            .is_outside()
+            .then(|| html! { <Lazy part={Part::Rooms} panel={Panel::Entrance} model={model.clone()} /> }),
     }
 }
 
@@ -170,7 +127,7 @@ fn ended(controller: &Controller, end: &End) -> Html {
             <h2>{ title }</h2>
             <p>{ explanation }</p>
             <p class="choices">
-                <button class="primary" onclick={|_| place::reload()}>{ "Join again" }</button>
+                <button class="primary" onclick={|_| address::reload()}>{ "Join again" }</button>
                 <button id="erase" onclick={controller.on_click(Controller::erase)}>{ "Delete what is stored here" }</button>
             </p>
             <cluster::Recording />

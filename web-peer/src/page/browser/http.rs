@@ -1,0 +1,202 @@
+//! Fetches JSON from the relay's API, with hooks that abort outdated requests.
+
+use super::address::{RoomAddress, is_for_manager};
+use api::Error;
+use js_sys::{JSON, Reflect, Uint8Array, encode_uri_component};
+use serde::de::DeserializeOwned;
+use std::rc::Rc;
+use wasm_bindgen::{JsCast as _, JsValue};
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{AbortController, AbortSignal, ReadableStreamDefaultReader, Response};
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+/// The questions whose answers name texts.
+const LABELLED: [&str; 6] = ["find?", "dispersion?", "variety?", "trend?", "frequencies?", "keywords?"];
+
+const LOST: &str = "the server cannot be reached";
+
+/// Sends a request with any method, and turns a refusal into its reason.
+pub async fn send(
+    place: &RoomAddress,
+    method: &str,
+    path: &str,
+    body: Option<String>,
+) -> Result<Response, String> {
+    let request = web_sys::RequestInit::new();
+    request.set_method(method);
+    request.set_body(&body.into());
+    let answer = place.send(path, request).await.map_err(|_| LOST)?;
+    if answer.ok() { Ok(answer) } else { Err(reason_of(&answer).await) }
+}
+
+pub async fn call<T: DeserializeOwned>(method: &str, path: &str, body: Option<String>) -> Result<T, String> {
+    let (answer, _) = read(&send(&RoomAddress::here()?, method, path, body).await?).await;
+    serde_json::from_str(&answer).map_err(|_| LOST.to_owned())
+}
+
+/// The answer to `GET path`, below the room's address; otherwise why there is none.
+async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, String> {
+    let path = &with_labels(path);
+    Error::check_path(path).map_err(|error| api::one_line(&error.message, &error.hint))?;
+    let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| LOST)?;
+    if !answer.ok() {
+        return Err(reason_of(&answer).await);
+    }
+    match read(&answer).await {
+        (body, true) => serde_json::from_str(&body)
+            .map_err(|error| format!("the relay sent an unexpected answer: {error}")),
+        // A late failure sends its error in the body, then breaks the stream.
+        (body, false) => Err(error_message(&body).unwrap_or_else(|| LOST.to_owned())),
+    }
+}
+
+fn with_labels(path: &str) -> String {
+    [path, if LABELLED.iter().any(|route| path.starts_with(route)) { "&labels=true" } else { "" }].concat()
+}
+
+/// Why a question was refused.
+pub async fn reason_of(answer: &Response) -> String {
+    failure(answer.status())
+        .or(error_message(&read(answer).await.0))
+        .unwrap_or_else(|| format!("the relay answers with {}", answer.status()))
+}
+
+/// That of an [`api::ErrorResponse`]. The browser parses it, to keep serde_json out of the page's first download.
+fn error_message(body: &str) -> Option<String> {
+    let error = Reflect::get(&JSON::parse(body).ok()?, &"error".into()).ok()?;
+    let part = |name: &str| Reflect::get(&error, &name.into()).ok()?.as_string();
+    Some(api::one_line(&part("message")?, &part("hint").unwrap_or_default()))
+}
+
+/// Reads the body, and reports whether it is complete.
+async fn read(answer: &Response) -> (String, bool) {
+    let Some(body) = answer.body() else { return (String::new(), true) };
+    let (body, mut bytes) = (body.get_reader().unchecked_into(), Vec::new());
+    loop {
+        match next_piece(&body).await {
+            Ok(Some(piece)) => bytes.extend(piece),
+            ended => return (String::from_utf8_lossy(&bytes).into_owned(), ended.is_ok()),
+        }
+    }
+}
+
+/// Returns `None` at the end of the stream.
+pub async fn next_piece(body: &ReadableStreamDefaultReader) -> Result<Option<Vec<u8>>, JsValue> {
+    let piece = Reflect::get(&JsFuture::from(body.read()).await?, &"value".into())?;
+    Ok((!piece.is_undefined()).then(|| Uint8Array::new(&piece).to_vec()))
+}
+
+/// Ends requests when it is dropped.
+pub struct Stop(AbortController);
+
+impl Stop {
+    pub fn new() -> Stop {
+        Stop(AbortController::new().expect("every browser can end a request"))
+    }
+
+    pub fn signal(&self) -> AbortSignal {
+        self.0.signal()
+    }
+}
+
+impl Drop for Stop {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// Calls `take` with the answer, unless the request was aborted.
+pub fn ask_until<T: DeserializeOwned + 'static>(
+    stop: &Stop,
+    path: String,
+    take: impl FnOnce(Result<T, String>) + 'static,
+) {
+    let signal = stop.signal();
+    spawn_local(async move {
+        let answer = ask(&path, &signal).await;
+        if !signal.aborted() {
+            take(answer);
+        }
+    });
+}
+
+/// `name=value&…`, without those that are empty.
+pub fn parameters(given: &[(&str, &str)]) -> String {
+    let given = given.iter().filter(|(_, value)| !value.is_empty());
+    let pairs: Vec<String> =
+        given.map(|(name, value)| format!("{name}={}", String::from(encode_uri_component(value)))).collect();
+    pairs.join("&")
+}
+
+pub type Answer<T> = Rc<Result<T, String>>;
+
+/// Fetches again when the path changes. Returns `None` while loading.
+#[hook]
+pub fn use_answer<T: DeserializeOwned + 'static>(path: String) -> Option<Answer<T>> {
+    use_revised(path, 0)
+}
+
+/// Also fetches again when the revision changes, and keeps the earlier answer meanwhile.
+#[hook]
+pub fn use_revised<T: DeserializeOwned + 'static>(path: String, revision: u32) -> Option<Answer<T>> {
+    let latest = use_fetched(path.clone(), revision);
+    latest.filter(|(asked, _)| *asked == path).map(|(_, answer)| answer)
+}
+
+/// The latest answer and its path, kept until the next arrives. An empty path fetches nothing.
+#[hook]
+pub fn use_latest<T: DeserializeOwned + 'static>(path: String) -> Option<(String, Answer<T>)> {
+    use_fetched(path, 0)
+}
+
+#[hook]
+fn use_fetched<T: DeserializeOwned + 'static>(path: String, revision: u32) -> Option<(String, Answer<T>)> {
+    let latest = use_state(|| None);
+    use_effect_with((path, revision), {
+        let latest = latest.clone();
+        move |(path, _)| {
+            let (path, stop) = (path.clone(), Stop::new());
+            if !path.is_empty() {
+                ask_until(&stop, path.clone(), move |answer| latest.set(Some((path, Rc::new(answer)))));
+            }
+            move || drop(stop)
+        }
+    });
+    (*latest).clone()
+}
+
+/// For other readers: why a request has failed with this status of HTTP, if the room is the cause.
+pub fn failure(status: u16) -> Option<String> {
+    let text = match status {
+        _ if is_for_manager() => return None,
+        503 => "the room isn’t available right now. Try again in a moment",
+        504 => "the room didn’t answer in time. Check whether it worked before you try again",
+        507 => "the room is full. Tell the person who invited you",
+        _ => return None,
+    };
+    Some(text.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use js_sys::Function;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    /// As the relay answers where a question fails after its answer has begun.
+    const BROKEN_OFF: &str = r#"
+        const error = new TextEncoder().encode('\n\n{"error":{"code":"too_large","message":"too much","hint":"ask for less"}}');
+        return new Response(new ReadableStream({
+            start(stream) { stream.enqueue(error); setTimeout(() => stream.error(new Error("cut off")), 50); }
+        }))"#;
+
+    #[wasm_bindgen_test]
+    async fn an_error_after_a_success_status_is_read() {
+        let answer = |script| Function::new_no_args(script).call0(&JsValue::NULL).unwrap().unchecked_into();
+        let (text, is_whole) = read(&answer(BROKEN_OFF)).await;
+        let error = error_message(&text);
+        assert_eq!((error.as_deref(), is_whole), (Some("too much: ask for less"), false));
+        assert_eq!(read(&answer("return new Response('[1]')")).await, ("[1]".to_owned(), true));
+    }
+}

@@ -1,0 +1,255 @@
+//! Extracts texts from the user's files. Plain UTF-8 is used directly; other files go to a worker loaded on demand.
+
+use super::{relays, saving};
+use crate::bridge::{Attachment, READY, from_value, post_with};
+use crate::failure::{message_of, text_of};
+use crate::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
+use futures_channel::mpsc::{UnboundedReceiver, unbounded};
+use futures_util::StreamExt as _;
+use node::state_machine::Origin;
+use texts::{HEAD_BYTES, Kind, WINDOW_BYTES};
+use wasm_bindgen::prelude::*;
+use web_sys::{Blob, MessageEvent, Worker};
+
+/// The script that loads the worker for files.
+const FILES_SCRIPT: &str = "/files_loader.js";
+const NOT_DOWNLOADED: &str = "the download failed";
+
+const SLICE_BYTES: usize = 1 << 20;
+
+pub const SMALL_FILE_BYTES: f64 = 100e3;
+
+const UTF_8_MARK: &[u8] = b"\xEF\xBB\xBF";
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct InputFile {
+    pub name: String,
+    /// The contents, or why the file cannot be opened.
+    pub blob: Result<Blob, String>,
+    /// The encoding, if the user specified one.
+    pub encoding: Option<String>,
+    /// How to read it if it is a table, as JSON. Without this, the user is asked.
+    pub choice: Option<String>,
+    /// The name of a pasted text. Unlike `name`, its ending does not choose a format.
+    pub title: Option<String>,
+}
+
+impl InputFile {
+    /// A text that the page has in memory.
+    pub fn of(name: &str, text: &[u8]) -> InputFile {
+        let blob = saving::blob_of(text).ok_or_else(|| "the browser has no memory for it".to_owned());
+        InputFile { name: name.to_owned(), blob, encoding: None, choice: None, title: None }
+    }
+}
+
+pub type ReadText = (TextOfFile, Attachment);
+
+pub enum Found {
+    Text(ReadText),
+    Refused(RefusedFile),
+    /// Its preview, as JSON.
+    Table(String),
+}
+
+/// Reads files sequentially. Dropping it terminates the worker.
+#[derive(Default)]
+pub struct Reading {
+    files: Option<Files>,
+}
+
+impl Reading {
+    /// All texts of a file: one, or those of an archive. `plain` is the result of [`as_plain_text`].
+    pub async fn read(&mut self, file: &InputFile, plain: Plain) -> Vec<Found> {
+        let blob = match plain {
+            Plain::Text(text) => return vec![Found::Text(*text)],
+            Plain::Other(blob) => blob,
+            // Chromium lists such a file with an empty name.
+            Plain::Unreadable(_) if file.name.ends_with('/') => {
+                let message = "the browser cannot open a file in it whose name is not UTF-8".to_owned();
+                let hint = "rename that file, or add the folder as a zip archive";
+                return vec![refused(&file.name, message, hint)];
+            }
+            Plain::Unreadable(why) => {
+                let hint = "it may have been changed or deleted: choose it again";
+                return vec![refused(&file.name, format!("it cannot be read: {why}"), hint)];
+            }
+        };
+        let mut files = match self.files.take() {
+            Some(files) => files,
+            None => match Files::start().await {
+                Ok(files) => files,
+                Err(why) => return vec![not_loaded(&file.name, &why)],
+            },
+        };
+        match read(&mut files, file, &blob).await {
+            Some(texts) => {
+                self.files = Some(files);
+                texts
+            }
+            // The next file gets another worker.
+            None => {
+                let message = "its contents cannot be parsed".to_owned();
+                let hint = "open it in the program that made it and save it again";
+                vec![refused(&file.name, message, hint)]
+            }
+        }
+    }
+}
+
+/// Whether a file can be stored without the worker.
+pub enum Plain {
+    Text(Box<ReadText>),
+    Other(Blob),
+    Unreadable(String),
+}
+
+/// This mostly waits for the browser, so it can run for many files at once.
+pub async fn as_plain_text(file: &InputFile, is_plain: IsPlain) -> Plain {
+    let blob = match &file.blob {
+        Ok(blob) => blob,
+        Err(why) => return Plain::Unreadable(why.clone()),
+    };
+    match read_utf8(file, blob, is_plain).await {
+        Ok(Some(text)) => Plain::Text(Box::new(text)),
+        Ok(None) => Plain::Other(blob.clone()),
+        Err(thrown) => Plain::Unreadable(text_of(&thrown)),
+    }
+}
+
+/// The text of a file whose bytes are UTF-8 already.
+async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<Option<ReadText>, JsValue> {
+    let InputFile { name, encoding, .. } = file;
+    // Each read of a blob is a round trip to another process, so a small file is read only once.
+    let mut content = Attachment::Blob(blob.clone());
+    if blob.size() <= SMALL_FILE_BYTES {
+        content = Attachment::Bytes(content.read(0, SLICE_BYTES).await?.as_slice().into());
+    }
+    let head = content.read(0, HEAD_BYTES).await?;
+    let mark = if head.starts_with(UTF_8_MARK) { UTF_8_MARK.len() } else { 0 };
+    if encoding.is_some() || !is_plain(name, &head[mark..]) {
+        return Ok(None);
+    }
+    let mut at = mark as u64;
+    let mut encoding = None;
+    while at < content.size() && encoding.is_none() {
+        let piece = content.read(at, SLICE_BYTES).await?;
+        if let Some(first) = piece.iter().position(|byte| !byte.is_ascii()) {
+            // As in the file worker, the window that starts at the first non-ASCII byte determines the encoding.
+            let window = content.read(at + first as u64, WINDOW_BYTES).await?;
+            match std::str::from_utf8(&window) {
+                Err(error) if error.error_len().is_some() || window.len() < WINDOW_BYTES => return Ok(None),
+                _ => encoding = Some("UTF-8".to_owned()),
+            }
+        }
+        at += SLICE_BYTES as u64;
+    }
+    let origin = Origin {
+        kind: Kind::Plain.to_string(),
+        encoding,
+        is_guess: false,
+        reader: texts::VERSION,
+        words_by_space: None,
+        characters: None,
+    };
+    let text = TextOfFile {
+        name: name.clone(),
+        origin,
+        notes: Vec::new(),
+        foreign: Vec::new(),
+        fields: Default::default(),
+    };
+    let without_mark = match content {
+        Attachment::Bytes(bytes) => Attachment::Bytes(bytes.subarray(mark as u32, bytes.length())),
+        _ => Attachment::Blob(blob.slice_with_f64(mark as f64)?),
+    };
+    Ok(Some((text, without_mark)))
+}
+
+fn refused(name: &str, message: String, hint: &str) -> Found {
+    Found::Refused(RefusedFile {
+        name: name.to_owned(),
+        message,
+        hint: hint.to_owned(),
+        wants_encoding: false,
+    })
+}
+
+fn not_loaded(name: &str, why: &str) -> Found {
+    let message = format!("the reader for this file type could not be loaded ({why})");
+    // Browsers load workers only from the page's own origin.
+    match relays::moved_to() {
+        Some(relay) => refused(name, message, &format!("open {relay}, and add the file there")),
+        None => refused(name, message, "check that the relay is reachable, and add the file again"),
+    }
+}
+
+/// The worker for files.
+pub struct Files {
+    worker: Worker,
+    told: UnboundedReceiver<Result<JsValue, String>>,
+    _listeners: [Closure<dyn FnMut(JsValue)>; 2],
+}
+
+impl Drop for Files {
+    fn drop(&mut self) {
+        self.worker.terminate();
+    }
+}
+
+impl Files {
+    /// The error says why it could not be loaded.
+    pub async fn start() -> Result<Files, String> {
+        let worker = Worker::new(FILES_SCRIPT).map_err(|thrown| text_of(&thrown))?;
+        let (sender, told) = unbounded();
+        let broken = sender.clone();
+        // The receiver may have been dropped.
+        let on_message = Closure::new(move |event: JsValue| {
+            let _gone = sender.unbounded_send(Ok(event.unchecked_into::<MessageEvent>().data()));
+        });
+        let on_error = Closure::new(move |event: JsValue| {
+            // Only an exception has a message.
+            let why =
+                message_of(&event).map_or(NOT_DOWNLOADED.to_owned(), |why| why.replacen("Uncaught ", "", 1));
+            let _gone = broken.unbounded_send(Err(why));
+        });
+        worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
+        worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
+        let mut files = Files { worker, told, _listeners: [on_message, on_error] };
+        match files.told.next().await {
+            Some(Ok(told)) if told.as_string().as_deref() == Some(READY) => Ok(files),
+            Some(Err(why)) => Err(why),
+            _ => Err("unexpected reply".to_owned()),
+        }
+    }
+
+    /// Returns false if the worker is shutting down.
+    pub fn ask(&self, message: &ToFiles, blob: &Blob) -> bool {
+        post_with(&self.worker, message, Attachment::Blob(blob.clone())).is_ok()
+    }
+
+    /// Returns `None` if the worker has crashed.
+    pub async fn hear(&mut self) -> Option<(FromFiles, Attachment)> {
+        from_value(&self.told.next().await?.ok()?).ok()
+    }
+}
+
+/// `None`: the reader has failed.
+async fn read(files: &mut Files, file: &InputFile, blob: &Blob) -> Option<Vec<Found>> {
+    let InputFile { name, encoding, choice, .. } = file.clone();
+    if !files.ask(&ToFiles::Read { name, encoding, choice }, blob) {
+        return None;
+    }
+    let mut texts = Vec::new();
+    loop {
+        match files.hear().await? {
+            (FromFiles::Text(text), content) => texts.push(Found::Text((text, content))),
+            (FromFiles::Refused(refused), _) => texts.push(Found::Refused(refused)),
+            (FromFiles::Preview(json), _) => texts.push(Found::Table(json)),
+            (FromFiles::Done, _) => return Some(texts),
+            _ => return None,
+        }
+    }
+}
+
+/// See [`texts::is_plain`].
+pub type IsPlain = fn(&str, &[u8]) -> bool;

@@ -1,0 +1,22 @@
+//! The relay that the page is connected to, and sends its requests to. It need not be the one that has served the page.
+
+use super::address::RoomAddress;
+use std::cell::RefCell;
+
+thread_local! {
+    static CURRENT: RefCell<Option<String>> = const { RefCell::new(None) };
+}
+
+/// The origin of the relay that the page uses, once it is known.
+pub fn current() -> Option<String> {
+    CURRENT.with_borrow(Clone::clone)
+}
+
+pub fn set_current(origin: &str) {
+    CURRENT.set(Some(origin.to_owned()));
+}
+
+/// The relay that the page uses, if that is not the one that has served it.
+pub fn moved_to() -> Option<String> {
+    current().filter(|current| RoomAddress::here().is_ok_and(|place| place.origin != *current))
+}

@@ -1,0 +1,181 @@
+//! A word cloud. Each word takes the first free place on a spiral from the centre, so the same list gives the same picture.
+
+use super::multiples::colour;
+use crate::page::browser::address;
+use crate::page::browser::format::capitalised;
+use crate::page::state::top_words::WordCount;
+use crate::page::state::word_uses::use_uses;
+use crate::page::widgets::export;
+use node::state_machine::Job;
+use std::rc::Rc;
+use wasm_bindgen::JsCast as _;
+use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
+use words::Mode;
+use yew::prelude::*;
+
+const WORDS: usize = 75;
+/// Every system has one of these, and all have the same widths. The style sheet names them too.
+const FONT: &str = "bold 100px Arial, Helvetica, 'Liberation Sans', sans-serif";
+const PADDING: f64 = 2.0;
+
+/// A word's width, ascent and descent at font size 1.
+type Extent = [f64; 3];
+
+struct Placed {
+    size: f64,
+    /// Left, top, right and bottom.
+    edges: [f64; 4],
+}
+
+fn measure(bars: &[WordCount]) -> Option<Vec<Extent>> {
+    let canvas: HtmlCanvasElement = window()?.document()?.create_element("canvas").ok()?.unchecked_into();
+    let context: CanvasRenderingContext2d = canvas.get_context("2d").ok()??.unchecked_into();
+    context.set_font(FONT);
+    let sizes = bars.iter().map(|bar| context.measure_text(&bar.label).ok());
+    sizes
+        .map(|it| {
+            it.map(|it| {
+                [it.width(), it.actual_bounding_box_ascent(), it.actual_bounding_box_descent()]
+                    .map(|it| it / 100.0)
+            })
+        })
+        .collect()
+}
+
+fn overlap(one: &[f64; 4], other: &[f64; 4]) -> bool {
+    one[0] < other[2] && other[0] < one[2] && one[1] < other[3] && other[1] < one[3]
+}
+
+/// Shrinks all words until each has a place.
+fn pack(bars: &[WordCount], extents: &[Extent], [width, height]: [f64; 2]) -> Vec<Placed> {
+    let [most, least] =
+        [bars.first(), bars.last()].map(|bar| bar.map_or(0.0, |bar| (bar.value as f64).sqrt()));
+    let weights: Vec<f64> = bars
+        .iter()
+        .map(|bar| 1.0 + 3.5 * ((bar.value as f64).sqrt() - least) / (most - least).max(1.0))
+        .collect();
+    let area: f64 = weights
+        .iter()
+        .zip(extents)
+        .map(|(weight, [wide, up, down])| weight * weight * wide * (up + down))
+        .sum();
+    let spiral: Vec<[f64; 2]> = (0..6000)
+        .map(f64::from)
+        .map(|step| {
+            let (radius, (sine, cosine)) = (0.56 * (step / 6000.0).sqrt(), (step * 2.399_963).sin_cos());
+            [width * (0.5 + radius * cosine), height * (0.5 + radius * sine)]
+        })
+        .collect();
+    let attempt = |scale: f64| {
+        let mut placed: Vec<Placed> = Vec::new();
+        for (weight, [wide, up, down]) in weights.iter().zip(extents) {
+            let size = (weight * scale).min(0.8 * width / wide);
+            let (half_width, half_height) =
+                (size * wide / 2.0 + 1.5 * PADDING, size * (up + down) / 2.0 + PADDING);
+            let edges = spiral
+                .iter()
+                .map(|[x, y]| [x - half_width, y - half_height, x + half_width, y + half_height])
+                .find(|it| {
+                    it[0] >= 0.0
+                        && it[1] >= 0.0
+                        && it[2] <= width
+                        && it[3] <= height
+                        && placed.iter().all(|other| !overlap(it, &other.edges))
+                })?;
+            placed.push(Placed { size, edges });
+        }
+        Some(placed)
+    };
+    let largest = (0.44 * width * height / area).sqrt().min(height / 4.0 / weights.first().unwrap_or(&1.0));
+    (0..30).find_map(|step| attempt(largest * 0.93f64.powi(step))).unwrap_or_default()
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// By descending frequency.
+    pub bars: Rc<[WordCount]>,
+    #[prop_or([export::WIDTH, 430.0])]
+    pub size: [f64; 2],
+    #[prop_or_default]
+    pub on_word: Callback<String>,
+}
+
+#[derive(PartialEq, Properties)]
+pub struct FigureProps {
+    pub title: String,
+    pub bars: Vec<WordCount>,
+    /// The count that they are from.
+    pub job: Option<Rc<Job>>,
+    pub on_word: Callback<String>,
+}
+
+/// Names and German nouns get their capitals back. Keyboards and screen readers use the list next to it, which has the same words.
+#[component]
+pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> Html {
+    let bars = &bars[..bars.len().min(WORDS)];
+    // It takes another pass over the texts.
+    let is_small = |job: &&Rc<Job>| {
+        job.documents.len() <= 200 && job.totals().map(|(_, it)| it.bytes).sum::<u64>() < 20_000_000
+    };
+    let job = job
+        .as_ref()
+        .filter(is_small)
+        .filter(|job| job.options.mode == Mode::Words && !address::hides_texts());
+    let plain = bars.iter().filter(|bar| job.is_some() && bar.label.chars().all(char::is_lowercase));
+    let spellings: Vec<_> = plain.flat_map(|bar| [bar.label.clone(), capitalised(&bar.label)]).collect();
+    let uses =
+        use_uses(&spellings, &job.map(|job| job.id.to_string()).unwrap_or_default(), "mode=words,case");
+    let count = |word: &str| uses.iter().find(|(other, _)| other == word).map_or(0, |(_, count)| *count);
+    let spelled = |word: &str| {
+        Some(capitalised(word))
+            .filter(|name| count(name) > 2 * count(word))
+            .unwrap_or_else(|| word.to_owned())
+    };
+    let bars: Rc<[WordCount]> =
+        bars.iter().map(|bar| WordCount { label: spelled(&bar.label), ..*bar }).collect();
+    let figure = use_node_ref();
+    let shown = figure.clone();
+    let onclick = move |_| _ = shown.cast::<web_sys::Element>().map(|figure| figure.request_fullscreen());
+    html! {
+        <figure ref={figure}>
+            <button class="link enlarge" {onclick}>{ "Full screen" }</button>
+            <Cloud bars={bars.clone()} size={[480.0, 380.0]} {on_word} />
+            { export::picture("word cloud", title, "", html! { <Cloud {bars} /> }) }
+        </figure>
+    }
+}
+
+#[component]
+fn Cloud(Props { bars, size, on_word }: &Props) -> Html {
+    let layout = use_memo(bars.clone(), |bars| {
+        let extents = measure(bars).unwrap_or_default();
+        pack(bars, &extents, *size).into_iter().zip(extents).collect::<Vec<_>>()
+    });
+    let words = layout.iter().zip(bars.iter()).enumerate().map(|(rank, ((Placed { size, edges }, [_, up, _]), bar))| {
+        let word = bar.label.clone();
+        let [x, y, size] = [(edges[0] + edges[2]) / 2.0, edges[1] + PADDING + up * size, *size].map(|it| format!("{it:.1}"));
+        html! { <text {x} {y} font-size={size} class={colour(rank)} onclick={on_word.reform(move |_| word.clone())}>{ &bar.label }</text> }
+    });
+    html! { <svg class="cloud" viewBox={format!("0 0 {} {}", size[0], size[1])} role="img" aria-label="The most frequent words as a word cloud">{ for words }</svg> }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn every_word_has_a_place_of_its_own() {
+        let bars: Vec<WordCount> = (1..=WORDS)
+            .map(|rank| WordCount { label: "w".repeat(rank * 7 % 60 + 1), value: 1000 / rank as u64 })
+            .collect();
+        let extents: Vec<_> = bars.iter().map(|bar| [0.8 * bar.label.len() as f64, 0.7, 0.2]).collect();
+        let placed = pack(&bars, &extents, [480.0, 340.0]);
+        assert_eq!(placed.len(), WORDS);
+        assert!(
+            placed
+                .iter()
+                .all(|one| placed.iter().filter(|other| overlap(&one.edges, &other.edges)).count() == 1)
+        );
+    }
+}

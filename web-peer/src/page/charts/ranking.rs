@@ -1,0 +1,77 @@
+//! The most frequent words as a cloud and a list, whether they come from a count or from a question.
+
+use super::bar_rows::{self, Row, RowsPicture};
+use super::cloud::CloudFigure;
+use crate::page::browser::format::count;
+use crate::page::state::sentences;
+use crate::page::state::top_words::WordCount;
+use crate::page::widgets::markup::{headings, members, numbers};
+use node::state_machine::Job;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// The number of rows at first, and after each click.
+const SHOWN: [usize; 3] = [20, 100, 1000];
+
+pub struct Entry {
+    pub bar: WordCount,
+    pub forms: Option<String>,
+    /// One for each further column.
+    pub figures: Vec<String>,
+}
+
+pub struct Ranking(UseStateHandle<usize>);
+
+#[hook]
+pub fn use_ranking() -> Ranking {
+    Ranking(use_state(|| 0))
+}
+
+impl Ranking {
+    /// The number of words to load, which also fill the cloud.
+    pub fn limit(&self) -> usize {
+        SHOWN[*self.0].max(SHOWN[1])
+    }
+
+    /// `of` names the texts.
+    pub fn view(
+        &self,
+        of: &str,
+        job: Option<&Rc<Job>>,
+        columns: &[&str],
+        entries: &[Entry],
+        on_word: &Callback<String>,
+    ) -> Html {
+        let Some(first) = entries.first() else {
+            return html! { <p class="quiet">{ sentences::NO_WORDS }</p> };
+        };
+        let (step, title) = (self.0.clone(), format!("Frequent words: {of}"));
+        let shown = &entries[..entries.len().min(SHOWN[*step])];
+        let row = |Entry { bar, forms, figures }: &Entry| {
+            let word = bar.label.clone();
+            html! {
+                <tr>
+                    <th scope="row" class="word"><button class="link" onclick={on_word.reform(move |_| word.clone())}>{ &bar.label }</button>{ members(forms.clone()) }</th>
+                    <td class="number">{ count(bar.value) }</td>
+                    { bar_rows::share(bar.value, first.bar.value) }
+                    { numbers(figures) }
+                </tr>
+            }
+        };
+        html! {
+            <div class="charts">
+                <CloudFigure title={title.clone()} bars={entries.iter().map(|entry| entry.bar.clone()).collect::<Vec<_>>()} job={job.cloned()} {on_word} />
+                <div>
+                    <table class="bars ranking">
+                        <thead><tr>{ headings(&["Word"], &["Times"]) }<td />{ headings(&[], columns) }</tr></thead>
+                        <tbody>{ for shown.iter().map(row) }</tbody>
+                    </table>
+                    if *step + 1 < SHOWN.len() && (shown.len() < entries.len() || shown.len() == self.limit()) {
+                        <button class="link more" onclick={move |_| step.set(*step + 1)}>{ "More words" }</button>
+                    }
+                    <RowsPicture {title} caption="Number of uses." rows={shown.iter().map(|entry| Row::from(&entry.bar)).collect::<Vec<_>>()} />
+                </div>
+            </div>
+        }
+    }
+}

@@ -1,0 +1,358 @@
+//! Turns user actions into requests to the node, and its notifications into model actions.
+
+use super::deletion::Deletions;
+use super::loading::Panel;
+use super::model::{Action, Model, Problem, votes};
+use super::question::Question;
+use super::{count_export, script, watcher};
+use crate::bridge::{Client, Connection, Notice, Remedy, Start};
+use crate::files::TextsOfJob;
+use crate::page::browser::address::{self, RoomAddress};
+use crate::page::browser::saving::save;
+use crate::page::browser::{http, lifecycle, person, relays, storage};
+use base::ids::{DocumentId, JobId};
+use futures_util::future::{join3, select};
+use gloo_timers::callback::Timeout;
+use gloo_timers::future::TimeoutFuture;
+use node::api::{ErrorCode, Event, Reply, Request, RequestError};
+use node::state_machine::{Job, JobKind, JobOptions, TextFields, check_fields};
+use std::cell::{Cell, RefCell, RefMut};
+use std::pin::pin;
+use std::rc::Rc;
+use tables::Format;
+use words::Mode;
+use yew::platform::spawn_local;
+use yew::{Callback, MouseEvent, UseReducerDispatcher, hook, use_context};
+
+/// Words in a result's list on the page.
+const TOP: u32 = 50;
+
+/// The number of texts whose fields fit in one command.
+const DESCRIBED_AT_ONCE: usize = 256;
+
+/// The time for a leader to hand over before it stops.
+const LEAVE_TIMEOUT_MS: u32 = 3000;
+
+/// Between attempts to load lists that the node could not give yet.
+const LOADING_PAUSE_MS: u32 = 500;
+
+/// How long actions are collected for one render.
+const BATCH_MS: u32 = 50;
+
+/// The same while several files are being added. Rendering the list after each one would take longer than storing them.
+const ADDING_BATCH_MS: u32 = 300;
+
+/// Clones are the same controller.
+#[derive(Clone)]
+pub struct Controller(Rc<Inner>);
+
+struct Inner {
+    client: RefCell<Option<Client>>,
+    dispatch: UseReducerDispatcher<Model>,
+    queued: RefCell<Vec<Action>>,
+    flush_timer: RefCell<Option<Timeout>>,
+    /// The number of files that are being added.
+    adding: Cell<usize>,
+    next_key: Cell<u32>,
+    /// The key of the [`Controller::load`] call in progress.
+    loading: Cell<Option<u32>>,
+    deletions: RefCell<Deletions>,
+}
+
+impl PartialEq for Controller {
+    fn eq(&self, other: &Controller) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+#[hook]
+pub fn use_controller() -> Controller {
+    use_context().expect("the page provides its controller")
+}
+
+impl Controller {
+    pub fn new(dispatch: UseReducerDispatcher<Model>) -> Controller {
+        Controller(Rc::new(Inner {
+            client: RefCell::default(),
+            dispatch,
+            queued: RefCell::default(),
+            flush_timer: RefCell::default(),
+            adding: Cell::default(),
+            next_key: Cell::new(0),
+            loading: Cell::default(),
+            deletions: RefCell::default(),
+        }))
+    }
+
+    /// Starts this tab's node, or a view-only page.
+    pub fn start(&self) {
+        address::set_theme(&address::remembered_theme());
+        lifecycle::follow_links();
+        if address::is_entrance() {
+            return;
+        }
+        if let Ok(place) = RoomAddress::here()
+            && place.watches().is_some()
+        {
+            let controller = self.clone();
+            return spawn_local(watcher::watch(place, move |action| controller.hear(action)));
+        }
+        match self.connect() {
+            Ok(client) => {
+                script::offer(&client);
+                person::follow(client.clone());
+                *self.0.client.borrow_mut() = Some(client.clone());
+                lifecycle::watch(client);
+            }
+            Err(message) => self.dispatch(Notice::Failed(message).into()),
+        }
+    }
+
+    fn connect(&self) -> Result<Client, String> {
+        let place = RoomAddress::here()?;
+        let start = Start {
+            url: place.socket_url(),
+            room: place.room.clone(),
+            token: place.token(),
+            name: person::name(),
+            hidden: address::is_hidden(),
+            former_slot: address::former_slot(),
+            record: place.record,
+        };
+        let controller = self.clone();
+        Client::start(start, move |notice| controller.hear(notice.into()))
+    }
+
+    fn hear(&self, action: Action) {
+        match &action {
+            Action::Notice(Notice::Identity(me)) => address::remember_slot(me.slot),
+            Action::Notice(Notice::Event(Event::Cluster(view))) => {
+                address::remember_voting(
+                    view.members.iter().any(|member| member.node == view.node && votes(member)),
+                );
+            }
+            Action::Notice(Notice::Relays(now)) => relays::set_current(&now.current),
+            Action::Notice(Notice::Connection(Connection::Connected)) => address::is_up_to_date(),
+            Action::Notice(Notice::Connection(Connection::Refused { remedy: Remedy::NewPage, .. })) => {
+                address::reload_outdated();
+            }
+            Action::Notice(Notice::Stopped | Notice::Failed(_)) => {
+                address::remember_voting(false);
+                self.0.loading.take();
+                self.deletions().clear();
+            }
+            _ => {}
+        }
+        self.dispatch(action);
+    }
+
+    pub fn client(&self) -> Option<Client> {
+        self.0.client.borrow().clone()
+    }
+
+    /// Runs a task in the background.
+    pub fn spawn(&self, task: impl AsyncFnOnce(Controller) + 'static) {
+        spawn_local(task(self.clone()));
+    }
+
+    /// The handler of a button.
+    pub fn on_click(&self, act: impl Fn(&Controller) + 'static) -> Callback<MouseEvent> {
+        let controller = self.clone();
+        Callback::from(move |_| act(&controller))
+    }
+
+    /// The handler of a button that opens a dialog.
+    pub fn show(&self, panel: Panel) -> Callback<MouseEvent> {
+        self.on_click(move |controller| controller.dispatch(Action::Show(controller.next_key(), panel)))
+    }
+
+    /// Stops this tab's node for good; the page says so and offers to start it again.
+    pub fn stop(&self) {
+        let Some(client) = self.client() else { return };
+        self.spawn(async move |controller| {
+            select(pin!(controller.finish_deletions()), TimeoutFuture::new(LEAVE_TIMEOUT_MS)).await;
+            let others_lead = pin!(client.request(Request::Leave { returns: false }));
+            select(others_lead, TimeoutFuture::new(LEAVE_TIMEOUT_MS)).await;
+            client.stop();
+        });
+    }
+
+    /// Deletes what this browser has stored, after [`Controller::stop`].
+    pub fn erase(&self) {
+        self.spawn(async move |controller| match storage::erase().await {
+            Ok(()) => controller.dispatch(Action::Erased),
+            Err(_) => controller
+                .report("Another tab of this site is still open. Close it, then try again.".to_owned()),
+        });
+    }
+
+    /// Reads the cluster's documents and jobs. A later call takes the place of this one.
+    pub fn load(&self) {
+        let this = Some(self.next_key());
+        self.0.loading.set(this);
+        self.spawn(async move |controller| {
+            while controller.0.loading.get() == this {
+                controller.dispatch(Action::Loading);
+                let lists = join3(
+                    controller.ask(Request::ListDocuments),
+                    controller.ask(Request::ListJobs),
+                    controller.ask(Request::ListFields { document: None }),
+                )
+                .await;
+                // The lists are linearizable reads, so the node has caught up by now.
+                let cluster = controller.ask(Request::Cluster).await;
+                if controller.0.loading.get() != this {
+                    return;
+                }
+                if let (
+                    Some(Ok(Reply::Documents(documents))),
+                    Some(Ok(Reply::Jobs(jobs))),
+                    Some(Ok(Reply::Fields(fields))),
+                ) = lists
+                    && let Some(Ok(Reply::Cluster(view))) = cluster
+                {
+                    controller.dispatch(Action::Loaded { documents, jobs, fields, level: view.level });
+                    controller.0.loading.take();
+                } else {
+                    TimeoutFuture::new(LOADING_PAUSE_MS).await;
+                }
+            }
+        });
+    }
+
+    pub fn count_again(&self, document: DocumentId, mode: Mode) {
+        self.open(None);
+        self.spawn(async move |controller| _ = controller.submit(vec![document], mode).await);
+    }
+
+    /// Sends a request whose reply is not needed.
+    pub async fn change(&self, request: Request) -> Result<(), String> {
+        match self.ask(request).await {
+            Some(Ok(_)) => Ok(()),
+            Some(Err(error)) => Err(describe(&error)),
+            None => Err("this page is not a member of the cluster".to_owned()),
+        }
+    }
+
+    /// Sets fields of texts. An empty value removes a field.
+    pub async fn describe(&self, texts: Vec<(DocumentId, TextFields)>) -> Result<(), String> {
+        texts.iter().try_for_each(|(_, fields)| check_fields(fields))?;
+        for some in texts.chunks(DESCRIBED_AT_ONCE) {
+            self.change(Request::SetFields { texts: some.iter().cloned().collect() }).await?;
+        }
+        Ok(())
+    }
+
+    /// Like [`Controller::describe`], but shows a failure as a problem.
+    pub async fn set_fields(&self, texts: Vec<(DocumentId, TextFields)>) {
+        if let Err(message) = self.describe(texts).await {
+            self.report(message);
+        }
+    }
+
+    /// Shows the answer to a question, or the selected count.
+    pub fn open(&self, question: Option<Question>) {
+        self.dispatch(Action::Open(question));
+    }
+
+    pub fn select(&self, job: JobId) {
+        self.dispatch(Action::Select(Some(job)));
+    }
+
+    pub fn download_recording(&self) {
+        let Some(client) = self.client() else { return };
+        spawn_local(async move {
+            if let Some(recording) = client.recording().await {
+                save("tab.recording", &recording);
+            }
+        });
+    }
+
+    /// Saves a job's complete table as a file.
+    pub fn download(&self, form: Format, title: String, job: Rc<Job>, texts: TextsOfJob) {
+        self.spawn(async move |controller| match count_export::file(&controller, form, &job, texts).await {
+            Ok(file) => save(&format!("{title}.{}", form.extension()), &file),
+            Err(error) => controller.complain(&error),
+        });
+    }
+
+    /// Sends a request in the background, and shows a failure as a problem.
+    pub fn send(&self, request: Request) {
+        self.spawn(async move |controller| {
+            if let Some(Err(error)) = controller.ask(request).await {
+                controller.complain(&error);
+            }
+        });
+    }
+
+    pub async fn ask(&self, request: Request) -> Option<Result<Reply, RequestError>> {
+        Some(self.client()?.request(request).await)
+    }
+
+    pub fn complain(&self, error: &RequestError) {
+        self.report(describe(error));
+    }
+
+    pub fn report(&self, message: String) {
+        self.dispatch(Action::Problem(Problem { key: self.next_key(), message, details: Vec::new() }));
+    }
+
+    pub fn deletions(&self) -> RefMut<'_, Deletions> {
+        self.0.deletions.borrow_mut()
+    }
+
+    /// Applies actions in order. Those that the user has not just caused wait briefly, because they come in bursts.
+    pub fn dispatch(&self, action: Action) {
+        let is_background = matches!(
+            action,
+            Action::Notice(_)
+                | Action::FilesDone(_)
+                | Action::UploadStarted(..)
+                | Action::UploadProgress(..)
+                | Action::UploadEnded(..)
+        );
+        match action {
+            Action::FilesAdded(files) => self.0.adding.update(|adding| adding + files),
+            Action::FilesDone(files) => self.0.adding.update(|adding| adding - files),
+            _ => {}
+        }
+        self.0.queued.borrow_mut().push(action);
+        if is_background {
+            let delay = if self.0.adding.get() > 1 { ADDING_BATCH_MS } else { BATCH_MS };
+            let controller = self.clone();
+            self.0
+                .flush_timer
+                .borrow_mut()
+                .get_or_insert_with(|| Timeout::new(delay, move || controller.flush()));
+        } else {
+            self.flush();
+        }
+    }
+
+    fn flush(&self) {
+        self.0.flush_timer.take();
+        let actions = self.0.queued.take();
+        if !actions.is_empty() {
+            self.0.dispatch.dispatch(Action::Batch(actions));
+        }
+    }
+
+    pub fn next_key(&self) -> u32 {
+        self.0.next_key.replace(self.0.next_key.get() + 1)
+    }
+}
+
+/// A count of these texts together. Members that submit the same `job` share it.
+pub fn counting(job: Option<JobId>, documents: Vec<DocumentId>, mode: Mode, kind: JobKind) -> Request {
+    Request::SubmitJob { job, documents, options: JobOptions { mode, top: TOP, verify: 1 }, kind }
+}
+
+pub fn describe(error: &RequestError) -> String {
+    let status = match error.code {
+        ErrorCode::NoQuorum | ErrorCode::NotReady => 503,
+        ErrorCode::Timeout | ErrorCode::UnknownOutcome => 504,
+        ErrorCode::StorageFull => 507,
+        _ => 400,
+    };
+    http::failure(status).unwrap_or_else(|| api::one_line(&error.message, &error.hint))
+}

@@ -1,0 +1,147 @@
+//! Hides stop words and the user's own list of words from tables. Totals still include them.
+
+use super::languages::{Languages, use_recognised};
+use super::model::Model;
+use super::question::settings_of_address;
+use crate::page::browser::format::{capitalised, list};
+use crate::page::browser::http::parameters;
+use crate::page::browser::{address, storage};
+use questions::EXTENDED_STOP_WORDS;
+use serde::{Deserialize, Serialize};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+/// In local storage.
+const KEY: &str = "wordraft hidden words";
+
+const IN_ADDRESS: [&str; 2] = ["hide", "without"];
+
+thread_local! {
+    static REMEMBERED: RefCell<Option<String>> = const { RefCell::new(None) };
+}
+
+/// Loads the stored setting. Call it before the first render.
+pub async fn recall() {
+    if let Some(local) = address::local() {
+        REMEMBERED.set(storage::load(&local, KEY).await);
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Hidden {
+    /// Names of stop lists.
+    pub lists: BTreeSet<String>,
+    /// The user's own words, as typed.
+    pub own: String,
+    /// Whether the lists follow the languages of the room.
+    #[serde(default)]
+    pub is_automatic: bool,
+}
+
+impl Hidden {
+    pub fn is_empty(&self) -> bool {
+        self.lists.is_empty() && self.own_words().is_empty()
+    }
+
+    pub fn description(&self) -> Option<String> {
+        let languages: Vec<_> = self.lists.iter().map(|list| capitalised(language_of(list))).collect();
+        let common = (!languages.is_empty()).then(|| format!("common {} words", list(&languages)));
+        let own = match self.own_words() {
+            own if own.len() > 8 => vec![format!("{} other words", own.len())],
+            own => own
+                .iter()
+                .map(|word| format!("{}“{word}”", if word.contains(' ') { "the phrase " } else { "" }))
+                .collect(),
+        };
+        (!self.is_empty()).then(|| common.into_iter().chain(own).collect::<Vec<_>>().join(", "))
+    }
+
+    pub fn in_address(&self) -> String {
+        parameters(&[(IN_ADDRESS[0], &self.parameters()[0]), (IN_ADDRESS[1], &self.own)])
+    }
+
+    fn own_words(&self) -> Vec<&str> {
+        // With commas, an entry can be a phrase.
+        let separator = if self.own.contains(',') { ',' } else { ' ' };
+        self.own.split(separator).map(str::trim).filter(|word| !word.is_empty()).collect()
+    }
+
+    /// The query parameters `stop_words` and `without`.
+    pub fn parameters(&self) -> [String; 2] {
+        let lists: Vec<&str> = self.lists.iter().map(String::as_str).collect();
+        [lists.join(","), self.own_words().join(",")]
+    }
+
+    pub fn remember(&self) {
+        if let Ok(words) = serde_json::to_string(self) {
+            REMEMBERED.set(Some(words.clone()));
+            spawn_local(async move {
+                if let Some(local) = address::local() {
+                    // Without storage, the setting lasts until the page is closed.
+                    let _refused = storage::store(&local, KEY, "hidden words", &words).await;
+                }
+            });
+        }
+    }
+
+    fn remembered() -> Hidden {
+        let words = REMEMBERED.with_borrow(Clone::clone);
+        words
+            .and_then(|words| serde_json::from_str(&words).ok())
+            .unwrap_or(Hidden { is_automatic: true, ..Hidden::default() })
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct ProviderProps {
+    pub model: UseReducerHandle<Model>,
+    pub children: Html,
+}
+
+/// The longest list of a language.
+pub fn list_of(language: &str) -> String {
+    EXTENDED_STOP_WORDS
+        .iter()
+        .find(|(name, _)| language_of(name) == language)
+        .map_or(language, |(name, _)| name)
+        .to_owned()
+}
+
+pub fn language_of(list: &str) -> &str {
+    list.trim_end_matches("-extended")
+}
+
+/// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' languages.
+#[component]
+pub fn Provider(props: &ProviderProps) -> Html {
+    // A link to an answer names what its sender hid.
+    let hidden = use_state_eq(|| match settings_of_address(IN_ADDRESS) {
+        Some([lists, own]) => {
+            let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
+            Hidden { lists, own: own.unwrap_or_else(|| Hidden::remembered().own), is_automatic: false }
+        }
+        None => Hidden::remembered(),
+    });
+    let languages = use_recognised(&props.model);
+    use_effect_with(languages.clone(), {
+        let hidden = hidden.clone();
+        move |Languages(languages)| {
+            let lists = languages.iter().map(|language| list_of(language)).collect();
+            if hidden.is_automatic || !languages.is_empty() && hidden.lists == lists {
+                hidden.set(Hidden { lists, is_automatic: true, ..(*hidden).clone() });
+            }
+        }
+    });
+    html! {
+        <ContextProvider<Languages> context={languages}>
+            <ContextProvider<UseStateHandle<Hidden>> context={hidden}>{ props.children.clone() }</ContextProvider<UseStateHandle<Hidden>>>
+        </ContextProvider<Languages>>
+    }
+}
+
+#[hook]
+pub fn use_hidden() -> UseStateHandle<Hidden> {
+    use_context().expect("the page provides the words that are hidden")
+}

@@ -1,0 +1,91 @@
+//! Loads the parts of the page that not every visitor opens.
+//!
+//! The released page is split into a main module and one module per [`Part`] (`bin/app_split.rs`). The splitter puts code into a
+//! part's module if nothing but that part's [`Render`] refers to it, so the rest of the page must not use a part's components.
+
+use super::model::Model;
+use crate::page::browser::reading::IsPlain;
+use futures_util::future::LocalBoxFuture;
+use std::sync::OnceLock;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Part {
+    /// The view *Texts* of a room that has texts.
+    Texts,
+    Cluster,
+    Keys,
+    /// *Invite*, the entrance, and the list of rooms.
+    Rooms,
+    /// The controls that add texts: the form for pasting, the detection of formats, progress, and the preview of tables.
+    Files,
+}
+
+impl Part {
+    pub const ALL: [Part; 5] = [Part::Texts, Part::Cluster, Part::Keys, Part::Rooms, Part::Files];
+}
+
+/// Downloads a part's code. The result is `None` if that fails.
+pub type Loader = fn(Part) -> LocalBoxFuture<'static, Option<Render>>;
+
+pub static LOADER: OnceLock<Loader> = OnceLock::new();
+
+pub fn load(part: Part) -> LocalBoxFuture<'static, Option<Render>> {
+    LOADER.get().expect("it is set before the page is shown")(part)
+}
+
+/// Loads parts ahead of their use, once `is_needed` holds.
+#[hook]
+pub fn use_preload(parts: &'static [Part], is_needed: bool) {
+    use_effect_with(is_needed, move |is_needed| {
+        if *is_needed {
+            parts.iter().for_each(|part| spawn_local(async move { _ = load(*part).await }));
+        }
+    });
+}
+
+/// If the page's own relay has gone, its name alone decides whether a file is plain text.
+pub async fn is_plain() -> IsPlain {
+    let by_name: IsPlain = |name, head| {
+        let extension = name.rsplit_once('.').map(|(_, end)| end).filter(|end| !end.contains([' ', '/']));
+        extension.is_none_or(|end| end.eq_ignore_ascii_case("txt")) && !head.contains(&0)
+    };
+    load(Part::Files).await.and_then(|Render(_, is_plain)| is_plain).unwrap_or(by_name)
+}
+
+/// Renders a part.
+#[derive(Clone, Copy)]
+pub struct Render(pub(crate) fn(&Props) -> Html, pub(crate) Option<IsPlain>);
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub part: Part,
+    pub model: UseReducerHandle<Model>,
+    #[prop_or(true)]
+    pub is_open: bool,
+    #[prop_or_default]
+    pub panel: Panel,
+    #[prop_or_default]
+    pub piece: Piece,
+}
+
+/// What [`Part::Rooms`] can show.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub enum Panel {
+    #[default]
+    Invite,
+    /// For visitors without a valid link.
+    Entrance,
+    List,
+    New,
+}
+
+/// What [`Part::Files`] can show. The first view of an empty room needs none of it.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub enum Piece {
+    #[default]
+    Uploads,
+    Paste,
+    Rules,
+}

@@ -1,0 +1,264 @@
+//! The current question, and its encoding in the page's URL.
+
+pub use questions::variety::USUAL_WINDOWS as WINDOWS;
+
+use super::table_questions::TABLES;
+use crate::page::browser::http::parameters;
+use crate::page::browser::link;
+use crate::page::browser::navigation::View;
+use node::wire::fragment::{RULES as MODE, split_question};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use wasm_bindgen::JsValue;
+use web_sys::{UrlSearchParams, window};
+use words::Mode;
+
+const NAMES: [&str; 10] =
+    ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent", "trend", "show"];
+const TABLE: &str = "table";
+const GROUP: &str = "group";
+const KEYWORDS: &str = "keywords";
+const READING: [&str; 3] = ["read", "at", "mark"];
+
+/// No field can have these names.
+pub const BY_TEXT: &str = "=";
+pub const BY_PART: &str = "=part";
+
+/// The values of `show`, which name questions that have no words yet.
+const CONTEXT: &str = "context";
+const TREND: &str = "trend";
+
+/// Words of a phrase.
+pub const LENGTHS: [u8; 4] = [2, 3, 4, 5];
+
+/// `texts`: ids separated by commas, conditions (`author=Jane Austen`), or empty for all.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Question {
+    /// `by`: the field to group by.
+    Word {
+        phrase: String,
+        by: String,
+        texts: String,
+    },
+    /// `words` are separated by commas. An empty `by` lets the page choose a field, and [`BY_TEXT`] uses none.
+    Trend {
+        words: String,
+        by: String,
+        group: String,
+        texts: String,
+    },
+    /// The reader, at a byte of one text, with the hits of `phrase` marked.
+    Read {
+        text: String,
+        at: u64,
+        phrase: String,
+    },
+    /// The keywords of each value of a field, or [`BY_TEXT`] or [`BY_PART`].
+    Distinctive {
+        by: String,
+        texts: String,
+    },
+    Phrases {
+        length: u8,
+        texts: String,
+    },
+    Variety {
+        window: u32,
+        texts: String,
+    },
+    /// An entry of [`TABLES`], with a value for each of its inputs.
+    Table {
+        index: usize,
+        values: Vec<String>,
+        texts: String,
+    },
+    /// The word list.
+    Frequent {
+        texts: String,
+    },
+    /// Each names texts in the same way, or a count; `b` is all others if it is empty, and can be a frequency list.
+    Typical {
+        a: String,
+        b: String,
+    },
+}
+
+thread_local! {
+    /// Questions that must not get into the browser's history, which has only their names. Those of a page that was loaded before name
+    /// nothing any more.
+    static STEPS: RefCell<BTreeMap<String, String>> = const { RefCell::new(BTreeMap::new()) };
+}
+
+/// The question in the address. It follows the `#`, where no server and no proxy logs it; links of earlier programs have it before.
+fn asked() -> Option<UrlSearchParams> {
+    let location = window()?.location();
+    let (search, hash) = (location.search().ok()?, location.hash().ok()?);
+    let step = window()?.history().ok()?.state().ok()?.as_string();
+    let of_step = step.and_then(|step| STEPS.with_borrow(|steps| steps.get(View::split(&step).0).cloned()));
+    let query = split_question(&hash).1.or(of_step.as_deref()).unwrap_or(&search);
+    UrlSearchParams::new_with_str(query).ok()
+}
+
+/// The word rules in the URL.
+pub fn mode_of_address() -> Option<Mode> {
+    asked()?.get(MODE)?.parse().ok()
+}
+
+/// The values of these settings in the URL, if it has a question.
+pub fn settings_of_address<const N: usize>(names: [&str; N]) -> Option<[Option<String>; N]> {
+    Question::of_address().and(asked()).map(|query| names.map(|name| query.get(name)))
+}
+
+/// What the browser's history is to know of this question.
+fn step_to(query: String) -> JsValue {
+    let name = js_sys::Math::random().to_string();
+    STEPS.with_borrow_mut(|steps| steps.insert(name.clone(), query));
+    name.into()
+}
+
+impl Question {
+    pub fn reading(text: impl ToString, at: u64, phrase: &str) -> Question {
+        Question::Read { text: text.to_string(), at, phrase: phrase.to_owned() }
+    }
+
+    /// Lets the page choose the axis.
+    pub fn trend(words: &str, texts: &str) -> Question {
+        Question::Trend {
+            words: words.to_owned(),
+            by: String::new(),
+            group: String::new(),
+            texts: texts.to_owned(),
+        }
+    }
+
+    /// The question in the URL.
+    pub fn of_address() -> Option<Question> {
+        let query = asked()?;
+        let get = |name: &str| query.get(name).filter(|value| !value.is_empty());
+        let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES.map(get);
+        let texts = texts.unwrap_or_default();
+        if let [Some(text), at, phrase] = READING.map(get) {
+            return Some(Question::Read {
+                text,
+                at: at.and_then(|at| at.parse().ok()).unwrap_or(0),
+                phrase: phrase.unwrap_or_default(),
+            });
+        } else if let Some(by) = get(KEYWORDS) {
+            return Some(Question::Distinctive { by, texts });
+        } else if let Some(index) = TABLES.iter().position(|table| get(TABLE).as_deref() == Some(table.route))
+        {
+            let values = TABLES[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
+            return Some(Question::Table { index, values: values.collect(), texts });
+        }
+        let length = phrases.and_then(|length| length.parse().ok()).filter(|length| LENGTHS.contains(length));
+        let window = variety.and_then(|window| window.parse().ok()).filter(|window| WINDOWS.contains(window));
+        if trend.is_some() || show.as_deref() == Some(TREND) {
+            return Some(Question::Trend {
+                words: trend.unwrap_or_default(),
+                by: by.unwrap_or_default(),
+                group: get(GROUP).unwrap_or_default(),
+                texts,
+            });
+        }
+        let word = word.or_else(|| (show.as_deref() == Some(CONTEXT)).then(String::new));
+        match (word, length, window) {
+            (Some(phrase), ..) => Some(Question::Word { phrase, by: by.unwrap_or_default(), texts }),
+            (_, Some(length), _) => Some(Question::Phrases { length, texts }),
+            (.., Some(window)) => Some(Question::Variety { window, texts }),
+            _ if frequent.is_some() => Some(Question::Frequent { texts }),
+            _ => Some(Question::Typical { a: typical?, b: beside.unwrap_or_default() }),
+        }
+    }
+
+    /// `settings` are further parameters.
+    pub fn query(&self, mode: Mode, settings: &[String]) -> String {
+        let [word, by, phrases, variety, texts, typical, beside, frequent, trend, show] = NAMES;
+        let question = match self {
+            Question::Word { phrase, by: field, texts: of } => parameters(&[
+                if phrase.is_empty() { (show, CONTEXT) } else { (word, phrase) },
+                (by, field),
+                (texts, of),
+            ]),
+            Question::Trend { words, by: field, group, texts: of } => parameters(&[
+                if words.is_empty() { (show, TREND) } else { (trend, words) },
+                (GROUP, group),
+                (by, field),
+                (texts, of),
+            ]),
+            Question::Read { text, at, phrase } => {
+                parameters(&[(READING[0], text), (READING[1], &at.to_string()), (READING[2], phrase)])
+            }
+            Question::Distinctive { by, texts: of } => parameters(&[(KEYWORDS, by), (texts, of)]),
+            Question::Phrases { length, texts: of } => {
+                parameters(&[(phrases, &length.to_string()), (texts, of)])
+            }
+            Question::Variety { window, texts: of } => {
+                parameters(&[(variety, &window.to_string()), (texts, of)])
+            }
+            Question::Table { index, values, texts: of } => {
+                TABLES[*index].query(&[(TABLE, TABLES[*index].route), (texts, of)], values)
+            }
+            Question::Frequent { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
+            Question::Typical { a, b } => parameters(&[(typical, a), (beside, b)]),
+        };
+        let mut all = [&[question], settings, &[parameters(&[(MODE, mode.as_str())])]].concat();
+        all.retain(|part| !part.is_empty());
+        all.join("&")
+    }
+
+    /// Makes a reload, or a link copied from the address bar, show the same. Each question is a step in the browser's history,
+    /// so that *Back* shows the previous answer instead of leaving the page, and with it the cluster.
+    pub fn put_into_address(question: Option<&Question>, mode: Mode, settings: &[String]) {
+        let is_there = Question::of_address().as_ref() == question;
+        let Some(window) = window().filter(|_| question.is_some() || !is_there) else { return };
+        let (path, search) = (window.location().pathname(), window.location().search());
+        let search = search.unwrap_or_default();
+        let is_other = |word: &&str| {
+            let name = word.split('=').next().unwrap_or_default();
+            !name.is_empty() && name != MODE && !NAMES.contains(&name)
+        };
+        let others: Vec<&str> = search.trim_start_matches('?').split('&').filter(is_other).collect();
+        let search = if others.is_empty() { String::new() } else { format!("?{}", others.join("&")) };
+        let fragment = link::fragment_of_address();
+        let query = question.map(|question| question.query(mode, settings)).unwrap_or_default();
+        let is_shown = question.is_some() && query.len() <= api::PATH_BYTES_MAX && !link::leaves_no_history();
+        let fragment = if is_shown { fragment.with_question(&query) } else { fragment.to_string() };
+        let step = if is_shown { JsValue::NULL } else { step_to(query) };
+        let address = format!("{}{search}{fragment}", path.unwrap_or_default());
+        // A page that has no history works all the same.
+        let _shown = window.history().and_then(|history| match is_there {
+            true => history.replace_state_with_url(&step, "", Some(&address)),
+            false => history.push_state_with_url(&step, "", Some(&address)),
+        });
+    }
+
+    /// The selected texts. A comparison has two selections of its own.
+    pub fn texts(&self) -> Option<&str> {
+        match self {
+            Question::Word { texts, .. }
+            | Question::Trend { texts, .. }
+            | Question::Phrases { texts, .. }
+            | Question::Variety { texts, .. }
+            | Question::Table { texts, .. }
+            | Question::Distinctive { texts, .. }
+            | Question::Frequent { texts } => Some(texts),
+            Question::Typical { .. } | Question::Read { .. } => None,
+        }
+    }
+
+    /// The same about other texts, if they are others.
+    pub fn among(&self, others: &str) -> Option<Question> {
+        let mut question = self.clone();
+        match &mut question {
+            Question::Word { texts, .. }
+            | Question::Trend { texts, .. }
+            | Question::Phrases { texts, .. }
+            | Question::Variety { texts, .. }
+            | Question::Table { texts, .. }
+            | Question::Distinctive { texts, .. }
+            | Question::Frequent { texts } => others.clone_into(texts),
+            Question::Typical { .. } | Question::Read { .. } => {}
+        }
+        (question != *self).then_some(question)
+    }
+}

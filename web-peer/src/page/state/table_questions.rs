@@ -1,0 +1,39 @@
+//! Questions that need no view of their own. An entry in [`TABLES`] gives a question its tab, its form and its link.
+
+use crate::page::browser::http::parameters;
+
+pub const TABLES: &[Table] = &[Table {
+    route: "frequencies",
+    tab: "Table",
+    title: "Word frequencies",
+    inputs: &[
+        ("words", Input::List("sea, ship*, war = battle|army")),
+        ("by", Input::Field),
+        ("counts", Input::Flag("Show counts")),
+    ],
+}];
+
+pub struct Table {
+    pub route: &'static str,
+    pub tab: &'static str,
+    pub title: &'static str,
+    /// The route's parameters by name.
+    pub inputs: &'static [(&'static str, Input)],
+}
+
+pub enum Input {
+    /// Words that are typed or pasted into the form, with an example. Only the first input can be one.
+    List(&'static str),
+    /// A field to group the texts by.
+    Field,
+    /// A check box, with its label.
+    Flag(&'static str),
+}
+
+impl Table {
+    /// A query string of `others` and the inputs.
+    pub fn query(&self, others: &[(&str, &str)], values: &[String]) -> String {
+        let own = self.inputs.iter().zip(values).map(|((name, _), value)| (*name, value.as_str()));
+        parameters(&others.iter().copied().chain(own).collect::<Vec<_>>())
+    }
+}

@@ -1,0 +1,76 @@
+//! Loads the most frequent words or n-grams of a finished job.
+
+use super::hidden_words::Hidden;
+use crate::page::browser::http::{parameters, use_latest};
+use base::ids::JobId;
+use node::state_machine::JobResult;
+use serde::Deserialize;
+use words::SummaryWord;
+use yew::prelude::*;
+
+/// The number of words shown initially.
+pub const SHOWN: u64 = 20;
+
+#[derive(Deserialize)]
+pub struct WordList {
+    pub words: Vec<Word>,
+    cursor: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub struct Word {
+    pub word: String,
+    pub count: u64,
+}
+
+pub struct Top {
+    pub bars: Vec<WordCount>,
+    pub has_more: bool,
+}
+
+/// `None` while loading. The first words come from the job's summary, and a list stays visible while more are loaded.
+#[hook]
+pub fn use_top(
+    job: JobId,
+    result: &JobResult,
+    prefix: &str,
+    hidden: &Hidden,
+    limit: u64,
+) -> Option<Result<Top, String>> {
+    let is_plain = prefix.is_empty() && hidden.is_empty();
+    let is_known = is_plain && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
+    let shown = limit as usize;
+    let [stop_words, without] = hidden.parameters();
+    let limit = limit.to_string();
+    let given = [("prefix", prefix), ("stop_words", &stop_words), ("without", &without), ("limit", &limit)];
+    let path = if is_known { String::new() } else { format!("jobs/{job}/words?{}", parameters(&given)) };
+    let latest = use_latest::<WordList>(path.clone());
+    let but_limit = |path: &str| path.rsplit_once("limit=").map(|(rest, _)| rest.to_owned());
+    let latest = latest.filter(|(asked, _)| but_limit(asked) == but_limit(&path));
+    if is_plain && latest.is_none() && !result.summary.top.is_empty() || is_known {
+        let top = result.summary.top.iter().take(shown);
+        let bars =
+            top.map(|word| WordCount { label: text_of(word), value: word.count }).collect::<Vec<WordCount>>();
+        let has_more = result.summary.totals.unique > bars.len() as u64;
+        return Some(Ok(Top { bars, has_more }));
+    }
+    let (_, answer) = latest?;
+    Some(match &*answer {
+        Ok(WordList { words, cursor }) => {
+            let bars = words.iter().map(|word| WordCount { label: word.word.clone(), value: word.count });
+            Ok(Top { bars: bars.collect(), has_more: cursor.is_some() })
+        }
+        Err(reason) => Err(reason.clone()),
+    })
+}
+
+fn text_of(word: &SummaryWord) -> String {
+    let shown = String::from_utf8_lossy(&word.prefix);
+    if word.is_whole() { shown.into_owned() } else { format!("{shown}…") }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct WordCount {
+    pub label: String,
+    pub value: u64,
+}

@@ -1,0 +1,44 @@
+//! Lists of lemmas or frequencies. The room stores them, so that links to answers keep working.
+
+use super::controller::{Controller, describe};
+use super::model::Model;
+use crate::bridge::UploadOptions;
+use crate::files::tables::Choice;
+use crate::page::browser::reading::{Found, InputFile, Plain, Reading};
+use api::WORD_LIST_PREFIX;
+use node::api::{Reply, Request};
+use node::program::Level;
+use node::state_machine::Retention;
+
+/// The id and name of each list, without those that a command has sent for one question.
+pub fn stored(model: &Model) -> impl Iterator<Item = [String; 2]> {
+    let kept = model.word_lists.values().filter(|list| list.expires_at.is_none());
+    kept.map(|list| [list.id.to_string(), list.name.trim_start_matches(WORD_LIST_PREFIX).to_owned()])
+}
+
+pub fn name_of(model: &Model, id: &str) -> Option<String> {
+    stored(model).find_map(|[other, name]| (other == id).then_some(name))
+}
+
+pub async fn store(controller: &Controller, mut file: InputFile) -> Result<String, String> {
+    // An earlier relay would count the list as one of the texts.
+    if matches!(controller.ask(Request::Cluster).await, Some(Ok(Reply::Cluster(view))) if view.level <= Level::RETENTION)
+    {
+        return Err("lists need wordraft 0.3 on every member of this room".to_owned());
+    }
+    let sheet = questions::sheet_of_list(&file.name).map(str::to_owned);
+    file.choice = serde_json::to_string(&Choice { sheet, ..Choice::default() }).ok();
+    let mut reading = Reading::default();
+    let content = match <[_; 1]>::try_from(reading.read(&file, Plain::Other(file.blob.clone()?)).await) {
+        Ok([Found::Text((_, content))]) => content,
+        Ok([Found::Refused(why)]) => return Err(api::one_line(&why.message, &why.hint)),
+        _ => return Err("it is not a single list".to_owned()),
+    };
+    let options = UploadOptions {
+        name: [WORD_LIST_PREFIX, &file.name].concat(),
+        retention: Retention::Keep,
+        origin: None,
+    };
+    let client = controller.client().ok_or("this link is view-only")?;
+    client.upload(content, options, |_| {}).await.map(|id| id.to_string()).map_err(|error| describe(&error))
+}

@@ -1,0 +1,40 @@
+//! Follows a class while its texts arrive.
+
+use crate::page::browser::address;
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::{Action, Model};
+use crate::page::widgets::delay::use_lasting;
+use node::state_machine::Author;
+use node::wire::invitation::Permission;
+use yew::prelude::*;
+
+/// Texts that arrive within this time share a count.
+const GATHERING_MS: u32 = 1500;
+
+/// Increases shortly after the texts of a class have changed.
+#[hook]
+pub fn use_revision(model: &Model) -> u32 {
+    let texts = (model.is_class() && model.may_count()).then(|| model.texts());
+    let seen = use_state(|| (0, texts.clone()));
+    let (revision, is_due) = (seen.0, use_lasting(seen.1 != texts, GATHERING_MS));
+    use_effect_with(is_due.then_some(texts), move |due| {
+        due.iter().for_each(|texts| seen.set((revision + 1, texts.clone())));
+    });
+    revision
+}
+
+/// A teacher's own count gives way to the class when a pupil's text arrives. Pupils keep theirs.
+#[hook]
+pub fn use_return_to_class(model: &Model) {
+    let controller = use_controller();
+    let is_me = |by: &Option<Author>| by.as_ref().is_some_and(|by| model.is_me(by.id));
+    let essays = model.labels().keys().filter_map(|id| model.documents.get(id));
+    let essays = essays.filter(|text| !is_me(&text.by)).count();
+    let is_own = model.selected.and_then(|id| model.jobs.get(&id)).is_some_and(|job| is_me(&job.by));
+    let former = use_mut_ref(|| essays);
+    use_effect_with(essays, move |essays| {
+        if former.replace(*essays) < *essays && is_own && address::permission() == Permission::Manage {
+            controller.dispatch(Action::Select(None));
+        }
+    });
+}

@@ -1,0 +1,247 @@
+//! The keywords of two corpora, side by side.
+
+use super::figures::{Row, bar, forms, largest, shown, without};
+use super::literally;
+use crate::page::browser::format::{count, plural, rate};
+use crate::page::browser::http::{parameters, use_answer};
+use crate::page::charts::multiples::{self, Chart, Figure, Kind, Mark, Panel};
+use crate::page::state::analysis::{LISTS, use_analysis, use_rules};
+use crate::page::state::folder::{Folder, use_folder};
+use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::sentences;
+use crate::page::state::word_rules::use_mode;
+use crate::page::widgets::export;
+use crate::page::widgets::hiding_form::Hiding;
+use base::ids::JobId;
+use measures::{ComparedWord, ComparisonReport};
+use questions::forms::WithForms;
+use questions::frequencies::FrequencyTable;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use tables::Sheet;
+use yew::prelude::*;
+
+/// Words of each text on the page.
+const TOP: &str = "25";
+
+const CHARTED: usize = 12;
+
+/// Where many words are compared, chance makes some differences with less evidence.
+const EVIDENCE_MIN: f64 = 15.13;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub a: String,
+    pub b: String,
+    /// Whether `b` is a frequency list.
+    pub is_list: bool,
+    /// Of groups, as people call them.
+    pub names: [Option<String>; 2],
+    /// With the word, and its side: that side's selection, or else its count.
+    pub on_word: Callback<(String, String, Option<JobId>)>,
+}
+
+#[component]
+pub fn Typical(props: &Props) -> Html {
+    let Props { a, b, is_list, names, on_word } = props;
+    let (folder, rules) = (use_folder(), use_rules(LISTS));
+    let (mode, [stop_words, without_these]) = (use_mode(), use_hidden().parameters());
+    let asked = [
+        ("a", a.as_str()),
+        (if *is_list { "reference_list" } else { "b" }, b),
+        ("top", TOP),
+        ("stop_words", &stop_words),
+        ("without", &without_these),
+        ("keep_negations", "true"),
+    ];
+    let answer = use_answer::<WithForms<ComparisonReport>>(format!("compare?{}&{rules}", parameters(&asked)));
+    let report = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|found| &found.answer);
+    let spreads = [use_spread(report, 0), use_spread(report, 1)];
+    let on_words = [a, if *is_list { a } else { b }].into_iter().zip(0..).map(|(side, at): (_, usize)| {
+        let (side, job) = (side.clone(), report.and_then(|report| report.texts[at].job));
+        on_word.reform(move |word| (word, side.clone(), job))
+    });
+    let sides: Vec<Side> =
+        spreads.into_iter().zip(on_words).map(|(spread, on_word)| Side { spread, on_word }).collect();
+    let found = match answer.as_deref() {
+        _ if a == b => {
+            html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
+        }
+        Some(Ok(found @ WithForms { answer: report, .. })) => html! {
+            <>
+                if report.mode != *mode {
+                    <p class="quiet">{ sentences::other_rules(report.mode) }</p>
+                }
+                { chart(report, names, &folder, &sides) }
+                <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
+                { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
+            </>
+        },
+        _ => without(answer.as_deref()),
+    };
+    html! {
+        <div id="typical-words">
+            { found }
+            <p class="quiet">{ sentences::EVIDENCE }<span class="size">{ sentences::SIZE }</span>{ sentences::FORMULAS }</p>
+            <Hiding />
+            if !stop_words.is_empty() {
+                <p class="quiet">{ "Negations such as “not” stay visible here." }</p>
+            }
+        </div>
+    }
+}
+
+/// The number of a side's texts, and in how many of them each keyword occurs.
+type Spread = (u64, BTreeMap<String, u64>);
+
+struct Side {
+    spread: Option<Spread>,
+    on_word: Callback<String>,
+}
+
+/// A keyword that one person repeats says little about the group. `None` for a single text, and until the answer has arrived.
+#[hook]
+fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> {
+    let analysis = use_analysis();
+    let [forms, lemmas] = [&analysis.forms, &analysis.lemmas].map(|it| it.as_deref().unwrap_or_default());
+    let path = report.and_then(|report| {
+        let words: Vec<String> =
+            [&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)).collect();
+        let (job, words) =
+            (report.texts[side].job?.to_string(), Some(words.join(",")).filter(|words| !words.is_empty())?);
+        Some(format!(
+            "frequencies?{}",
+            parameters(&[
+                ("words", &words),
+                ("documents", &job),
+                ("mode", report.mode.as_str()),
+                ("forms", forms),
+                ("lemmas", lemmas)
+            ])
+        ))
+    });
+    let answer = use_answer::<FrequencyTable>(path.unwrap_or_default())?;
+    let table = answer.as_ref().as_ref().ok().filter(|table| table.columns.len() > 1)?;
+    let texts = table
+        .rows
+        .iter()
+        .map(|row| (row.word.clone(), row.hits.iter().filter(|hits| **hits > 0).count() as u64));
+    Some((table.columns.len() as u64, texts.collect()))
+}
+
+fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder, sides: &[Side]) -> Html {
+    let names =
+        [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
+    let is_list = report.texts[1].job.is_none();
+    let is_rare = |side: usize, word: &ComparedWord| {
+        sides[side].spread.as_ref().is_some_and(|(all, texts)| {
+            *all > 5 && texts.get(&literally(&word.word)).is_some_and(|texts| *texts < 3)
+        })
+    };
+    let panel = |series: usize| {
+        let marks =
+            [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
+                |(word, id)| {
+                    let [here, there] = [series, 1 - series].map(|side| rate(word.per_million[side]));
+                    let (value, detail) =
+                        (word.g2.unwrap_or_default().abs(), format!("{here} against {there} per million"));
+                    Mark {
+                        id,
+                        series,
+                        label: word.word.clone(),
+                        value,
+                        detail,
+                        is_doubtful: value < EVIDENCE_MIN
+                            || is_rare(series, word)
+                            || is_list && word.count[1] == 0,
+                        ..Mark::default()
+                    }
+                },
+            );
+        Panel { title: format!("More frequent in {}", names[series]), marks: marks.collect() }
+    };
+    let chart = Rc::new(Chart {
+        title: format!("What sets {} apart from {}", names[0], names[1]),
+        caption: format!(
+            "The figures are the strength of the evidence (G2). Pale bars may well be chance{}.",
+            if is_list {
+                ", or are words that the list lacks"
+            } else if sides.iter().all(|side| side.spread.is_some()) {
+                ", or come from only one or two texts"
+            } else {
+                ""
+            }
+        ),
+        kind: Kind::Bars,
+        legend: Vec::new(),
+        panels: (0..if is_list { 1 } else { 2 }).map(panel).collect(),
+    });
+    let (drawn, on_words) = (chart.clone(), [0, 1].map(|side| sides[side].on_word.clone()));
+    let on_mark = Callback::from(move |id: usize| {
+        on_words[id / CHARTED].emit(drawn.panels[id / CHARTED].marks[id % CHARTED].label.clone())
+    });
+    html! { <><Figure chart={chart.clone()} {on_mark} />{ multiples::offer("keyword chart", &chart, "") }</> }
+}
+
+fn keywords(
+    report: &ComparisonReport,
+    side: usize,
+    names: &[Option<String>; 2],
+    folder: &Folder,
+    Side { spread, on_word }: &Side,
+) -> Html {
+    let sides = [&report.typical.a, &report.typical.b];
+    let (words, all_words) = (sides[side], || sides.into_iter().flatten());
+    let names =
+        [side, 1 - side].map(|side| names[side].clone().unwrap_or_else(|| report.texts[side].name.clone()));
+    // Bars of both sides can be compared.
+    let evidence = largest(all_words().map(|word| word.g2));
+    let size = largest(all_words().map(|word| word.log_ratio));
+    let row = |word: &ComparedWord| {
+        html! {
+            <Row key={word.word.clone()} word={word.word.clone()} columns={5 + usize::from(spread.is_some())} formulas={word.formulas.clone()} on_word={on_word.clone()}>
+                { for [side, 1 - side].map(|side| html! { <td class="number">{ rate(word.per_million[side]) }</td> }) }
+                if let Some((_, texts)) = spread {
+                    <td class="number spread">{ texts.get(&literally(&word.word)).map(|texts| count(*texts)) }</td>
+                }
+                <td class="number">{ shown(word.g2.map(f64::abs)) }{ bar(word.g2, evidence) }</td>
+                <td class="number size">{ shown(word.log_ratio.map(f64::abs)) }{ bar(word.log_ratio, size) }</td>
+            </Row>
+        }
+    };
+    // The most evidence comes first.
+    let is_sure = |word: &ComparedWord| word.g2.is_some_and(|g2| g2.abs() >= EVIDENCE_MIN);
+    let (sure, unsure) = words.split_at(words.partition_point(is_sure));
+    html! {
+        <table class="figures">
+            <caption>
+                { "Keywords of " }<bdi>{ folder.shorten(&names[0]) }</bdi>
+                <span class="quiet">{ format!(" {}", plural(report.texts[side].total, "word", "words")) }</span>
+            </caption>
+            <thead>
+                <tr>
+                    <th scope="col" rowspan="2">{ "Word" }</th>
+                    <th scope="colgroup" colspan="2" class="number">{ "Per million words" }</th>
+                    if let Some((all, _)) = spread {
+                        <th scope="col" rowspan="2" class="number">{ "Texts" }<small>{ format!("of {}", count(*all)) }</small></th>
+                    }
+                    <th scope="col" rowspan="2" class="number">{ "Evidence" }</th>
+                    <th scope="col" rowspan="2" class="number size">{ "Size" }</th>
+                    <td rowspan="2" />
+                </tr>
+                <tr>
+                    { for names.iter().zip(["here", "there"]).map(|(name, side)| html! {
+                        <th scope="col" class="number" title={name.clone()}>{ side }</th>
+                    }) }
+                </tr>
+            </thead>
+            <tbody>{ for sure.iter().map(row) }</tbody>
+            if !unsure.is_empty() {
+                <tbody>
+                    <tr><th scope="rowgroup" colspan={(6 + usize::from(spread.is_some())).to_string()} class="unsure">{ sentences::UNSURE }</th></tr>
+                    { for unsure.iter().map(row) }
+                </tbody>
+            }
+        </table>
+    }
+}

@@ -1,0 +1,210 @@
+//! The concordance, which loads more hits as the reader scrolls.
+
+use super::passage::Passage;
+use crate::page::browser::http::{Stop, ask_until, parameters};
+use crate::page::state::analysis::{SEARCHES, use_rules};
+use crate::page::state::folder::{Folder, use_folder};
+use crate::page::state::model::Model;
+use crate::page::state::sentences;
+use crate::page::widgets::export;
+use crate::page::widgets::markup::{value_of, warning};
+use questions::Answer as _;
+use questions::concordance::{LineList, LineView};
+use questions::parts::locate;
+use std::rc::Rc;
+use web_sys::Element;
+use yew::prelude::*;
+
+/// Scrolling within this many pixels of the end loads the next page.
+const NEAR_THE_END: i32 = 300;
+
+const ORDERS: [(&str, &str); 3] =
+    [("text", "as in the texts"), ("left", "by the word before"), ("right", "by the word after")];
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub phrase: String,
+    /// A selection, or the id of a part.
+    pub texts: String,
+    /// Whether it explains one point of a chart. The export menu describes the whole chart, so it is not offered there.
+    #[prop_or_default]
+    pub is_detail: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Pages {
+    list: Option<Rc<LineList>>,
+    trouble: Option<String>,
+    is_waiting: bool,
+}
+
+impl Pages {
+    fn cursor(&self) -> Option<&str> {
+        self.list.as_ref()?.cursor.as_deref()
+    }
+}
+
+/// Makes a search begin at this byte.
+pub fn cursor_before(text: &str, at: u64) -> String {
+    at.checked_sub(1).map(|before| format!("{text}-{before}-")).unwrap_or_default()
+}
+
+/// The pages loaded so far, and a callback that loads the next.
+#[hook]
+fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, Callback<()>) {
+    let lines = use_state(Pages::default);
+    let latest = use_mut_ref(|| None::<Stop>);
+    let (rules, (texts, bytes)) = (use_rules(SEARCHES), locate(texts).unwrap_or((texts, 0..u64::MAX)));
+    let (first, end) = (cursor_before(texts, bytes.start), bytes.end);
+    let path =
+        format!("{}&{rules}", parameters(&[("phrase", phrase), ("documents", texts), ("sort", order)]));
+    let load = {
+        let (lines, path) = (lines.clone(), path.clone());
+        move |known: Pages| {
+            let cursor = known.cursor().unwrap_or(&first);
+            let path = format!("find?{path}&{}", parameters(&[("limit", "50"), ("cursor", cursor)]));
+            lines.set(Pages { is_waiting: true, ..known.clone() });
+            let (lines, stop) = (lines.clone(), Stop::new());
+            ask_until::<LineList>(&stop, path, move |answer| {
+                lines.set(match answer {
+                    Ok(mut page) => {
+                        if page.lines.last().is_some_and(|line| line.at >= end) {
+                            page.lines.retain(|line| line.at < end);
+                            (page.hits, page.cursor) = (None, None);
+                        }
+                        let mut list = known.list.map(Rc::unwrap_or_clone);
+                        match &mut list {
+                            Some(list) => list.append(page),
+                            None => list = Some(page),
+                        }
+                        Pages { list: list.map(Rc::new), ..Pages::default() }
+                    }
+                    Err(reason) => Pages { trouble: Some(reason), is_waiting: false, ..known },
+                });
+            });
+            latest.replace(Some(stop));
+        }
+    };
+    use_effect_with((path, bytes), {
+        let load = load.clone();
+        move |_| load(Pages::default())
+    });
+    let more = {
+        let lines = lines.clone();
+        Callback::from(move |()| {
+            if lines.cursor().is_some() && !lines.is_waiting {
+                load((*lines).clone());
+            }
+        })
+    };
+    (lines, more)
+}
+
+/// The text's short name, after its year if that is not part of the name.
+fn source(line: &LineView, folder: &Folder) -> String {
+    let name = folder.shorten(&line.name);
+    let year = line.fields.get("year").filter(|year| !name.contains(*year));
+    year.map_or_else(|| name.clone(), |year| format!("{year} {name}"))
+}
+
+#[component]
+pub fn Concordance(props: &Props) -> Html {
+    let (Props { model, phrase, texts, is_detail }, folder) = (props, use_folder());
+    let order = use_state(|| ORDERS[0].0.to_owned());
+    let (lines, more) = use_lines(phrase, texts, &order);
+    let opened = use_state(|| None::<usize>);
+    use_effect_with((phrase.clone(), texts.clone(), (*order).clone()), {
+        let opened = opened.clone();
+        move |_| opened.set(None)
+    });
+    let on_scroll = {
+        let (more, is_in_trouble) = (more.clone(), lines.trouble.is_some());
+        Callback::from(move |event: Event| {
+            let Some(region) = event.target_dyn_into::<Element>() else { return };
+            let left = region.scroll_height() - region.scroll_top() - region.client_height();
+            if left < NEAR_THE_END && !is_in_trouble {
+                more.emit(());
+            }
+        })
+    };
+    let choose = {
+        let order = order.clone();
+        move |event: Event| order.set(value_of(&event))
+    };
+    let shown = lines.list.as_ref().map_or(&[][..], |list| &list.lines);
+    let has_texts = model.documents.len() > 1;
+    let row = |(at, line): (usize, &LineView)| {
+        let is_open = *opened == Some(at);
+        let toggle = {
+            let opened = opened.clone();
+            move |_: MouseEvent| opened.set((!is_open).then_some(at))
+        };
+        let is_signed = line.document.parse().is_ok_and(|id| model.labels().contains_key(&id));
+        let document = is_open.then(|| model.documents.get(&line.document.parse().ok()?)).flatten();
+        html! {
+            <>
+                <tr dir="auto" class={is_open.then_some("open")} onclick={toggle}>
+                    if has_texts {
+                        <td class={classes!("name", is_signed.then_some("signed"))} title={line.name.clone()}><bdi>{ source(line, &folder) }</bdi></td>
+                    }
+                    <td class="before"><div><bdi>{ line.left.clone() }</bdi></div></td>
+                    <td class="place"><button class="link" aria-expanded={is_open.to_string()}>{ line.hit.clone() }</button></td>
+                    <td class="after"><div><bdi>{ line.right.clone() }</bdi></div></td>
+                </tr>
+                if let Some(document) = document {
+                    <tr><td colspan="4">
+                        if has_texts {
+                            <p class="quiet"><bdi>{ line.name.clone() }</bdi></p>
+                        }
+                        <Passage document={document.clone()} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
+                    </td></tr>
+                }
+            </>
+        }
+    };
+    html! {
+        <div id="concordance">
+            <div class="choices">
+                <span class="pair" hidden={*is_detail}>
+                    <label for="order">{ "Lines" }</label>
+                    <select id="order" onchange={choose}>
+                        { for ORDERS.iter().map(|(value, label)| html! {
+                            <option value={*value} selected={*order == *value}>{ *label }</option>
+                        }) }
+                    </select>
+                </span>
+                if let Some(list) = &lines.list {
+                    <span class="quiet" role="status">{ sentences::lines(list.hits.or(list.cursor.is_none().then_some(shown.len() as u64)), shown.len()) }</span>
+                }
+            </div>
+            <div class="scroll" tabindex="0" role="region" aria-label="Lines" onscroll={on_scroll}>
+                <table class="lines">
+                    <thead class="unseen">
+                        <tr>
+                            if has_texts {
+                                <th scope="col">{ "Text" }</th>
+                            }
+                            <th scope="col">{ "Before" }</th><th scope="col">{ "Hit" }</th><th scope="col">{ "After" }</th>
+                        </tr>
+                    </thead>
+                    <tbody>{ for shown.iter().enumerate().map(row) }</tbody>
+                </table>
+            </div>
+            if let Some(trouble) = &lines.trouble {
+                { warning(trouble) }
+            }
+            if lines.is_waiting {
+                <p class="quiet">{ "Searching …" }</p>
+            }
+            if let Some(list) = lines.list.clone().filter(|_| !shown.is_empty()) {
+                <p>
+                    if lines.cursor().is_some() {
+                        <button class="link more" onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
+                    }
+                    { (!is_detail).then(|| export::lazy_table(&format!("{} lines with {phrase}", shown.len()), move || list.sheet().into())) }
+                </p>
+            }
+        </div>
+    }
+}

@@ -1,0 +1,173 @@
+//! The frequency of a word by text, or by a field such as year or author.
+
+use super::figures::{bar, without};
+use crate::page::browser::format::{count, rate};
+use crate::page::browser::http::{Answer, parameters, use_answer};
+use crate::page::charts::bar_rows::{Row, RowsPicture, Shape};
+use crate::page::charts::plot::{Axis, Drawn, Plot, Scale};
+use crate::page::state::analysis::{SEARCHES, use_rules};
+use crate::page::state::fields::{Field, fields_of};
+use crate::page::state::folder::use_folder;
+use crate::page::state::model::Model;
+use crate::page::state::sentences;
+use crate::page::widgets::export;
+use crate::page::widgets::markup::{headings, value_of};
+use questions::Answer as _;
+use questions::dispersion::{GroupView, SpreadList, SpreadView};
+use questions::fields::positions;
+use questions::forms::WithForms;
+use yew::prelude::*;
+
+/// Fewer make no line.
+const POINTS_MIN: usize = 3;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub phrase: String,
+    /// The field to group by, or empty.
+    pub by: String,
+    pub texts: String,
+    pub answer: Answer<WithForms<SpreadList>>,
+    pub on_by: Callback<String>,
+}
+
+#[component]
+pub fn Grouped(props: &Props) -> Html {
+    let Props { model, phrase, by, texts, answer, on_by } = props;
+    let rules = use_rules(SEARCHES);
+    let asked = parameters(&[("phrase", phrase), ("documents", texts), ("by", by)]);
+    let grouped = use_answer::<WithForms<SpreadList>>(if by.is_empty() {
+        String::new()
+    } else {
+        format!("dispersion?{asked}&{rules}")
+    });
+    let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
+    let known: Vec<_> = spread
+        .texts
+        .iter()
+        .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
+        .collect();
+    let fields = fields_of(&known, &model.fields);
+    if spread.hits == 0 || spread.texts.len() < 2 {
+        return Html::default();
+    }
+    let choose = on_by.reform(|event: Event| value_of(&event));
+    let groups =
+        |list: &SpreadList| html! { <Groups phrase={phrase.clone()} by={by.clone()} list={list.clone()} /> };
+    let groups = match grouped.as_deref() {
+        _ if by.is_empty() => groups(spread),
+        Some(Ok(grouped)) => groups(&grouped.answer),
+        other => without(other),
+    };
+    html! {
+        <div id="grouped">
+            <div class="choices">
+                <h3>{ "How often" }</h3>
+                if !fields.is_empty() {
+                    <span class="pair">
+                        <label for="by">{ "by" }</label>
+                        <select id="by" onchange={choose} autocomplete="off">
+                            <option value="" selected={by.is_empty()}>{ "text" }</option>
+                            { for fields.iter().map(|Field { name, .. }| html! {
+                                <option value={name.clone()} selected={name == by}>{ name.clone() }</option>
+                            }) }
+                        </select>
+                    </span>
+                }
+            </div>
+            { groups }
+        </div>
+    }
+}
+
+fn single_text(text: &SpreadView) -> GroupView {
+    let (value, per_million) = (Some(text.name.clone()), text.per_million);
+    GroupView { value, texts: 1, total: text.total, hits: text.hits, per_million }
+}
+
+#[derive(PartialEq, Properties)]
+struct GroupsProps {
+    phrase: String,
+    by: String,
+    list: SpreadList,
+}
+
+#[component]
+fn Groups(props: &GroupsProps) -> Html {
+    let (GroupsProps { phrase, by, list }, folder) = (props, use_folder());
+    let export = export::table(&format!("frequency of {phrase}"), list.sheet());
+    let groups = &list.groups.clone().unwrap_or_else(|| list.texts.iter().map(single_text).collect());
+    let most = groups.iter().fold(0.0f64, |most, group| most.max(group.per_million));
+    let row = |group: &GroupView| {
+        let name = match &group.value {
+            Some(value) => {
+                html! { <bdi>{ if by.is_empty() { folder.shorten(value) } else { value.clone() } }</bdi> }
+            }
+            None => html! { <span class="quiet">{ sentences::unsaid(by) }</span> },
+        };
+        html! {
+            <tr>
+                <th scope="row" class="name">{ name }</th>
+                if !by.is_empty() {
+                    <td class="number">{ count(group.texts) }</td>
+                }
+                <td class="number">{ count(group.hits) }</td>
+                <td class="number">{ rate(group.per_million) }{ bar(Some(group.per_million), most) }</td>
+            </tr>
+        }
+    };
+    let table = html! {
+        <div class="scroll" tabindex="0" role="region" aria-label="How often">
+            <table class="groups">
+                <thead>
+                    <tr>
+                        <th scope="col">{ if by.is_empty() { "Text" } else { by.as_str() } }</th>
+                        if !by.is_empty() {
+                            <th scope="col" class="number">{ "Texts" }</th>
+                        }
+                        { headings(&[], &["Times", "Per million"]) }
+                    </tr>
+                </thead>
+                <tbody>{ for groups.iter().map(row) }</tbody>
+            </table>
+        </div>
+    };
+    let pictured = |group: &GroupView| {
+        let label = group.value.as_ref().map_or_else(|| sentences::unsaid(by), |value| folder.shorten(value));
+        Row { label, figure: rate(group.per_million), shape: Shape::Bar(group.per_million) }
+    };
+    let points = points(groups).filter(|_| !by.is_empty());
+    let picture = points.is_none().then(|| html! {
+        <RowsPicture title={format!("Frequency of “{phrase}”")} caption="Uses per million words." rows={groups.iter().map(pictured).collect::<Vec<_>>()} />
+    });
+    html! {
+        <>
+            if let Some(points) = points {
+                <Plot title={format!("Frequency of “{phrase}” per million words, by {by}")} drawn={drawn(groups, &points)} {points}
+                    x={Axis { label: by.clone().into(), scale: Scale::Even { from_zero: false } }}
+                    y={Axis { label: "per million words".into(), scale: Scale::Even { from_zero: true } }} />
+                <details><summary>{ "As a table" }</summary>{ table }</details>
+            } else {
+                { table }
+            }
+            { export }{ picture }
+        </>
+    }
+}
+
+/// The points of a plot, if all values are numbers, such as years.
+fn points(groups: &[GroupView]) -> Option<Vec<(f64, f64)>> {
+    let said = groups.iter().filter_map(|group| group.value.as_ref().map(|value| (value, group.per_million)));
+    let axis =
+        positions(said.clone().map(|(value, _)| value.as_str())).filter(|axis| axis.len() >= POINTS_MIN)?;
+    Some(axis.into_iter().zip(said.map(|(_, rate)| rate)).collect())
+}
+
+/// A line suggests interpolation, which single texts and gaps between years do not support.
+fn drawn(groups: &[GroupView], points: &[(f64, f64)]) -> Drawn {
+    let steps = || points.windows(2).map(|pair| pair[1].0 - pair[0].0);
+    let least = steps().fold(f64::MAX, f64::min);
+    let is_series = groups.iter().all(|group| group.texts > 1) && steps().all(|step| step < least * 1.5);
+    if is_series { Drawn::Joined } else { Drawn::Stems }
+}

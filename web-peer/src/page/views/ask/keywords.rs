@@ -1,0 +1,184 @@
+//! The keywords of each chapter, text or group.
+
+use super::concordance::cursor_before;
+use super::figures::{forms, without};
+use super::{in_context, literally, sides};
+use crate::page::browser::http::{Stop, ask_until, parameters, use_answer};
+use crate::page::charts::bar_rows::bar_table;
+use crate::page::charts::multiples::{self, Chart, Kind, Mark, Panel};
+use crate::page::state::analysis::{LISTS, use_parts, use_rules};
+use crate::page::state::fields::{Field, written};
+use crate::page::state::folder::use_folder;
+use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::model::Model;
+use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::selection::Chosen;
+use crate::page::state::sentences;
+use crate::page::state::top_words::WordCount;
+use crate::page::widgets::analysis_form::Division;
+use crate::page::widgets::export;
+use crate::page::widgets::hiding_form::Hiding;
+use questions::Answer as _;
+use questions::concordance::LineList;
+use questions::distinctive::{KeywordList, KeywordView};
+use questions::forms::WithForms;
+use questions::parts::{FRONT_MATTER, locate};
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// The exported table has all.
+const SHOWN_MAX: usize = 200;
+const PICTURED_MAX: usize = 63;
+const CAPTION: &str = "Words that are more frequent there than elsewhere.";
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub by: String,
+    pub texts: String,
+    pub fields: Vec<Field>,
+    pub among: Html,
+    pub on_ask: Callback<Question>,
+}
+
+/// Opens the reader at the first hit in a text from some byte on.
+#[hook]
+fn use_first_hit(rules: String, on_ask: Callback<Question>) -> Callback<(String, u64, String)> {
+    let stop = use_memo((), |()| Stop::new());
+    Callback::from(move |(text, at, phrase): (String, u64, String)| {
+        let (asked, on_ask) = (
+            parameters(&[("phrase", &phrase), ("documents", &text), ("cursor", &cursor_before(&text, at))]),
+            on_ask.clone(),
+        );
+        ask_until::<LineList>(&stop, format!("find?limit=1&{asked}&{rules}"), move |list| {
+            on_ask.emit(Question::reading(
+                text,
+                list.ok().and_then(|list| Some(list.lines.first()?.at)).unwrap_or(at),
+                &phrase,
+            ));
+        });
+    })
+}
+
+#[component]
+pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) -> Html {
+    let (field, each) = match &**by {
+        BY_PART => ("", "part"),
+        BY_TEXT => ("", "text"),
+        field => (field, field),
+    };
+    let (rules, parts, [stop_words, own], folder) =
+        (use_rules(LISTS), use_parts(by == BY_PART), use_hidden().parameters(), use_folder());
+    let asked =
+        parameters(&[("documents", texts), ("by", field), ("stop_words", &stop_words), ("without", &own)]);
+    let (exclusive, title, meaning) = match by != BY_PART && has_short_essays(model) {
+        true => (
+            "&exclusive=true&min=1&top=8",
+            format!("Words that only one {} uses", each.to_lowercase()),
+            "Up to eight each, the most frequent and longest first.",
+        ),
+        false => ("", format!("What sets each {} apart", each.to_lowercase()), CAPTION),
+    };
+    let answer = use_answer::<WithForms<KeywordList>>(format!("keywords?{asked}&{rules}&{parts}{exclusive}"));
+    let name = |first: &KeywordView| {
+        first.name.as_ref().map_or_else(|| sentences::unsaid(field), |name| folder.shorten(name))
+    };
+    let read_hit = use_first_hit(rules, on_ask.clone());
+    let selected = Chosen::read(texts, fields).texts();
+    let card = |keywords: &&[KeywordView]| {
+        let (first, name) = (&keywords[0], name(&keywords[0]));
+        let values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
+        let group = values
+            .filter(|value| first.document.parse().is_ok_and(|id| value.texts.contains(&id)))
+            .map(|value| {
+                selected
+                    .as_ref()
+                    .map_or_else(|| value.written(), |selected| written(&(selected & &value.texts)))
+            })
+            .next();
+        let (text, at) = locate(&first.document)
+            .map_or((&*first.document, None), |(text, bytes)| (text, Some(bytes.start)));
+        let (read, texts) = (
+            Question::reading(text, at.unwrap_or(0), ""),
+            if field.is_empty() { text.to_owned() } else { group.unwrap_or_else(|| texts.clone()) },
+        );
+        let on_word = match at {
+            Some(at) => read_hit.reform(move |word: String| (texts.clone(), at, literally(&word))),
+            None => on_ask.reform(move |word: String| in_context(&word, &texts)),
+        };
+        let mut bars: Vec<_> =
+            keywords.iter().map(|it| WordCount { label: it.word.clone(), value: it.count }).collect();
+        bars.sort_by_key(|bar| std::cmp::Reverse(bar.value));
+        html! {
+            <div>
+                <h3 translate="no">if field.is_empty() { <button class="link" onclick={on_ask.reform(move |_| read.clone())}>{ name }</button> } else { { name } }</h3>
+                if exclusive.is_empty() {
+                    { bar_table("Keywords", &bars, Some(&on_word)) }
+                } else {
+                    <p class="choices">{ for bars.into_iter().map(|bar| own_word(bar, &on_word)) }</p>
+                }
+            </div>
+        }
+    };
+    let found = match answer.as_deref() {
+        Some(Ok(found)) if found.answer.keywords.is_empty() => {
+            html! { <p>{ "No word stands out. Choose larger parts or groups, or show all words." }</p> }
+        }
+        Some(Ok(found)) => {
+            let mut all: Vec<_> =
+                found.answer.keywords.chunk_by(|one, next| one.document == next.document).collect();
+            // A title page or a table of contents.
+            all.retain(|it| {
+                it[0].name.as_deref() != Some(FRONT_MATTER)
+                    || locate(&it[0].document).is_none_or(|(_, bytes)| bytes.end > 5000)
+            });
+            let caption = |max: usize| {
+                if all.len() > max {
+                    format!("{meaning} The first {max} of {}.", all.len())
+                } else {
+                    meaning.to_owned()
+                }
+            };
+            let mark =
+                |it: &KeywordView| Mark { label: it.word.clone(), value: it.count as f64, ..Mark::default() };
+            let panels = all.iter().take(PICTURED_MAX).map(|keywords| Panel {
+                title: name(&keywords[0]),
+                marks: keywords.iter().map(mark).collect(),
+            });
+            let chart = Chart {
+                title: title.clone(),
+                caption: caption(PICTURED_MAX),
+                kind: if all.len() > 9 { Kind::Lists } else { Kind::Bars },
+                legend: Vec::new(),
+                panels: panels.collect(),
+            };
+            html! {
+                <>
+                    <div class="cards">{ for all.iter().take(SHOWN_MAX).map(card) }</div>
+                    <p class="quiet">{ caption(SHOWN_MAX) }{ " The numbers are frequencies." }</p>
+                    { forms(found) }{ multiples::offer("keyword chart", &Rc::new(chart), "") }{ export::table("keywords", found.sheet()) }
+                </>
+            }
+        }
+        pending => without(pending),
+    };
+    html! {
+        <div id="distinctive">
+            <h2 class="asked">{ title }{ among.clone() }</h2>
+            <div class="choices">{ sides::kinds(&model.texts(), fields, by, texts, on_ask) } if by == BY_PART { <Division /> }</div>
+            { found }
+            <Hiding />
+        </div>
+    }
+}
+
+/// In a page or two, hardly any difference is significant.
+pub fn has_short_essays(model: &Model) -> bool {
+    let texts = model.texts();
+    model.is_class() && texts.iter().map(|text| text.bytes).sum::<u64>() < 5000 * texts.len() as u64
+}
+
+fn own_word(WordCount { label, value }: WordCount, on_word: &Callback<String>) -> Html {
+    let shown = if value > 1 { format!("{label} ×{value}") } else { label.clone() };
+    html! { <button class="link" onclick={on_word.reform(move |_| label.clone())}><bdi>{ shown }</bdi></button> }
+}

@@ -1,0 +1,291 @@
+//! The questions about texts, and their answers. The relay computes the answers; their types and export tables come from the crate `questions`.
+
+mod about;
+mod class;
+mod collocates;
+mod comparison;
+mod concordance;
+mod counted;
+mod dispersion;
+mod figures;
+mod grouped;
+mod keywords;
+mod passage;
+mod phrases;
+mod reader;
+mod search;
+mod share;
+mod sides;
+mod tabular;
+mod text_picker;
+mod trend;
+mod variety;
+mod word;
+mod word_list;
+
+use super::texts::Jobs;
+use crate::page::browser::{address, lifecycle};
+use crate::page::state::analysis::{self, use_analysis};
+use crate::page::state::controller::use_controller;
+use crate::page::state::fields::{fields_of, written};
+use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::model::{Model, ModelProps};
+use crate::page::state::question::{Question, mode_of_address};
+use crate::page::state::selection::Chosen;
+use crate::page::state::sentences;
+use crate::page::state::word_rules::use_mode;
+use crate::page::widgets::analysis_form::Controls;
+use crate::page::widgets::copyable::Copyable;
+use crate::page::widgets::delay::Later;
+use crate::page::widgets::export;
+use crate::page::widgets::rules_form::Rules;
+use about::{use_about, use_selection};
+use base::ids::{DocumentId, JobId};
+use node::state_machine::Job;
+use questions::Analysis;
+use search::Search;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// The most texts that a question names one by one.
+const LISTED_MAX: usize = 1000;
+
+/// Keeps the question and the address in step.
+#[hook]
+fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
+    let controller = use_controller();
+    let (mode, analysis, shown) = (use_mode(), use_analysis(), use_mut_ref(|| None));
+    shown.replace(asked.clone());
+    use_effect_with((asked, *mode, settings), |(asked, mode, settings)| {
+        Question::put_into_address(asked.as_ref(), *mode, settings)
+    });
+    use_effect_with((), move |()| {
+        let follow = move |_| {
+            let asked = Question::of_address();
+            // A step between views keeps its question.
+            if asked != *shown.borrow() {
+                controller.open(asked);
+            }
+            mode_of_address().into_iter().for_each(|asked| mode.set(asked));
+            analysis::of_address().into_iter().for_each(|asked| analysis.set(asked));
+        };
+        let listener =
+            web_sys::window().map(|window| lifecycle::Listener::new(window.into(), "popstate", follow));
+        move || drop(listener)
+    });
+}
+
+#[component]
+pub fn Ask(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (model, mode, analysis) = (&props.model, use_mode(), use_analysis());
+    let settings = [use_hidden().in_address(), analysis::in_address(&analysis)];
+    use_question_in_address(model.asked.clone(), settings.clone());
+    let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
+    class::use_return_to_class(model);
+    let job = model.shown_job().filter(|_| model.asked.is_none());
+    let (counted_in, counted) = (job.map_or(*mode, |job| job.options.mode), texts_of(model, job));
+    // A finished count keeps its rules and has no groups, so those need a question.
+    let former = use_mut_ref(|| (*mode, analysis.forms.is_some()));
+    use_effect_with((*mode, analysis.forms.is_some() || analysis.lemmas.is_some(), job.is_some()), {
+        let (on_ask, texts) = (on_ask.clone(), counted.clone());
+        move |&(mode, is_grouped, is_count)| {
+            let (former_mode, was_grouped) = former.replace((mode, is_grouped));
+            if is_count && (former_mode != mode || is_grouped && !was_grouped) {
+                on_ask.emit(Question::Frequent { texts });
+            } else if is_count {
+                analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
+            }
+        }
+    });
+    let (about, frame) = (use_about(model, counted_in), use_node_ref());
+    use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
+        _ = asked.as_ref().map(|_| reveal(frame))
+    });
+    let shared = model.shown_question().unwrap_or_else(|| match job.and_then(|job| job.kind.sequence()) {
+        Some(length) => Question::Phrases { length, texts: counted.clone() },
+        None => Question::Frequent { texts: counted.clone() },
+    });
+    let citation = format!("{} The word rules are: {}.", about.sentences(), counted_in.description());
+    html! {
+        <div id="ask" ref={frame}>
+            <Search model={model.clone()} on_ask={&on_ask} />
+            <Later>
+                <div class="tools">
+                    if model.asked.as_ref().is_none_or(is_analysed) {
+                        <Controls model={model.clone()} />
+                    }
+                    <div class="share">
+                        <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
+                        <export::Menu ..about />
+                    </div>
+                </div>
+                <div class="answers">
+                    if let Some(question) = model.shown_question() {
+                        <Answers key={model.repeats.to_string()} model={model.clone()} {question} {on_ask} />
+                    } else {
+                        <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                            on_all={on_ask.reform(|_| Question::Frequent { texts: String::new() })} />
+                    }
+                </div>
+                <details id="method">
+                    <summary>{ format!("Counted with {}. Change the rules, or cite this", sentences::mode(counted_in)) }</summary>
+                    <Rules />
+                    <Copyable text={citation} what="citation" />
+                </details>
+            </Later>
+        </div>
+    }
+}
+
+/// Selects the texts of a count for the questions that follow from it. Empty for all texts, or too many to list.
+fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
+    let stored = job.iter().flat_map(|job| &job.documents).filter(|id| model.documents.contains_key(id));
+    let stored: BTreeSet<DocumentId> = stored.copied().collect();
+    if stored.len() > LISTED_MAX || model.texts().iter().all(|text| stored.contains(&text.id)) {
+        String::new()
+    } else {
+        written(&stored)
+    }
+}
+
+/// Whether word forms apply to a question.
+fn is_analysed(question: &Question) -> bool {
+    !matches!(question, Question::Phrases { .. } | Question::Variety { .. })
+}
+
+/// Scrolls to a new answer if its start is out of sight. A phone needs its whole screen for it.
+fn reveal(element: &NodeRef) -> Option<()> {
+    let element = element.cast::<web_sys::Element>()?;
+    (is_phone() || element.get_bounding_client_rect().top() < 0.0).then(|| element.scroll_into_view())
+}
+
+/// Scrolls an element to the middle of the window, unless it is well in sight.
+fn centre(selector: &str) -> Option<()> {
+    let window = web_sys::window()?;
+    let top = window.document()?.query_selector(selector).ok()??.get_bounding_client_rect().top();
+    let height = window.inner_height().ok()?.as_f64()?;
+    (!(0.1..0.7).contains(&(top / height))).then(|| window.scroll_by_with_x_and_y(0.0, top - height / 2.0))
+}
+
+/// As in the style sheet.
+fn is_phone() -> bool {
+    web_sys::window()
+        .and_then(|window| window.inner_width().ok()?.as_f64())
+        .is_some_and(|width| width <= 760.0)
+}
+
+fn in_context(word: &str, texts: &str) -> Question {
+    Question::Word { phrase: literally(word), by: String::new(), texts: texts.to_owned() }
+}
+
+#[derive(PartialEq, Properties)]
+struct AnswersProps {
+    model: UseReducerHandle<Model>,
+    question: Question,
+    on_ask: Callback<Question>,
+}
+
+#[component]
+fn Answers(props: &AnswersProps) -> Html {
+    let AnswersProps { model, question, on_ask } = props;
+    let texts = question.texts().unwrap_or_default().to_owned();
+    let known = model.texts();
+    let fields = fields_of(&known, &model.fields);
+    // Part of each heading, where it is not all.
+    let (among, selected) = use_selection(model, &texts);
+    let among = among
+        .map(|name| html! { <span class="among">{ " · " }<bdi>{ name }</bdi></span> })
+        .unwrap_or_default();
+    let on_word = on_ask.reform({
+        let texts = texts.clone();
+        move |word: String| in_context(&word, &texts)
+    });
+    match question.clone() {
+        Question::Word { phrase, .. } if phrase.is_empty() => {
+            html! { <p class="hint">{ sentences::WILDCARDS }</p> }
+        }
+        Question::Trend { words, by, group, .. } => {
+            html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {texts} {fields} {among} {on_ask} /> }
+        }
+        Question::Word { phrase, by, .. } => {
+            let on_by = on_ask.reform({
+                let (phrase, texts) = (phrase.clone(), texts.clone());
+                move |by| Question::Word { phrase: phrase.clone(), by, texts: texts.clone() }
+            });
+            html! { <word::Word model={model.clone()} {phrase} {by} {texts} {among} {on_by} {on_word} /> }
+        }
+        Question::Phrases { length, .. } => {
+            let on_length = on_ask.reform({
+                let texts = texts.clone();
+                move |length| Question::Phrases { length, texts: texts.clone() }
+            });
+            html! { <phrases::Phrases model={model.clone()} {length} {texts} {among} {on_word} {on_length} /> }
+        }
+        Question::Variety { window, .. } => {
+            let on_window = on_ask.reform({
+                let texts = texts.clone();
+                move |window| Question::Variety { window, texts: texts.clone() }
+            });
+            html! { <variety::Variety {window} {texts} {among} {on_window} /> }
+        }
+        Question::Table { index, values, .. } => {
+            let fields: Vec<_> = fields.into_iter().map(|field| field.name).collect();
+            html! { <tabular::TableAnswer {index} {values} {texts} {fields} {among} {on_ask} /> }
+        }
+        Question::Frequent { .. } => {
+            html! { <word_list::Frequent model={model.clone()} {texts} {among} {on_word} /> }
+        }
+        Question::Read { text, at, phrase } => {
+            html! { <reader::Reader key={text.clone()} model={model.clone()} text={text.clone()} {at} {phrase} {on_ask} /> }
+        }
+        Question::Distinctive { by, .. } => {
+            html! { <keywords::Distinctive model={model.clone()} {by} {texts} {fields} {among} {on_ask} /> }
+        }
+        Question::Typical { a, b } => {
+            let is_list = b.parse().is_ok_and(|id| model.word_lists.contains_key(&id));
+            let is_alone = known.len() < 2 && !is_list;
+            let label = |side: &str| {
+                let id = match &known[..] {
+                    [one, other] | [other, one] if side.is_empty() && one.id.to_string() == a => other.id,
+                    _ => side.parse().ok()?,
+                };
+                model.labels().get(&id).cloned()
+            };
+            let names = [&a, &b].map(|side| label(side).or_else(|| Chosen::read(side, &fields).groups()));
+            // The quotes are those of the keyword's own side.
+            let counts = model.clone();
+            let on_word = on_ask.reform(move |(word, side, job): (String, String, Option<JobId>)| {
+                let is_count = side.is_empty() || job.is_some_and(|job| job.to_string() == side);
+                let texts = job
+                    .and_then(|job| counts.jobs.get(&job))
+                    .map(|job| (job.id, texts_of(&counts, Some(job))));
+                let counted =
+                    texts.map(|(job, texts)| if texts.is_empty() { job.to_string() } else { texts });
+                in_context(&word, &counted.filter(|_| is_count).unwrap_or(side))
+            });
+            html! {
+                <>
+                    if !address::only_watches() {
+                        <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {on_ask} />
+                    }
+                    if is_alone {
+                        <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>
+                    } else {
+                        <comparison::Typical {a} {b} {is_list} {names} {on_word} />
+                    }
+                </>
+            }
+        }
+    }
+}
+
+/// Escapes the wildcards in a word.
+fn literally(word: &str) -> String {
+    word.chars()
+        .flat_map(|letter| SIGNS.contains(&letter).then_some('\\').into_iter().chain([letter]))
+        .collect()
+}
+
+const SIGNS: [char; 4] = ['*', '?', '|', '\\'];

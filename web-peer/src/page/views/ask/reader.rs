@@ -1,0 +1,212 @@
+//! The reader: one page of a text, with the hits of the search marked.
+
+use super::figures::without;
+use super::{centre, in_context, literally};
+use crate::page::browser::address;
+use crate::page::browser::format::{count, percent, plural};
+use crate::page::browser::http::{parameters, use_answer, use_latest};
+use crate::page::browser::lifecycle::Listener;
+use crate::page::state::analysis::{SEARCHES, use_parts, use_rules};
+use crate::page::state::folder::use_folder;
+use crate::page::state::model::Model;
+use crate::page::state::question::Question;
+use crate::page::state::sentences;
+use crate::page::widgets::markup::{menu, value_of};
+use gloo_timers::callback::Timeout;
+use questions::parts::PartList;
+use questions::passage::{PAGE_BYTES, Paragraph, TextPage, TextRun};
+use web_sys::window;
+use yew::prelude::*;
+
+/// Finding chapters reads the whole text, so larger ones get no table of contents.
+const OUTLINED_BYTES_MAX: u64 = 20_000_000;
+/// A longer selection is meant to be copied.
+const SELECTED_WORDS_MAX: usize = 5;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub text: String,
+    pub at: u64,
+    pub phrase: String,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
+    let document =
+        text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !address::hides_texts());
+    let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(true), use_folder());
+    // Word forms would cost a pass over the text.
+    let rules = if phrase.is_empty() { "" } else { &rules };
+    let asked = parameters(&[("documents", text), ("at", &at.to_string()), ("mark", phrase)]);
+    let page =
+        use_latest::<TextPage>(document.map(|_| format!("passage?{asked}&{rules}")).unwrap_or_default());
+    let outlined = document.filter(|text| text.bytes <= OUTLINED_BYTES_MAX);
+    let outline = use_answer::<PartList>(
+        outlined.map(|text| format!("parts?documents={}&{parts}", text.id)).unwrap_or_default(),
+    );
+    use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));
+    let Some(document) = document else {
+        return html! { <p class="hint">{ if address::hides_texts() { sentences::NO_LINES } else { "This text is not in the room. Choose another in the list." } }</p> };
+    };
+    let go = on_ask.reform({
+        let (text, phrase) = (text.clone(), phrase.clone());
+        move |at| Question::reading(&text, at, &phrase)
+    });
+    let parts = outline
+        .as_deref()
+        .and_then(|outline| outline.as_ref().ok())
+        .map_or(&[][..], |outline| &outline.parts);
+    let current = parts.iter().rfind(|part| part.at <= *at).filter(|_| document.bytes > 3 * PAGE_BYTES);
+    let contents = current.map(|current| {
+        let options = parts.iter().map(|part| [part.at.to_string(), part.title.clone()]).collect();
+        menu(
+            "contents",
+            "Go to",
+            options,
+            &current.at.to_string(),
+            go.reform(|at: String| at.parse().unwrap_or(0)),
+        )
+    });
+    let (answer, bytes) = (page.as_ref().map(|(_, answer)| &**answer), document.bytes);
+    let paragraph = |paragraph: &Paragraph| {
+        let runs = paragraph.runs.iter().map(|TextRun { text, hit }| match hit {
+            Some(hit) => html! { <mark aria-current={(hit == at).then_some("true")}>{ text }</mark> },
+            None => text.into(),
+        });
+        let is_short = paragraph.runs.iter().map(|run| run.text.len()).sum::<usize>() < 120;
+        let is_heading =
+            is_short && parts.iter().any(|part| part.at == paragraph.at && !part.title.starts_with("Part "));
+        html! { <p dir="auto" data-at={paragraph.at.to_string()} class={is_heading.then_some("heading")}>{ for runs }</p> }
+    };
+    html! {
+        <div id="reader">
+            <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&model.document_name(document.id)) }</bdi></h2>{ contents }</div>
+            if let Some(Ok(page)) = answer {
+                <small>{ "Tap or click a word to ask about it." }</small>
+                { (!phrase.is_empty()).then(|| hits(page, *at, current.map_or(&document.name, |part| &part.title), &go)) }
+                <article onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
+                <nav class="steps" aria-label="Pages" hidden={*at == 0 && page.next.is_none()}>
+                    { step("previous-page", "‹ Back", page.paragraphs.first().filter(|first| first.at > 0 && *at > 0).map(|_| at.saturating_sub(PAGE_BYTES)), &go) }
+                    <Slider at={*at} {bytes} go={&go} />
+                    { step("next-page", "Read on ›", page.next, &go) }
+                </nav>
+                if page.next.is_none() {
+                    { next_text(model, text, phrase, on_ask) }
+                }
+                <Selected key={asked} text={text.clone()} marked={phrase.clone()} {on_ask} />
+            } else {
+                { without(answer) }
+            }
+        </div>
+    }
+}
+
+fn next_text(model: &Model, current: &str, phrase: &str, on_ask: &Callback<Question>) -> Option<Html> {
+    let next = model.listed().into_iter().skip_while(|text| text.id.to_string() != current).nth(1)?;
+    let question = Question::reading(next.id, 0, phrase);
+    Some(
+        html! { <button id="next-text" onclick={on_ask.reform(move |_| question.clone())}>{ "Next text ›" }</button> },
+    )
+}
+
+fn step(id: &'static str, label: &str, to: Option<u64>, go: &Callback<u64>) -> Html {
+    html! { <button {id} disabled={to.is_none()} onclick={go.reform(move |_| to.unwrap_or(0))}>{ label }</button> }
+}
+
+fn hits(page: &TextPage, at: u64, part: &str, go: &Callback<u64>) -> Html {
+    let status =
+        match page.paragraphs.iter().flat_map(|paragraph| &paragraph.runs).any(|run| run.hit == Some(at)) {
+            true => format!("{} of {}", count(page.hits_before + 1), count(page.hits)),
+            false => plural(page.hits, "hit in all", "hits in all"),
+        };
+    html! {
+        <nav class="steps hits" aria-label="Hits">
+            { step("previous-hit", "‹ Previous", page.previous_hit, go) }<span role="status">{ status }<small translate="no">{ part }</small></span>{ step("next-hit", "Next hit ›", page.next_hit, go) }
+        </nav>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct SliderProps {
+    at: u64,
+    bytes: u64,
+    go: Callback<u64>,
+}
+
+#[component]
+fn Slider(&SliderProps { at, bytes, ref go }: &SliderProps) -> Html {
+    let input = use_node_ref();
+    // Set only when the page changes, so that cluster events do not interrupt dragging.
+    use_effect_with((input.clone(), at.div_ceil(PAGE_BYTES)), |(input, page)| {
+        input.cast::<web_sys::HtmlInputElement>().inspect(|input| input.set_value(&page.to_string()));
+    });
+    let onchange = go.reform(|event: Event| value_of(&event).parse().unwrap_or(0) * PAGE_BYTES);
+    html! { <><input type="range" max={(bytes.saturating_sub(1) / PAGE_BYTES).to_string()} aria-label="Position in the text" ref={input} {onchange} />{ percent(at, bytes) }</> }
+}
+
+/// Turns a click into a selection.
+fn select_word() -> Option<()> {
+    let selection = window()?.get_selection().ok()?.filter(|selection| selection.is_collapsed())?;
+    [["move", "forward"], ["move", "backward"], ["extend", "forward"]]
+        .iter()
+        .try_for_each(|[how, way]| selection.modify(how, way, "word"))
+        .ok()
+}
+
+#[derive(PartialEq, Properties)]
+struct SelectedProps {
+    text: String,
+    marked: String,
+    on_ask: Callback<Question>,
+}
+
+/// Offers questions about the selected words. They outlast the selection, which a tap on a button clears first.
+#[component]
+fn Selected(SelectedProps { text, marked, on_ask }: &SelectedProps) -> Html {
+    let selected = use_state_eq(<(String, u64)>::default);
+    use_effect_with(selected.setter(), |selected| {
+        let selected = selected.clone();
+        let read = move || {
+            let selection = window()?.get_selection().ok()?.filter(|selection| !selection.is_collapsed())?;
+            let words = Some(String::from(selection.to_string()))
+                .filter(|words| words.split_whitespace().count() <= SELECTED_WORDS_MAX);
+            let words = words
+                .unwrap_or_default()
+                .trim_matches(|it: char| {
+                    it.is_whitespace() || it.is_ascii_punctuation() || "“”‘’«»„—".contains(it)
+                })
+                .replace([',', ';', '\n'], " ");
+            let paragraph = selection.anchor_node()?.parent_element()?.closest("[data-at]").ok()??;
+            selected.set((words, paragraph.get_attribute("data-at")?.parse().ok()?));
+            Some(())
+        };
+        let document = window().and_then(|window| window.document());
+        let listener =
+            document.map(|document| Listener::new(document.into(), "selectionchange", move |_| _ = read()));
+        move || drop(listener)
+    });
+    let ((words, at), close) = (&*selected, selected.setter());
+    let (phrase, here, on_ask) = (literally(words), Question::reading(text, *at, marked), on_ask.clone());
+    // A step in the history first, so that *Back* returns to this paragraph.
+    let on_ask = Callback::from(move |question| {
+        let on_ask = on_ask.clone();
+        on_ask.emit(here.clone());
+        Timeout::new(50, move || on_ask.emit(question)).forget();
+    });
+    let offers = [
+        ("Mark", Question::reading(text, *at, &phrase)),
+        ("In context", in_context(words, "")),
+        ("Trend", Question::trend(&phrase, "")),
+    ];
+    html! {
+        if !words.is_empty() {
+            <div id="selected" class="choices" role="group" aria-label="Questions about the selection">
+                <strong translate="no">{ words }</strong>
+                { for offers.map(|(label, question)| html! { <button class="link" onclick={on_ask.reform(move |_| question.clone())}>{ label }</button> }) }
+                <button class="link" aria-label="Close" onclick={move |_| close.set(Default::default())}>{ "×" }</button>
+            </div>
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! *Copy link*: the weakest link that shows the result.
+
+use super::about::use_selection;
+use crate::page::browser::address;
+use crate::page::state::analysis::use_analysis;
+use crate::page::state::model::Model;
+use crate::page::state::question::{BY_PART, Question};
+use crate::page::state::room;
+use crate::page::state::sharing::{promise, use_addresses, use_passes};
+use crate::page::widgets::copyable::CopyButton;
+use node::wire::invitation::Permission;
+use words::Mode;
+use yew::prelude::*;
+
+/// A school term.
+const DAYS: &str = "180";
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub question: Question,
+    pub mode: Mode,
+    pub settings: [String; 2],
+}
+
+#[component]
+pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
+    let (addresses, passes, analysis) = (use_addresses(model), use_passes(model, DAYS), use_analysis());
+    let (_, selected) = use_selection(model, question.texts().unwrap_or_default());
+    let query = Some(question.query(*mode, settings)).filter(|query| query.len() <= api::PATH_BYTES_MAX);
+    let (Some(address), Some(passes), Some(query)) = (addresses.first(), passes, query) else {
+        return Html::default();
+    };
+    // Those who manage a class decide who else sees its work.
+    if model.kept_as.is_some() && address::permission() == Permission::Contribute {
+        return Html::default();
+    }
+    let reveals = !matches!(mode.current(), Mode::Words | Mode::Unicode)
+        || analysis.regex
+        || analysis.lemmas.is_some()
+        || reveals_texts(model, question, selected);
+    let pass = passes.at_most(if reveals { Permission::Read } else { Permission::View });
+    let mut remark = promise(pass.as_ref());
+    if pass.is_some()
+        && !reveals
+        && model.kept_as.is_none()
+        && matches!(question, Question::Frequent { .. } | Question::Typical { .. })
+    {
+        remark.push_str(" After you add texts, open this result once to renew it.");
+    }
+    if room::is_in_browsers(model) {
+        remark.push_str(" It works only while a browser with these texts has this room open.");
+    }
+    if address.is_of_this_machine() {
+        remark.push_str(" It works only on this computer.");
+    }
+    html! { <CopyButton text={address.link_to(&query, pass.as_ref())} {remark} what="link to this result" label="Copy link" /> }
+}
+
+/// Whether the relay refuses this answer to a view-only link.
+fn reveals_texts(model: &Model, question: &Question, selected: usize) -> bool {
+    match question {
+        Question::Word { .. } | Question::Read { .. } | Question::Phrases { .. } => true,
+        Question::Frequent { .. } | Question::Variety { .. } => false,
+        Question::Trend { words, by, .. } => selected == 1 || by == BY_PART || may_have_phrases(words),
+        Question::Distinctive { by, .. } => selected == 1 || by == BY_PART,
+        Question::Table { values, .. } => {
+            values.iter().any(|value| value == BY_PART)
+                || values.first().is_some_and(|words| may_have_phrases(words))
+        }
+        Question::Typical { b, .. } => b.parse().is_ok_and(|id| model.word_lists.contains_key(&id)),
+    }
+}
+
+/// The page lacks the word rules, so it judges by the letters. From Thai on, many scripts have no spaces between words.
+fn may_have_phrases(rows: &str) -> bool {
+    let is_of_word = |letter: char| letter.is_alphanumeric() && letter < '\u{E00}' || "*?'’".contains(letter);
+    let rows = questions::list_patterns([rows].into_iter(), false).into_iter();
+    let patterns = rows.map(|row| questions::named_row(row).map_or(row, |(_, pattern)| pattern));
+    patterns.flat_map(|pattern| pattern.split('|')).any(|word| !word.trim().chars().all(is_of_word))
+}

@@ -1,0 +1,208 @@
+//! The form that selects the target and the reference corpus: texts, groups, or counts.
+
+use crate::page::state::controller::use_controller;
+use crate::page::state::fields::{Field, Value};
+use crate::page::state::model::Model;
+use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::{sentences, word_lists};
+use crate::page::widgets::markup::{menu, value_in};
+use crate::page::widgets::word_list_file;
+use node::state_machine::{Document, JobKind, JobState};
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// Single texts are offered up to this number, and the values of a field are ticked up to that.
+const SINGLES_MAX: usize = 300;
+const TICKS_MAX: usize = 12;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub texts: Vec<Rc<Document>>,
+    pub fields: Vec<Field>,
+    pub a: String,
+    pub b: String,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn Sides(props: &Props) -> Html {
+    let (here, there, controller) = (use_node_ref(), use_node_ref(), use_controller());
+    let Props { model, texts, fields, a, b, .. } = props;
+    let submit = props.on_ask.reform({
+        let menus = [here.clone(), there.clone()];
+        move |_: Event| {
+            let [a, b] = menus.each_ref().map(value_in);
+            Question::Typical { a, b }
+        }
+    });
+    let is_counted =
+        |kind: JobKind, state: &JobState| kind == JobKind::Words && matches!(state, JobState::Done(_));
+    let counts =
+        model.jobs.values().filter(|job| job.documents.len() > 1 && is_counted(job.kind, &job.state));
+    // A class leaves a count behind for each text that arrived.
+    let is_class = model.is_class();
+    let counts = counts
+        .filter(|job| !is_class || !model.common.contains(&job.id) || [a, b].contains(&&job.id.to_string()));
+    let counts: Vec<(String, String)> = counts.map(|job| (job.id.to_string(), model.title_of(job))).collect();
+    let options = |chosen: &str| {
+        let option = |id: String, name: String| {
+            let selected = id == chosen;
+            html! { <option key={id.clone()} translate="no" value={id} {selected}>{ name }</option> }
+        };
+        let group = |value: &Value| option(value.written(), sentences::group(value, value.texts.len()));
+        let listed =
+            texts.iter().enumerate().filter(|(at, text)| *at < SINGLES_MAX || text.id.to_string() == chosen);
+        let singles: Html = listed.map(|(_, text)| option(text.id.to_string(), text.name.clone())).collect();
+        let union = values_of(fields, chosen)
+            .filter(|(_, values)| values.len() > 1)
+            .map(|(field, values)| field.union(&values));
+        html! {
+            <>
+                { for union.iter().map(group) }
+                { for fields.iter().map(|field| html! {
+                    <optgroup key={field.name.clone()} label={field.name.clone()}>{ for field.choices().map(group) }</optgroup>
+                }) }
+                if fields.is_empty() && counts.is_empty() {
+                    { singles }
+                } else {
+                    <optgroup label="Single texts">{ singles }</optgroup>
+                }
+                if !counts.is_empty() {
+                    <optgroup label="Counted together">
+                        { for counts.iter().map(|(id, title)| option(id.clone(), title.clone())) }
+                    </optgroup>
+                }
+            </>
+        }
+    };
+    let ask = |side: usize| {
+        let sides = [a.clone(), b.clone()];
+        props.on_ask.reform(move |texts| {
+            let mut sides = sides.clone();
+            sides[side] = texts;
+            let [a, b] = sides;
+            Question::Typical { a, b }
+        })
+    };
+    let joined = [(a, "First group"), (b, "Second group")].into_iter().enumerate().filter_map(
+        |(side, (texts, label))| {
+            values_of(fields, texts).and_then(|(field, ticked)| ticks(label, field, &ticked, &ask(side)))
+        },
+    );
+    let single = if texts.len() > 1 && texts.iter().any(|text| text.id.to_string() == *a) { a } else { "" };
+    html! {
+        <form id="ask-typical" autocomplete="off">
+            <div class="choices">
+                { kinds(texts, fields, "", single, &props.on_ask) }
+                <span class="pair" onchange={submit}>
+                    <select id="typical" hidden={texts.len() < 2} aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
+                    <label for="beside">{ "against" }</label>
+                    <select key={model.word_lists.len()} id="beside" ~value={b.clone()} ref={there}>
+                        <option value="" selected={b.is_empty()}>{ if texts.len() > 1 { "all other texts" } else { "choose a list" } }</option>
+                        { for word_lists::stored(model).map(|[id, name]| html! { <option selected={id == *b} value={id.clone()}>{ format!("List: {name}") }</option> }) }
+                        { options(b) }
+                    </select>
+                </span>
+                { word_list_file::chooser("reference-list", "Add a frequency list …", controller, ask(1)) }
+            </div>
+            <div class="groups">{ for joined }</div>
+        </form>
+    }
+}
+
+/// The menu that switches between two sides and the keywords of each part, text or value.
+pub fn kinds(
+    texts: &[Rc<Document>],
+    fields: &[Field],
+    by: &str,
+    selected: &str,
+    on_ask: &Callback<Question>,
+) -> Html {
+    let usual = [
+        ["", if texts.len() > 1 { "two sides" } else { "with a list" }],
+        [BY_PART, "each part"],
+        [BY_TEXT, "each text"],
+    ]
+    .map(|it| it.map(String::from));
+    let fields_of_groups = fields
+        .iter()
+        .filter(|field| field.values.len() > 1)
+        .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
+    let options = usual.into_iter().take(texts.len() + 1).chain(fields_of_groups).collect();
+    let (sides, selected) = (first_comparison(texts, fields, selected), selected.to_owned());
+    let is_one = selected.parse::<base::ids::DocumentId>().is_ok();
+    let choose = on_ask.reform(move |by: String| match &*by {
+        "" => sides.clone(),
+        _ => Question::Distinctive {
+            texts: if is_one && by != BY_PART { String::new() } else { selected.clone() },
+            by,
+        },
+    });
+    menu("compared", "Compare", options, by, choose)
+}
+
+/// A check box for each value of a field, to select the texts of several.
+pub fn ticks(
+    label: &'static str,
+    field: &Field,
+    ticked: &[&Value],
+    on_texts: &Callback<String>,
+) -> Option<Html> {
+    let tick = |value: &Value| {
+        let then: Vec<&Value> =
+            field.values.iter().filter(|other| ticked.contains(other) != (*other == value)).collect();
+        let texts = field.union(&then).written();
+        html! {
+            <label key={value.label.clone()} class="pair">
+                <input type="checkbox" checked={ticked.contains(&value)} disabled={then.is_empty() || value.condition.is_none()}
+                    onchange={on_texts.reform(move |_| texts.clone())} />
+                <bdi>{ &value.label }</bdi>
+            </label>
+        }
+    };
+    (3..=TICKS_MAX).contains(&field.values.len()).then(|| html! {
+        <div class="values" role="group" aria-label={label}><span class="quiet">{ label }{ ":" }</span>{ for field.values.iter().map(tick) }</div>
+    })
+}
+
+fn values_of<'a>(fields: &'a [Field], chosen: &str) -> Option<(&'a Field, Vec<&'a Value>)> {
+    fields.iter().find_map(|field| Some((field, field.values_in(chosen)?)))
+}
+
+/// The comparison that the tab opens with.
+pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str) -> Question {
+    match values_of(fields, selected)
+        .filter(|(field, _)| field.values.len() > 2)
+        .as_ref()
+        .map(|(_, values)| &values[..])
+    {
+        Some([a]) => return Question::Typical { a: a.written(), b: String::new() },
+        Some([a, b]) => return Question::Typical { a: a.written(), b: b.written() },
+        _ if texts.iter().any(|text| text.id.to_string() == selected) => {
+            return Question::Typical { a: selected.to_owned(), b: String::new() };
+        }
+        _ => {}
+    }
+    let scale =
+        fields.iter().find_map(Field::ends_of_scale).map(|[low, high]| (low.written(), high.written()));
+    let (a, b) = scale.or_else(|| first_groups(fields)).unwrap_or_else(|| first_text(texts));
+    Question::Typical { a, b }
+}
+
+/// The first group of a field that has several, such as an author, compared with the second or with all others.
+fn first_groups(fields: &[Field]) -> Option<(String, String)> {
+    let mut groups =
+        fields.iter().map(|field| if field.spans.is_empty() { &field.values } else { &field.spans });
+    let is_group = |value: &Value| value.texts.len() > 1;
+    match groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?.as_slice() {
+        [one, other] => Some((one.written(), other.written())),
+        [one, ..] => Some((one.written(), String::new())),
+        _ => None,
+    }
+}
+
+/// The default reference corpus is all other texts.
+fn first_text(texts: &[Rc<Document>]) -> (String, String) {
+    (texts.first().map(|text| text.id.to_string()).unwrap_or_default(), String::new())
+}

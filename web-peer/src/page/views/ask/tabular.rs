@@ -1,0 +1,174 @@
+//! Shows the export table of a question that has no view of its own.
+
+use super::figures::{forms, without};
+use crate::page::browser::address;
+use crate::page::browser::format::{count, rate};
+use crate::page::browser::http::use_answer;
+use crate::page::state::analysis::{SEARCHES, use_parts, use_rules};
+use crate::page::state::question::{BY_PART, Question};
+use crate::page::state::table_questions::{Input, TABLES, Table};
+use crate::page::widgets::analysis_form::Division;
+use crate::page::widgets::export;
+use crate::page::widgets::markup::menu;
+use questions::Answer;
+use questions::forms::WithForms;
+use questions::frequencies::FrequencyTable;
+use tables::{Cell, Sheet};
+use web_sys::{HtmlInputElement, HtmlTextAreaElement};
+use yew::prelude::*;
+
+/// Larger tables are shown in part, and exported in full.
+const CELLS_MAX: usize = 10_000;
+const COLUMNS_MAX: usize = 200;
+
+#[derive(PartialEq, Properties)]
+struct FormProps {
+    index: usize,
+    values: Vec<String>,
+    texts: String,
+    on_ask: Callback<Question>,
+}
+
+#[component]
+fn TableForm(props: &FormProps) -> Html {
+    let (index, texts, list) = (props.index, props.texts.clone(), use_node_ref());
+    let (Table { route, inputs, .. }, values) = (&TABLES[index], props.values.clone());
+    use_effect_with(
+        (list.clone(), values.first().filter(|words| !words.is_empty()).cloned()),
+        |(list, words)| {
+            if let (Some(list), Some(words)) = (list.cast::<HtmlTextAreaElement>(), words) {
+                list.set_value(words);
+            }
+        },
+    );
+    let ask = props.on_ask.reform({
+        let list = list.clone();
+        move |event: Event| {
+            event.prevent_default();
+            let mut values = values.clone();
+            if let Some(list) = list.cast::<HtmlTextAreaElement>() {
+                values[0] = list.value();
+            }
+            Question::Table { index, values, texts: texts.clone() }
+        }
+    });
+    // A text area keeps the line ends of a pasted column. Enter submits, as in the other forms.
+    let on_key = ask.filter_reform(|event: KeyboardEvent| {
+        (event.key() == "Enter" && !event.shift_key() && !event.is_composing()).then(|| event.into())
+    });
+    let id = format!("{route}-input");
+    let Some((_, Input::List(example))) = inputs.first() else { return Html::default() };
+    html! {
+        <form class="choices" onsubmit={ask.reform(SubmitEvent::into)}>
+            <label for={id.clone()}>{ "Words, typed or pasted" }</label>
+            <textarea {id} class="line" rows="1" spellcheck="false" required=true placeholder={*example} ref={list}
+                autocomplete="off" onkeydown={move |event| _ = on_key.emit(event)} />
+            <button type="submit">{ "Show" }</button>
+        </form>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct AnswerProps {
+    pub index: usize,
+    pub values: Vec<String>,
+    pub texts: String,
+    pub fields: Vec<String>,
+    pub among: Html,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn TableAnswer(props: &AnswerProps) -> Html {
+    let AnswerProps { index, values, texts, fields, among, on_ask } = props;
+    let (table, is_divided) = (&TABLES[*index], values.iter().any(|value| value == BY_PART));
+    let (rules, parts) = (use_rules(SEARCHES), use_parts(is_divided));
+    let control = |(at, (_, input)): (usize, &(_, Input))| {
+        let (index, others, texts) = (*index, values.clone(), texts.clone());
+        let set = on_ask.reform(move |value| {
+            let mut values = others.clone();
+            values[at] = value;
+            Question::Table { index, values, texts: texts.clone() }
+        });
+        match input {
+            Input::Field => {
+                let usual = [["", "text"], [BY_PART, "chapter or part"]]
+                    .into_iter()
+                    .take(if address::hides_texts() { 1 } else { 2 });
+                let options =
+                    usual.chain(fields.iter().map(|name| [&**name; 2])).map(|it| it.map(String::from));
+                html! { <>{ menu("table-by", "By", options.collect(), &values[at], set) } if is_divided { <Division /> }</> }
+            }
+            Input::Flag(label) => html! {
+                <label class="pair">
+                    <input type="checkbox" checked={values[at] == "true"}
+                        onchange={set.reform(|event: Event| event.target_unchecked_into::<HtmlInputElement>().checked().to_string())} />
+                    { *label }
+                </label>
+            },
+            Input::List(_) => Html::default(),
+        }
+    };
+    let own: Vec<_> =
+        values.iter().map(|value| if value == BY_PART { String::new() } else { value.clone() }).collect();
+    let query = table.query(&[("documents", texts), ("names", "true")], &own);
+    html! {
+        <div id={table.route}>
+            <h2 class="asked">{ table.title }{ among.clone() }</h2>
+            <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} />
+            if !matches!(table.inputs.first(), Some((_, Input::List(_))) if values[0].is_empty()) {
+                <div class="choices">{ for table.inputs.iter().enumerate().map(control) }</div>
+                { fetched(table.route, format!("{}?{query}&{rules}&{parts}", table.route)) }
+            }
+        </div>
+    }
+}
+
+/// Each entry of [`TABLES`] has an arm here.
+fn fetched(route: &str, path: String) -> Html {
+    match route {
+        "frequencies" => html! { <Fetched<FrequencyTable> {path} /> },
+        _ => unreachable!("a table has no type of answer"),
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct FetchedProps {
+    path: String,
+}
+
+#[component]
+fn Fetched<A: Answer>(props: &FetchedProps) -> Html {
+    let answer = use_answer::<WithForms<A>>(props.path.clone());
+    match answer.as_deref() {
+        Some(Ok(answer)) => {
+            html! { <>{ view(&answer.answer.sheet()) }{ export::table("table", answer.answer.sheet()) }{ forms(answer) }</> }
+        }
+        pending => without(pending),
+    }
+}
+
+pub fn view(sheet: &Sheet<'_>) -> Html {
+    let columns = sheet.head.len().clamp(1, COLUMNS_MAX);
+    let rows = sheet.rows.len().min(CELLS_MAX / columns);
+    let cell = |cell: &Cell| match cell {
+        Cell::Text(text) | Cell::Before(text) => html! { <th scope="row"><bdi>{ text }</bdi></th> },
+        Cell::Number(number) if number.fract() == 0.0 => html! { <td>{ count(*number as u64) }</td> },
+        Cell::Number(number) => html! { <td>{ rate(*number) }</td> },
+        Cell::Empty => html! { <td>{ "–" }</td> },
+    };
+    html! {
+        <>
+            <div class="scroll" tabindex="0" role="region" aria-label={sheet.name}>
+                <table class="sheet">
+                    <caption>{ sheet.name }</caption>
+                    <thead><tr>{ for sheet.head.iter().take(columns).map(|name| html! { <th scope="col"><bdi>{ *name }</bdi></th> }) }</tr></thead>
+                    <tbody>{ for sheet.rows[..rows].iter().map(|row| html! { <tr>{ for row.iter().take(columns).map(cell) }</tr> }) }</tbody>
+                </table>
+            </div>
+            if (rows, columns) != (sheet.rows.len(), sheet.head.len()) {
+                <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The files have the whole table.") }</p>
+            }
+        </>
+    }
+}

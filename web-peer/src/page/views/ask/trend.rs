@@ -1,0 +1,327 @@
+//! Words through years or chapters as lines, and in groups or texts as bars.
+
+use super::concordance::Concordance;
+use super::counted::use_counted;
+use super::figures::{forms, without};
+use super::{centre, sides, tabular};
+use crate::page::browser::address;
+use crate::page::browser::format::{count, plural, rate, sentence, shorten};
+use crate::page::browser::http::{Answer, parameters, use_answer};
+use crate::page::charts::multiples::{self, Chart, Figure, Kind, Mark, Panel};
+use crate::page::charts::plot;
+use crate::page::state::analysis::{SEARCHES, use_analysis, use_parts, use_rules};
+use crate::page::state::fields::Field;
+use crate::page::state::folder::{Folder, use_folder};
+use crate::page::state::model::Model;
+use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::widgets::analysis_form::Division;
+use crate::page::widgets::export;
+use crate::page::widgets::markup::{menu, quoting};
+use measures::per_million;
+use questions::fields::{number_of, positions};
+use questions::forms::WithForms;
+use questions::parts::FRONT_MATTER;
+use questions::trend::TrendTable;
+use questions::{Analysis, Answer as _};
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// More lines are hard to tell apart, so each word then gets a chart of its own.
+const LINES_MAX: usize = 4;
+const GROUPS_MAX: usize = 12;
+const BARS_MAX: usize = 30;
+
+/// With fewer years or parts, lines join the points instead of averaging them.
+const AVERAGED_YEARS_MIN: usize = 12;
+const AVERAGED_PARTS_MIN: usize = 51;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub words: String,
+    pub by: String,
+    pub group: String,
+    pub texts: String,
+    pub fields: Vec<Field>,
+    /// The number of selected texts.
+    pub selected: usize,
+    /// Says which texts, if not all.
+    pub among: Html,
+    pub on_ask: Callback<Question>,
+}
+
+/// The axis and the groups that are drawn for so many selected texts.
+pub fn axes<'a>(
+    model: &Model,
+    fields: &'a [Field],
+    [by, group]: [&'a str; 2],
+    selected: usize,
+) -> [&'a str; 2] {
+    if selected == 1 && !address::hides_texts() {
+        return [BY_PART, ""];
+    }
+    let by = if by.is_empty() { timeline(fields, model.texts().len()).unwrap_or(BY_TEXT) } else { by };
+    [by, if group == by { "" } else { group }]
+}
+
+#[component]
+pub fn Trend(props: &Props) -> Html {
+    let Props { model, words, by, group, texts, fields, selected, among, .. } = props;
+    let [by, group] = axes(model, fields, [by, group], *selected);
+    let (is_divided, by) = (by == BY_PART, if [BY_PART, BY_TEXT].contains(&by) { "" } else { by });
+    let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(is_divided), use_folder());
+    let path = format!(
+        "trend?{}&{rules}&{parts}",
+        parameters(&[("words", words), ("by", by), ("group", group), ("documents", texts)])
+    );
+    let answer =
+        use_answer::<WithForms<TrendTable>>(if words.is_empty() { String::new() } else { path.clone() });
+    let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts, &rules);
+    let clicked = use_state_eq(|| (String::new(), None));
+    use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
+    let is_smooth = use_state(|| true);
+    let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
+        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
+    });
+    // The heading keeps its space while the next answer loads, or the menus would jump under the pointer.
+    let last = use_mut_ref(|| None);
+    last.replace_with(|last| (*chart).clone().or(last.take()));
+    let analysis = use_analysis();
+    let on_words = props.on_ask.reform({
+        let [by, group, texts] = [&props.by, &props.group, texts].map(String::clone);
+        move |words| {
+            analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
+            Question::Trend { words, by: by.clone(), group: group.clone(), texts: texts.clone() }
+        }
+    });
+    if words.is_empty() {
+        let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
+        return html! { <p class="hint">{ hint }</p> };
+    }
+    let selected = clicked.1.filter(|_| clicked.0 == path);
+    let on_point =
+        (!address::hides_texts()).then(|| Callback::from(move |id| clicked.set((path.clone(), id))));
+    html! {
+        <div id="trend">
+            if let Some(last) = &*last.borrow() {
+                <h2 class={classes!("asked", chart.is_none().then_some("stale"))}>{ quoting(&last.title) }{ among.clone() }</h2>
+            }
+            <div class="choices">
+                { menus(props, by, group, is_divided) }
+                if !*is_smooth || (*chart).as_ref().is_some_and(|chart| matches!(chart.kind, Kind::Lines { smoothing: Some(_), .. })) {
+                    <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
+                }
+            </div>
+            if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
+                { counted.warnings() }
+                <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
+                { multiples::offer("trend chart", chart, &shorten(&counted.sentence(), 260)) }
+                { counted.ticks(&on_words).unwrap_or_else(|| forms(found)) }
+                if chart.title.contains("no clear") {
+                    <p class="quiet">{ "“No clear” means that chance, or a few texts, could explain the differences." }</p>
+                }
+                if by.is_empty() && !is_divided && !address::only_watches() {
+                    <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
+                }
+                { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
+                <Figures answer={answer.clone()} counted={counted.sentence()} />
+            } else {
+                { without(answer.as_deref()) }
+            }
+        </div>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct FiguresProps {
+    counted: String,
+    answer: Option<Answer<WithForms<TrendTable>>>,
+}
+
+/// A component, so that a large table is not built again at each event of the cluster.
+#[component]
+fn Figures(props: &FiguresProps) -> Html {
+    let Some(Ok(WithForms { answer, .. })) = props.answer.as_deref() else { return Html::default() };
+    html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&answer.long_form(false)) }{ export::noted_table("trend table", &props.counted, answer.sheet()) }</details> }
+}
+
+fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
+    // Changing the grouping clears the selected groups.
+    let is_ticked =
+        props.fields.iter().any(|field| field.name == group && field.values_in(&props.texts).is_some());
+    let ask = |changed: usize| {
+        let (words, values) =
+            (props.words.clone(), [&props.by, &props.group, &props.texts].map(String::clone));
+        props.on_ask.reform(move |value| {
+            let mut values = values.clone();
+            values[changed] = value;
+            let [by, group, texts] = values;
+            Question::Trend {
+                words: words.clone(),
+                by,
+                group,
+                texts: if is_ticked && changed == 1 { String::new() } else { texts },
+            }
+        })
+    };
+    let options = |first: [&str; 2], is_offered: &dyn Fn(&&Field) -> bool| -> Vec<_> {
+        let fields = props.fields.iter().filter(is_offered).map(|field| [&*field.name; 2]);
+        [first].into_iter().chain(fields).map(|option| option.map(String::from)).collect()
+    };
+    let groups =
+        options(["", "nothing"], &|field| field.name != by && (2..=GROUPS_MAX).contains(&field.values.len()));
+    let compared = props.fields.iter().find(|field| field.name == if group.is_empty() { by } else { group });
+    let compared = props.fields.iter().find(|field| field.values_in(&props.texts).is_some()).or(compared);
+    let ticks =
+        compared.filter(|field| field.values.iter().any(|value| value.texts.len() > 1)).and_then(|field| {
+            let ticked = if props.texts.is_empty() {
+                field.values.iter().collect()
+            } else {
+                field.values_in(&props.texts)?
+            };
+            sides::ticks("Show", field, &ticked, &ask(2))
+        });
+    if is_divided {
+        return html! { <><Division />{ ticks }</> };
+    }
+    html! {
+        <>
+            { menu("trend-by", "By", options([BY_TEXT, "text"], &|_| true), if by.is_empty() { BY_TEXT } else { by }, ask(0)) }
+            { (groups.len() > 1).then(|| menu("trend-group", "Split by", groups, group, ask(1))) }
+            { ticks }
+        </>
+    }
+}
+
+/// The concordance of the selected point, and a menu of all points with hits for those who cannot click one.
+fn passages(
+    model: &UseReducerHandle<Model>,
+    table: &TrendTable,
+    chart: &Chart,
+    selected: Option<usize>,
+    on_point: &Callback<Option<usize>>,
+) -> Html {
+    let marks = chart.panels.iter().flat_map(|panel| &panel.marks).filter(|mark| mark.value > 0.0);
+    let options = [["", "Click the chart, or choose here"].map(String::from)]
+        .into_iter()
+        .chain(marks.map(|mark| [mark.id.to_string(), mark.detail.clone()]));
+    let chosen = selected.map(|id| id.to_string()).unwrap_or_default();
+    let point = selected.and_then(|id| {
+        Some((table.rows.get(id.checked_div(table.points.len())?)?, &table.points[id % table.points.len()]))
+    });
+    html! {
+        <div id="point">
+            { menu("trend-point", "Passages", options.collect(), &chosen, on_point.reform(|id: String| id.parse().ok())) }
+            if let Some((row, point)) = point {
+                <Concordance model={model.clone()} phrase={row.pattern.clone()} texts={point.documents.join(",")} is_detail=true />
+            }
+        </div>
+    }
+}
+
+/// The field that orders texts in time: `year`, or else any field of numbers, if most texts have it.
+fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
+    let is_usual = |field: &&Field| {
+        let values = if field.values.is_empty() { &field.spans } else { &field.values };
+        2 * values.iter().map(|value| value.texts.len()).sum::<usize>() >= stored
+    };
+    let is_year = |field: &Field| field.name.eq_ignore_ascii_case("year");
+    let numeric = fields.iter().filter(is_usual).filter(|field| {
+        let mut values = field.values.iter().map(|value| value.label.as_str());
+        if is_year(field) {
+            values.all(|value| number_of(value).is_some())
+        } else {
+            positions(values).is_some()
+        }
+    });
+    numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.as_str())
+}
+
+fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
+    let TrendTable { by, steps, groups, points, rows, ordered, .. } = table;
+    let axis = by.as_ref().and_then(|_| positions(steps.iter().map(String::as_str)));
+    let smoothing = match &axis {
+        Some(axis) => (axis.len() >= AVERAGED_YEARS_MIN).then(|| (axis[axis.len() - 1] - axis[0]) / 30.0),
+        None => (steps.len() >= AVERAGED_PARTS_MIN).then(|| steps.len() as f64 / 80.0),
+    };
+    // Rounded, so that a slightly shorter period leaves the lines as they are.
+    let smoothing = smoothing.filter(|_| is_smooth).map(plot::step);
+    let kind = if *ordered && steps.len() > 2 {
+        Kind::Lines { is_numeric: axis.is_some(), smoothing }
+    } else {
+        Kind::Bars
+    };
+    let panels = rows.iter().enumerate().map(|(index, row)| {
+        let marks = points.iter().zip(&row.hits).zip(index * points.len()..).map(|((point, hits), id)| {
+            let (label, value) = (folder.shorten(&steps[point.step]), per_million(*hits, point.total));
+            let group = groups.get(point.group).map(|group| format!(", {group}")).unwrap_or_default();
+            Mark {
+                id,
+                series: if groups.is_empty() { index } else { point.group },
+                at: axis.as_ref().map_or(point.step as f64, |axis| axis[point.step]),
+                weight: point.total as f64,
+                value,
+                detail: format!(
+                    "{} in {label}{group}: {}, {} per million",
+                    row.word,
+                    plural(*hits, "use", "uses"),
+                    rate(value)
+                ),
+                label,
+                is_doubtful: false,
+            }
+        });
+        let mut marks: Vec<Mark> = marks.skip(usize::from(has_title_page(table))).collect();
+        if !ordered {
+            marks.sort_by(|one, other| other.value.total_cmp(&one.value));
+            marks.truncate(BARS_MAX);
+        }
+        Panel { title: if rows.len() > 1 { row.word.clone() } else { String::new() }, marks }
+    });
+    let (mut panels, mut legend) = (panels.collect::<Vec<_>>(), groups.clone());
+    if kind != Kind::Bars && groups.is_empty() && rows.len() <= LINES_MAX {
+        panels = vec![Panel {
+            title: String::new(),
+            marks: panels.into_iter().flat_map(|panel| panel.marks).collect(),
+        }];
+        legend = rows.iter().map(|row| row.word.clone()).collect();
+    }
+    let title = match rows.len() > LINES_MAX {
+        true => format!(
+            "Frequency of {}",
+            shorten(&rows.iter().map(|row| &*row.word).collect::<Vec<_>>().join(", "), 80)
+        ),
+        false => table.headline.clone(),
+    };
+    Chart { title: sentence(title), caption: caption(table, kind, &panels), kind, legend, panels }
+}
+
+/// One hit on a title page would be the highest rate.
+fn has_title_page(TrendTable { steps, points, .. }: &TrendTable) -> bool {
+    steps.first().is_some_and(|name| name == FRONT_MATTER)
+        && 50 * points[0].total < points.iter().map(|point| point.total).sum()
+}
+
+fn caption(table: &TrendTable, kind: Kind, panels: &[Panel]) -> String {
+    let TrendTable { by, points, ordered, .. } = table;
+    let remarks = [
+        Some(format!(
+            "Uses per million words, by {}.",
+            by.as_deref().unwrap_or(if *ordered { "part of the text" } else { "text" }).to_lowercase()
+        )),
+        match kind {
+            Kind::Lines { smoothing: Some(width), .. } => {
+                Some(format!("Points are exact, and lines are weighted moving averages (bandwidth {width})."))
+            }
+            _ => None,
+        },
+        (kind != Kind::Bars && multiples::shared_top(panels).is_none())
+            .then(|| "Each chart has its own scale.".to_owned()),
+        (!ordered && points.len() > BARS_MAX)
+            .then(|| format!("The highest {BARS_MAX} of {}.", count(points.len() as u64))),
+        has_title_page(table).then(|| "The front matter is not shown.".to_owned()),
+        (table.left_out > 0)
+            .then(|| format!("Left out: {} without words or without the field.", count(table.left_out))),
+    ];
+    remarks.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,123 @@
+//! The overview of a word or phrase: frequency, dispersion, concordance and collocates.
+
+use super::collocates::Collocates;
+use super::concordance::Concordance;
+use super::dispersion::Dispersion;
+use super::figures::{forms, without};
+use super::grouped::Grouped;
+use super::literally;
+use crate::page::browser::address;
+use crate::page::browser::format::{count, rate};
+use crate::page::browser::http::{parameters, use_answer};
+use crate::page::state::analysis::{SEARCHES, use_analysis, use_rules};
+use crate::page::state::model::Model;
+use crate::page::state::sentences;
+use crate::page::state::top_words::WordList;
+use crate::page::state::word_rules::use_mode;
+use measures::per_million;
+use node::state_machine::{JobKind, JobState};
+use questions::dispersion::SpreadList;
+use questions::forms::WithForms;
+use words::Mode;
+use yew::prelude::*;
+
+/// How far down a word's rank is looked for.
+const RANK_MAX: &str = "1000";
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub phrase: String,
+    /// The field to group by, or empty.
+    pub by: String,
+    pub texts: String,
+    /// Says which texts, if not all.
+    pub among: Html,
+    pub on_by: Callback<String>,
+    pub on_word: Callback<String>,
+}
+
+#[component]
+pub fn Word(props: &Props) -> Html {
+    let Props { model, phrase, by, texts, among, on_by, on_word } = props;
+    let (mode, rules) = (use_mode(), use_rules(SEARCHES));
+    let asked = parameters(&[("phrase", phrase), ("documents", texts)]);
+    let answer = use_answer::<WithForms<SpreadList>>(format!("dispersion?{asked}&{rules}"));
+    let found = answer.as_deref().and_then(|answer| answer.as_ref().ok());
+    let spread = found.map(|found| &found.answer);
+    let rank =
+        use_rank(model, phrase, *mode, spread.filter(|_| found.is_some_and(|found| found.forms.is_none())));
+    let hint = questions::question_mark_hint(phrase)
+        .unwrap_or("* stands for any letters: sea* also finds seas and seaside");
+    let hint = if use_analysis().regex {
+        "regular expression must match a whole word: sea.* also finds seaside"
+    } else {
+        hint
+    };
+    html! {
+        <div id="word">
+            <h2 class="asked">{ "“" }<bdi>{ phrase.clone() }</bdi>{ "”" }{ among.clone() }</h2>
+            <div class="headline">{ spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank)) }</div>
+            { found.map(forms) }
+            if spread.is_some_and(|spread| spread.hits == 0) {
+                <p>{ format!("No hits in these texts. A {hint}.") }</p>
+            } else if address::hides_texts() {
+                <p class="quiet">{ sentences::NO_LINES }</p>
+            } else if answer.is_none() || spread.is_some() {
+                // The first lines arrive long before all hits are counted.
+                <Concordance model={model.clone()} phrase={phrase.clone()} texts={texts.clone()} />
+            }
+            if let Some(answer) = answer.clone().filter(|_| spread.is_some_and(|spread| spread.hits > 0)) {
+                <div class="charts">
+                    <Dispersion model={model.clone()} phrase={phrase.clone()} answer={answer.clone()} />
+                    <div>
+                        if !address::hides_texts() {
+                            <Collocates phrase={phrase.clone()} texts={texts.clone()} {on_word} />
+                        }
+                        <Grouped model={model.clone()} phrase={phrase.clone()} by={by.clone()} texts={texts.clone()} {answer} {on_by} />
+                    </div>
+                </div>
+            }
+        </div>
+    }
+}
+
+/// How often, in a few figures.
+fn headline(spread: &SpreadList, rank: Option<[u64; 2]>) -> Html {
+    let words = spread.texts.iter().map(|text| text.total).sum();
+    let figure =
+        |label: &'static str, value: String| html! { <div><dt>{ label }</dt><dd>{ value }</dd></div> };
+    let [with, all] = spread.range;
+    html! {
+        <dl class="totals" id="headline">
+            { figure("Times", count(spread.hits)) }
+            { figure("Per million words", rate(per_million(spread.hits, words))) }
+            { figure("Texts", format!("{} of {}", count(with), count(all))) }
+            if let Some([rank, all]) = rank {
+                { figure("Rank", format!("{} of {}", count(rank), count(all))) }
+            }
+        </dl>
+    }
+}
+
+/// Its rank in a finished count of these texts, and the number of different entries.
+#[hook]
+fn use_rank(model: &Model, phrase: &str, mode: Mode, spread: Option<&SpreadList>) -> Option<[u64; 2]> {
+    let words = u8::try_from(phrase.split_whitespace().count()).ok();
+    let counted = words.and_then(JobKind::of_sequence).zip(spread).and_then(|(kind, spread)| {
+        let job = model.count_of(
+            &spread.texts.iter().filter_map(|text| text.document.parse().ok()).collect(),
+            (mode, kind),
+        )?;
+        let JobState::Done(result) = &job.state else { return None };
+        let asked = parameters(&[("min", &spread.hits.to_string()), ("limit", RANK_MAX)]);
+        Some((result.summary.totals.unique, format!("jobs/{}/words?{asked}", job.id)))
+    });
+    let (unique, path) = counted.unwrap_or_default();
+    let answer = use_answer::<WordList>(path);
+    let Some(Ok(WordList { words, .. })) = answer.as_deref() else { return None };
+    let written = phrase.to_lowercase().replace('’', "'");
+    let found = words.iter().find(|word| literally(&word.word) == written)?;
+    let before = words.iter().filter(|word| word.count > found.count).count() as u64;
+    Some([before + 1, unique])
+}

@@ -1,0 +1,115 @@
+//! The word list: frequency, range and dispersion of each word.
+
+use super::class::use_revision;
+use super::figures::{formulas, shown, without};
+use super::phrases::use_texts;
+use crate::page::browser::format::{count, plural, rate};
+use crate::page::browser::http::{parameters, use_revised};
+use crate::page::charts::ranking::{Entry, Ranking, use_ranking};
+use crate::page::state::analysis::{LISTS, use_rules};
+use crate::page::state::controller::use_controller;
+use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::model::Model;
+use crate::page::state::sentences;
+use crate::page::state::top_words::WordCount;
+use crate::page::state::word_rules::use_mode;
+use crate::page::views::texts::Totals;
+use crate::page::widgets::export;
+use crate::page::widgets::hiding_form::filters;
+use crate::page::widgets::typing::use_typed;
+use node::state_machine::{Job, JobKind, JobState};
+use questions::Answer as _;
+use questions::forms::WithForms;
+use questions::word_list::FrequencyList;
+use std::cell::Cell;
+use std::rc::Rc;
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub texts: String,
+    /// Says which texts, if not all.
+    pub among: Html,
+    pub on_word: Callback<String>,
+}
+
+#[component]
+pub fn Frequent(props: &Props) -> Html {
+    let Props { model, texts, among, on_word } = props;
+    let (mode, hidden, (prefix, on_input), ranking) = (use_mode(), use_hidden(), use_typed(), use_ranking());
+    // A search finds hidden words too.
+    let [stop_words, own] = if prefix.is_empty() { hidden.parameters() } else { Default::default() };
+    let asked = [
+        ("documents", texts.as_str()),
+        ("prefix", &prefix),
+        ("stop_words", &stop_words),
+        ("without", &own),
+        ("limit", &ranking.limit().to_string()),
+    ];
+    let revision = use_revision(model);
+    let (controller, selected, rules) = (use_controller(), use_texts(texts, revision), use_rules(LISTS));
+    let answer =
+        use_revised::<WithForms<FrequencyList>>(format!("words?{}&{rules}", parameters(&asked)), revision);
+    let ids = selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());
+    let job = ids.and_then(|ids| model.count_of(&ids, (*mode, JobKind::Words)));
+    // The earlier totals stay while new texts are counted.
+    let done = use_memo((texts.clone(), *mode), |_| Cell::new(None));
+    done.update(|done| job.filter(|job| matches!(job.state, JobState::Done(_))).map(|job| job.id).or(done));
+    let job = done.get().and_then(|id| model.jobs.get(&id)).or(job);
+    let all = job.filter(|_| texts.is_empty() && model.is_class()).map(|job| {
+        html! { <span class="among">{ format!(" · {}", plural(job.documents.len() as u64, "text", "texts")) }</span> }
+    });
+    let id = job.map(|job| job.id);
+    let show_count = controller.on_click(move |controller| {
+        id.inspect(|id| controller.select(*id));
+        controller.open(None);
+    });
+    let words = match answer.as_deref() {
+        Some(Ok(found)) => list(
+            found,
+            job.filter(|job| job.documents.len() == 1).map(|job| model.title_of(job)),
+            &sentences::starting(&prefix, true),
+            job,
+            &ranking,
+            on_word,
+        ),
+        pending => without(pending),
+    };
+    html! {
+        <div id="frequent" class="counted">
+            <h2 class="asked">{ "Frequent words" }{ among.clone() }{ all }</h2>
+            <div class="headline">{ job.map(|job| html! { <Totals job={job.clone()} texts={model.texts_of(job)} name={model.title_of(job)} /> }) }</div>
+            { filters("begins", "Words starting with", on_input) }
+            <div class="awaited">{ words }</div>
+            <button id="totals" class="link" onclick={show_count}>{ "Totals by text, and other counts" }</button>
+        </div>
+    }
+}
+
+fn list(
+    found: &WithForms<FrequencyList>,
+    only_text: Option<String>,
+    starting: &str,
+    job: Option<&Rc<Job>>,
+    ranking: &Ranking,
+    on_word: &Callback<String>,
+) -> Html {
+    let FrequencyList { words, texts, .. } = &found.answer;
+    let columns = &["Per million", "Texts", "DP"][..if *texts > 1 { 3 } else { 1 }];
+    let entries = words.iter().map(|word| Entry {
+        bar: WordCount { label: word.word.clone(), value: word.count },
+        forms: found.members(&word.word),
+        figures: [rate(word.per_million), count(word.texts), shown(word.dp)][..columns.len()].to_vec(),
+    });
+    html! {
+        <>
+            { ranking.view(&(only_text.unwrap_or_else(|| plural(*texts, "text", "texts")) + starting), job, columns, &entries.collect::<Vec<_>>(), on_word) }
+            if *texts > 1 {
+                <p class="quiet">{ sentences::spread_of_words(*texts) }</p>
+            }
+            <details><summary>{ "Formulas" }</summary>{ formulas(&found.answer.formulas) }</details>
+            { export::table(&format!("the first {} words{starting}", words.len()), found.sheet()) }
+        </>
+    }
+}

@@ -1,0 +1,225 @@
+//! The view *Cluster*: who leads, who votes, how far each log is, and the last election. It is sized for a projector; the
+//! figures are under *Details*.
+
+mod diagram;
+mod election;
+mod experiment;
+mod kept_rooms;
+mod log;
+mod slow_count;
+mod table;
+mod timeline;
+
+pub use table::Recording;
+pub use timeline::Announcer;
+
+use crate::page::browser::address::{self, RoomAddress};
+use crate::page::browser::format::{self, count, plural};
+use crate::page::browser::navigation::use_new_room;
+use crate::page::state::controller::{Controller, use_controller};
+use crate::page::state::model::{Model, ModelProps, votes};
+use crate::page::state::sentences;
+use crate::page::widgets::delay::use_lasting;
+use crate::page::widgets::popover::Popover;
+use election::{Election, Replay};
+use node::api::{ClusterView, MemberView, Request, RoleView};
+use node::wire::invitation::Permission;
+use node::wire::session::Kind;
+use yew::prelude::*;
+
+/// The number of log entries shown for each voter.
+const ENTRIES: u64 = 8;
+
+/// A healthy cluster admits a tab in less time.
+const JOINING_MS: u32 = 2000;
+
+const TERM: &str = "A term is a numbered period with at most one leader. Each election starts a new term, so members can tell \
+    an old leader from the current one.";
+const VOTERS: &str = "Voters elect the leader, and a change is saved once a majority of them has it. Other members store and \
+    count texts too, but the cluster never waits for them.";
+const LOG: &str = "The log lists all changes, in the same order on every member. An entry is committed once a majority of the \
+    voters has written it, and is then never lost. Select an entry to see what it holds.";
+
+#[component]
+pub fn Cluster(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (model, step, new_room) = (&props.model, use_state_eq(|| None::<usize>), use_new_room());
+    let standing = RoomAddress::here().map(|place| sentences::standing(model, &place)).unwrap_or_default();
+    // Rows that arrive while the tab joins would push everything else down.
+    let has_waited = use_lasting(true, JOINING_MS);
+    let has_server =
+        model.cluster.iter().flat_map(|view| &view.members).any(|member| member.kind == Kind::Server);
+    let warning = kept_rooms::use_warning(has_server && model.is_connected());
+    let Some(view) = model.cluster.as_ref().filter(|_| has_waited || model.is_loaded) else {
+        return html! { <p id="standing" key="joining">{ standing }</p> };
+    };
+    let election = Election::last(model);
+    // While something is wrong, the rows say what each voter does instead.
+    let drawn = election.as_ref().filter(|election| view.quorum.healthy && view.term == election.term);
+    let took_part = |member: &&MemberView| drawn.is_some_and(|election| election.had_voter(member.node));
+    let members = model.former_members.iter().filter(took_part).chain(&view.members);
+    let has_row = |member: &&MemberView| votes(member) || took_part(member);
+    let (voters, mut others): (Vec<_>, Vec<_>) =
+        in_order(model, members.collect()).into_iter().partition(has_row);
+    others.retain(|member| member.online);
+    let last = voters.iter().map(|voter| voter.last).max().unwrap_or_default();
+    let indexes = last.saturating_sub(ENTRIES) + 1..=last;
+    let longest = voters.iter().find(|voter| voter.last == last).map(|voter| voter.node);
+    let row = |member: &&MemberView| {
+        let replayed = drawn.zip(*step).map(|(election, step)| election.part_of(member, step));
+        let is_marked = replayed.as_ref().is_some_and(|part| !part.is_empty());
+        html! {
+            <li key={member.node.to_string()} class={classes!((!member.online).then_some("gone"), is_marked.then_some("marked"))}>
+                <div class="who">{ name(model, member) }<small>{ about(member) }{ make_leader(&controller, view, member) }</small></div>
+                <div class="doing"><span>{ replayed.unwrap_or_else(|| doing(view, member)) }</span></div>
+                <log::Log model={model.clone()} member={(*member).clone()} indexes={indexes.clone()} is_tab_stop={Some(member.node) == longest} />
+            </li>
+        }
+    };
+    html! {
+        <>
+            { headline(model, view, warning) }
+            if !address::only_watches() {
+                <experiment::Experiment model={model.clone()} />
+            }
+            <slow_count::Parts model={model.clone()} />
+            <div class="columns-of-voters">
+                <div>{ "Voting members" }{ term("voting members", VOTERS) }</div>
+                <div class="doing">{ drawn.map(|_| "Last election, from left to right") }</div>
+                <div>{ "Log, each entry with its term" }{ term("log", LOG) }</div>
+                <div class="log indexes" aria-hidden="true">{ for indexes.clone().map(|index| html! { <span>{ short(index) }</span> }) }</div>
+            </div>
+            <div class={classes!("board", drawn.map(|_| "drawn"))}>
+                <ul id="voters" class={(voters.len() > 5).then_some("many")}>{ for voters.iter().map(row) }</ul>
+                { drawn.map(|election| diagram::draw(election, &voters, *step)) }
+            </div>
+            <p class="legend">
+                if voters.iter().any(|member| member.online && !votes(member)) {
+                    <span>{ "The leader has chosen the voters again since. It keeps their number odd." }</span>
+                }
+                <span><i class="entry committed" />{ "committed: safe on a majority" }</span>
+                <span><i class="entry written" />{ "written only" }</span>
+                <span>{ "– not there yet" }</span>
+            </p>
+            <Replay {election} {step} />
+            { experiment::majority(voters.iter().any(|voter| voter.kind != Kind::Tab), new_room) }
+            <div id="helpers">
+                <h3>{ match others.len() as u64 {
+                    0 => "All members that are online are listed above".to_owned(),
+                    more => format!("{} with counting", plural(more, "more member helps", "more members help")),
+                } }</h3>
+                <ul>{ for others.iter().map(|member| html! { <li key={member.node.to_string()}>{ name(model, member) }</li> }) }</ul>
+            </div>
+            <p id="standing">{ standing }</p>
+            <details id="cluster-details">
+                <summary>{ "Details: progress, storage, versions" }</summary>
+                <table::Members model={model.clone()} />
+            </details>
+            <timeline::Timeline model={model.clone()} />
+        </>
+    }
+}
+
+/// The leader first, then this tab, then the others by name.
+fn in_order<'a>(model: &Model, mut members: Vec<&'a MemberView>) -> Vec<&'a MemberView> {
+    members.sort_by_key(|member| (member.role != RoleView::Leader, !model.is_me(member.node), &member.name));
+    members
+}
+
+/// Names the leader, or the problem. A problem replaces these lines, and never adds one.
+fn headline(model: &Model, view: &ClusterView, warning: Option<String>) -> Html {
+    let quorum = view.quorum;
+    let has_warning = warning.is_some();
+    let is_connected = model.is_connected();
+    let missing = u64::from(quorum.needed.saturating_sub(quorum.online));
+    let (title, detail) = match model.leader() {
+        _ if !is_connected => ("Not connected".to_owned(), "This page is waiting for the relay.".to_owned()),
+        _ if quorum.voters == 0 => {
+            ("Waiting for the others".to_owned(), "This tab has not joined yet.".to_owned())
+        }
+        _ if missing > 0 => (
+            format!("Waiting for {}", plural(missing, "more member", "more members")),
+            "Nothing new is saved until a majority is back.".to_owned(),
+        ),
+        None => ("Electing a leader".to_owned(), "Changes wait until there is one.".to_owned()),
+        Some(leader) => {
+            (format!("★ {} leads", leader.name), warning.unwrap_or_else(|| sentences::tolerance(quorum)))
+        }
+    };
+    let seat = |at: u32| html! { <i class={classes!((at >= quorum.online).then_some("empty"), (at < quorum.needed).then_some("needed"))} /> };
+    html! {
+        <div class={classes!("lead", (missing > 0 || !is_connected || has_warning).then_some("troubled"))}>
+            <div>
+                <h2>{ format::sentence(title) }</h2>
+                <div id="cluster-sentence" data-voters={quorum.voters.to_string()}>
+                    { format!("Term {}", view.term) }{ term("term", TERM) }{ format!(" {detail}") }
+                </div>
+            </div>
+            if quorum.voters > 0 && is_connected {
+                <div class="seats">
+                    <div aria-hidden="true">{ for (0..quorum.voters).map(seat) }</div>
+                    { format!("{} of {} online, {} needed", quorum.online, quorum.voters, quorum.needed) }
+                </div>
+            }
+        </div>
+    }
+}
+
+fn term(name: &str, explanation: &'static str) -> Html {
+    html! { <Popover class="term" label="i" name={format!("Explain: {name}")}>{ explanation }</Popover> }
+}
+
+fn name(model: &Model, member: &MemberView) -> Html {
+    html! {
+        <span class={(member.role == RoleView::Leader).then_some("leader")}>
+            if member.role == RoleView::Leader {
+                { "★ " }
+            }
+            <bdi>{ member.name.clone() }</bdi>
+            if model.is_me(member.node) {
+                { ", you" }
+            }
+        </span>
+    }
+}
+
+fn about(member: &MemberView) -> String {
+    let role = match member.role {
+        _ if !member.online => "offline",
+        RoleView::Leader => "leads",
+        RoleView::Candidate => "asks for votes",
+        RoleView::Follower => "follows",
+        _ => "no longer votes",
+    };
+    format!("{role}, {}", if member.kind == Kind::Tab { "browser" } else { "server" })
+}
+
+fn doing(view: &ClusterView, member: &MemberView) -> String {
+    match member {
+        MemberView { online: false, kind: Kind::Tab, .. } => {
+            "Returns when that device opens the link in as many tabs as before.".to_owned()
+        }
+        MemberView { online: false, .. } => "Returns when it is started again.".to_owned(),
+        _ if view.leader.is_none() => "Waits for a leader.".to_owned(),
+        MemberView { busy: 1.., .. } => "Counts.".to_owned(),
+        MemberView { role: RoleView::Leader, .. } => "Puts all changes in order.".to_owned(),
+        MemberView { lag: 0, .. } => "Is up to date.".to_owned(),
+        MemberView { lag, .. } => format!("Is {} behind.", plural(*lag, "entry", "entries")),
+    }
+}
+
+fn make_leader(controller: &Controller, view: &ClusterView, member: &MemberView) -> Html {
+    let may_lead = member.role == RoleView::Follower && member.online && view.leader.is_some();
+    let to = Some(member.node);
+    html! {
+        if may_lead && address::permission() == Permission::Manage {
+            <button class="link" onclick={controller.on_click(move |it| it.send(Request::Transfer { to }))}
+                aria-label={format!("Make leader: {}", member.name)}>{ "Make leader" }</button>
+        }
+    }
+}
+
+/// Only the last digits fit into an entry.
+fn short(number: u64) -> String {
+    if number < 1000 { count(number) } else { format!("…{:02}", number % 100) }
+}

@@ -1,0 +1,145 @@
+//! The members' Raft state and storage as a table, with the controls that remove and pardon members.
+
+use super::in_order;
+use crate::page::browser::address::{self, RoomAddress};
+use crate::page::browser::format::{bytes, count};
+use crate::page::state::controller::{Controller, use_controller};
+use crate::page::state::model::{Model, ModelProps};
+use crate::page::state::sentences;
+use crate::page::widgets::markup::{headings, numbers};
+use base::ids::NodeId;
+use node::api::{BlockedView, ClusterView, MemberView, Request};
+use node::state_machine::{MemberPolicy, Quarantine};
+use node::wire::invitation::Permission;
+use yew::prelude::*;
+
+#[component]
+pub fn Members(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let model = &props.model;
+    let Some(view) = &model.cluster else { return Html::default() };
+    html! {
+        <>
+            <div class="scroll" tabindex="0" role="region" aria-label="Members and their figures">
+                <table id="members">
+                    <thead><tr>{ headings(&["Member", "Role"], &["Term", "Last", "Commit", "Applied", "Stored"]) }</tr></thead>
+                    <tbody>{ for in_order(model, view.members.iter().collect()).into_iter().map(|member| row(&controller, model, view, member)) }</tbody>
+                </table>
+            </div>
+            if !view.blocked.is_empty() {
+                <ul id="blocked" class="quiet">{ for view.blocked.iter().map(|member| blocked(&controller, member)) }</ul>
+            }
+            if let Some(storage) = &model.storage {
+                <p class="quiet" id="storage">{ sentences::storage(storage) }</p>
+            }
+            <p class="quiet" id="level">{ format!("All members support protocol level {}.", view.level) }</p>
+            <Recording />
+        </>
+    }
+}
+
+fn row(controller: &Controller, model: &Model, view: &ClusterView, member: &MemberView) -> Html {
+    html! {
+        <tr key={member.node.to_string()} data-node={member.node.to_string()} data-role={member.role.to_string()}
+            class={classes!((!member.online).then_some("gone"), model.is_me(member.node).then_some("mine"))}>
+            <th scope="row">
+                <bdi>{ member.name.clone() }</bdi>
+                if model.is_me(member.node) {
+                    { ", you" }
+                }
+                <span class="quiet" title={title(member)}>
+                    { format!("{}{}, {}{}", member.kind, sentences::version(member), sentences::disk(member), state(view, member)) }
+                </span>
+            </th>
+            <td>{ member.role.to_string() }{ quarantine(controller, member) }{ removal(controller, model, member) }</td>
+            { numbers(&[member.term.to_string(), count(member.last), count(member.commit), count(member.applied)]) }
+            <td class="number" title={format!("{} chunks", member.chunks)}>
+                { bytes(member.bytes) }
+                if member.speed > 0 {
+                    <span class="quiet">{ format!("{}/s", bytes(member.speed)) }</span>
+                }
+            </td>
+        </tr>
+    }
+}
+
+fn title(member: &MemberView) -> String {
+    let program = member.program.as_ref().map(|program| format!("wordraft {program}. ")).unwrap_or_default();
+    format!("{program}Digest of the state: {}", member.digest)
+}
+
+/// The quarantine notice, with a button to lift it.
+fn quarantine(controller: &Controller, member: &MemberView) -> Html {
+    let Some(Quarantine { job, .. }) = member.quarantine else { return Html::default() };
+    let (controller, node) = (controller.clone(), member.node);
+    html! {
+        <>
+            <span class="quiet quarantine" title={format!("Outvoted in count {job}")}>
+                { "⚠ counted wrong, gets no tasks" }
+            </span>
+            <button class="link" onclick={move |_: MouseEvent| controller.send(Request::Pardon { node })}
+                aria-label={format!("Trust again: {}", member.name)}>{ "Trust again" }</button>
+        </>
+    }
+}
+
+/// The button that blocks a member.
+fn removal(controller: &Controller, model: &Model, member: &MemberView) -> Html {
+    if !member.online || model.is_me(member.node) || address::permission() != Permission::Manage {
+        return Html::default();
+    }
+    html! {
+        <button class="link" onclick={set_policy(controller, member.node, Some(MemberPolicy::Blocked))}
+            title="Disconnects it and keeps it out" aria-label={format!("Remove: {}", member.name)}>{ "Remove" }</button>
+    }
+}
+
+/// A blocked member, with the button that unblocks it.
+fn blocked(controller: &Controller, BlockedView { node, name, by, .. }: &BlockedView) -> Html {
+    html! {
+        <li key={node.to_string()} data-node={node.to_string()}>
+            { format!("{name} was removed by {by} and cannot connect. ") }
+            if address::permission() == Permission::Manage {
+                <button class="link" onclick={set_policy(controller, *node, None)} aria-label={format!("unblock: {name}")}>{ "Unblock" }</button>
+            }
+        </li>
+    }
+}
+
+fn set_policy(controller: &Controller, node: NodeId, policy: Option<MemberPolicy>) -> Callback<MouseEvent> {
+    controller.on_click(move |controller| controller.send(Request::SetPolicy { node, policy }))
+}
+
+/// A member's status. Different digests at the same applied index reveal a bug; index 0 means the state is unknown.
+fn state(view: &ClusterView, member: &MemberView) -> String {
+    let differs = |other: &MemberView| {
+        let is_known = member.applied > 0 && other.online && member.online;
+        is_known && other.applied == member.applied && other.digest != member.digest
+    };
+    match member {
+        MemberView { online: false, .. } => "offline".to_owned(),
+        _ if view.members.iter().any(differs) => "state differs!".to_owned(),
+        MemberView { lag: 0, hidden: true, .. } => "hidden".to_owned(),
+        MemberView { lag: 0, store, .. } if store.is_full() => "storage full".to_owned(),
+        MemberView { lag: 0, busy: 0, .. } => "up to date".to_owned(),
+        MemberView { lag: 0, .. } => "counting".to_owned(),
+        MemberView { lag, .. } => format!("{} behind", count(*lag)),
+    }
+}
+
+/// The button that saves the recording, if the tab makes one.
+#[component]
+pub fn Recording() -> Html {
+    let controller = use_controller();
+    if !RoomAddress::here().is_ok_and(|place| place.record) {
+        return Html::default();
+    }
+    html! {
+        <p>
+            <button class="recording" onclick={controller.on_click(Controller::download_recording)}
+                title="All inputs of this tab's node, including texts, for `wordraft replay`">
+                { "Save the recording" }
+            </button>
+        </p>
+    }
+}

@@ -1,0 +1,14 @@
+//! What each lazily loaded part of the page shows. Nothing else may use these components.
+
+use super::{cluster, keys, texts};
+use crate::page::state::loading::Render;
+use yew::prelude::*;
+
+impl Render {
+    pub const FILES: Render = Render(|props| props.piece.view(&props.model), Some(::texts::is_plain));
+    pub const TEXTS: Render = Render(|props| html! { <texts::Explorer model={props.model.clone()} /> }, None);
+    pub const CLUSTER: Render =
+        Render(|props| html! { <cluster::Cluster model={props.model.clone()} /> }, None);
+    pub const KEYS: Render = Render(|props| html! { <keys::Keys is_open={props.is_open} /> }, None);
+    pub const ROOMS: Render = Render(|props| props.panel.view(&props.model), None);
+}

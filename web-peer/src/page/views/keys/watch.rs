@@ -1,0 +1,134 @@
+//! A live copy of the names and versions of keys: a list, then a watch from the version of that list.
+
+use crate::page::browser::format::shorten;
+use crate::page::state::controller::{Controller, describe};
+use base::limits;
+use base::time::Time;
+use futures_util::future::abortable;
+use gloo_timers::future::TimeoutFuture;
+use node::api::{Consistency, ErrorCode, KeyQuery, Reply, Request, RequestError};
+use node::state_machine::{Key, KeyEvent, KeyHappened, Version};
+use std::collections::{BTreeMap, VecDeque};
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+const CHANGES_MAX: usize = 30;
+const PREVIEW_CHARS: usize = 60;
+const RETRY_MS: u32 = 1000;
+
+/// Between renders, so that a busy store does not keep the page busy too.
+const PAUSE_MS: u32 = 100;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Store {
+    pub keys: BTreeMap<Key, Version>,
+    /// The store has more keys than were loaded.
+    pub has_more: bool,
+    pub is_loaded: bool,
+    /// The newest first.
+    pub changes: VecDeque<Change>,
+    pub trouble: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Change {
+    /// When this page heard of it.
+    pub at: Time,
+    pub key: Key,
+    pub version: Version,
+    pub text: String,
+}
+
+impl Store {
+    fn apply(&mut self, KeyEvent { key, version, happened, by }: KeyEvent) {
+        let text = match &happened {
+            KeyHappened::Put { value, .. } => format!("set to {}", preview(value)),
+            KeyHappened::Deleted => "deleted".to_owned(),
+            KeyHappened::Expired => "expired".to_owned(),
+        };
+        match happened {
+            KeyHappened::Put { .. }
+                if self.keys.len() < 2 * limits::KEYS_PAGE_MAX || self.keys.contains_key(&key) =>
+            {
+                self.keys.insert(key.clone(), version);
+            }
+            KeyHappened::Put { .. } => self.has_more = true,
+            KeyHappened::Deleted | KeyHappened::Expired => _ = self.keys.remove(&key),
+        }
+        let text = by.map_or(text.clone(), |by| format!("{text} by {}", by.name));
+        self.changes.push_front(Change {
+            at: Time::from_millis(js_sys::Date::now() as u64),
+            key,
+            version,
+            text,
+        });
+        self.changes.truncate(CHANGES_MAX);
+    }
+}
+
+fn preview(value: &[u8]) -> String {
+    let Ok(text) = str::from_utf8(value) else { return format!("{} bytes", value.len()) };
+    format!("“{}”", shorten(text, PREVIEW_CHARS))
+}
+
+/// If the store is too large to load, `search` is taken as a prefix.
+#[hook]
+pub fn use_store(controller: Controller, search: &str, is_open: bool) -> UseStateHandle<Store> {
+    let (store, is_large) = (use_state(Store::default), use_mut_ref(|| false));
+    *is_large.borrow_mut() |= store.has_more;
+    let prefix = if *is_large.borrow() { search } else { "" };
+    use_effect_with((prefix.to_owned(), is_open), {
+        let (shown, mut store) = (store.setter(), (*store).clone());
+        move |(prefix, is_open)| {
+            let prefix = prefix.clone();
+            let (following, handle) = abortable(async move {
+                loop {
+                    if let Err(error) = follow(&controller, &prefix, &mut store, &shown).await {
+                        store.trouble = Some(describe(&error));
+                        shown.set(store.clone());
+                    }
+                    TimeoutFuture::new(RETRY_MS).await;
+                }
+            });
+            if *is_open {
+                spawn_local(async { _ = following.await });
+            }
+            move || handle.abort()
+        }
+    });
+    store
+}
+
+/// Returns when the keys have to be listed again.
+async fn follow(
+    controller: &Controller,
+    prefix: &str,
+    store: &mut Store,
+    shown: &UseStateSetter<Store>,
+) -> Result<(), RequestError> {
+    let query = KeyQuery {
+        prefix: prefix.to_owned(),
+        after: None,
+        limit: limits::KEYS_PAGE_MAX as u32,
+        values: false,
+    };
+    // The watch brings a stale list up to date, and keys stay readable without a majority.
+    let listed =
+        controller.ask(Request::ListKeys { query, consistency: Consistency::Stale }).await.transpose()?;
+    let Some(Reply::Keys { keys, next, version: mut after }) = listed else { return Ok(()) };
+    store.keys = keys.into_iter().map(|key| (key.key, key.version)).collect();
+    (store.has_more, store.is_loaded, store.trouble) = (next.is_some(), true, None);
+    loop {
+        shown.set(store.clone());
+        TimeoutFuture::new(PAUSE_MS).await;
+        match controller.ask(Request::WatchKeys { prefix: prefix.to_owned(), after: Some(after) }).await {
+            Some(Ok(Reply::KeyEvents { events, next })) => {
+                events.into_iter().for_each(|event| store.apply(event));
+                after = next;
+            }
+            Some(Err(error)) if error.code == ErrorCode::Timeout => {}
+            Some(Err(error)) => return Err(error),
+            _ => return Ok(()),
+        }
+    }
+}

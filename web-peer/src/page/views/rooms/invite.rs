@@ -1,0 +1,127 @@
+//! The panel behind *Invite*: the join code, links with their QR codes, and the command for servers.
+
+use super::Dialog;
+use super::projector::Projector;
+use crate::page::browser::address::{self, Address, RoomAddress};
+use crate::page::state::model::ModelProps;
+use crate::page::state::sharing::{self, use_addresses, use_passes};
+use crate::page::widgets::copyable::Copyable;
+use crate::page::widgets::markup::menu;
+use crate::page::widgets::qr::qr_code;
+use node::wire::fragment::Pass;
+use node::wire::invitation::Permission;
+use yew::prelude::*;
+
+/// In days.
+const LIFETIMES: [[&str; 2]; 4] =
+    [["7", "in a week"], ["30", "in 30 days"], ["180", "in half a year"], ["", "never"]];
+
+#[component]
+pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
+    let (addresses, chosen, days) = (use_addresses(model), use_state(|| 0), use_state(|| "30".to_owned()));
+    let (passes, projections) = (use_passes(model, &days), use_state(|| (0, false)));
+    let Some(address) = addresses.get(*chosen).or(addresses.first()) else { return Html::default() };
+    let manages = address::permission() == Permission::Manage;
+    let link = |permission, heading: &str, what| {
+        let Some(pass) = passes.as_ref().and_then(|passes| passes.only(permission)) else {
+            return Html::default();
+        };
+        let link = address.link(pass.as_ref());
+        html! {
+            <>
+                <h3>{ heading }</h3>
+                <p>{ sharing::promise(pass.as_ref()) }</p>
+                <Copyable text={link.clone()} {what} />
+                if !address.is_of_this_machine() && permission < Permission::Manage {
+                    <details><summary>{ "QR code" }</summary>{ qr_code(&link) }</details>
+                }
+            </>
+        }
+    };
+    let (shown, opens) = *projections;
+    let project = Callback::from(move |opens| projections.set((shown + 1, opens)));
+    html! {
+        <>
+            <h2>{ "Invite people" }</h2>
+            if address.is_of_this_machine() && manages {
+                <p>
+                    { "The code and the links work only on this computer. To invite others, start the relay with " }
+                    <code>{ format!("--listen 0.0.0.0:{}", address.port().unwrap_or(3000)) }</code>{ "." }
+                </p>
+            }
+            if manages {
+                <p class="choices project">
+                    <button id="project" class="primary" onclick={project.reform(|_| true)}>{ "Show a join code" }</button>
+                    <button id="attendance" onclick={project.reform(|_| false)}>{ "See who has joined" }</button>
+                </p>
+            }
+            if shown > 0 {
+                <Dialog key={shown} id="projector" title={model.room_name()}><Projector {opens} model={model.clone()} origin={address.origin().to_owned()} /></Dialog>
+            }
+            { address_menu(&addresses, chosen) }
+            if passes.is_none() {
+                <p class="quiet">{ "The links appear when the server answers." }</p>
+            }
+            { link(Permission::Contribute, "To contribute", "link to contribute") }
+            { link(Permission::View, "View-only", "view-only link") }
+            <details id="more-links">
+                <summary>{ "More links and settings" }</summary>
+                if manages && RoomAddress::here().is_ok_and(|place| place.pass().is_some()) {
+                    { menu("lifetime-of-links", "These links expire", LIFETIMES.map(|it| it.map(String::from)).into(), &days.clone(), Callback::from(move |chosen| days.set(chosen))) }
+                }
+                { link(Permission::Read, "Read-only", "read-only link") }
+                { link(Permission::Manage, "To manage", "link to manage") }
+                if address::is_operator() && model.kept_as.is_none() {
+                    <Server address={address.clone()} />
+                }
+            </details>
+        </>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ServerProps {
+    address: Address,
+}
+
+/// The only control by which the relay's secret leaves the page.
+#[component]
+fn Server(ServerProps { address }: &ServerProps) -> Html {
+    let is_shown = use_state(|| false);
+    let secret: Option<Pass> = RoomAddress::here().ok().and_then(|place| place.pass().cloned());
+    let shown = *is_shown;
+    html! {
+        <>
+            <h3>{ "To add a server" }</h3>
+            if secret.is_some() {
+                <p>{ "The command contains the relay’s secret, which gives full access to every room and never expires." }</p>
+                <button id="show-secret" onclick={move |_| is_shown.set(!shown)}>{ if shown { "Hide" } else { "Show" } }{ " the relay’s secret" }</button>
+            }
+            if shown || secret.is_none() {
+                // An argument would expose the secret in the process list.
+                <Copyable text={format!("WORDRAFT_RELAY='{}' wordraft node", address.link(secret.as_ref()))} what="command" />
+            }
+        </>
+    }
+}
+
+/// A machine in several networks has an address in each.
+fn address_menu(addresses: &[Address], chosen: UseStateHandle<usize>) -> Html {
+    if addresses.len() < 2 {
+        return Html::default();
+    }
+    let current = *chosen;
+    let choose = Callback::from(move |event: Event| {
+        let index = event.target_unchecked_into::<web_sys::HtmlSelectElement>().selected_index();
+        chosen.set(usize::try_from(index).unwrap_or_default());
+    });
+    let option = |(index, address): (usize, &Address)| {
+        html! { <option selected={index == current}>{ address.origin().to_owned() }</option> }
+    };
+    html! {
+        <p><label>
+            { "Relay’s address " }
+            <select onchange={choose}>{ for addresses.iter().enumerate().map(option) }</select>
+        </label></p>
+    }
+}

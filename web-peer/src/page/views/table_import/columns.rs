@@ -1,0 +1,183 @@
+//! Asks which column of a table has the text.
+
+use super::{Dialog, Props, beginning_with, more_files, sample, use_add, waiting};
+use crate::files::tables::Choice;
+use crate::page::browser::format::{capitalised, count, plural, shorten};
+use crate::page::widgets::markup::value_of;
+use base::limits;
+use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
+use std::collections::BTreeSet;
+use texts::{Column, PreviewedText, Table};
+use yew::prelude::*;
+
+const TITLE_CHARS_MAX: usize = 90;
+
+#[derive(Clone, PartialEq)]
+struct Chosen {
+    table: usize,
+    column: usize,
+    fields: BTreeSet<usize>,
+    by_row: bool,
+    has_all_sheets: bool,
+}
+
+impl Chosen {
+    fn new(text: &PreviewedText, at: usize, column: Option<usize>) -> Chosen {
+        let table = &text.tables[at];
+        let column = column.or(table.text_column).unwrap_or(0);
+        let fields = (0..table.columns.len())
+            .filter(|at| *at != column && is_field(table, *at) && !is_personal(&table.columns[*at]));
+        Chosen {
+            table: at,
+            column,
+            fields: fields.take(FIELDS_MAX).collect(),
+            by_row: table.records <= limits::TABLE_TEXTS_MAX,
+            has_all_sheets: false,
+        }
+    }
+
+    fn choice(&self, text: &PreviewedText) -> Choice {
+        let table = &text.tables[self.table];
+        let names = |is_ticked: bool| {
+            let columns =
+                table.columns.iter().enumerate().filter(|(at, _)| self.fields.contains(at) == is_ticked);
+            columns.map(|(_, column)| column.name.clone()).collect()
+        };
+        Choice {
+            sheet: Some(table.name.clone()).filter(|_| !text.sheets.is_empty() && !self.has_all_sheets),
+            column: Some(table.columns[self.column].name.clone()),
+            by_row: self.by_row,
+            left_out: names(false),
+            only: self.has_all_sheets.then(|| names(true)),
+        }
+    }
+
+    /// The number of texts on each visible sheet that has the column.
+    fn filled_by_sheet(&self, text: &PreviewedText) -> Vec<usize> {
+        let name = text.tables[self.table].columns[self.column].name.to_lowercase();
+        let is_visible =
+            |table: &&Table| text.sheets.iter().any(|sheet| !sheet.is_hidden && sheet.name == table.name);
+        let columns = text.tables.iter().filter(is_visible).flat_map(|table| &table.columns);
+        columns.filter(|column| column.name.to_lowercase() == name).map(|column| column.filled).collect()
+    }
+}
+
+/// A field needs a header, and short values.
+fn is_field(table: &Table, at: usize) -> bool {
+    let column = &table.columns[at];
+    column.filled > 0
+        && column.name != (at + 1).to_string()
+        && table.rows.iter().all(|row| row[at].len() <= FIELD_VALUE_BYTES_MAX)
+}
+
+/// Everyone in the room sees the fields, so what identifies a respondent is kept only on request.
+fn is_personal(column: &Column) -> bool {
+    let name = column.name.to_lowercase().replace([' ', '-', '_'], "");
+    ["email", "ipaddress", "latitude", "longitude", "firstname", "lastname", "phone"]
+        .iter()
+        .any(|part| name.contains(part))
+}
+
+fn title(Column { name, label, .. }: &Column) -> String {
+    shorten(&if label.is_empty() { name.clone() } else { format!("{name}: {label}") }, TITLE_CHARS_MAX)
+}
+
+#[component]
+pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html {
+    let headers = |text: &PreviewedText| {
+        text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
+    };
+    let (add, alike) = (
+        use_add(),
+        use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text))),
+    );
+    let state = use_state(|| (!text.tables.is_empty()).then(|| Chosen::new(text, 0, None)));
+    let Some(chosen) = &*state else { return Html::default() };
+    let table = &text.tables[chosen.table];
+    let sheets = chosen.filled_by_sheet(text);
+    let change = |change: fn(&PreviewedText, &Chosen, usize) -> Chosen| {
+        let (state, text, chosen) = (state.clone(), text.clone(), chosen.clone());
+        Callback::from(move |event: Event| {
+            state.set(Some(change(&text, &chosen, value_of(&event).parse().unwrap_or(0))))
+        })
+    };
+    let toggle =
+        change(|_, chosen, at| Chosen { fields: &chosen.fields ^ &BTreeSet::from([at]), ..chosen.clone() });
+    let head = |at: &usize| {
+        let (name, is_ticked) = (title(&table.columns[*at]), chosen.fields.contains(at));
+        let is_possible = is_ticked || chosen.fields.len() < FIELDS_MAX && is_field(table, *at);
+        html! {
+            <th key={at.to_string()} scope="col" class={(*at == chosen.column).then_some("chosen")}>
+                if *at == chosen.column || !chosen.by_row {
+                    <bdi>{ name }</bdi>
+                } else {
+                    <label><input type="checkbox" value={at.to_string()} checked={is_ticked} disabled={!is_possible} onchange={&toggle} /><bdi>{ name }</bdi></label>
+                }
+            </th>
+        }
+    };
+    let option = |(at, label): (usize, String), now: usize| html! { <option value={at.to_string()} selected={at == now}>{ label }</option> };
+    let tables = text.tables.iter().map(|table| {
+        let is_hidden = text.sheets.iter().any(|sheet| sheet.is_hidden && sheet.name == table.name);
+        let name = if table.name.is_empty() { "Table" } else { &table.name };
+        format!(
+            "{name}{}, {}",
+            if is_hidden { " (hidden)" } else { "" },
+            plural(table.records as u64, "row", "rows")
+        )
+    });
+    let filled =
+        if chosen.has_all_sheets { sheets.iter().sum() } else { table.columns[chosen.column].filled } as u64;
+    let (order, others) = (beginning_with(table, chosen.column), more_files(&alike));
+    let label = match chosen.by_row && alike.len() == 1 && text.name == pending.file.name {
+        true => format!("Add {}", plural(filled, "text", "texts")),
+        false => "Add".to_owned(),
+    };
+    html! {
+        <Dialog title="Which column has the text?" on_close={on_close.clone()}>
+            <p class="quiet"><bdi>{ &text.name }</bdi>{ format!(": {}{others}", plural(table.records as u64, "row", "rows")) }</p>
+            <div class="choices">
+                if text.tables.len() > 1 {
+                    <label class="pair">
+                        { if text.sheets.is_empty() { "List" } else { "Sheet" } }
+                        <select id="sheet" onchange={change(|text, _, at| Chosen::new(text, at, None))}>
+                            { for tables.enumerate().map(|it| option(it, chosen.table)) }
+                        </select>
+                    </label>
+                }
+                <label class="pair">
+                    { "Column" }
+                    <select id="column" ~value={chosen.column.to_string()} onchange={change(|text, chosen, at| Chosen { by_row: chosen.by_row, ..Chosen::new(text, chosen.table, Some(at)) })}>
+                        { for table.columns.iter().map(title).enumerate().map(|it| option(it, chosen.column)) }
+                    </select>
+                </label>
+                <label class="pair">
+                    <input id="by-row" type="checkbox" checked={chosen.by_row} disabled={table.records > limits::TABLE_TEXTS_MAX}
+                        onchange={change(|_, chosen, _| Chosen { by_row: !chosen.by_row, ..chosen.clone() })} />
+                    { "Each row is a text" }
+                </label>
+                if sheets.len() > 1 && sheets.iter().sum::<usize>() <= limits::TABLE_TEXTS_MAX {
+                    <label class="pair">
+                        <input id="all-sheets" type="checkbox" checked={chosen.has_all_sheets}
+                            onchange={change(|_, chosen, _| Chosen { has_all_sheets: !chosen.has_all_sheets, ..chosen.clone() })} />
+                        { "All sheets with this column" }
+                    </label>
+                }
+            </div>
+            { sample(table, &order, order.iter().map(head).collect(), chosen.column) }
+            if chosen.by_row && order.len() > 1 {
+                <p class="quiet">{ "The ticked columns become fields, by which you can select and compare the texts. Everyone in this room can see them." }</p>
+            } else if table.records > limits::TABLE_TEXTS_MAX {
+                <p class="quiet">{ format!("A room holds at most {} texts, so all rows become one.", count(limits::TABLE_TEXTS_MAX as u64)) }</p>
+            }
+            { for text.notes.iter().map(|note| html! { <p class="quiet">{ capitalised(note) }{ "." }</p> }) }
+            <p class="choices">
+                <button id="use-table" class="primary" disabled={filled == 0} onclick={add.on_click(&alike, chosen.choice(text))}>{ label }</button>
+                <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
+                <button id="all-cells" class="link" onclick={add.on_click(&model.tables, Choice::default())}>
+                    { if model.tables.len() > 1 { format!("Count all cells of all {} tables", count(model.tables.len() as u64)) } else { "Count all cells as one text".to_owned() } }
+                </button>
+            </p>
+        </Dialog>
+    }
+}

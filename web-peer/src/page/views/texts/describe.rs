@@ -1,0 +1,105 @@
+//! The form that sets metadata fields of texts, such as author or year.
+
+use crate::page::browser::format::plural;
+use crate::page::state::controller::use_controller;
+use crate::page::state::fields::fields_of;
+use crate::page::state::model::ModelProps;
+use crate::page::widgets::markup::{value_of, warning};
+use crate::page::widgets::text_checkboxes::Ticks;
+use base::ids::DocumentId;
+use node::state_machine::{Document, TextFields};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// Suggested field names.
+const USUAL: [&str; 3] = ["author", "group", "year"];
+
+#[component]
+pub fn Describe(props: &ModelProps) -> Html {
+    let was_opened = use_state_eq(|| false);
+    let form = was_opened.then(|| html! { <Form model={props.model.clone()} /> });
+    html! {
+        <details id="describe">
+            <summary onclick={move |_: MouseEvent| was_opened.set(true)}>{ "Set a field for several texts" }</summary>
+            // Without this element, Yew would replace the summary during its click, and nothing would open.
+            <div>{ form }</div>
+        </details>
+    }
+}
+
+#[component]
+fn Form(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (name, value) = (use_state(String::new), use_state(String::new));
+    let ticked = use_state(BTreeSet::<DocumentId>::new);
+    let outcome = use_state(|| None::<Result<String, String>>);
+    let texts = props.model.texts();
+    let fields = fields_of(&texts, &props.model.fields);
+    let names: BTreeSet<&str> = fields.iter().map(|field| &*field.name).chain(USUAL).collect();
+    let same = fields.iter().find(|field| field.name.to_lowercase() == name.trim().to_lowercase());
+    let submit = {
+        let (texts, ticked, name, value, outcome) =
+            (texts.clone(), ticked.clone(), name.clone(), value.clone(), outcome.clone());
+        let model = props.model.clone();
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let is_meant = |text: &&Rc<Document>| texts.len() == 1 || ticked.contains(&text.id);
+            let meant: Vec<Rc<Document>> = texts.iter().filter(is_meant).cloned().collect();
+            let changes = TextFields::from([(name.trim().to_owned(), value.trim().to_owned())]);
+            if meant.is_empty() {
+                return outcome.set(Some(Err("Select at least one text.".to_owned())));
+            }
+            let copies = model.copies_of(&meant).into_iter().map(|id| (id, changes.clone())).collect();
+            let about = plural(meant.len() as u64, "text", "texts");
+            let saved = match value.trim() {
+                "" => format!("Removed {} from {about}.", name.trim()),
+                value => format!("Set {} to {value} for {about}.", name.trim()),
+            };
+            let (ticked, value, outcome) = (ticked.clone(), value.clone(), outcome.clone());
+            controller.spawn(async move |controller| {
+                let done = controller.describe(copies).await;
+                if done.is_ok() {
+                    ticked.set(BTreeSet::new());
+                    value.set(String::new());
+                }
+                outcome.set(Some(done.map(|()| saved)));
+            });
+        }
+    };
+    let write = |into: &UseStateHandle<String>| {
+        let into = into.clone();
+        move |event: InputEvent| into.set(value_of(&event))
+    };
+    html! {
+        <form onsubmit={submit}>
+            <p class="quiet">{ "Fields select and group texts. You can also paste columns from a spreadsheet into the table." }</p>
+            if texts.len() > 1 {
+                <Ticks legend="Selected texts" {texts} ticked={(*ticked).clone()} on_change={move |now| ticked.set(now)} />
+            }
+            <div class="choices">
+                <label class="pair">
+                    { "Field" }
+                    <input id="field" type="search" list="fields" required=true autocomplete="off" placeholder="for example author"
+                        value={(*name).clone()} oninput={write(&name)} />
+                </label>
+                <datalist id="fields">{ for names.iter().map(|name| html! { <option value={(*name).to_owned()} /> }) }</datalist>
+                <label class="pair">
+                    { "Value" }
+                    <input id="value" type="search" list="values" autocomplete="off" placeholder="for example Jane Austen"
+                        value={(*value).clone()} oninput={write(&value)} />
+                </label>
+                <datalist id="values">
+                    { for same.iter().flat_map(|field| &field.values).map(|value| html! { <option value={value.label.clone()} /> }) }
+                </datalist>
+                <button type="submit">{ "Save" }</button>
+            </div>
+            <p class="quiet">{ "Clear the value to remove the field." }</p>
+            { match &*outcome {
+                None => Html::default(),
+                Some(Ok(saved)) => html! { <p role="status">{ saved.clone() }</p> },
+                Some(Err(reason)) => warning(reason),
+            } }
+        </form>
+    }
+}

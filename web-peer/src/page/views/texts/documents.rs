@@ -1,0 +1,251 @@
+//! The table of stored texts. Their fields are cells that people type or paste into, as in a spreadsheet.
+
+use super::cells::{Cell, Grid, cancel};
+use super::describe::Describe;
+use super::rename::Rename;
+use super::selection::use_selection;
+use super::undo::Deleting;
+use crate::page::browser::address;
+use crate::page::browser::format::{bytes, count, plural};
+use crate::page::browser::person::as_typed;
+use crate::page::state::controller::use_controller;
+use crate::page::state::folder::use_folder;
+use crate::page::state::model::{Model, ModelProps, may_change};
+use crate::page::state::question::Question;
+use crate::page::state::sentences;
+use crate::page::state::word_rules::use_mode;
+use crate::page::widgets::markup::naming;
+use crate::page::widgets::typing::use_typed;
+use base::ids::DocumentId;
+use node::state_machine::{Document, TextFields};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// A longer table is searched by name.
+const ROWS_MAX: usize = 200;
+
+/// A longer value would be cut off next to the name, so the fields get a line of their own.
+const CELL_CHARS_MAX: usize = 9;
+
+/// The columns of texts that have no fields yet.
+const USUAL: [&str; 2] = ["author", "year"];
+
+#[component]
+pub fn Documents(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (model, (wanted, on_search)) = (&props.model, use_typed());
+    let (folder, is_long, permission) =
+        (use_folder(), model.documents.len() > ROWS_MAX, address::permission());
+    let (selection, mode) = (use_selection(model), use_mode());
+    let has_search = is_long || selection.is_open();
+    let wanted = if has_search { wanted.to_lowercase() } else { String::new() };
+    let texts = use_memo((model.documents.clone(), model.fields.clone(), wanted), |(.., wanted)| {
+        let mut texts = model.listed();
+        let has_value = |text: &Document| {
+            model
+                .fields
+                .get(&text.id)
+                .is_some_and(|fields| fields.values().any(|it| it.to_lowercase() == *wanted))
+        };
+        texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
+        texts
+    });
+    let (first, hidden) = (selection.deleting(), selection.hidden());
+    let shown = first
+        .iter()
+        .filter_map(|id| model.documents.get(id))
+        .chain(texts.iter().filter(|text| !hidden.contains(&text.id)));
+    let more = shown.clone().count().saturating_sub(ROWS_MAX);
+    let (columns, words) = (Rc::new(columns(model)), model.words());
+    let read = if let Some(Question::Read { text, .. }) = &model.asked { Some(text) } else { None };
+    let row = |text: &Rc<Document>| {
+        let key = text.id.to_string();
+        if let Some(deletion) = model.deletions.get(&text.id) {
+            let others = if first == Some(text.id) { selection.deleted_rows() - 1 } else { 0 };
+            return html! { <Deleting {key} document={text.clone()} deletion={*deletion} {others} columns={columns.len() + 1} /> };
+        }
+        let incomplete =
+            model.cluster.iter().flat_map(|view| &view.incomplete).filter(|part| part.document == text.id);
+        let notes = incomplete
+            .map(sentences::incomplete)
+            .chain(model.notes.get(&text.id).cloned().unwrap_or_default());
+        html! {
+            <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
+                columns={columns.clone()} fields={model.fields.get(&text.id).cloned().unwrap_or_default()}
+                may_change={may_change(model, text, permission)} copies={model.row_of(text)} tick={selection.tick(text.id)}
+                is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
+        }
+    };
+    let typed =
+        Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
+    let bar = selection.bar(&typed.controller, model, &texts);
+    let mut values = model.fields.values().take(ROWS_MAX).flat_map(TextFields::values);
+    let (pasted, is_wide) =
+        (typed.clone(), columns.len() > 2 || values.any(|value| value.chars().count() > CELL_CHARS_MAX));
+    html! {
+        <div class="stored">
+            if !address::only_watches() {
+                { bar }
+            }
+            if has_search {
+                <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
+            }
+            <div id="stored-texts" class="scroll" tabindex="0" role="region" aria-label="Stored texts">
+                <table id="documents" class={is_wide.then_some("stacked")} onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}
+                    onkeydown={|event| _ = cancel(&event)}>
+                    <thead>
+                        <tr>
+                            <th scope="col"><bdi>{ folder.name().unwrap_or("name") }</bdi></th>
+                            { for columns.iter().map(|name| html! { <th scope="col" data-field={name.to_lowercase()}><bdi>{ name }</bdi></th> }) }
+                        </tr>
+                    </thead>
+                    { for shown.take(ROWS_MAX).map(row) }
+                </table>
+            </div>
+            if more > 0 {
+                <p class="quiet">{ format!("Search to see {} more.", count(more as u64)) }</p>
+            }
+            if !address::only_watches() {
+                <Describe model={model.clone()} />
+            }
+        </div>
+    }
+}
+
+/// The names of all fields, which are not case-sensitive.
+fn columns(model: &Model) -> Vec<String> {
+    let names = model.fields.values().flat_map(TextFields::keys);
+    let mut names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
+    // Empty columns would push a table's own out of sight.
+    if !address::only_watches() && names.keys().all(|name| USUAL.contains(&&**name) || name == "group") {
+        USUAL.into_iter().for_each(|name| _ = names.entry(name.to_owned()).or_insert(name));
+    }
+    names.into_values().map(str::to_owned).collect()
+}
+
+#[derive(PartialEq, Properties)]
+struct RowProps {
+    document: Rc<Document>,
+    words: Option<u64>,
+    /// Warnings, such as parts that cannot be read.
+    notes: Vec<String>,
+    columns: Rc<Vec<String>>,
+    fields: TextFields,
+    may_change: bool,
+    is_own: bool,
+    /// While the reader is open: whether it shows this text.
+    is_read: Option<bool>,
+    /// All texts that this row stands for.
+    copies: Vec<DocumentId>,
+    /// While texts are being selected: whether this one is, and what changes that.
+    tick: Option<(bool, Callback<DocumentId>)>,
+}
+
+#[component]
+fn Row(props: &RowProps) -> Html {
+    let controller = use_controller();
+    let RowProps { document, words, notes, columns, fields, may_change, is_own, tick, .. } = props;
+    let (id, folder, is_open) = (document.id, use_folder(), use_state(|| false));
+    let cell = |name: &String| {
+        let value = fields
+            .iter()
+            .find(|(field, _)| field.to_lowercase() == name.to_lowercase())
+            .map(|(_, value)| value.clone());
+        match may_change {
+            true => {
+                html! { <Cell document={document.clone()} field={name.to_lowercase()} value={value.unwrap_or_default()} /> }
+            }
+            false => html! { <td><bdi>{ value }</bdi></td> },
+        }
+    };
+    let close = is_open.setter();
+    use_effect_with(props.is_read, move |is_read| _ = (*is_read == Some(false)).then(|| close.set(false)));
+    let open = *is_open;
+    let toggle = controller.on_click(move |controller| {
+        is_open.set(!open);
+        if !address::hides_texts() {
+            controller.open(Some(Question::reading(id, 0, "")));
+        }
+    });
+    let span = (columns.len() + 1).to_string();
+    html! {
+        <tbody class={open.then_some("open")}>
+            <tr>
+                <th scope="row">
+                    if let Some((is_ticked, toggle)) = tick.as_ref().filter(|_| *may_change) {
+                        <input type="checkbox" checked={*is_ticked} onchange={toggle.reform(move |_: Event| id)} aria-label={format!("Select {}", document.name)} />
+                    }
+                    <button id={format!("text-{id}")} class="name" translate="no" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ title_in(&folder.shorten(&document.name), fields) }</button>
+                </th>
+                { for columns.iter().map(cell) }
+            </tr>
+            { for notes.iter().map(|note| html! { <tr><td class={classes!("note", (!note.contains("Gutenberg")).then_some("warning"))} colspan={span.clone()}><div>{ note }</div></td></tr> }) }
+            <tr hidden={!open}>
+                <td class="about" colspan={span}>
+                    { naming(&about(document, *words, *is_own), document.by.as_ref().map(|by| &*by.name).as_slice()) }
+                    if !address::only_watches() {
+                        <Actions document={document.clone()} copies={props.copies.clone()} may_change={*may_change} />
+                        if !*may_change {
+                            <small>{ "To change or delete it, ask the person who invited you." }</small>
+                        }
+                    }
+                </td>
+            </tr>
+        </tbody>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ActionsProps {
+    document: Rc<Document>,
+    copies: Vec<DocumentId>,
+    may_change: bool,
+}
+
+#[component]
+fn Actions(ActionsProps { document, copies, may_change }: &ActionsProps) -> Html {
+    let (controller, mode, is_renaming) = (use_controller(), *use_mode(), use_state(|| false));
+    let (id, copies) = (document.id, copies.clone());
+    if *is_renaming {
+        let on_close = move |()| {
+            is_renaming.set(false);
+            _ = address::focus(&format!("text-{id}"));
+        };
+        return html! { <Rename name={document.name.clone()} {copies} {on_close} /> };
+    }
+    let action = |label: &str, onclick: Callback<MouseEvent>| {
+        html! { <button class="link" {onclick} aria-label={format!("{label} {}", document.name)}>{ label }</button> }
+    };
+    html! {
+        <span class="actions">
+            { action("Count", controller.on_click(move |it| it.count_again(id, mode))) }
+            if *may_change {
+                { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
+                { action("Delete", controller.on_click(move |it| it.delete(id, copies.clone()))) }
+            }
+        </span>
+    }
+}
+
+/// The title in a name such as `1870 Orrock - Fourpence Owing.txt`, if the columns next to it show the rest.
+fn title_in<'a>(name: &'a str, fields: &TextFields) -> &'a str {
+    let is_shown = |start: &str| start.split(' ').all(|part| fields.values().any(|value| value == part));
+    match name.split_once(" - ") {
+        Some((start, title)) if is_shown(start) => title.strip_suffix(".txt").unwrap_or(title),
+        _ => name,
+    }
+}
+
+/// `Word document, 57 words, 1.2 kB`.
+fn about(document: &Document, words: Option<u64>, is_own: bool) -> String {
+    let kind = document.origin.as_ref().map(|origin| origin.kind.clone());
+    let words = words.map(|words| plural(words, "word", "words"));
+    let by = document
+        .by
+        .as_ref()
+        .map(|by| format!("added by {}", if is_own { "you" } else { as_typed(&by.name, by.id) }));
+    let expiry = document.expires_at.map(|_| "kept for a day".to_owned());
+    let parts = kind.into_iter().chain(words).chain([bytes(document.bytes)]).chain(by).chain(expiry);
+    parts.collect::<Vec<String>>().join(", ")
+}

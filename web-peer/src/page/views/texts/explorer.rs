@@ -1,0 +1,49 @@
+//! A room that has texts: their list next to the questions about them.
+
+use super::{arrival, documents, intake, names};
+use crate::page::browser::address;
+use crate::page::browser::format::plural;
+use crate::page::state::model::ModelProps;
+use crate::page::state::{analysis, hidden_words, sentences};
+use crate::page::views::ask::Ask;
+use crate::page::widgets::delay::Later;
+use yew::prelude::*;
+
+#[component]
+pub fn Explorer(props: &ModelProps) -> Html {
+    let (model, is_listed) = (&props.model, use_state(|| false));
+    let listed = use_memo(model.documents.clone(), |_| model.listed().len());
+    let texts = plural(*listed as u64, "text", "texts");
+    let (expanded, toggle) = (*is_listed, move |_: MouseEvent| is_listed.set(!*is_listed));
+    html! {
+        <div class="split">
+            <div class={classes!("side", expanded.then_some("expanded"))}>
+                // Each text in an editable list has several tab stops.
+                if !address::only_watches() {
+                    <button class="skip" onclick={|_| _ = address::focus("phrase")}>{ "Skip to the search field" }</button>
+                }
+                <div class="title">
+                    <h2>{ texts.clone() }</h2>
+                    <button class="link unfold" aria-expanded={expanded.to_string()} onclick={toggle}>{ texts }</button>
+                    if !address::only_watches() {
+                        <intake::Intake model={model.clone()} is_compact=true />
+                    }
+                </div>
+                if !address::only_watches() {
+                    <p class="quiet" id="readers">{ sentences::READERS }{ " " }<span>{ sentences::lifetime(model) }</span></p>
+                }
+                <Later><documents::Documents model={model.clone()} /></Later>
+            </div>
+            <div class="work">
+                if !address::only_watches() {
+                    <button class="skip" onclick={|_| _ = address::focus("to-texts")}>{ "Skip back to the header" }</button>
+                    <arrival::Arrival model={model.clone()} />
+                    <names::Suggestion model={model.clone()} />
+                }
+                <hidden_words::Provider model={model.clone()}>
+                    <analysis::Provider><Later><Ask model={model.clone()} /></Later></analysis::Provider>
+                </hidden_words::Provider>
+            </div>
+        </div>
+    }
+}

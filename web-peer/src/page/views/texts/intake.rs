@@ -1,0 +1,87 @@
+//! The controls that add texts, and the progress of uploads.
+
+use crate::page::browser::address::is_for_manager;
+use crate::page::browser::dropped::files_of;
+use crate::page::browser::format::{bytes, count, percent};
+use crate::page::state::controller::use_controller;
+use crate::page::state::loading::{Part, Piece};
+use crate::page::state::model::{Action, Model, ModelProps, Upload};
+use crate::page::state::word_rules::use_mode;
+use crate::page::views::encoding::encoding_question;
+use crate::page::widgets::lazy::Lazy;
+use crate::page::widgets::markup::progress_bar;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    /// Links instead of buttons, for the list of texts.
+    pub is_compact: bool,
+}
+
+#[component]
+pub fn Intake(props: &Props) -> Html {
+    let controller = use_controller();
+    let (mode, is_pasting) = (use_mode(), props.model.is_pasting);
+    let on_choose = {
+        let (controller, mode) = (controller.clone(), mode.clone());
+        move |event: Event| {
+            let input = event.target_unchecked_into::<HtmlInputElement>();
+            controller.count(files_of(input.files()), *mode);
+            // The same file can be chosen again.
+            input.set_value("");
+        }
+    };
+    let toggle = controller.on_click(move |it| it.dispatch(Action::Pasting(!is_pasting)));
+    let [choose, paste] =
+        if props.is_compact { ["+ Add files", "Paste"] } else { ["Choose files", "Paste text"] };
+    let [of_choose, of_paste] = match is_for_manager() {
+        _ if props.is_compact => ["link"; 2],
+        true => ["button primary", ""],
+        false => ["button", "primary"],
+    };
+    html! {
+        <>
+            <div class="choices add">
+                <label class={of_choose}>
+                    { choose }
+                    <input id="file" class="unseen" type="file" multiple=true aria-describedby="readers" onchange={on_choose} />
+                </label>
+                <button id="paste" class={of_paste} onclick={toggle} aria-expanded={is_pasting.to_string()}>{ paste }</button>
+            </div>
+            if is_pasting {
+                <Lazy part={Part::Files} piece={Piece::Paste} model={props.model.clone()} />
+            }
+        </>
+    }
+}
+
+/// Floats above the view, so that nothing moves while files arrive.
+#[component]
+pub fn Uploads(props: &ModelProps) -> Html {
+    let Model { uploads, questions, files_done: done, files_added: all, .. } = &*props.model;
+    let (controller, [done, all]) = (use_controller(), [*done as u64, *all as u64]);
+    html! {
+        <div class="uploads">
+            if all > 1 {
+                { progress_bar("files-progress", format!("Adding file {} of {}", count(done + 1), count(all)).into(), Some([done, all])) }
+            }
+            { for uploads.iter().take(1).map(upload) }
+            { for questions.iter().map(|question| encoding_question(&controller, question)) }
+        </div>
+    }
+}
+
+fn upload(upload: &Upload) -> Html {
+    let share = upload.progress.map(|progress| [progress.bytes_stored, progress.bytes]);
+    let label = html! {
+        if let Some([done, all]) = share {
+            <span>{ "Storing " }<bdi>{ &upload.name }</bdi>{ format!(": {} of {}", bytes(done), bytes(all)) }</span>
+            <span>{ percent(done, all) }</span>
+        } else {
+            <span>{ "Reading " }<bdi>{ &upload.name }</bdi></span>
+        }
+    };
+    progress_bar("upload-progress", label, share)
+}

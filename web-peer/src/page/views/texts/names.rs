@@ -1,0 +1,115 @@
+//! Suggests fields from the names of files, such as author and year from `Birch 1901.txt`.
+
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::ModelProps;
+use node::state_machine::TextFields;
+use std::collections::BTreeSet;
+use yew::prelude::*;
+
+/// What one name says: author, year and group (its folder).
+type Parts<'a> = [Option<&'a str>; 3];
+
+const FIELDS: [&str; 3] = ["author", "year", "group"];
+
+fn parts(name: &str) -> Parts<'_> {
+    let mut path = name.rsplit('/');
+    let (file, folder) = (path.next().unwrap_or_default(), path.next());
+    let is_extension =
+        |end: &str| end.len() <= 5 && end.starts_with(|letter: char| letter.is_ascii_alphabetic());
+    let stem = file.rsplit_once('.').filter(|(_, end)| is_extension(end)).map_or(file, |(stem, _)| stem);
+    let mut numbers = stem.split(|letter: char| !letter.is_ascii_digit());
+    let year = numbers.find(|number| number.len() == 4 && ("1000".."2100").contains(number));
+    // The author is the first run of words, before or after the year.
+    let pieces = stem
+        .split(|letter: char| letter.is_ascii_digit() || "_,([".contains(letter))
+        .flat_map(|piece| piece.split(" - "));
+    let mut pieces = pieces.map(|piece| piece.trim_matches(|letter: char| !letter.is_alphabetic()));
+    [pieces.find(|piece| !piece.is_empty()).filter(|_| year.is_some()), year, folder]
+}
+
+/// The fields for each name. A field is suggested only if it is useful: most names have it, and it tells texts apart.
+fn suggest(names: &[&str]) -> Vec<TextFields> {
+    let parts: Vec<Parts<'_>> = names.iter().map(|name| parts(name)).collect();
+    let is_useful = |field: usize| {
+        let values: Vec<&str> = parts.iter().filter_map(|parts| parts[field]).collect();
+        let different = values.iter().collect::<BTreeSet<_>>().len();
+        // Names that never repeat are titles, not authors.
+        different > 1
+            && 2 * values.len() > names.len()
+            && (FIELDS[field] == "year" || different < values.len())
+    };
+    let useful: Vec<usize> = (0..FIELDS.len()).filter(|field| is_useful(*field)).collect();
+    let fields = |parts: &Parts<'_>| {
+        useful
+            .iter()
+            .filter_map(|field| Some((FIELDS[*field].to_owned(), parts[*field]?.to_owned())))
+            .collect()
+    };
+    parts.iter().map(fields).collect()
+}
+
+/// Appears while texts without fields have telling names.
+#[component]
+pub fn Suggestion(props: &ModelProps) -> Html {
+    let controller = use_controller();
+    let (model, is_dismissed) = (&props.model, use_state(|| false));
+    let is_bare = |id| model.fields.get(id).is_none_or(TextFields::is_empty);
+    let bare: Vec<_> = model.documents.values().filter(|text| is_bare(&text.id)).cloned().collect();
+    let suggested = use_memo(bare, |bare| {
+        let fields = suggest(&bare.iter().map(|text| text.name.as_str()).collect::<Vec<_>>());
+        bare.iter().cloned().zip(fields).filter(|(_, fields)| !fields.is_empty()).collect::<Vec<_>>()
+    });
+    let is_settled = model.uploads.is_empty() && model.files_added == 0;
+    let Some((text, fields)) =
+        suggested.iter().max_by_key(|(_, fields)| fields.len()).filter(|_| is_settled && !*is_dismissed)
+    else {
+        return Html::default();
+    };
+    let names = fields.keys().cloned().collect::<Vec<_>>().join(" and ");
+    let example = fields.iter().map(|(name, value)| format!("{name} {value}")).collect::<Vec<_>>().join(", ");
+    let accept = {
+        let suggested = suggested.clone();
+        move |_: MouseEvent| {
+            let texts = suggested.iter().map(|(text, fields)| (text.id, fields.clone())).collect();
+            controller.spawn(async move |controller| controller.set_fields(texts).await);
+        }
+    };
+    html! {
+        <div class="suggestion" role="status">
+            <p>
+                <strong>{ format!("Take {names} from the file names?") }</strong>
+                { " " }<bdi>{ text.name.clone() }</bdi>{ " gets " }<bdi>{ example }</bdi>{ "." }
+            </p>
+            <button id="use-names" class="primary" onclick={accept}>{ "Use them" }</button>
+            <button onclick={move |_: MouseEvent| is_dismissed.set(true)}>{ "No, thanks" }</button>
+        </div>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn names_are_split_as_people_write_them() {
+        for (name, expected) in [
+            ("speeches/Birch 1901.txt", [Some("Birch"), Some("1901"), Some("speeches")]),
+            ("1815_Austen_Emma.docx", [Some("Austen"), Some("1815"), None]),
+            ("Jane Austen - Emma (1815)", [Some("Jane Austen"), Some("1815"), None]),
+            ("1961-01-20-Ødegård.pdf", [Some("Ødegård"), Some("1961"), None]),
+            ("scan 12345.txt", [None; 3]),
+        ] {
+            assert_eq!(parts(name), expected, "{name}");
+        }
+    }
+
+    #[wasm_bindgen_test]
+    fn only_useful_fields_are_suggested() {
+        let fields = |names: &[&str]| suggest(names)[0].keys().cloned().collect::<Vec<_>>().join(" ");
+        assert_eq!(fields(&["a/Ash 1901", "a/Ash 1902", "a/Elm 1903"]), "author year");
+        assert_eq!(fields(&["Emma 1815", "Persuasion 1817"]), "year");
+        assert_eq!(fields(&["7a/one", "7a/two", "7b/three"]), "group");
+        assert_eq!(fields(&["Ash 1901", "notes", "essay", "Elm 1902"]), "");
+    }
+}

@@ -1,0 +1,225 @@
+//! The result of a count.
+
+use crate::files::TextsOfJob;
+use crate::page::browser::address;
+use crate::page::browser::format::{bytes, count, percent, plural, rate, seconds};
+use crate::page::charts::bar_rows::bar_table;
+use crate::page::charts::ranking::{Entry, use_ranking};
+use crate::page::state::controller::use_controller;
+use crate::page::state::folder::{Folder, use_folder};
+use crate::page::state::hidden_words::{Hidden, use_hidden};
+use crate::page::state::sentences;
+use crate::page::state::top_words::{Top, WordCount, use_top};
+use crate::page::widgets::delay::Later;
+use crate::page::widgets::export;
+use crate::page::widgets::hiding_form::filters;
+use crate::page::widgets::markup::{headings, numbers, warning};
+use crate::page::widgets::typing::use_typed;
+use measures::per_million;
+use node::state_machine::{Job, JobResult, JobState};
+use std::rc::Rc;
+use yew::prelude::*;
+
+/// Texts in the list on the page; `wordraft jobs show` has all.
+const DOCUMENTS_SHOWN: usize = 100;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub job: Rc<Job>,
+    pub result: Rc<JobResult>,
+    pub texts: TextsOfJob,
+    pub name: String,
+    pub on_word: Callback<String>,
+}
+
+#[component]
+pub fn ResultView(props: &Props) -> Html {
+    let (summary, folder) = (&props.result.summary, use_folder());
+    let entries = if props.job.kind.sequence().is_some() { "Phrases" } else { "Words" };
+    let is_hidden = props.job.shows_passages() && address::hides_texts();
+    // This view is rendered at every change of the model.
+    let details = use_memo((props.result.clone(), props.texts.clone(), folder), |(result, texts, folder)| {
+        let letters: Vec<WordCount> = (result.summary.letters.iter())
+            .map(|(letter, total)| WordCount { label: letter.to_string(), value: total.total })
+            .collect();
+        [
+            by_text(entries, texts, &result.documents, folder),
+            workers(result),
+            bar_table("Words by first letter", &letters, None),
+        ]
+    });
+    let [by_text, workers, letters] = (*details).clone();
+    html! {
+        <div id="result" class="counted">
+            <Totals job={props.job.clone()} texts={props.texts.clone()} name={props.name.clone()} />
+            if summary.totals.total == 0 {
+                <p class="quiet">{ "There are no words in this text." }</p>
+            } else if is_hidden {
+                <p class="quiet">{ sentences::NO_LINES }</p>
+            } else {
+                <MostFrequent job={props.job.clone()} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
+            }
+            if !props.result.documents.is_empty() {
+                <details id="per-document">
+                    <summary>{ "Totals by text" }</summary>
+                    <Later>{ by_text }</Later>
+                </details>
+            }
+            <details>
+                <summary>{ format!("Counted by {} in {}", plural(props.result.workers.len() as u64, "member", "members"), seconds(props.result.micros)) }</summary>
+                <Later>{ workers }</Later>
+            </details>
+            if !is_hidden {
+                <details>
+                    <summary>{ "Words by first letter" }</summary>
+                    <Later>{ letters }</Later>
+                </details>
+            }
+        </div>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct TotalsProps {
+    pub job: Rc<Job>,
+    pub texts: TextsOfJob,
+    pub name: String,
+}
+
+/// The totals of a finished count. It also offers all its words as a file.
+#[component]
+pub fn Totals(TotalsProps { job, texts, name }: &TotalsProps) -> Html {
+    let controller = use_controller();
+    let JobState::Done(result) = &job.state else { return Html::default() };
+    let (totals, entries) =
+        (result.summary.totals, if job.kind.sequence().is_some() { "Phrases" } else { "Words" });
+    let characters: Option<words::CharacterCounts> = texts.characters.iter().copied().sum();
+    let download = {
+        let (name, job, texts) = (name.clone(), job.clone(), texts.clone());
+        Callback::from(move |format| controller.download(format, name.clone(), job.clone(), texts.clone()))
+    };
+    html! {
+        <dl class="totals">
+            { total("words", entries, &count(totals.total)) }
+            if let Some(words) = texts.words_by_space {
+                { total("by-space", "Words between spaces", &count(words)) }
+            }
+            { total("unique", "Different", &count(totals.unique)) }
+            if let Some(characters) = characters {
+                { total("characters", "Characters", &count(characters.with_spaces)) }
+                { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
+            }
+            { total("lines", "Line breaks", &count(totals.lines)) }
+            { total("bytes", "Size", &bytes(totals.bytes)) }
+            if !address::only_watches() {
+                { export::files("the whole count", &download) }
+            }
+        </dl>
+    }
+}
+
+fn total(id: &'static str, label: &'static str, value: &str) -> Html {
+    html! {
+        <div><dt>{ label }</dt><dd id={format!("total-{id}")}>{ value.to_owned() }</dd></div>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct TableProps {
+    job: Rc<Job>,
+    result: Rc<JobResult>,
+    name: String,
+    on_word: Callback<String>,
+}
+
+/// The most frequent words that are not hidden, as a list and as a cloud. A search finds hidden words too.
+#[component]
+fn MostFrequent(props: &TableProps) -> Html {
+    let (hidden, (prefix, on_input), ranking) = (use_hidden(), use_typed(), use_ranking());
+    let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
+    let top = use_top(props.job.id, &props.result, &prefix, &hidden, ranking.limit() as u64);
+    let words = match top {
+        None => html! { <p class="quiet">{ "Searching …" }</p> },
+        Some(Err(reason)) => warning(&reason),
+        Some(Ok(Top { bars, .. })) => {
+            let total = props.result.summary.totals.total;
+            let entry = |bar: WordCount| Entry {
+                figures: vec![rate(per_million(bar.value, total))],
+                forms: None,
+                bar,
+            };
+            ranking.view(
+                &(props.name.clone() + &sentences::starting(&prefix, true)),
+                Some(&props.job),
+                &["Per million"],
+                &bars.into_iter().map(entry).collect::<Vec<_>>(),
+                &props.on_word,
+            )
+        }
+    };
+    html! {
+        <div id="most-frequent">
+            { filters("find", "Words starting with", on_input) }
+            <div class="awaited">{ words }</div>
+        </div>
+    }
+}
+
+/// Shows each text's totals. `entries` is "Words" or "Phrases".
+fn by_text(entries: &str, texts: &TextsOfJob, totals: &[words::Totals], folder: &Folder) -> Html {
+    let more = totals.len().saturating_sub(DOCUMENTS_SHOWN);
+    let TextsOfJob { names, characters, .. } = texts;
+    let has_characters = characters.iter().any(Option::is_some);
+    let documents = names.iter().zip(totals).zip(characters).take(DOCUMENTS_SHOWN);
+    html! {
+        <>
+            <div class="scroll" tabindex="0" role="region" aria-label="Totals by text">
+            <table>
+                <thead>
+                    <tr>
+                        { headings(&["Text"], &[entries, "Different"]) }
+                        if has_characters {
+                            { headings(&[], &["Characters", "No spaces"]) }
+                        }
+                        { headings(&[], &["Line breaks", "Size"]) }
+                    </tr>
+                </thead>
+                <tbody>
+                    { for documents.map(|((name, totals), characters)| html! {
+                        <tr>
+                            <th scope="row" translate="no">{ folder.shorten(name) }</th>
+                            { numbers(&[count(totals.total), count(totals.unique)]) }
+                            if has_characters {
+                                { numbers(&characters.map(|of| [count(of.with_spaces), count(of.without_spaces)]).unwrap_or_default()) }
+                            }
+                            { numbers(&[count(totals.lines), bytes(totals.bytes)]) }
+                        </tr>
+                    }) }
+                </tbody>
+            </table>
+            </div>
+            if more > 0 {
+                <p class="quiet">{ format!("and {}", plural(more as u64, "more text", "more texts")) }</p>
+            }
+        </>
+    }
+}
+
+fn workers(JobResult { workers, .. }: &JobResult) -> Html {
+    let all = workers.iter().map(|worker| worker.bytes).sum();
+    html! {
+        <table id="workers">
+            <thead><tr>{ headings(&["Member"], &["Tasks", "Text", "Share"]) }</tr></thead>
+            <tbody>
+                { for workers.iter().map(|worker| html! {
+                    <tr data-kind={worker.kind.to_string()}>
+                        <th scope="row">
+                            <bdi>{ worker.name.clone() }</bdi><span class="quiet">{ format!(" {}", worker.kind) }</span>
+                        </th>
+                        { numbers(&[worker.tasks.to_string(), bytes(worker.bytes), percent(worker.bytes, all)]) }
+                    </tr>
+                }) }
+            </tbody>
+        </table>
+    }
+}

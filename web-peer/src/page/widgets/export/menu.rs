@@ -1,0 +1,237 @@
+//! The menu *Export*. Each table and chart on the page has a row in it.
+
+use super::picture::{png_of, svg_of};
+use crate::bridge::Attachment;
+use crate::files::{FromFiles, OwnedSheet, ToFiles};
+use crate::page::browser::address::{RoomAddress, is_for_manager};
+use crate::page::browser::format::{capitalised, shorten};
+use crate::page::browser::reading::Files;
+use crate::page::browser::saving::{save, typed_blob};
+use crate::page::state::controller::{Controller, use_controller};
+use crate::page::state::sharing;
+use crate::page::widgets::markup::value_of;
+use crate::page::widgets::popover::Popover;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use tables::{Format, Sheet};
+use wasm_bindgen::JsValue;
+use web_sys::{Blob, Element};
+use yew::html::ChildrenProps;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+thread_local! {
+    /// Not a context, whose every change would render the answers again.
+    static ROWS: RefCell<BTreeMap<u32, Html>> = const { RefCell::new(BTreeMap::new()) };
+    static ON_CHANGE: RefCell<Callback<()>> = RefCell::default();
+    static NEXT_KEY: Cell<u32> = const { Cell::new(0) };
+}
+
+/// How an answer was made.
+#[derive(Clone, Default, PartialEq, Properties)]
+pub struct About {
+    /// The words that were searched for, if any.
+    pub search: String,
+    /// Which texts, if not all.
+    pub filter: Option<String>,
+    /// Labels with their values.
+    pub facts: Vec<[String; 2]>,
+}
+
+impl About {
+    pub fn sentences(&self) -> String {
+        self.facts
+            .iter()
+            .map(|[label, value]| format!("{}: {value}.", capitalised(label)))
+            .collect::<Vec<_>>()
+            .join(" ")
+    }
+
+    fn file_name(&self, name: &str, extension: &str) -> String {
+        let filter =
+            self.filter.as_ref().map(|filter| format!(" ({})", shorten(filter, 40))).unwrap_or_default();
+        let search = if name.contains(&self.search) { String::new() } else { format!(" of {}", self.search) };
+        format!("{}{filter}.{extension}", shorten(&(name.to_owned() + &search), 60))
+    }
+}
+
+#[component]
+pub fn Menu(about: &About) -> Html {
+    let (update, controller) = (use_force_update(), use_controller());
+    ON_CHANGE.set(Callback::from(move |()| update.force_update()));
+    let rows: Vec<Html> = ROWS.with_borrow(|rows| {
+        rows.iter().map(|(key, row)| html! { <li key={*key}>{ row.clone() }</li> }).collect()
+    });
+    html! {
+        <Popover id="export" label="Export">
+            if rows.is_empty() {
+                <p>{ "This view has no table or chart to export." }</p>
+            }
+            <ContextProvider<About> context={about.clone()}><ul>{ for rows }</ul></ContextProvider<About>>
+            if is_for_manager() {
+                <button class="link" onclick={controller.on_click(|it| it.spawn(download_texts))}>{ "Download all texts (ZIP)" }</button>
+            }
+        </Popover>
+    }
+}
+
+/// Shows its children in the menu instead of here.
+#[component]
+fn InMenu(props: &ChildrenProps) -> Html {
+    let key = *use_memo((), |()| NEXT_KEY.replace(NEXT_KEY.get() + 1));
+    let changed = || ON_CHANGE.with_borrow(Callback::clone).emit(());
+    use_effect_with(props.children.clone(), move |row| {
+        ROWS.with_borrow_mut(|rows| rows.insert(key, row.clone()));
+        changed();
+        move || {
+            ROWS.with_borrow_mut(|rows| rows.remove(&key));
+            changed();
+        }
+    });
+    Html::default()
+}
+
+/// Offers a table as `NAME.xlsx` and `NAME.csv`.
+pub fn table(name: &str, sheet: Sheet<'_>) -> Html {
+    noted_table(name, "", sheet)
+}
+
+/// The same, with a note in the workbook.
+pub fn noted_table(name: &str, note: &str, sheet: Sheet<'_>) -> Html {
+    let sheet = OwnedSheet::from(sheet);
+    html! { <InMenu><TableRow name={name.to_owned()} note={note.to_owned()} sheet={Callback::from(move |()| sheet.clone())} /></InMenu> }
+}
+
+/// Like [`table`], for a table that is too large to build on every render.
+pub fn lazy_table(name: &str, sheet: impl Fn() -> OwnedSheet + 'static) -> Html {
+    html! { <InMenu><TableRow name={name.to_owned()} sheet={Callback::from(move |()| sheet())} /></InMenu> }
+}
+
+/// Offers a table that the caller saves.
+pub fn files(name: &str, on_format: &Callback<Format>) -> Html {
+    let buttons = ["Excel", "CSV", "JSON"]
+        .into_iter()
+        .zip(Format::ALL)
+        .map(|(label, format)| button(label, name, on_format.reform(move |_| format)));
+    html! { <InMenu><span>{ capitalised(name) }</span>{ for buttons }</InMenu> }
+}
+
+/// Offers an `<svg>` as `NAME.png` and `NAME.svg`. It is drawn only once the menu is opened.
+pub fn picture(name: &str, title: &str, caption: &str, chart: Html) -> Html {
+    let [name, title, caption] = [name, title, caption].map(str::to_owned);
+    html! { <InMenu><PictureRow key={title.clone()} {name} title={title.clone()} {caption} {chart} /></InMenu> }
+}
+
+#[derive(PartialEq, Properties)]
+struct TableProps {
+    name: String,
+    #[prop_or_default]
+    note: String,
+    sheet: Callback<(), OwnedSheet>,
+}
+
+#[component]
+fn TableRow(TableProps { name, note, sheet }: &TableProps) -> Html {
+    let about = use_context::<About>().unwrap_or_default();
+    let offer = |label, format: Format| {
+        let (file, sheet, facts) = (
+            about.file_name(name, format.extension()),
+            sheet.clone(),
+            [&[["table".to_owned(), format!("{name}. {note}")]], &about.facts[..]].concat(),
+        );
+        button(
+            label,
+            name,
+            Callback::from(move |button| {
+                let (sheet, facts) = (sheet.emit(()), facts.clone());
+                download(button, file.clone(), async move {
+                    if format == Format::Csv { csv_of(sheet) } else { workbook_of(sheet, facts).await }
+                });
+            }),
+        )
+    };
+    html! { <><span>{ capitalised(name) }</span>{ offer("Excel", Format::Workbook) }{ offer("CSV", Format::Csv) }</> }
+}
+
+#[derive(PartialEq, Properties)]
+struct PictureProps {
+    name: String,
+    title: String,
+    caption: String,
+    chart: Html,
+}
+
+#[component]
+fn PictureRow(PictureProps { name, title, caption, chart }: &PictureProps) -> Html {
+    let (about, frame, edited) =
+        (use_context::<About>().unwrap_or_default(), use_node_ref(), use_state(|| None));
+    let filtered = about
+        .filter
+        .as_ref()
+        .filter(|filter| !title.contains(*filter))
+        .map(|filter| format!("{title} · {filter}"));
+    let title = (*edited).clone().or(filtered).unwrap_or_else(|| title.clone());
+    let offer = |label: &'static str| {
+        let (file, frame) = (about.file_name(name, &label.to_lowercase()), frame.clone());
+        let texts = [title.clone(), caption.clone(), about.sentences()];
+        button(
+            label,
+            name,
+            Callback::from(move |button| {
+                let chart = frame
+                    .cast::<Element>()
+                    .and_then(|frame| frame.first_element_child())
+                    .ok_or(JsValue::NULL);
+                let svg = chart.and_then(|chart| svg_of(&chart, texts.each_ref().map(String::as_str)));
+                download(button, file.clone(), async move {
+                    if label == "PNG" { png_of(&svg?).await } else { svg }
+                });
+            }),
+        )
+    };
+    html! {
+        <>
+            <span>{ capitalised(name) }</span>{ offer("PNG") }{ offer("SVG") }
+            <label>{ "Title" }<input value={title.clone()} oninput={move |event: InputEvent| edited.set(Some(value_of(&event)))} /></label>
+            <div hidden=true ref={frame.clone()}>{ chart.clone() }</div>
+        </>
+    }
+}
+
+fn button(format: &'static str, name: &str, save: Callback<Element>) -> Html {
+    let onclick = save.reform(|event: MouseEvent| event.target_unchecked_into());
+    html! { <button class="save" aria-label={format!("{format}: {name}")} {onclick}>{ format }</button> }
+}
+
+/// Saves a file once it is made. The button shows the progress, or the failure.
+fn download(button: Element, name: String, file: impl Future<Output = Result<Blob, JsValue>> + 'static) {
+    spawn_local(async move {
+        _ = button.set_attribute("data-state", "busy");
+        let file = file.await.inspect(|file| save(&name, file));
+        _ = button.set_attribute("data-state", if file.is_ok() { "saved" } else { "failed" });
+    });
+}
+
+fn csv_of(mut sheet: OwnedSheet) -> Result<Blob, JsValue> {
+    let mut csv = Vec::new();
+    sheet.take().write_csv(&mut csv).map_err(|error| error.to_string())?;
+    typed_blob(&csv, "text/csv")
+}
+
+/// The workbook writer is large, so it is in the worker for files.
+async fn workbook_of(sheet: OwnedSheet, about: Vec<[String; 2]>) -> Result<Blob, JsValue> {
+    let mut files = Files::start().await?;
+    files.ask(&ToFiles::WriteSheet(sheet, about), &Blob::new()?);
+    match files.hear().await {
+        Some((FromFiles::Table, Attachment::Blob(file))) => Ok(file),
+        _ => Err(JsValue::NULL),
+    }
+}
+
+async fn download_texts(controller: Controller) {
+    if let Ok(place) = RoomAddress::here()
+        && let Err(why) = sharing::download(&place, place.room.as_str()).await
+    {
+        controller.report(why);
+    }
+}

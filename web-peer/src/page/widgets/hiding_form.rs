@@ -1,0 +1,75 @@
+//! The controls that narrow down a list of words.
+
+use super::markup::{self, value_of};
+use super::popover::Popover;
+use crate::page::browser::format::capitalised;
+use crate::page::browser::http::use_answer;
+use crate::page::state::hidden_words::{Hidden, language_of, list_of, use_hidden};
+use api::{StopWordList, StopWordLists};
+use yew::prelude::*;
+
+/// The form that selects the words to hide.
+#[component]
+pub fn Hiding() -> Html {
+    let hidden = use_hidden();
+    let lists = use_answer::<StopWordLists>("stop-words".to_owned());
+    let change = {
+        let hidden = hidden.clone();
+        move |changed: Hidden| {
+            changed.remember();
+            hidden.set(changed);
+        }
+    };
+    let toggle = |name: &str| {
+        let (mut changed, change) = ((*hidden).clone(), change.clone());
+        changed.is_automatic = false;
+        if !(changed.lists.remove(name) | changed.lists.remove(&list_of(name))) {
+            changed.lists.insert(list_of(name));
+        }
+        move |_: Event| change(changed.clone())
+    };
+    let write = {
+        let (hidden, change) = (hidden.clone(), change.clone());
+        move |event: Event| change(Hidden { own: value_of(&event), ..(*hidden).clone() })
+    };
+    let list = |StopWordList { name, .. }: &StopWordList| {
+        html! {
+            <label key={name.clone()}>
+                <input type="checkbox" checked={hidden.lists.iter().any(|list| language_of(list) == name)} onchange={toggle(name)} />
+                { capitalised(name) }
+            </label>
+        }
+    };
+    html! {
+        <div class="hiding">
+            <Popover label="Hide words">
+                <label>
+                    { "Your own words, with commas between them" }
+                    <input type="search" autocomplete="off" autocapitalize="off" spellcheck="false" placeholder="chapter, replied" value={hidden.own.clone()} onchange={write} />
+                </label>
+                if let Some(Ok(StopWordLists { languages })) = lists.as_deref() {
+                    <fieldset class="ticks">
+                        <legend>{ "Common words (stop words). Phrases are hidden if they begin or end with one. Totals still include them." }</legend>
+                        { for languages.iter().map(list) }
+                    </fieldset>
+                }
+            </Popover>
+            if let Some(description) = hidden.description() {
+                <p class="quiet" role="status">
+                    { markup::quoting(&format!("Hidden: {description}. ")) }
+                    <button class="link" onclick={move |_: MouseEvent| change(Hidden::default())}>{ "Show all words" }</button>
+                </p>
+            }
+        </div>
+    }
+}
+
+/// The controls above a list of words or phrases.
+pub fn filters(id: &'static str, label: &'static str, oninput: Callback<InputEvent>) -> Html {
+    html! {
+        <div class="filters">
+            <input {id} type="search" placeholder="Starting with" aria-label={label} autocomplete="off" spellcheck="false" {oninput} />
+            <Hiding />
+        </div>
+    }
+}
