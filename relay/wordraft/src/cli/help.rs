@@ -9,7 +9,8 @@ use clap::{Command, CommandFactory as _};
 /// The examples are in `before-help`.
 const INTRODUCTION: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n";
 
-const GLOBAL_OPTIONS: &str = "Every command also takes --relay LINK, --json and others: see `wordraft help`.";
+const GLOBAL_OPTIONS: &str =
+    "Every command also takes --relay LINK (or WORDRAFT_RELAY), --json and others: see `wordraft help`.";
 
 /// The commands under their headings.
 pub fn groups() -> [(&'static str, Vec<&'static str>); 6] {

@@ -191,15 +191,16 @@ fn completions_know_the_commands() {
 #[test]
 fn help_begins_with_the_options_of_the_command() {
     for (command, options) in [
-        ("find", ["--width", "--limit", "--documents", "--column", "--relay", "--log-level"]),
-        ("collocates", ["--left", "--output", "--documents", "--column", "--relay", "--log-level"]),
-        ("count", ["--top", "--totals", "--verify", "--column", "--relay", "--log-level"]),
-        ("compare", ["--stored", "--explain", "--threads", "--column", "--relay", "--log-level"]),
+        ("find", ["--width", "--limit", "--documents", "--column"]),
+        ("collocates", ["--left", "--output", "--documents", "--column"]),
+        ("count", ["--top", "--totals", "--verify", "--column"]),
+        ("compare", ["--stored", "--explain", "--threads", "--column"]),
     ] {
         let help = String::from_utf8(wordraft(&[command, "--help"]).stdout).unwrap();
         let places = options
             .map(|option| help.find(&format!("      {option} ")).or(help.find(&format!("      {option}\n"))));
         assert!(places.is_sorted() && places[0].is_some(), "{command} {places:?}: {help}");
+        assert!(help.trim_end().lines().last().unwrap().contains("--relay"), "{command}: {help}");
     }
 }
 

@@ -2,7 +2,7 @@
 
 pub use questions::variety::USUAL_WINDOWS as WINDOWS;
 
-use super::table_questions::TABLES;
+use super::table_questions::registered as tables;
 use crate::page::browser::http::parameters;
 use crate::page::browser::link;
 use crate::page::browser::navigation::View;
@@ -66,7 +66,7 @@ pub enum Question {
         window: u32,
         texts: String,
     },
-    /// An entry of [`TABLES`], with a value for each of its inputs.
+    /// An entry of the registered tables, with a value for each of its inputs.
     Table {
         index: usize,
         values: Vec<String>,
@@ -145,9 +145,10 @@ impl Question {
             });
         } else if let Some(by) = get(KEYWORDS) {
             return Some(Question::Distinctive { by, texts });
-        } else if let Some(index) = TABLES.iter().position(|table| get(TABLE).as_deref() == Some(table.route))
+        } else if let Some(index) =
+            tables().iter().position(|table| get(TABLE).as_deref() == Some(table.route))
         {
-            let values = TABLES[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
+            let values = tables()[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
             return Some(Question::Table { index, values: values.collect(), texts });
         }
         let length = phrases.and_then(|length| length.parse().ok()).filter(|length| LENGTHS.contains(length));
@@ -196,7 +197,7 @@ impl Question {
                 parameters(&[(variety, &window.to_string()), (texts, of)])
             }
             Question::Table { index, values, texts: of } => {
-                TABLES[*index].query(&[(TABLE, TABLES[*index].route), (texts, of)], values)
+                tables()[*index].query(&[(TABLE, tables()[*index].route), (texts, of)], values)
             }
             Question::Frequent { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
             Question::Typical { a, b } => parameters(&[(typical, a), (beside, b)]),

@@ -1,17 +1,15 @@
-//! Questions that need no view of their own. An entry in [`TABLES`] gives a question its tab, its form and its link.
+//! Questions that need no view of their own. A [`Table`] gives a question its tab, its form and its link.
 
 use crate::page::browser::http::parameters;
+use std::sync::OnceLock;
+use yew::Html;
 
-pub const TABLES: &[Table] = &[Table {
-    route: "frequencies",
-    tab: "Table",
-    title: "Word frequencies",
-    inputs: &[
-        ("words", Input::List("sea, ship*, war = battle|army")),
-        ("by", Input::Field),
-        ("counts", Input::Flag("Show counts")),
-    ],
-}];
+/// The views define the tables, and the page sets this before it reads its address.
+pub static REGISTERED: OnceLock<&[Table]> = OnceLock::new();
+
+pub fn registered() -> &'static [Table] {
+    REGISTERED.get().copied().unwrap_or_default()
+}
 
 pub struct Table {
     pub route: &'static str,
@@ -19,6 +17,8 @@ pub struct Table {
     pub title: &'static str,
     /// The route's parameters by name.
     pub inputs: &'static [(&'static str, Input)],
+    /// Shows the answer at a path.
+    pub view: fn(String) -> Html,
 }
 
 pub enum Input {

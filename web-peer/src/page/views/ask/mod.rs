@@ -23,6 +23,8 @@ mod variety;
 mod word;
 mod word_list;
 
+pub use tabular::TABLES;
+
 use super::texts::Jobs;
 use crate::page::browser::{address, lifecycle};
 use crate::page::state::analysis::{self, use_analysis};

@@ -1,5 +1,6 @@
 //! The search field, the selection of texts, and the tabs. All tabs share the same words and texts.
 
+use super::TABLES;
 use super::sides::first_comparison;
 use super::text_picker::Texts;
 use super::{is_phone, keywords};
@@ -8,7 +9,7 @@ use crate::page::state::fields::fields_of;
 use crate::page::state::model::Model;
 use crate::page::state::question::{self, BY_PART, Question, WINDOWS};
 use crate::page::state::selection::{Chosen, still_there};
-use crate::page::state::table_questions::{Input, TABLES};
+use crate::page::state::table_questions::Input;
 use crate::page::widgets::markup::value_in;
 use gloo_timers::callback::Timeout;
 use node::wire::invitation::Permission;

@@ -6,7 +6,7 @@ use crate::page::browser::format::{count, rate};
 use crate::page::browser::http::use_answer;
 use crate::page::state::analysis::{SEARCHES, use_parts, use_rules};
 use crate::page::state::question::{BY_PART, Question};
-use crate::page::state::table_questions::{Input, TABLES, Table};
+use crate::page::state::table_questions::{Input, Table};
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::menu;
@@ -16,6 +16,18 @@ use questions::frequencies::FrequencyTable;
 use tables::{Cell, Sheet};
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
+
+pub const TABLES: &[Table] = &[Table {
+    route: "frequencies",
+    tab: "Table",
+    title: "Word frequencies",
+    inputs: &[
+        ("words", Input::List("sea, ship*, war = battle|army")),
+        ("by", Input::Field),
+        ("counts", Input::Flag("Show counts")),
+    ],
+    view: |path| html! { <Fetched<FrequencyTable> {path} /> },
+}];
 
 /// Larger tables are shown in part, and exported in full.
 const CELLS_MAX: usize = 10_000;
@@ -118,17 +130,9 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
             <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} />
             if !matches!(table.inputs.first(), Some((_, Input::List(_))) if values[0].is_empty()) {
                 <div class="choices">{ for table.inputs.iter().enumerate().map(control) }</div>
-                { fetched(table.route, format!("{}?{query}&{rules}&{parts}", table.route)) }
+                { (table.view)(format!("{}?{query}&{rules}&{parts}", table.route)) }
             }
         </div>
-    }
-}
-
-/// Each entry of [`TABLES`] has an arm here.
-fn fetched(route: &str, path: String) -> Html {
-    match route {
-        "frequencies" => html! { <Fetched<FrequencyTable> {path} /> },
-        _ => unreachable!("a table has no type of answer"),
     }
 }
 
