@@ -5,6 +5,7 @@ import * as wordraft from "wordraft";
 
 const { folder, link, fields, requests } = JSON.parse(readFileSync(0, "utf8"));
 const cluster = await wordraft.connect(link);
+const functions = { ...wordraft };
 const inCamelCase = ([name, value]) => [name.replace(/_(.)/g, (_, letter) => letter.toUpperCase()), value];
 
 async function answer({ name, first, options }, sides, reading) {
@@ -12,7 +13,7 @@ async function answer({ name, first, options }, sides, reading) {
   const given = Object.fromEntries(Object.entries(options).map(inCamelCase));
   const all = { ...given, ...reading, onWarning: (warning) => warnings.push(warning) };
   try {
-    return { rows: await wordraft[name](...sides, ...Object.values(first), all), warnings };
+    return { rows: await functions[name](...sides, ...Object.values(first), all), warnings };
   } catch (error) {
     if (!(error instanceof wordraft.WordraftError)) throw error;
     return { error: error.message };
