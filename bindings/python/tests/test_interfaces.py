@@ -150,7 +150,8 @@ def assert_same(found, expected, where):
     assert len(found.get("rows", [])) == len(expected.get("rows", [])), where
     for row, whole in zip(found.get("rows", []), expected.get("rows", []), strict=True):
         for column, value in row.items():
-            assert value == pytest.approx(whole[column], rel=1e-9), (where, column)
+            wanted = pytest.approx(whole[column], rel=1e-9) if isinstance(value, float) else whole[column]
+            assert value == wanted, (where, column)
 
 
 def test_random_requests_have_the_same_answer_everywhere(tmp_path, link, cluster):
