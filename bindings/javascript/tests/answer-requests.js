@@ -16,7 +16,8 @@ async function answer({ name, first, options }, sides, reading) {
     return { rows: await functions[name](...sides, ...Object.values(first), all), warnings };
   } catch (error) {
     if (!(error instanceof wordraft.WordraftError)) throw error;
-    return { error: error.message };
+    // The hint follows in a second line.
+    return { error: error.message.split("\n")[0] };
   }
 }
 
