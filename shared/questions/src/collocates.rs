@@ -148,7 +148,8 @@ impl Question for Collocates {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<CollocateList, C::Error> {
-        let (mode, count) = (corpus.mode(), corpus.finished_count()?);
+        let mode = corpus.mode();
+        let count = corpus.finished_count()?;
         let groups = corpus.syntax().groups;
         let windows = match self.survey(corpus, count.is_none())? {
             Some(windows) => windows,
@@ -214,7 +215,8 @@ impl Question for Collocates {
         if list.hits == 0 {
             return Ok(vec![Block::no_hits(word)]);
         }
-        let (hits, total) = (counted(list.hits, "hit"), counted(list.total, "word"));
+        let hits = counted(list.hits, "hit");
+        let total = counted(list.total, "word");
         let left = counted(*left as u64, "word");
         let title = format!(
             "{word}: {hits} in {total}; collocates within {left} to the left and {right} to the right:"
@@ -324,7 +326,8 @@ impl Collocates {
                 check_size(corpus, all)
             })
         };
-        let (mut all, sums) = (search::Collocates::default(), Pool::default());
+        let mut all = search::Collocates::default();
+        let sums = Pool::default();
         corpus.scan(
             &scan,
             |_| (Pool::default(), merged.map(|_| Counter::new(corpus.mode()))),
@@ -379,7 +382,8 @@ impl CollocateView {
         let measures = [Association::LogDice, Association::Mi, Association::G2, Association::TScore];
         let [log_dice, mi, g2, t] = measures.map(|measure| figures.measure(measure).unwrap_or_default());
         let formulas = measures.iter().filter_map(|measure| figures.explain(*measure)).collect();
-        let (together, count) = (figures.together, figures.other);
+        let together = figures.together;
+        let count = figures.other;
         let (left, right) = (*left, together - left);
         CollocateView { word, hex, together, left, right, count, log_dice, mi, g2, t, formulas }
     }

@@ -122,7 +122,9 @@ impl Question for Find {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<LineList, C::Error> {
-        let (mode, listed, width) = (corpus.mode(), corpus.texts(), self.width);
+        let mode = corpus.mode();
+        let listed = corpus.texts();
+        let width = self.width;
         let (sort, tag) = match self.sort {
             HitOrder::Text => (Sort::Text, ""),
             HitOrder::Left => (Sort::Left, "l"),
@@ -222,12 +224,15 @@ fn scan_lines<C: Corpus>(
 fn parse_cursor(cursor: &str, texts: &[Text], tag: &str) -> Result<SortKey, Error> {
     let mut parts = cursor.splitn(3, '-');
     let mut next = || parts.next().unwrap_or_default();
-    let (id, at, key) = (next().parse::<DocumentId>(), next().parse(), next());
+    let id = next().parse::<DocumentId>();
+    let at = next().parse();
+    let key = next();
     let (order, words) = key.split_at(key.len() - key.trim_start_matches(['l', 'r']).len());
     let (Ok(id), Ok(at), Ok(words)) = (id, at, HEXLOWER.decode(words.as_bytes())) else {
         return Err(invalid_cursor());
     };
-    let (id, hint) = (id.to_string(), "start over without the cursor");
+    let id = id.to_string();
+    let hint = "start over without the cursor";
     match texts.iter().position(|text| text.id == id) {
         _ if order != tag => Err(ErrorKind::Invalid.error("the cursor belongs to another sort order", hint)),
         None => Err(ErrorKind::NotFound.error("the cursor's text is no longer among these texts", hint)),

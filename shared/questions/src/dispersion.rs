@@ -128,7 +128,8 @@ impl Question for Dispersion {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<SpreadList, C::Error> {
-        let (Dispersion { phrase, by }, mode) = (self.clone(), corpus.mode());
+        let Dispersion { phrase, by } = self.clone();
+        let mode = corpus.mode();
         check_field(corpus, by.as_deref())?;
         let scan = Scan::new(corpus.syntax().query(&phrase)?, 0, 0);
         let texts = match survey(corpus, &phrase)? {
@@ -153,7 +154,8 @@ impl Question for Dispersion {
         let [dp, dp_norm, juilland_d] = measures.map(|measure| all.measure(measure));
         let formulas = measures.iter().filter_map(|measure| all.explain(*measure)).collect();
         let (range, parts) = all.range();
-        let (hits, range) = (texts.iter().map(|text| text.hits).sum(), [range as u64, parts as u64]);
+        let hits = texts.iter().map(|text| text.hits).sum();
+        let range = [range as u64, parts as u64];
         Ok(SpreadList { phrase, mode, hits, texts, range, dp, dp_norm, juilland_d, formulas, by, groups })
     }
 

@@ -131,7 +131,8 @@ impl Question for Frequencies {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<FrequencyTable, C::Error> {
-        let (mode, syntax) = (corpus.mode(), corpus.syntax());
+        let mode = corpus.mode();
+        let syntax = corpus.syntax();
         let words = split(&self.words, syntax.regex);
         check_field(corpus, self.by.as_deref())?;
         let texts = Matcher::new(&syntax, &words)?.search(corpus)?;
@@ -145,7 +146,8 @@ impl Question for Frequencies {
             hits: Vec::new(),
             per_million: Vec::new(),
         };
-        let (mut columns, mut rows) = (Vec::new(), words.iter().map(row).collect::<Vec<_>>());
+        let mut columns = Vec::new();
+        let mut rows = words.iter().map(row).collect::<Vec<_>>();
         for (name, texts) in groups {
             let total = texts.iter().map(|(_, text)| text.words).sum();
             for (index, row) in rows.iter_mut().enumerate() {
@@ -224,7 +226,9 @@ impl Matcher {
             1..=limits::FREQUENCY_WORDS_MAX => {}
             _ => return Err(too_many("words", limits::FREQUENCY_WORDS_MAX)),
         }
-        let (mut scan, mut rows, mut words) = (Scan::all_words(mode), Vec::new(), WordMap::default());
+        let mut scan = Scan::all_words(mode);
+        let mut rows = Vec::new();
+        let mut words = WordMap::default();
         for pattern in given.iter().map(|row| syntax.row(row).1) {
             let query = syntax
                 .query(pattern)
@@ -257,7 +261,8 @@ impl Matcher {
 
     /// The hits of each row in each text.
     pub fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
-        let (max, cells) = (limits::FREQUENCY_CELLS_MAX, AtomicUsize::new(0));
+        let max = limits::FREQUENCY_CELLS_MAX;
+        let cells = AtomicUsize::new(0);
         let is_over = |cells: usize| C::LIMITS_MEMORY && cells > max;
         let message = format!("the number of words times the number of texts exceeds {max}");
         let too_large = ErrorKind::TooLarge.error(message, "ask about fewer words or texts");
@@ -393,7 +398,8 @@ mod tests {
         let long = "sea,the deep sea,Sea,don't,café,well-known,cata,catalogue,3.14,中国,straße,s?a,sea|the,*";
         for (mode, words) in Mode::ALL.into_iter().flat_map(|mode| [(mode, long), (mode, "sea,the deep sea")])
         {
-            let (corpus, options) = (Strings(mode, &texts), Options::default());
+            let corpus = Strings(mode, &texts);
+            let options = Options::default();
             let table = question(words).ask(&corpus, &options).unwrap();
             assert_eq!(table.rows.len(), words.split(',').count());
             for FrequencyRow { word, hits, per_million } in table.rows {

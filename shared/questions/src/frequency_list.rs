@@ -125,8 +125,8 @@ fn is_count_header(name: &str) -> bool {
 
 /// The columns of the words and of their frequencies.
 fn columns(header: Option<&Vec<&str>>, rows: &[Vec<&str>]) -> Option<(usize, usize)> {
-    let (all, column) =
-        (0..rows.last()?.len(), |at: usize| rows.iter().filter_map(move |row| row.get(at).copied()));
+    let all = 0..rows.last()?.len();
+    let column = |at: usize| rows.iter().filter_map(move |row| row.get(at).copied());
     let numbers = |at: usize| column(at).filter_map(number).collect::<Vec<u64>>();
     let words = all.clone().max_by_key(|at| {
         let different: std::collections::BTreeSet<_> =

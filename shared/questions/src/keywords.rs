@@ -115,11 +115,14 @@ impl Compare {
                 .into());
         }
         let [(_, a), (_, b)] = &sides;
-        let (mode, totals) = (a.mode(), [a, b].map(|count| count.totals().total));
+        let mode = a.mode();
+        let totals = [a, b].map(|count| count.totals().total);
         if let Some(word) = &self.explain {
             let word = as_counted(mode, word);
-            let (here, there) = (frequency(a, &word)?, frequency(b, &word)?);
-            let (word, [words_here, words_there]) = (String::from_utf8_lossy(&word), totals);
+            let here = frequency(a, &word)?;
+            let there = frequency(b, &word)?;
+            let word = String::from_utf8_lossy(&word);
+            let [words_here, words_there] = totals;
             if here.max(there) == 0 {
                 let message = format!("\"{word}\" is in neither text");
                 return Err(ErrorKind::NotFound.error(message, "the table lists the words").into());

@@ -268,7 +268,8 @@ fn parts(text: &[u8], mut starts: Vec<(usize, String)>) -> Vec<Part> {
         Some((at, _)) if text[..*at].trim_ascii().is_empty() => *at = 0,
         Some(_) => starts.insert(0, (0, FRONT_MATTER.into())),
     }
-    let (ends, mut seen) = (starts.iter().skip(1).map(|(at, _)| *at).chain([text.len()]), BTreeMap::new());
+    let ends = starts.iter().skip(1).map(|(at, _)| *at).chain([text.len()]);
+    let mut seen = BTreeMap::new();
     let parts = starts.iter().zip(ends).map(|((start, title), end)| {
         let times = *seen.entry(title).and_modify(|times| *times += 1).or_insert(1);
         Part {

@@ -136,8 +136,8 @@ impl Question for Passage {
             (_, texts, _) => return Err(not_one(texts).into()),
         };
         let Excerpt { page, pieces, marks } = excerpt.into_inner();
-        let (text, at) =
-            (pieces.into_values().collect::<Vec<_>>().concat(), (self.at - window.start) as usize);
+        let text = pieces.into_values().collect::<Vec<_>>().concat();
+        let at = (self.at - window.start) as usize;
         if at > 0 && at >= text.len() {
             return Err(ErrorKind::Invalid
                 .error(format!("the text ends before byte {}", self.at), "choose an earlier position")
@@ -170,7 +170,9 @@ impl Question for Passage {
 
 impl Passage {
     fn add(&self, excerpt: &Mutex<Excerpt>, scan: &Scan, window: &Range<u64>, segment: &Segment) {
-        let (start, own, mut hits) = (segment.start(), segment.own(), Vec::new());
+        let start = segment.start();
+        let own = segment.own();
+        let mut hits = Vec::new();
         if self.mark.is_some() {
             for_each_hit(&scan.query, segment, scan.span, |hit| {
                 hits.push((hit.position(), hit.position() + hit.texts()[1].len() as u64));
@@ -232,7 +234,8 @@ mod tests {
 
         #[test]
         fn the_pages_of_a_text_have_each_letter_once(text in "((old sea ){1,20}|é{1,1200}|\n|\r\n\r\n|\x0B){0,24}") {
-            let (mut at, mut read) = (Some(0), String::new());
+            let mut at = Some(0);
+            let mut read = String::new();
             while let Some(shown) = at.map(|at| page(&text, at).unwrap()) {
                 read.extend(shown.paragraphs.iter().flat_map(|it| &it.runs).map(|run| &*run.text));
                 at = shown.next;

@@ -127,7 +127,9 @@ pub(crate) fn compile(pattern: &str, keeps_case: bool) -> Result<Regex, Error> {
 
 /// Splits at a separator that is neither escaped nor in brackets.
 fn split_outside(pattern: &str, separator: char) -> impl Iterator<Item = &str> {
-    let (mut groups, mut classes, mut is_escaped) = (0, 0, false);
+    let mut groups = 0;
+    let mut classes = 0;
+    let mut is_escaped = false;
     pattern.split(move |letter| {
         match letter {
             _ if std::mem::take(&mut is_escaped) => {}

@@ -25,7 +25,8 @@ impl Corpus for Strings<'_> {
         end: impl Fn(S) -> Result<T, Error>,
     ) -> Result<Vec<(Text, T)>, Error> {
         let read = |(index, text): (usize, &&str)| {
-            let (state, mut segmenter) = (begin(None), Segmenter::new(&scan.query, scan.span));
+            let state = begin(None);
+            let mut segmenter = Segmenter::new(&scan.query, scan.span);
             for piece in text.as_bytes().chunks(7) {
                 segmenter.push(piece)?.iter().try_for_each(|segment| add(&state, segment))?;
             }

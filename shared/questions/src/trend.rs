@@ -145,7 +145,8 @@ impl Trend {
         });
         let steps =
             steps.unwrap_or_else(|| kept.iter().map(|at| (all[*at].0.name.clone(), vec![at])).collect());
-        let (groups, mut cells) = (groups.unwrap_or_default(), BTreeMap::<_, Vec<&RowHits>>::new());
+        let groups = groups.unwrap_or_default();
+        let mut cells = BTreeMap::<_, Vec<&RowHits>>::new();
         let mut group_of = vec![0; all.len()];
         for (index, (_, texts)) in groups.iter().enumerate() {
             texts.iter().for_each(|at| group_of[**at] = index);
@@ -166,7 +167,8 @@ impl Trend {
             has_parts: wholes.is_some(),
             is_ordered: ordered && groups.len() < 2,
         };
-        let (mut rows, mut findings) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut findings = Vec::new();
         for (index, &given) in words.iter().enumerate() {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
             let part = |(_, text): &RowHits| Part { words: text.words, hits: text.hits[index] };
@@ -190,8 +192,10 @@ impl Trend {
             total: texts.iter().map(|(_, text)| text.words).sum(),
         });
         let [steps, groups] = [steps, groups].map(|named| named.into_iter().map(|(name, _)| name).collect());
-        let (Trend { by, group, .. }, left_out) = (self.clone(), (all.len() - kept.len()) as u64);
-        let (points, headline) = (points.collect(), headline::sentence(&findings));
+        let Trend { by, group, .. } = self.clone();
+        let left_out = (all.len() - kept.len()) as u64;
+        let points = points.collect();
+        let headline = headline::sentence(&findings);
         TrendTable { mode, by, group, ordered, steps, groups, left_out, points, rows, headline }
     }
 }

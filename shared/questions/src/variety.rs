@@ -114,7 +114,8 @@ impl Question for Variety {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<VarietyList, C::Error> {
-        let (mode, count) = (corpus.mode(), corpus.finished_count()?);
+        let mode = corpus.mode();
+        let count = corpus.finished_count()?;
         let window = Window::new(self.window).expect("the window was checked");
         let merged = count.is_none().then(|| MergedCounts::new(mode));
         // A count of several texts does not say which words occur once in each.

@@ -174,7 +174,8 @@ impl Question for WordList {
         if list.total == 0 {
             return Ok(vec![Block::no_words()]);
         }
-        let (words, texts) = (counted(list.total, "word"), counted(list.texts, "text"));
+        let words = counted(list.total, "word");
+        let texts = counted(list.texts, "text");
         let legend = "texts: number of texts with the word   DP: dispersion, from 0 (even) to 1 (all in one short text)";
         let table = Block::table(
             list.sheet(),
@@ -223,12 +224,14 @@ impl WordList {
     }
 
     fn selection(&self, mode: Mode, options: &Options, after: Option<Rank>) -> Selection {
-        let (prefix, hidden) = (prefix_as_counted(mode, &self.prefix), options.hidden.clone());
+        let prefix = prefix_as_counted(mode, &self.prefix);
+        let hidden = options.hidden.clone();
         Selection { prefix, min: self.min, order: self.order, after, only: None, hidden }
     }
 
     fn select<C: Count>(&self, count: &C, job: Option<JobId>, options: &Options) -> Result<Page, C::Error> {
-        let (mode, total) = (count.mode(), count.totals().total);
+        let mode = count.mode();
+        let total = count.totals().total;
         let after = options.cursor.as_deref().map(parse_cursor).transpose()?.map(|(_, rank)| rank);
         let selection = self.selection(mode, options, after);
         let (words, last) = if self.order.is_collated(count.totals().unique) {

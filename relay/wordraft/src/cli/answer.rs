@@ -33,7 +33,8 @@ pub fn write(report: Vec<Block<'_>>, output: &mut Output) -> Result<(), Failure>
 
 fn write_table(sheet: Sheet<'_>, decimals: &[usize], output: &mut Output) -> Result<(), Failure> {
     let shown = |(column, (cell, &decimals)): (usize, (Cell, &usize))| {
-        let (name, is_text) = (sheet.head[column], matches!(cell, Cell::Text(_)));
+        let name = sheet.head[column];
+        let is_text = matches!(cell, Cell::Text(_));
         let text = match cell {
             Cell::Text(text) | Cell::Before(text) => text,
             Cell::Number(number) if decimals == 0 => thousands(number.round() as u64),
@@ -64,7 +65,8 @@ fn laid_out(lines: &[LineView], with_names: bool, columns: usize) -> Vec<[String
     let for_sides = columns.saturating_sub(name_columns + widest(2).min(columns / 3));
     let left_columns = widest(1).min(for_sides / 2);
     let laid_out = lines.into_iter().map(|[name, left, hit, right]| {
-        let (left, hit) = (last_columns(&left, left_columns), first_columns(&hit, columns / 3));
+        let left = last_columns(&left, left_columns);
+        let hit = first_columns(&hit, columns / 3);
         let rest = columns.saturating_sub(name_columns + left_columns + hit.width());
         [
             format!("{name}{}", " ".repeat(name_columns - name.width())),

@@ -150,7 +150,9 @@ async fn receive(
         };
         Failure::failed(message).hint("no backup was written; try again")
     };
-    let (mut reader, mut manifest, mut bytes) = (Reader::default(), None, 0);
+    let mut reader = Reader::default();
+    let mut manifest = None;
+    let mut bytes = 0;
     while let Some(piece) = response.piece().await? {
         reader.push(&piece);
         while let Some(record) = reader.record().map_err(unusable)? {
@@ -201,7 +203,8 @@ pub fn restore(arguments: RestoreArguments, output: &mut Output) -> Result<(), F
     let restored = backup::check_empty(&data).and_then(|()| {
         let checked = backup::check(file, |bytes| bar.set_position(bytes))?;
         bar.set_prefix("restoring");
-        let (manifest, bytes) = (checked.manifest.clone(), checked.bytes);
+        let manifest = checked.manifest.clone();
+        let bytes = checked.bytes;
         Ok((manifest, bytes, checked.restore(&data, |bytes| bar.set_position(bytes))?))
     });
     bar.finish_and_clear();

@@ -32,7 +32,8 @@ pub async fn run(
     top.map_or(Ok(()), report::check_top)?;
     let client = client::of(&global.relay)?;
     let cleanup = Arc::new(Cleanup::default());
-    let (interrupted, on_signal) = (client.clone(), cleanup.clone());
+    let interrupted = client.clone();
+    let on_signal = cleanup.clone();
     let CountOptions { forget, forget_all, .. } = arguments;
     signals::exit_on_signal(global.json, move || async move {
         let running = *on_signal.job.lock();

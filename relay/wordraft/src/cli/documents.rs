@@ -266,7 +266,8 @@ async fn only_one(client: &Client, which: &str) -> Result<DocumentId, Failure> {
 }
 
 async fn rename(client: &Client, which: &str, name: String, output: &mut Output) -> Result<(), Failure> {
-    let (document, renaming) = (only_one(client, which).await?, Renaming { name });
+    let document = only_one(client, which).await?;
+    let renaming = Renaming { name };
     let rename = async |id: DocumentId| {
         let request = Request::new(Method::PATCH, format!("documents/{id}")).json(&renaming);
         client.fetch::<DocumentView>(request).await
@@ -310,7 +311,8 @@ async fn remove(
     keep_results: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let (mut documents, mut seen) = (Vec::<DocumentId>::new(), std::collections::BTreeSet::new());
+    let mut documents = Vec::<DocumentId>::new();
+    let mut seen = std::collections::BTreeSet::new();
     for which in which {
         let found = match which.parse() {
             Ok(document) => vec![document],

@@ -67,7 +67,8 @@ pub fn check(fields: &TextFields) -> Result<(), Failure> {
 const REQUEST_BYTES: usize = 1 << 20;
 
 pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Described, Failure> {
-    let (mut described, mut bytes) = (0, 0);
+    let mut described = 0;
+    let mut bytes = 0;
     let fits = |text: &DescribedText, _: &DescribedText| {
         bytes += serde_json::to_vec(text).map_or(0, |json| json.len());
         bytes = if bytes < REQUEST_BYTES { bytes } else { 0 };

@@ -119,7 +119,8 @@ mod tests {
     fn commands() -> Vec<(String, Command)> {
         let mut program = program().disable_help_subcommand(true);
         program.build();
-        let (mut pending, mut all) = (vec![program], Vec::new());
+        let mut pending = vec![program];
+        let mut all = Vec::new();
         while let Some(command) = pending.pop() {
             pending.extend(command.get_subcommands().cloned());
             all.push((command.get_bin_name().unwrap_or("wordraft").to_owned(), command));

@@ -140,11 +140,13 @@ mod tests {
         // As large as a camera would see it.
         const DOT: usize = 4;
         let is_dark = |x: usize, y: usize| {
-            let (x, y) = (x / DOT, y / DOT);
+            let x = x / DOT;
+            let y = y / DOT;
             let half = if y.is_multiple_of(2) { '▀' } else { '▄' };
             lines[y / 2][x] == '█' || lines[y / 2][x] == half
         };
-        let (width, height) = (lines[0].len() * DOT, lines.len() * 2 * DOT);
+        let width = lines[0].len() * DOT;
+        let height = lines.len() * 2 * DOT;
         let mut image = PreparedImage::prepare_from_bitmap(width, height, is_dark);
         let found: Vec<String> = image.detect_grids().iter().map(|grid| grid.decode().unwrap().1).collect();
         assert_eq!(found, [link]);

@@ -181,7 +181,8 @@ async fn get(client: &Client, key: Key, stale: bool, output: &mut Output) -> Res
         .get(CHANGED_BY_HEADER)
         .map(|by| percent_decode(by.as_bytes()).decode_utf8_lossy().into_owned());
     if output.is_json() {
-        let (bytes, value) = (value.len() as u64, Some(ValueView::of(&value)));
+        let bytes = value.len() as u64;
+        let value = Some(ValueView::of(&value));
         return output.json(&KeyRow { key, version, bytes, ttl, changed_by, value });
     }
     match output.is_terminal() {

@@ -42,7 +42,8 @@ fn write_pages(directory: &Path) -> io::Result<()> {
 }
 
 fn write_own_pages(command: &Command, directory: &Path) -> io::Result<()> {
-    let (man, mut page) = (Man::new(command.clone()), Vec::new());
+    let man = Man::new(command.clone());
+    let mut page = Vec::new();
     man.render(&mut page)?;
     list_examples(command, &mut page)?;
     std::fs::write(directory.join(man.get_filename()), page)?;

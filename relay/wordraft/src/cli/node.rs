@@ -69,7 +69,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     };
     let threads = threads.map(NonZeroUsize::get);
     let record = record.map(|path| RecordingOptions { path, bytes_max: record_limit });
-    let (domain, config) = (Some(arguments.node.domain()), arguments.node.config(arguments.store_max));
+    let domain = Some(arguments.node.domain());
+    let config = arguments.node.config(arguments.store_max);
     let mut options = NodeOptions { relay, data, name, http: None, domain, threads, record, voter, config };
     let memcached = arguments.node.memcached();
     let has_explicit_folder = options.data.is_some();
@@ -115,7 +116,9 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
 }
 
 fn announce(global: &Global, running: &StandaloneNode, output: &mut Output) -> Result<(), Failure> {
-    let (node, name, http) = (running.node.id(), running.node.profile().name, running.http);
+    let node = running.node.id();
+    let name = running.node.profile().name;
+    let http = running.http;
     let memcached = running.memcached;
     let version = env!("CARGO_PKG_VERSION");
     let folder = running.node.folder().display();

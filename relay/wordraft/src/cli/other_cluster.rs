@@ -31,7 +31,8 @@ pub async fn remedies(global: &Global, folder: &Path) -> String {
     let own = own.unwrap_or_else(|_| "data that cannot be read now".to_owned());
     let room = tokio::time::timeout(ANSWER_TIMEOUT, amounts_in_room(global)).await.ok().flatten();
     let room = room.unwrap_or_else(|| "data that its relay does not show here".to_owned());
-    let (data, origin) = (folder.display(), global.relay.origin());
+    let data = folder.display();
+    let origin = global.relay.origin();
     format!(
         "this node has {own}, as far as it knows; the room's cluster has {room}. Nothing was changed, and both can stay:\n\
          - to join the room's cluster as a new member, start the node with another folder: --data NEW\n\

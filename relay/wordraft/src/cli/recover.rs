@@ -44,7 +44,8 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         confirm()?;
     }
     let program = if remains.is_of_relay() { "relay" } else { "node" };
-    let (former, last) = (remains.survivor.cluster, remains.survivor.known.last);
+    let former = remains.survivor.cluster;
+    let last = remains.survivor.known.last;
     let cluster = remains.recover(global.relay.room()).map_err(refused)?;
     if kept_room.is_some() {
         print_message!(

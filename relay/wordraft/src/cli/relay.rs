@@ -182,7 +182,8 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
 
 /// Checks the link in `--join`. `only_here`: no other machine can reach this relay.
 fn joining(link: &Link, room: Option<RoomName>, only_here: bool) -> Result<Join, Failure> {
-    let (hosts, max) = (link.origins().len(), base::limits::RELAYS_MAX);
+    let hosts = link.origins().len();
+    let max = base::limits::RELAYS_MAX;
     if hosts > max {
         // Not an error, since some may be other names of the same relay.
         tracing::warn!(

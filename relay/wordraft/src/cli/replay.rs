@@ -227,7 +227,8 @@ impl<'a> Transcript<'a> {
     }
 
     fn finish(mut self, replay: &Replay, ending: &str) -> Result<(), Failure> {
-        let (inputs, fingerprint) = (replay.inputs(), replay.fingerprint().to_string());
+        let inputs = replay.inputs();
+        let fingerprint = replay.fingerprint().to_string();
         if self.output.is_json() {
             let verdict = json!({"inputs": inputs, "same": true, "fingerprint": fingerprint, "end": ending});
             return self.output.json(&verdict);

@@ -76,7 +76,8 @@ fn write_top(report: &CountReport, has_ranks: bool, output: &mut Output) -> Resu
         let share = 100.0 * word.count as f64 / report.total.max(1) as f64;
         let bar = "█".repeat((word.count * BAR_COLUMNS).div_ceil(first.count.max(1)) as usize);
         let rank = if has_ranks { format!("{rank:>rank_columns$}") } else { String::new() };
-        let (rank, count) = (output.dim(rank), thousands(word.count));
+        let rank = output.dim(rank);
+        let count = thousands(word.count);
         let shown = output.bold(shown);
         output.line(format!(
             "  {rank}  {shown}{gap}  {count:>count_columns$} {share:>5.2} %  {}",
@@ -134,7 +135,8 @@ fn write_workers(report: &CountReport, output: &mut Output) -> Result<(), Failur
     for worker in &report.workers {
         let name = printable(&worker.name);
         let gap = " ".repeat(columns.saturating_sub(name.width()));
-        let (bytes, tasks) = (show(worker.bytes), counted(worker.tasks, "task"));
+        let bytes = show(worker.bytes);
+        let tasks = counted(worker.tasks, "task");
         output.line(format!("  {name}{gap}  {:<6}  {bytes:>9} in {tasks}", worker.kind))?;
     }
     Ok(())

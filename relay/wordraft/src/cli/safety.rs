@@ -170,7 +170,8 @@ fn has_main_machine(voters: &[&MemberView]) -> bool {
 }
 
 fn loss(before: &ClusterView, after: &ClusterView) -> Option<String> {
-    let (before, after) = (voters(before), voters(after));
+    let before = voters(before);
+    let after = voters(after);
     if after.len() < before.len() {
         let spare = after.len().saturating_sub(1) / 2;
         let left = counted(after.len() as u64, "voter");

@@ -55,7 +55,8 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
 /// Writes the files that are missing, or none if one of the names is taken by other content.
 fn write_example(folder: &Path, output: &mut Output) -> Result<(), Failure> {
     std::fs::create_dir_all(folder).map_err(|error| Failure::unwritable(folder, &error))?;
-    let (mut files, mut missing) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut missing = Vec::new();
     for ExampleText { title, author, year, text } in example::parse(EXAMPLE) {
         let path = folder.join(format!("{year} {author} - {title}.txt"));
         files.push(path.display().to_string());
@@ -86,6 +87,7 @@ fn write_example(folder: &Path, output: &mut Output) -> Result<(), Failure> {
         files.len(),
         folder.display()
     ))?;
-    let (folder, fields) = (quoted(&folder.to_string_lossy()), quoted("year author *"));
+    let folder = quoted(&folder.to_string_lossy());
+    let fields = quoted("year author *");
     output.line(format_args!("  wordraft open {folder} --fields {fields}"))
 }

@@ -365,7 +365,8 @@ mod tests {
 
     /// A single-node cluster with terminal escape codes in its names.
     fn view(leads: bool) -> ClusterView {
-        let (node, evil) = ("aaaaaaaaaaaaaaaa", "\u{1b}[2J");
+        let node = "aaaaaaaaaaaaaaaa";
+        let evil = "\u{1b}[2J";
         let view = serde_json::json!({
             "node": node, "cluster": null, "term": 1, "leader": leads.then_some(node), "trouble": evil,
             "remedy": evil, "trouble_code": "no_majority",

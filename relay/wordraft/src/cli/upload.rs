@@ -39,7 +39,8 @@ pub async fn all(
     let uploads = texts
         .map(|(input, name)| async move { (input, upload(client, input, name, reading, keep, sent).await) });
     let mut uploads = std::pin::pin!(futures_util::stream::iter(uploads).buffered(UPLOADS_AT_ONCE));
-    let (mut refused, mut remarks) = (Vec::new(), Vec::new());
+    let mut refused = Vec::new();
+    let mut remarks = Vec::new();
     while let Some((input, added)) = uploads.next().await {
         let taken = match added {
             Ok(Ok(added)) => {
@@ -77,11 +78,13 @@ async fn upload(
 ) -> Result<Result<AddedFile, RefusedFile>, Failure> {
     let parameters = reading.parameters().into_iter().map(|(name, value)| (name, value.to_owned()));
     let parameters = [("name", name), ("keep", keep.to_string())].into_iter().chain(parameters).collect();
-    let (read_failure, read_bytes) = (ReadFailure::default(), Arc::new(AtomicU64::new(0)));
+    let read_failure = ReadFailure::default();
+    let read_bytes = Arc::new(AtomicU64::new(0));
     let open = || {
         bar.dec(read_bytes.swap(0, Ordering::Relaxed));
         let source = input.open().map_err(|error| read_failure.keep(error.into()))?;
-        let (bar, read_bytes) = (bar.clone(), read_bytes.clone());
+        let bar = bar.clone();
+        let read_bytes = read_bytes.clone();
         let pieces = read(source, input.name().to_owned(), read_failure.clone()).inspect(move |piece| {
             let bytes = piece.as_ref().map_or(0, |piece| piece.len() as u64);
             bar.inc(bytes);
@@ -92,7 +95,8 @@ async fn upload(
         });
         Ok(pieces.boxed())
     };
-    let (waiting, is_rereadable) = (show_waiting(bar), input.size().is_some());
+    let waiting = show_waiting(bar);
+    let is_rereadable = input.size().is_some();
     let file = Upload { name: input.name(), parameters, is_rereadable, open: &open, waiting: &waiting };
     match client.upload(file).await {
         Ok(added) => Ok(Ok(added)),

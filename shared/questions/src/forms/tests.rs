@@ -43,7 +43,8 @@ proptest! {
             let question = Frequencies { words: vec![format!("{}{padding}", family[0])], list: None, by: None, counts: true };
             prop_assert_eq!(&ask(question, english(), &joined).unwrap().answer.rows[0].hits, &hits);
 
-            let (sum, range) = (hits.iter().sum::<u64>(), hits.iter().filter(|hits| **hits > 0).count() as u64);
+            let sum = hits.iter().sum::<u64>();
+            let range = hits.iter().filter(|hits| **hits > 0).count() as u64;
             let uses = |form: &str| texts.iter().flatten().filter(|word| **word == form).count();
             let most = family.iter().map(|form| uses(form)).max().unwrap();
             let rows = list.words.iter().filter(|row| family.contains(&&*row.word));
@@ -87,7 +88,8 @@ fn lists_of_lemmas_are_read_as_tools_save_them() {
 fn keywords_group_the_forms_of_a_text_and_of_a_frequency_list() {
     let target = words::count_all(Mode::Words, ["the cities, the city ".repeat(10)]).unwrap();
     let list = Reference::List("the 1000\ncity 3\ncities 1".into());
-    let (question, options) = (Compare { min: 2, explain: None }, Options { limit: 1, ..Options::default() });
+    let question = Compare { min: 2, explain: None };
+    let options = Options { limit: 1, ..Options::default() };
     let compared = question.ask_with(("a".into(), target), ("b".into(), list), &english(), &options).unwrap();
     let Compared::Words(report) = &compared.answer else { panic!("no word was to be explained") };
     assert_eq!((&*report.typical.a[0].word, report.typical.a[0].count), ("city", [20, 4]));
@@ -101,7 +103,8 @@ fn stems_agree_with_the_published_vocabularies() {
     for language in ["english", "german", "spanish", "italian", "portuguese", "dutch", "swedish"] {
         let read =
             |name| std::fs::read_to_string(format!("/usr/share/snowball/data/{language}/{name}")).unwrap();
-        let (words, stems) = (read("voc.txt"), read("output.txt"));
+        let words = read("voc.txt");
+        let stems = read("output.txt");
         let rules = rules_of(language);
         assert!(words.lines().count() > 20_000);
         for (word, stem) in words.lines().zip(stems.lines()).filter(|(_, stem)| !stem.is_empty()) {

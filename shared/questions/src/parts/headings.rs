@@ -43,7 +43,8 @@ struct Heading<'a> {
 
 /// Each line's offset, and the line without surrounding space.
 pub fn lines(text: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
-    let (mut end, line_end) = (0, if text.contains(&b'\n') { b'\n' } else { b'\r' });
+    let mut end = 0;
+    let line_end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
     text.split(move |byte| *byte == line_end || *byte == RECORD_BOUNDARY).map(move |line| {
         end += line.len() + 1;
         (end - line.len() - 1, line.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(line).trim_ascii())
@@ -94,7 +95,9 @@ pub fn find(text: &[u8], pace: &Pace<'_>) -> Option<Vec<(usize, String)>> {
 
 /// `None` for a text that has far too many, such as a dictionary, or if the question has ended.
 fn candidates<'a>(text: &'a [u8], pace: &Pace<'_>) -> Option<Vec<Heading<'a>>> {
-    let (mut found, mut lines, mut before) = (Vec::<Heading<'_>>::new(), lines(text).peekable(), &b""[..]);
+    let mut found = Vec::<Heading<'_>>::new();
+    let mut lines = lines(text).peekable();
+    let mut before = &b""[..];
     // Where a line is a paragraph, no blank lines surround a heading.
     let is_border = |line: &[u8]| line.is_empty() || line.len() > LINE_BYTES_MAX;
     while let Some((at, line)) = lines.next() {
@@ -180,7 +183,8 @@ fn with_bodies<'a>(all: &[&'a Heading<'a>]) -> Vec<&'a Heading<'a>> {
         all.get(index + 1).map_or(usize::MAX, |next| next.at - all[index].at - all[index].line.len())
     };
     let is_kept = |index: &usize| {
-        let (this, [first, last]) = (all[*index], uses[&all[*index].label]);
+        let this = all[*index];
+        let [first, last] = uses[&all[*index].label];
         let ends_list = *index >= 2
             && body(index - 1).max(body(index - 2)) < BODY_BYTES_MIN
             && all[index - 1].kind == all[index - 2].kind;

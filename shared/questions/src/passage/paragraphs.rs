@@ -35,7 +35,10 @@ pub fn of(text: &[u8], offset: u64, marks: &BTreeMap<u64, u64>) -> Vec<Paragraph
     widths.sort_unstable();
     let usual = widths.get(widths.len() * 9 / 10).copied().unwrap_or_default();
     // Line ends are replaced in place, so that offsets stay valid.
-    let (mut flowed, mut paragraphs, mut start, mut end) = (text.to_vec(), Vec::new(), 0, 0);
+    let mut flowed = text.to_vec();
+    let mut paragraphs = Vec::new();
+    let mut start = 0;
+    let mut end = 0;
     for (index, line) in lines.iter().enumerate() {
         end += line.len();
         let next = lines.get(index + 1).map_or(&b""[..], |next| next.trim_ascii());
@@ -54,7 +57,9 @@ pub fn of(text: &[u8], offset: u64, marks: &BTreeMap<u64, u64>) -> Vec<Paragraph
 }
 
 fn paragraph(text: &[u8], bytes: Range<usize>, offset: u64, marks: &BTreeMap<u64, u64>) -> Paragraph {
-    let (at, mut runs, mut done) = (offset + bytes.start as u64, Vec::new(), bytes.start);
+    let at = offset + bytes.start as u64;
+    let mut runs = Vec::new();
+    let mut done = bytes.start;
     let mut run_to = |end: usize, hit: Option<u64>| {
         let end = end.clamp(done, bytes.end);
         runs.extend((end > done).then(|| TextRun { text: with_single_spaces(&text[done..end]), hit }));

@@ -82,8 +82,8 @@ impl Axis<'_> {
         if let Some(surest) = surest.filter(|at| chances[*at] < threshold) {
             return ("stands out", self.place(samples[surest]));
         }
-        let (halves, middle) =
-            (<[_; 2]>::from(sums.split_at(sums.len() / 2)), self.label(samples[sums.len() / 2].name));
+        let halves = <[_; 2]>::from(sums.split_at(sums.len() / 2));
+        let middle = self.label(samples[sums.len() / 2].name);
         let period = has_halves.then(|| surest_period(&sums, clumping)).flatten();
         let clumping = clumping.max(overdispersion(halves.into_iter()));
         match halves.map(|half| has_halves && ln_chance(sum(half), all, clumping) < HALF_SIGNIFICANCE.ln()) {
@@ -122,7 +122,8 @@ impl Axis<'_> {
 
 /// The first and last step of the run with the clearest excess, unless chance explains it. Runs end at up to 50 borders.
 fn surest_period(sums: &[Part], clumping: f64) -> Option<[usize; 2]> {
-    let (all, borders) = (sum(sums), (0..sums.len()).step_by(sums.len().div_ceil(50)).chain([sums.len()]));
+    let all = sum(sums);
+    let borders = (0..sums.len()).step_by(sums.len().div_ceil(50)).chain([sums.len()]);
     let runs: Vec<_> = borders
         .clone()
         .flat_map(|end| borders.clone().filter(move |start| start + 1 < end).map(move |start| (start, end)))
@@ -158,7 +159,8 @@ pub fn sentence(findings: &[(&str, Finding)]) -> String {
 /// How much more the texts within samples differ than independent hits would: Pearson's χ² per degree of freedom, at least 1.
 /// One speech that repeats a word says little about its party.
 fn overdispersion<'a>(samples: impl Iterator<Item = &'a [Part]>) -> f64 {
-    let (mut squares, mut freedom) = (0.0, 0);
+    let mut squares = 0.0;
+    let mut freedom = 0;
     for (texts, all) in samples.map(|texts| (texts, sum(texts))).filter(|(_, all)| all.hits > 0) {
         let expected = |text: &Part| all.hits as f64 * text.words as f64 / all.words as f64;
         squares += texts
@@ -197,14 +199,17 @@ fn ln_rank_chances(samples: &[&Sample<'_>]) -> Vec<f64> {
 
 /// The logarithm of the probability that at least so many hits fall into this part, if `clumping` hits count as one.
 fn ln_chance(part: Part, all: Part, clumping: f64) -> f64 {
-    let (hits, trials) = ((part.hits as f64 / clumping).floor(), (all.hits as f64 / clumping).ceil());
+    let hits = (part.hits as f64 / clumping).floor();
+    let trials = (all.hits as f64 / clumping).ceil();
     let share = part.words as f64 / all.words as f64;
     if hits <= trials * share {
         return 0.0;
     }
     let ways = ln_factorial(trials) - ln_factorial(hits) - ln_factorial(trials - hits);
     // The following terms, relative to the first. They fall quickly.
-    let (mut tail, mut term, mut more) = (0.0, 1.0, hits);
+    let mut tail = 0.0;
+    let mut term = 1.0;
+    let mut more = hits;
     while term > 1e-12 {
         tail += term;
         term *= (trials - more) / (more + 1.0) * share / (1.0 - share);

@@ -25,7 +25,8 @@ fn trend(texts: &[(u64, u64)], parties: Option<usize>) -> TrendTable {
 
 /// The binomial tail by Pascal's triangle, which shares no code with the headlines.
 fn chance((words, hits): (u64, u64), all: (u64, u64)) -> f64 {
-    let (share, mut exactly) = (words as f64 / all.0 as f64, vec![1.0]);
+    let share = words as f64 / all.0 as f64;
+    let mut exactly = vec![1.0];
     for _ in 0..all.1 {
         exactly.resize(exactly.len() + 1, 0.0);
         for at in (0..exactly.len()).rev() {
@@ -41,7 +42,8 @@ fn check_headline(texts: &[(u64, u64)], parties: Option<usize>) -> String {
     let step = parties.unwrap_or(texts.len());
     let samples: Vec<_> =
         (0..step).map(|at| sum(&texts[at..].iter().step_by(step).copied().collect::<Vec<_>>())).collect();
-    let (headline, all) = (trend(texts, parties).headline, sum(texts));
+    let headline = trend(texts, parties).headline;
+    let all = sum(texts);
     let index = |name: &str| "ABC".find(name).unwrap_or_else(|| name.parse::<usize>().unwrap() - 1900);
     let is_real = |sample| chance(sample, all) * (step as f64) < 0.05;
     let words: Vec<&str> = headline
@@ -71,11 +73,13 @@ fn check_headline(texts: &[(u64, u64)], parties: Option<usize>) -> String {
 fn the_headlines_of_1000_random_trends_are_true_of_the_exact_figures() {
     let sizes = prop::collection::vec(prop_oneof![1 => 100..200u64, 6 => 1000..5000u64], 3..24);
     let trends = (sizes, prop::collection::vec(0.0..1.0f64, 0..100), prop::option::weighted(0.3, 2..4usize));
-    let (mut runner, mut verbs, mut false_claims) = (TestRunner::new(seeded(1)), BTreeSet::new(), 0);
+    let mut runner = TestRunner::new(seeded(1));
+    let mut verbs = BTreeSet::new();
+    let mut false_claims = 0;
     for round in 0..1000 {
         let (sizes, positions, parties) = trends.new_tree(&mut runner).unwrap().current();
-        let (mut texts, total) =
-            (sizes.iter().map(|words| (*words, 0)).collect::<Vec<_>>(), sizes.iter().sum::<u64>());
+        let mut texts = sizes.iter().map(|words| (*words, 0)).collect::<Vec<_>>();
+        let total = sizes.iter().sum::<u64>();
         for position in positions {
             // Half of the trends are even. The others fall or rise.
             let word = (position.powf([1.0, 1.8, 1.0, 0.5][round % 4]) * total as f64) as u64;

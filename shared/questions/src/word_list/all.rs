@@ -30,7 +30,8 @@ impl AllWords {
                 }
             }
         };
-        let (totals, mut spread) = (table.totals(), Spread::default());
+        let totals = table.totals();
+        let mut spread = Spread::default();
         match kept {
             Some(kept) => {
                 for_each_shown(&mut |word, hits| spread.push(word, Part { words: totals.total, hits }));
@@ -38,7 +39,9 @@ impl AllWords {
             }
             None => spread.add_only_text(totals.total),
         }
-        let (mut rows, mut row, mut dispersions) = (ByCount::new(), Vec::new(), spread.words.iter());
+        let mut rows = ByCount::new();
+        let mut row = Vec::new();
+        let mut dispersions = spread.words.iter();
         for_each_shown(&mut |word, count| {
             row.clear();
             row.extend(word);
@@ -110,8 +113,8 @@ mod tests {
                 ("x", 1, Order::Count),
                 ("", 1, Order::Bytes),
             ] {
-                let (question, corpus) =
-                    (WordList { prefix: prefix.into(), min, order }, Strings(Mode::Words, texts));
+                let question = WordList { prefix: prefix.into(), min, order };
+                let corpus = Strings(Mode::Words, texts);
                 let mut options = Options { limit: usize::MAX, ..Options::default() };
                 options.hidden.add(Mode::Words, b"and");
                 let joined = question.ask_for_all(&corpus, &options, |mut all, more| {

@@ -37,7 +37,8 @@ impl Selection {
         let compare =
             |one: &Row, other: &Row| self.order.compare((&one.0, one.1.count), (&other.0, other.1.count));
         // `bound` is a word that is known to be on a later page.
-        let (mut rows, mut bound) = (Vec::new(), None);
+        let mut rows = Vec::new();
+        let mut bound = None;
         count.for_each_from(&self.prefix, 0, |entry| {
             let is = |row: &Option<Row>, order| {
                 row.as_ref().is_none_or(|(word, rank)| {

@@ -118,8 +118,10 @@ pub type Selected = (Vec<(Vec<u8>, Rank)>, Option<Rank>);
 impl Selector<'_> {
     /// Takes the next entry in byte order, and breaks when no later one matters.
     pub fn offer(&mut self, entry: Entry<'_>) -> ControlFlow<()> {
-        let (Entry { word, count, .. }, selection) = (entry, self.selection);
-        let (has_prefix, in_order) = (word.starts_with(&selection.prefix), selection.is_in_table_order());
+        let Entry { word, count, .. } = entry;
+        let selection = self.selection;
+        let has_prefix = word.starts_with(&selection.prefix);
+        let in_order = selection.is_in_table_order();
         if has_prefix && selection.matches(&entry) {
             self.matches += 1;
             // `Top` keeps equal scores in the order of arrival.

@@ -103,7 +103,8 @@ pub struct Kept {
 impl Kept {
     /// Counts the texts. Unless several have words, the table says all about them, and nothing is kept.
     pub fn count<C: Corpus>(corpus: &C) -> Result<(Table, Option<Kept>), C::Error> {
-        let (merged, first) = (MergedCounts::new(corpus.mode()), Mutex::new(None));
+        let merged = MergedCounts::new(corpus.mode());
+        let first = Mutex::new(None);
         let kept = Mutex::new(Kept {
             spool: BufWriter::with_capacity(BUFFER_BYTES, corpus.spool()),
             texts: Vec::new(),
@@ -140,7 +141,8 @@ impl Kept {
     pub fn add_to(self, spread: &mut Spread) -> Result<(), Error> {
         let mut spool = self.spool.into_inner().map_err(|error| spool_failure(error.into_error()))?;
         spool.rewind().map_err(spool_failure)?;
-        let (mut spool, mut counts) = (BufReader::with_capacity(BUFFER_BYTES, spool), Unsorted::default());
+        let mut spool = BufReader::with_capacity(BUFFER_BYTES, spool);
+        let mut counts = Unsorted::default();
         for (words, bytes) in self.texts {
             counts.0.resize(bytes, 0);
             spool.read_exact(&mut counts.0).map_err(spool_failure)?;

@@ -60,7 +60,8 @@ impl RoomAddress {
             Some(room) => room.parse().map_err(|error| format!("{error}"))?,
             None => RoomName::default(),
         };
-        let (record, fragment) = (has_flag("record"), link::fragment());
+        let record = has_flag("record");
+        let fragment = link::fragment();
         Ok(RoomAddress { origin: text(location.origin())?, room, record, fragment })
     }
 
@@ -236,7 +237,8 @@ fn has_flag(flag: &str) -> bool {
 /// Whether this tab was opened in order to lead. The address then forgets it, so that a reload causes no election.
 pub fn take_request_to_lead() -> bool {
     let Some(window) = window().filter(|_| has_flag(LEAD_FLAG)) else { return false };
-    let (path, hash) = (window.location().pathname(), window.location().hash());
+    let path = window.location().pathname();
+    let hash = window.location().hash();
     replace_address(&(path.unwrap_or_default() + &hash.unwrap_or_default()));
     true
 }
@@ -311,7 +313,8 @@ pub fn former_slot() -> Option<FormerSlot> {
 fn change_closed_slots(change: impl FnOnce(&mut Vec<u32>)) -> Option<()> {
     // A hash keeps the room's name off the disk.
     let [a, b, c, ..] = *Hash::of(RoomAddress::here().ok()?.room.as_str().as_bytes()).as_bytes();
-    let (local, key) = (local()?, format!("{CLOSED_SLOTS_KEY} {a:02x}{b:02x}{c:02x}"));
+    let local = local()?;
+    let key = format!("{CLOSED_SLOTS_KEY} {a:02x}{b:02x}{c:02x}");
     let stored = local.get_item(&key).ok()?.unwrap_or_default();
     let mut slots = stored.split(' ').filter_map(|slot| slot.parse().ok()).collect();
     change(&mut slots);

@@ -86,7 +86,8 @@ impl Dropped {
 }
 
 async fn entries_of(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry>, JsValue> {
-    let (reader, mut entries) = (folder.create_reader(), Vec::new());
+    let reader = folder.create_reader();
+    let mut entries = Vec::new();
     // `readEntries` returns batches, and an empty one at the end.
     loop {
         let read = |done: &Function, failed: &Function| {

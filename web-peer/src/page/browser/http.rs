@@ -72,7 +72,8 @@ fn error_message(body: &str) -> Option<String> {
 /// Reads the body, and reports whether it is complete.
 async fn read(answer: &Response) -> (String, bool) {
     let Some(body) = answer.body() else { return (String::new(), true) };
-    let (body, mut bytes) = (body.get_reader().unchecked_into(), Vec::new());
+    let body = body.get_reader().unchecked_into();
+    let mut bytes = Vec::new();
     loop {
         match next_piece(&body).await {
             Ok(Some(piece)) => bytes.extend(piece),
@@ -156,7 +157,8 @@ fn use_fetched<T: DeserializeOwned + 'static>(path: String, revision: u32) -> Op
     use_effect_with((path, revision), {
         let latest = latest.clone();
         move |(path, _)| {
-            let (path, stop) = (path.clone(), Stop::new());
+            let path = path.clone();
+            let stop = Stop::new();
             if !path.is_empty() {
                 ask_until(&stop, path.clone(), move |answer| latest.set(Some((path, Rc::new(answer)))));
             }

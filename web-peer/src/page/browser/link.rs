@@ -87,7 +87,9 @@ pub async fn forget(room: RoomName) {
 pub fn clean_address() {
     let Some(window) = window() else { return };
     let location = window.location();
-    let (path, search, hash) = (location.pathname(), location.search(), location.hash());
+    let path = location.pathname();
+    let search = location.search();
+    let hash = location.hash();
     let fragment = Fragment { pass: None, ..fragment_of_address() };
     let fragment = match split_question(&hash.unwrap_or_default()).1 {
         Some(question) => fragment.with_question(question),
@@ -103,7 +105,8 @@ pub fn leaves_no_history() -> bool {
 
 /// Opens the room of a pasted link, or this room with its secret.
 pub async fn enter(text: &str) -> Result<(), String> {
-    let (here, text) = (RoomAddress::here()?, text.trim());
+    let here = RoomAddress::here()?;
+    let text = text.trim();
     let location = window().ok_or("there is no window")?.location();
     let (room, pass) = match url_of(text, &here) {
         // To open it from here would put it into the browser's history.
@@ -146,7 +149,8 @@ fn url_of(text: &str, here: &RoomAddress) -> Option<Url> {
 
 /// Opens a room in this tab, without its pass in the browser's history if the browser can store it.
 pub async fn open(room: &str, pass: Option<Pass>) -> Result<(), String> {
-    let (here, mut pass) = (RoomAddress::here()?, pass);
+    let here = RoomAddress::here()?;
+    let mut pass = pass;
     let there = here.other(room, None).ok_or("this is not a room")?;
     if let Some(given) = &pass
         && relays::moved_to().is_none()
@@ -154,8 +158,8 @@ pub async fn open(room: &str, pass: Option<Pass>) -> Result<(), String> {
     {
         pass = None;
     }
-    let (location, link) =
-        (window().ok_or("there is no window")?.location(), there.at(&there.relay()).link(pass.as_ref()));
+    let location = window().ok_or("there is no window")?.location();
+    let link = there.at(&there.relay()).link(pass.as_ref());
     // Browsers do not load a page if only the fragment changes.
     if link.split('#').next() == location.href().unwrap_or_default().split('#').next() {
         replace_address(&link);

@@ -58,7 +58,8 @@ impl View {
     /// Adds a step to the browser's history, which keeps the current question.
     pub fn put_into_address(self) -> Option<()> {
         let window = window()?;
-        let (location, history) = (window.location(), window.history().ok()?);
+        let location = window.location();
+        let history = window.history().ok()?;
         if link::leaves_no_history() {
             // The address must not name the room, so the step names the view.
             let step = format!("{}{}", View::split(&step().unwrap_or_default()).0, self.suffix());

@@ -62,7 +62,8 @@ fn pack(bars: &[WordCount], extents: &[Extent], [width, height]: [f64; 2]) -> Ve
     let spiral: Vec<[f64; 2]> = (0..6000)
         .map(f64::from)
         .map(|step| {
-            let (radius, (sine, cosine)) = (0.56 * (step / 6000.0).sqrt(), (step * 2.399_963).sin_cos());
+            let radius = 0.56 * (step / 6000.0).sqrt();
+            let (sine, cosine) = (step * 2.399_963).sin_cos();
             [width * (0.5 + radius * cosine), height * (0.5 + radius * sine)]
         })
         .collect();
@@ -70,8 +71,8 @@ fn pack(bars: &[WordCount], extents: &[Extent], [width, height]: [f64; 2]) -> Ve
         let mut placed: Vec<Placed> = Vec::new();
         for (weight, [wide, up, down]) in weights.iter().zip(extents) {
             let size = (weight * scale).min(0.8 * width / wide);
-            let (half_width, half_height) =
-                (size * wide / 2.0 + 1.5 * PADDING, size * (up + down) / 2.0 + PADDING);
+            let half_width = size * wide / 2.0 + 1.5 * PADDING;
+            let half_height = size * (up + down) / 2.0 + PADDING;
             let edges = spiral
                 .iter()
                 .map(|[x, y]| [x - half_width, y - half_height, x + half_width, y + half_height])

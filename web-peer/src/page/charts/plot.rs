@@ -70,7 +70,8 @@ impl Range {
             values.fold((f64::MAX, f64::MIN), |(least, most), value| (least.min(value), most.max(value)));
         match scale {
             Scale::Logarithmic => {
-                let (from, to) = (least.max(1.0).log10().floor(), most.max(10.0).log10().ceil());
+                let from = least.max(1.0).log10().floor();
+                let to = most.max(10.0).log10().ceil();
                 let ticks = (from as i32..=to as i32).map(|power| 10f64.powi(power)).collect();
                 Range { scale, from, to, ticks }
             }

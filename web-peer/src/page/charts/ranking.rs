@@ -45,7 +45,8 @@ impl Ranking {
         let Some(first) = entries.first() else {
             return html! { <p class="quiet">{ sentences::NO_WORDS }</p> };
         };
-        let (step, title) = (self.0.clone(), format!("Frequent words: {of}"));
+        let step = self.0.clone();
+        let title = format!("Frequent words: {of}");
         let shown = &entries[..entries.len().min(SHOWN[*step])];
         let row = |Entry { bar, forms, figures }: &Entry| {
             let word = bar.label.clone();

@@ -51,7 +51,8 @@ pub fn use_analysis() -> UseStateHandle<Analysis> {
 /// The parameters for the word rules and these settings.
 #[hook]
 pub fn use_rules(names: &'static [&'static str]) -> String {
-    let (mode, analysis) = (use_mode(), use_analysis());
+    let mode = use_mode();
+    let analysis = use_analysis();
     format!("{}&{}", parameters(&[("mode", mode.as_str())]), query(&analysis, names))
 }
 

@@ -146,7 +146,8 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
         .map(|value| Some((number_of(&value.label).filter(|it| it.fract() == 0.0)? as i64, value)))
         .collect();
     let Some(numbers) = numbers.filter(|numbers| numbers.len() > NUMBERS_MAX) else { return Vec::new() };
-    let (first, last) = (numbers[0].0, numbers[numbers.len() - 1].0);
+    let first = numbers[0].0;
+    let last = numbers[numbers.len() - 1].0;
     let are_few = |step: &i64| last.div_euclid(*step) - first.div_euclid(*step) < NUMBERS_MAX as i64;
     let Some(step) = successors(Some(10i64), |step| step.checked_mul(10)).find(are_few) else {
         return Vec::new();

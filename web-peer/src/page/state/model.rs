@@ -256,7 +256,8 @@ impl Model {
 
     /// Whether several people bring short texts, so that the word list follows them as they arrive.
     pub fn is_class(&self) -> bool {
-        let (texts, by) = (self.texts(), |text: &Document| text.by.as_ref().map(|by| by.id));
+        let texts = self.texts();
+        let by = |text: &Document| text.by.as_ref().map(|by| by.id);
         let [first, _, ..] = &texts[..] else { return false };
         first.expires_at.is_none()
             && texts.iter().map(|text| text.bytes).sum::<u64>() <= CLASS_BYTES_MAX
@@ -353,7 +354,8 @@ impl Model {
     pub fn listed(&self) -> Vec<Rc<Document>> {
         let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
         texts.sort_by_cached_key(|text| {
-            let (by, is_bare) = (text.by.as_ref().map(|by| by.id), !self.fields.contains_key(&text.id));
+            let by = text.by.as_ref().map(|by| by.id);
+            let is_bare = !self.fields.contains_key(&text.id);
             let preference = (text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id);
             (text.name.clone(), text.blocks.clone(), by, preference)
         });
@@ -453,7 +455,8 @@ impl Model {
     }
 
     pub fn is_of_all_texts(&self, job: &Job) -> bool {
-        let (texts, counted) = (self.texts(), job.documents.iter().copied().collect::<BTreeSet<_>>());
+        let texts = self.texts();
+        let counted = job.documents.iter().copied().collect::<BTreeSet<_>>();
         texts.len() == job.documents.len() && texts.iter().all(|text| counted.contains(&text.id))
     }
 

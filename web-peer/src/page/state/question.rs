@@ -92,7 +92,8 @@ thread_local! {
 /// The question in the address. It follows the `#`, where no server and no proxy logs it; links of earlier programs have it before.
 fn asked() -> Option<UrlSearchParams> {
     let location = window()?.location();
-    let (search, hash) = (location.search().ok()?, location.hash().ok()?);
+    let search = location.search().ok()?;
+    let hash = location.hash().ok()?;
     let step = window()?.history().ok()?.state().ok()?.as_string();
     let of_step = step.and_then(|step| STEPS.with_borrow(|steps| steps.get(View::split(&step).0).cloned()));
     let query = split_question(&hash).1.or(of_step.as_deref()).unwrap_or(&search);
@@ -212,7 +213,8 @@ impl Question {
     pub fn put_into_address(question: Option<&Question>, mode: Mode, settings: &[String]) {
         let is_there = Question::of_address().as_ref() == question;
         let Some(window) = window().filter(|_| question.is_some() || !is_there) else { return };
-        let (path, search) = (window.location().pathname(), window.location().search());
+        let path = window.location().pathname();
+        let search = window.location().search();
         let search = search.unwrap_or_default();
         let is_other = |word: &&str| {
             let name = word.split('=').next().unwrap_or_default();

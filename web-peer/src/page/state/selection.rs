@@ -27,7 +27,8 @@ impl<'a> Chosen<'a> {
         if let Ok(texts) = chosen.split(',').map(str::parse).collect() {
             return Chosen::Texts(texts);
         }
-        let (mut rest, mut groups) = (chosen, Vec::new());
+        let mut rest = chosen;
+        let mut groups = Vec::new();
         for field in fields {
             let goes_on = |value: &'a Value| {
                 let after = rest.strip_prefix(value.condition.as_deref()?)?;

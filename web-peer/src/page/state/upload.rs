@@ -126,7 +126,8 @@ impl Controller {
         let plain = stream::iter(files).map(|file| as_plain_text(file, is_plain)).buffered(at_once);
         let read =
             stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
-                let (file, key) = (files.get(at)?, self.next_key());
+                let file = files.get(at)?;
+                let key = self.next_key();
                 self.dispatch(Action::UploadStarted(Upload { key, name: file.name.clone(), progress: None }));
                 let texts = reading.read(file, plain.next().await?).await;
                 self.dispatch(Action::UploadEnded(key));
@@ -160,7 +161,9 @@ impl Controller {
         file: usize,
         (text, content): ReadText,
     ) -> Result<Taken, RequestError> {
-        let (key, name, origin) = (self.next_key(), text.name, text.origin);
+        let key = self.next_key();
+        let name = text.name;
+        let origin = text.origin;
         let progress = Some(UploadProgress { bytes: content.size(), bytes_stored: 0 });
         self.dispatch(Action::UploadStarted(Upload { key, name: name.clone(), progress }));
         let controller = self.clone();
@@ -177,7 +180,8 @@ impl Controller {
     }
 
     async fn count_taken(&self, files: Vec<InputFile>, taken: Vec<Taken>, mode: Mode) {
-        let (mut documents, mut refused) = (Vec::new(), Vec::new());
+        let mut documents = Vec::new();
+        let mut refused = Vec::new();
         // Ask once per guessed encoding.
         let mut questions: BTreeMap<Option<String>, (Vec<usize>, Vec<String>)> = BTreeMap::new();
         for text in taken {
@@ -189,7 +193,8 @@ impl Controller {
                 }
                 Taken::Refused { why, file } if why.wants_encoding => (file, None, vec![why.name]),
                 Taken::Table { preview, file } => {
-                    let (file, preview) = (files[file].clone(), preview.into());
+                    let file = files[file].clone();
+                    let preview = preview.into();
                     self.dispatch(Action::TableFound(PendingTable { key: self.next_key(), file, preview }));
                     continue;
                 }
@@ -209,7 +214,9 @@ impl Controller {
         let job = if documents.is_empty() { None } else { self.submit(documents.clone(), mode).await };
         for (encoding, (unsure, mut shown)) in questions {
             shown.truncate(NAMED_MAX);
-            let (key, files, documents) = (self.next_key(), files.clone(), documents.clone());
+            let key = self.next_key();
+            let files = files.clone();
+            let documents = documents.clone();
             let question = EncodingQuestion { key, files, unsure, encoding, shown, documents, job, mode };
             self.dispatch(Action::Asked(question));
         }

@@ -34,7 +34,8 @@ const ENCODINGS: &[(&str, &str)] = &[
 pub fn encoding_question(controller: &Controller, question: &EncodingQuestion) -> Html {
     let key = question.key;
     let choose = {
-        let (controller, question) = (controller.clone(), question.clone());
+        let controller = controller.clone();
+        let question = question.clone();
         move |event: Event| controller.read_as(question.clone(), &value_of(&event))
     };
     let files = match question.unsure[..] {

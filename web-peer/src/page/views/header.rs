@@ -68,7 +68,8 @@ fn views(id_prefix: &str) -> Html {
 #[component]
 fn Menu(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (manages, is_last) = (address::permission() == Permission::Manage, room::has_last_copy(&props.model));
+    let manages = address::permission() == Permission::Manage;
+    let is_last = room::has_last_copy(&props.model);
     let model = &props.model;
     let leave = match address::only_watches() {
         true => Callback::from(|_| _ = RoomAddress::here().map(|here| spawn_local(link::forget(here.room)))),

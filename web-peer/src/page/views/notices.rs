@@ -29,9 +29,10 @@ pub fn Notices(props: &ModelProps) -> Html {
         |view: &&Rc<ClusterView>| is_for_manager() || view.trouble_code != Some(TroubleCode::TurnedAway);
     let trouble = view.filter(|view| view.trouble.is_some()).filter(concerns_reader);
     let warning = view.and_then(|view| view.warning.clone()).filter(|_| is_for_manager());
-    let (is_troubled, is_warned) =
-        (use_lasting(trouble.is_some(), SHOWN_AFTER_MS), use_lasting(warning.is_some(), SHOWN_AFTER_MS));
-    let (controller, read) = (use_controller(), use_state(|| None::<String>));
+    let is_troubled = use_lasting(trouble.is_some(), SHOWN_AFTER_MS);
+    let is_warned = use_lasting(warning.is_some(), SHOWN_AFTER_MS);
+    let controller = use_controller();
+    let read = use_state(|| None::<String>);
     html! {
         <aside class="notices" aria-label="Notices" aria-live="polite">
             { for problems.iter().map(|problem| problem_note(&controller, problem)) }

@@ -29,8 +29,9 @@ where
 
 #[component]
 pub fn Controls(ModelProps { model }: &ModelProps) -> Html {
-    let (analysis, controller, Languages(languages)) =
-        (use_analysis(), use_controller(), use_context().unwrap_or_default());
+    let analysis = use_analysis();
+    let controller = use_controller();
+    let Languages(languages) = use_context().unwrap_or_default();
     let has_stemmer = |language: &String| forms::languages().any(|known| known == language);
     let group_by = change(&analysis, |it, by: Option<String>| {
         let is_language = forms::languages().any(|known| Some(known) == by.as_deref());
@@ -45,9 +46,10 @@ pub fn Controls(ModelProps { model }: &ModelProps) -> Html {
     let deletable =
         model.word_lists.values().filter(|list| may_change(model, list, address::permission())).filter_map(
             |list| {
-                let (document, name) = (list.id, word_lists::name_of(model, &list.id.to_string())?);
-                let (controller, ungroup) =
-                    (controller.clone(), (chosen == Some(document.to_string())).then(|| group_by.clone()));
+                let document = list.id;
+                let name = word_lists::name_of(model, &list.id.to_string())?;
+                let controller = controller.clone();
+                let ungroup = (chosen == Some(document.to_string())).then(|| group_by.clone());
                 let onclick = move |_| {
                     ungroup.iter().for_each(|group_by| group_by.emit(None));
                     controller.send(Request::DeleteDocument { document });

@@ -45,9 +45,11 @@ pub fn CopyButton(props: &Props) -> Html {
         }
     });
     let onclick = {
-        let (text, copied) = (props.text.clone(), copied.clone());
+        let text = props.text.clone();
+        let copied = copied.clone();
         Callback::from(move |_: MouseEvent| {
-            let (text, copied) = (text.clone(), copied.clone());
+            let text = text.clone();
+            let copied = copied.clone();
             spawn_local(async move { copied.set(Some(copy(&text).await)) });
         })
     };

@@ -21,7 +21,8 @@ pub fn Hiding() -> Html {
         }
     };
     let toggle = |name: &str| {
-        let (mut changed, change) = ((*hidden).clone(), change.clone());
+        let mut changed = (*hidden).clone();
+        let change = change.clone();
         changed.is_automatic = false;
         if !(changed.lists.remove(name) | changed.lists.remove(&list_of(name))) {
             changed.lists.insert(list_of(name));
@@ -29,7 +30,8 @@ pub fn Hiding() -> Html {
         move |_: Event| change(changed.clone())
     };
     let write = {
-        let (hidden, change) = (hidden.clone(), change.clone());
+        let hidden = hidden.clone();
+        let change = change.clone();
         move |event: Event| change(Hidden { own: value_of(&event), ..(*hidden).clone() })
     };
     let list = |StopWordList { name, .. }: &StopWordList| {

@@ -24,16 +24,18 @@ pub struct Props {
 /// over the page. Except for menus, the content is rendered when it is first opened, which shortens the page's first render.
 #[component]
 pub fn Popover(props: &Props) -> Html {
-    let (details, summary) = (use_node_ref(), use_node_ref());
+    let details = use_node_ref();
+    let summary = use_node_ref();
     let was_opened = use_state_eq(|| props.is_menu);
-    let (content, open) =
-        (was_opened.then(|| props.children.clone()), move |_: MouseEvent| was_opened.set(true));
+    let content = was_opened.then(|| props.children.clone());
+    let open = move |_: MouseEvent| was_opened.set(true);
     let close = {
         let details = details.clone();
         move || _ = details.cast::<Element>().map(|details| details.remove_attribute("open"))
     };
     let on_key = {
-        let (close, summary) = (close.clone(), summary.clone());
+        let close = close.clone();
+        let summary = summary.clone();
         move |event: KeyboardEvent| {
             if event.key() == "Escape" {
                 close();

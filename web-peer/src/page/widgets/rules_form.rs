@@ -25,7 +25,8 @@ pub fn Rules() -> Html {
         html! { <option value={rule.as_str()} selected={rule == kind}>{ label }</option> }
     };
     let option = |(option, label, example): (WordOptions, &'static str, &'static str)| {
-        let (toggled, change) = (mode.toggled(option), change.clone());
+        let toggled = mode.toggled(option);
+        let change = change.clone();
         html! {
             <label>
                 <input type="checkbox" checked={mode.has(option)} onchange={move |_: Event| change(toggled)} />

@@ -11,13 +11,15 @@ const TYPING_PAUSE_MS: u32 = 150;
 /// The debounced value of an input field, and its event handler.
 #[hook]
 pub fn use_typed() -> (UseStateHandle<String>, Callback<InputEvent>) {
-    let (typed, latest) = (use_state(String::new), use_mut_ref(String::new));
+    let typed = use_state(String::new);
+    let latest = use_mut_ref(String::new);
     let on_input = {
         let typed = typed.clone();
         Callback::from(move |event: InputEvent| {
             let text = value_of(&event).trim().to_owned();
             latest.replace(text.clone());
-            let (typed, latest) = (typed.clone(), latest.clone());
+            let typed = typed.clone();
+            let latest = latest.clone();
             spawn_local(async move {
                 TimeoutFuture::new(TYPING_PAUSE_MS).await;
                 if *latest.borrow() == text {

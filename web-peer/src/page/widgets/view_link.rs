@@ -19,7 +19,9 @@ pub struct Props {
 #[component]
 pub fn ViewLink(props: &Props) -> Html {
     let view = use_context::<UseStateHandle<View>>().expect("the page provides its view");
-    let (to, is_current, on_open) = (props.to, *view == props.to, props.on_open.clone());
+    let to = props.to;
+    let is_current = *view == props.to;
+    let on_open = props.on_open.clone();
     let open = move |event: MouseEvent| {
         if event.ctrl_key() || event.meta_key() || event.shift_key() {
             return;

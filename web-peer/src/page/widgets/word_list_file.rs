@@ -9,7 +9,8 @@ use yew::prelude::*;
 /// A button that stores a file, and reports its id.
 pub fn chooser(id: &'static str, label: &str, controller: Controller, on_stored: Callback<String>) -> Html {
     let onchange = move |event: Event| {
-        let (input, on_stored) = (event.target_unchecked_into::<HtmlInputElement>(), on_stored.clone());
+        let input = event.target_unchecked_into::<HtmlInputElement>();
+        let on_stored = on_stored.clone();
         let Some(file) = files_of(input.files()).pop() else { return };
         input.set_value("");
         controller.spawn(async move |controller| match store(&controller, file.clone()).await {

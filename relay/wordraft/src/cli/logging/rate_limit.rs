@@ -95,7 +95,8 @@ mod tests {
 
     #[test]
     fn repeated_messages_are_counted_and_others_still_logged() {
-        let (rate_limit, written) = (RateLimit::default(), Written::default());
+        let rate_limit = RateLimit::default();
+        let written = Written::default();
         let subscriber = tracing_subscriber::registry().with(rate_limit.clone()).with(written.clone());
         let count = || written.0.swap(0, Ordering::Relaxed);
         tracing::subscriber::with_default(subscriber, || {

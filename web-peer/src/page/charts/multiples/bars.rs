@@ -13,7 +13,8 @@ pub fn draw(props: &Props, marks: &[Mark], width: f64) -> Html {
     let left = all().map(|mark| 1.1 * width_of(&mark.label)).fold(0.0, f64::max).min(width * 0.48) + 12.0;
     let longest = width - left - width_of(&figure(most)) - 10.0;
     let bar = |(row, mark): (usize, &Mark)| {
-        let (top, length) = (row as f64 * LINE, mark.value / most * longest);
+        let top = row as f64 * LINE;
+        let length = mark.value / most * longest;
         let drawing = html! {
             <>
                 { text("label", [left - 8.0, top + 17.0], &shorten(&mark.label, ((left - 11.0) / CHAR / 1.1) as usize)) }

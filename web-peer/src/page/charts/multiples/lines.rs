@@ -114,10 +114,8 @@ pub fn draw(
     let mut series = BTreeMap::<usize, Vec<&Mark>>::new();
     marks.iter().for_each(|mark| series.entry(mark.series).or_default().push(mark));
     let ceilings = shared_top(&props.chart.panels).into_iter().chain([top_of(marks)]);
-    let (xs, ys) = (
-        Range::over(across, marks.iter().map(|mark| mark.at), width / 58.0),
-        Range::over(up, ceilings, height / 45.0),
-    );
+    let xs = Range::over(across, marks.iter().map(|mark| mark.at), width / 58.0);
+    let ys = Range::over(up, ceilings, height / 45.0);
     let is_outlier = |value: f64| ys.share(value) > 1.0;
     let highest = marks.iter().map(|mark| mark.value).fold(0.0, f64::max);
     let top = TOP + 18.0 * marks.iter().filter(|mark| is_outlier(mark.value)).count().min(2) as f64;
@@ -157,8 +155,8 @@ pub fn draw(
         );
     }
     for mark in marks {
-        let (at, class) =
-            ([x(mark.at), y(mark.value)], if smoothing.is_some() { "mark faint" } else { "mark" });
+        let at = [x(mark.at), y(mark.value)];
+        let class = if smoothing.is_some() { "mark faint" } else { "mark" };
         let target = html! { <circle cx={format!("{:.1}", at[0])} cy={format!("{:.1}", at[1])} r="10" /> };
         drawn.push(interactive(props, mark, html! { <>{ target }{ shape(class, mark.series, at) }</> }));
     }

@@ -103,7 +103,8 @@ pub fn Figure(props: &Props) -> Html {
 
 #[component]
 fn Drawing(props: &Props) -> Html {
-    let (Chart { title, kind, panels, .. }, width) = (&*props.chart, props.width);
+    let Chart { title, kind, panels, .. } = &*props.chart;
+    let width = props.width;
     let (mut drawn, mut top) = legend(&props.chart, width);
     let narrowest = match panels.len() {
         ..=4 => width.max(800.0) / 2.0,
@@ -144,7 +145,9 @@ fn Drawing(props: &Props) -> Html {
 
 /// The entries, and their height.
 fn legend(chart: &Chart, width: f64) -> (Vec<Html>, f64) {
-    let (mut x, mut y, mut drawn) = (width, 0.0, Vec::new());
+    let mut x = width;
+    let mut y = 0.0;
+    let mut drawn = Vec::new();
     for (series, name) in chart.legend.iter().enumerate() {
         let name = shorten(name, 36);
         let needed = 1.15 * width_of(&name) + 38.0;

@@ -33,7 +33,8 @@ pub fn use_selection(model: &Model, which: &str) -> (Option<String>, usize) {
                 chosen.texts().map(|texts| texts.len()).or(which.is_empty().then_some(stored.len())),
             )
         });
-    let ((name, texts), job) = ((*known).clone(), which.parse().ok().and_then(|id| model.jobs.get(&id)));
+    let (name, texts) = (*known).clone();
+    let job = which.parse().ok().and_then(|id| model.jobs.get(&id));
     let path = (job.is_none() && texts.is_none())
         .then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
     let listed = use_answer::<SelectedTexts>(path.unwrap_or_default());
@@ -74,7 +75,9 @@ fn describe(question: &Question) -> String {
 
 #[hook]
 pub fn use_about(model: &Model, mode: Mode) -> About {
-    let (analysis, hidden, stored) = (use_analysis(), use_hidden(), model.texts());
+    let analysis = use_analysis();
+    let hidden = use_hidden();
+    let stored = model.texts();
     let mut question = model.asked.clone().unwrap_or_else(|| {
         let texts = model.shown_job().map(|job| job.id.to_string()).unwrap_or_default();
         match model.shown_job().and_then(|job| job.kind.sequence()) {
@@ -87,8 +90,8 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         Question::Read { text, .. } => (&**text, None),
         other => (other.texts().unwrap_or_default(), None),
     };
-    let ((filter, texts), (other, others)) =
-        (use_selection(model, which), use_selection(model, beside.unwrap_or_default()));
+    let (filter, texts) = use_selection(model, which);
+    let (other, others) = use_selection(model, beside.unwrap_or_default());
     let reference = beside.map(|beside| match (word_lists::name_of(model, beside), other) {
         (Some(list), _) => format!("the frequency list {list}"),
         (None, Some(name)) => format!("{name}, {}", plural(others as u64, "text", "texts")),

@@ -16,7 +16,8 @@ const GATHERING_MS: u32 = 1500;
 pub fn use_revision(model: &Model) -> u32 {
     let texts = (model.is_class() && model.may_count()).then(|| model.texts());
     let seen = use_state(|| (0, texts.clone()));
-    let (revision, is_due) = (seen.0, use_lasting(seen.1 != texts, GATHERING_MS));
+    let revision = seen.0;
+    let is_due = use_lasting(seen.1 != texts, GATHERING_MS);
     use_effect_with(is_due.then_some(texts), move |due| {
         due.iter().for_each(|texts| seen.set((revision + 1, texts.clone())));
     });

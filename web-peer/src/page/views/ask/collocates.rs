@@ -24,7 +24,8 @@ pub struct Props {
 #[component]
 pub fn Collocates(props: &Props) -> Html {
     let Props { phrase, texts, on_word } = props;
-    let (rules, [stop_words, without_these]) = (use_rules(SEARCHES), use_hidden().parameters());
+    let rules = use_rules(SEARCHES);
+    let [stop_words, without_these] = use_hidden().parameters();
     let asked = [
         ("word", phrase.as_str()),
         ("documents", texts),

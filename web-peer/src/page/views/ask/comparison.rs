@@ -44,8 +44,10 @@ pub struct Props {
 #[component]
 pub fn Typical(props: &Props) -> Html {
     let Props { a, b, is_list, names, on_word } = props;
-    let (folder, rules) = (use_folder(), use_rules(LISTS));
-    let (mode, [stop_words, without_these]) = (use_mode(), use_hidden().parameters());
+    let folder = use_folder();
+    let rules = use_rules(LISTS);
+    let mode = use_mode();
+    let [stop_words, without_these] = use_hidden().parameters();
     let asked = [
         ("a", a.as_str()),
         (if *is_list { "reference_list" } else { "b" }, b),
@@ -58,7 +60,8 @@ pub fn Typical(props: &Props) -> Html {
     let report = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|found| &found.answer);
     let spreads = [use_spread(report, 0), use_spread(report, 1)];
     let on_words = [a, if *is_list { a } else { b }].into_iter().zip(0..).map(|(side, at): (_, usize)| {
-        let (side, job) = (side.clone(), report.and_then(|report| report.texts[at].job));
+        let side = side.clone();
+        let job = report.and_then(|report| report.texts[at].job);
         on_word.reform(move |word| (word, side.clone(), job))
     });
     let sides: Vec<Side> =
@@ -107,8 +110,8 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> 
     let path = report.and_then(|report| {
         let words: Vec<String> =
             [&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)).collect();
-        let (job, words) =
-            (report.texts[side].job?.to_string(), Some(words.join(",")).filter(|words| !words.is_empty())?);
+        let job = report.texts[side].job?.to_string();
+        let words = Some(words.join(",")).filter(|words| !words.is_empty())?;
         Some(format!(
             "frequencies?{}",
             parameters(&[
@@ -143,8 +146,8 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
             [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
                 |(word, id)| {
                     let [here, there] = [series, 1 - series].map(|side| rate(word.per_million[side]));
-                    let (value, detail) =
-                        (word.g2.unwrap_or_default().abs(), format!("{here} against {there} per million"));
+                    let value = word.g2.unwrap_or_default().abs();
+                    let detail = format!("{here} against {there} per million");
                     Mark {
                         id,
                         series,
@@ -176,7 +179,8 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
         legend: Vec::new(),
         panels: (0..if is_list { 1 } else { 2 }).map(panel).collect(),
     });
-    let (drawn, on_words) = (chart.clone(), [0, 1].map(|side| sides[side].on_word.clone()));
+    let drawn = chart.clone();
+    let on_words = [0, 1].map(|side| sides[side].on_word.clone());
     let on_mark = Callback::from(move |id: usize| {
         on_words[id / CHARTED].emit(drawn.panels[id / CHARTED].marks[id % CHARTED].label.clone())
     });
@@ -191,7 +195,8 @@ fn keywords(
     Side { spread, on_word }: &Side,
 ) -> Html {
     let sides = [&report.typical.a, &report.typical.b];
-    let (words, all_words) = (sides[side], || sides.into_iter().flatten());
+    let words = sides[side];
+    let all_words = || sides.into_iter().flatten();
     let names =
         [side, 1 - side].map(|side| names[side].clone().unwrap_or_else(|| report.texts[side].name.clone()));
     // Bars of both sides can be compared.

@@ -55,17 +55,21 @@ pub fn cursor_before(text: &str, at: u64) -> String {
 fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, Callback<()>) {
     let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
-    let (rules, (texts, bytes)) = (use_rules(SEARCHES), locate(texts).unwrap_or((texts, 0..u64::MAX)));
-    let (first, end) = (cursor_before(texts, bytes.start), bytes.end);
+    let rules = use_rules(SEARCHES);
+    let (texts, bytes) = locate(texts).unwrap_or((texts, 0..u64::MAX));
+    let first = cursor_before(texts, bytes.start);
+    let end = bytes.end;
     let path =
         format!("{}&{rules}", parameters(&[("phrase", phrase), ("documents", texts), ("sort", order)]));
     let load = {
-        let (lines, path) = (lines.clone(), path.clone());
+        let lines = lines.clone();
+        let path = path.clone();
         move |known: Pages| {
             let cursor = known.cursor().unwrap_or(&first);
             let path = format!("find?{path}&{}", parameters(&[("limit", "50"), ("cursor", cursor)]));
             lines.set(Pages { is_waiting: true, ..known.clone() });
-            let (lines, stop) = (lines.clone(), Stop::new());
+            let lines = lines.clone();
+            let stop = Stop::new();
             ask_until::<LineList>(&stop, path, move |answer| {
                 lines.set(match answer {
                     Ok(mut page) => {
@@ -110,7 +114,8 @@ fn source(line: &LineView, folder: &Folder) -> String {
 
 #[component]
 pub fn Concordance(props: &Props) -> Html {
-    let (Props { model, phrase, texts, is_detail }, folder) = (props, use_folder());
+    let Props { model, phrase, texts, is_detail } = props;
+    let folder = use_folder();
     let order = use_state(|| ORDERS[0].0.to_owned());
     let (lines, more) = use_lines(phrase, texts, &order);
     let opened = use_state(|| None::<usize>);
@@ -119,7 +124,8 @@ pub fn Concordance(props: &Props) -> Html {
         move |_| opened.set(None)
     });
     let on_scroll = {
-        let (more, is_in_trouble) = (more.clone(), lines.trouble.is_some());
+        let more = more.clone();
+        let is_in_trouble = lines.trouble.is_some();
         Callback::from(move |event: Event| {
             let Some(region) = event.target_dyn_into::<Element>() else { return };
             let left = region.scroll_height() - region.scroll_top() - region.client_height();

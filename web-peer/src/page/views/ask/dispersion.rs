@@ -30,7 +30,8 @@ pub struct Props {
 pub fn Dispersion(props: &Props) -> Html {
     let Props { model, phrase, answer } = props;
     // Which text, and which of its places.
-    let (opened, folder) = (use_state(|| None::<(DocumentId, usize)>), use_folder());
+    let opened = use_state(|| None::<(DocumentId, usize)>);
+    let folder = use_folder();
     let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
     let export = export::table(&format!("dispersion of {phrase}"), spread.sheet());
     let open = |document: DocumentId| {
@@ -45,7 +46,8 @@ pub fn Dispersion(props: &Props) -> Html {
     };
     let passage = opened.and_then(|(id, place)| {
         let text = spread.texts.iter().find(|text| text.document == id.to_string())?;
-        let (document, share) = (model.documents.get(&id)?, text.places.get(place)?);
+        let document = model.documents.get(&id)?;
+        let share = text.places.get(place)?;
         let step = |to: usize, label: &'static str| html! {
             <button disabled={to >= text.places.len()} onclick={open(id).reform(move |_: MouseEvent| to)}>{ label }</button>
         };
@@ -110,7 +112,8 @@ fn strip(text: &SpreadView, folder: &Folder, on_open: Option<Callback<usize>>) -
         marks
     });
     let on_click = {
-        let (places, on_open) = (text.places.clone(), on_open.clone());
+        let places = text.places.clone();
+        let on_open = on_open.clone();
         Callback::from(move |event: MouseEvent| {
             let width = event.target_dyn_into::<Element>().map_or(0, |strip| strip.client_width());
             let clicked = f64::from(event.offset_x()) / f64::from(width.max(1));

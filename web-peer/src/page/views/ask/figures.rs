@@ -52,7 +52,8 @@ pub struct RowProps {
 #[component]
 pub fn Row(props: &RowProps) -> Html {
     let is_open = use_state(|| false);
-    let (open, toggle) = (*is_open, move |_: MouseEvent| is_open.set(!*is_open));
+    let open = *is_open;
+    let toggle = move |_: MouseEvent| is_open.set(!*is_open);
     let word = match props.on_word.clone() {
         None => html! { <bdi>{ props.word.clone() }</bdi> },
         Some(on_word) => {

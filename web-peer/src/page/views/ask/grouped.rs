@@ -82,7 +82,8 @@ pub fn Grouped(props: &Props) -> Html {
 }
 
 fn single_text(text: &SpreadView) -> GroupView {
-    let (value, per_million) = (Some(text.name.clone()), text.per_million);
+    let value = Some(text.name.clone());
+    let per_million = text.per_million;
     GroupView { value, texts: 1, total: text.total, hits: text.hits, per_million }
 }
 
@@ -95,7 +96,8 @@ struct GroupsProps {
 
 #[component]
 fn Groups(props: &GroupsProps) -> Html {
-    let (GroupsProps { phrase, by, list }, folder) = (props, use_folder());
+    let GroupsProps { phrase, by, list } = props;
+    let folder = use_folder();
     let export = export::table(&format!("frequency of {phrase}"), list.sheet());
     let groups = &list.groups.clone().unwrap_or_else(|| list.texts.iter().map(single_text).collect());
     let most = groups.iter().fold(0.0f64, |most, group| most.max(group.per_million));

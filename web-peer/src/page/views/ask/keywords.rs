@@ -46,10 +46,9 @@ pub struct Props {
 fn use_first_hit(rules: String, on_ask: Callback<Question>) -> Callback<(String, u64, String)> {
     let stop = use_memo((), |()| Stop::new());
     Callback::from(move |(text, at, phrase): (String, u64, String)| {
-        let (asked, on_ask) = (
-            parameters(&[("phrase", &phrase), ("documents", &text), ("cursor", &cursor_before(&text, at))]),
-            on_ask.clone(),
-        );
+        let asked =
+            parameters(&[("phrase", &phrase), ("documents", &text), ("cursor", &cursor_before(&text, at))]);
+        let on_ask = on_ask.clone();
         ask_until::<LineList>(&stop, format!("find?limit=1&{asked}&{rules}"), move |list| {
             on_ask.emit(Question::reading(
                 text,
@@ -67,8 +66,10 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
         BY_TEXT => ("", "text"),
         field => (field, field),
     };
-    let (rules, parts, [stop_words, own], folder) =
-        (use_rules(LISTS), use_parts(by == BY_PART), use_hidden().parameters(), use_folder());
+    let rules = use_rules(LISTS);
+    let parts = use_parts(by == BY_PART);
+    let [stop_words, own] = use_hidden().parameters();
+    let folder = use_folder();
     let asked =
         parameters(&[("documents", texts), ("by", field), ("stop_words", &stop_words), ("without", &own)]);
     let (exclusive, title, meaning) = match by != BY_PART && has_short_essays(model) {
@@ -86,7 +87,8 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
     let read_hit = use_first_hit(rules, on_ask.clone());
     let selected = Chosen::read(texts, fields).texts();
     let card = |keywords: &&[KeywordView]| {
-        let (first, name) = (&keywords[0], name(&keywords[0]));
+        let first = &keywords[0];
+        let name = name(&keywords[0]);
         let values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
         let group = values
             .filter(|value| first.document.parse().is_ok_and(|id| value.texts.contains(&id)))
@@ -98,10 +100,8 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
             .next();
         let (text, at) = locate(&first.document)
             .map_or((&*first.document, None), |(text, bytes)| (text, Some(bytes.start)));
-        let (read, texts) = (
-            Question::reading(text, at.unwrap_or(0), ""),
-            if field.is_empty() { text.to_owned() } else { group.unwrap_or_else(|| texts.clone()) },
-        );
+        let read = Question::reading(text, at.unwrap_or(0), "");
+        let texts = if field.is_empty() { text.to_owned() } else { group.unwrap_or_else(|| texts.clone()) };
         let on_word = match at {
             Some(at) => read_hit.reform(move |word: String| (texts.clone(), at, literally(&word))),
             None => on_ask.reform(move |word: String| in_context(&word, &texts)),

@@ -57,7 +57,9 @@ const LISTED_MAX: usize = 1000;
 #[hook]
 fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
     let controller = use_controller();
-    let (mode, analysis, shown) = (use_mode(), use_analysis(), use_mut_ref(|| None));
+    let mode = use_mode();
+    let analysis = use_analysis();
+    let shown = use_mut_ref(|| None);
     shown.replace(asked.clone());
     use_effect_with((asked, *mode, settings), |(asked, mode, settings)| {
         Question::put_into_address(asked.as_ref(), *mode, settings)
@@ -81,17 +83,21 @@ fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
 #[component]
 pub fn Ask(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (model, mode, analysis) = (&props.model, use_mode(), use_analysis());
+    let model = &props.model;
+    let mode = use_mode();
+    let analysis = use_analysis();
     let settings = [use_hidden().in_address(), analysis::in_address(&analysis)];
     use_question_in_address(model.asked.clone(), settings.clone());
     let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
     class::use_return_to_class(model);
     let job = model.shown_job().filter(|_| model.asked.is_none());
-    let (counted_in, counted) = (job.map_or(*mode, |job| job.options.mode), texts_of(model, job));
+    let counted_in = job.map_or(*mode, |job| job.options.mode);
+    let counted = texts_of(model, job);
     // A finished count keeps its rules and has no groups, so those need a question.
     let former = use_mut_ref(|| (*mode, analysis.forms.is_some()));
     use_effect_with((*mode, analysis.forms.is_some() || analysis.lemmas.is_some(), job.is_some()), {
-        let (on_ask, texts) = (on_ask.clone(), counted.clone());
+        let on_ask = on_ask.clone();
+        let texts = counted.clone();
         move |&(mode, is_grouped, is_count)| {
             let (former_mode, was_grouped) = former.replace((mode, is_grouped));
             if is_count && (former_mode != mode || is_grouped && !was_grouped) {
@@ -101,7 +107,8 @@ pub fn Ask(props: &ModelProps) -> Html {
             }
         }
     });
-    let (about, frame) = (use_about(model, counted_in), use_node_ref());
+    let about = use_about(model, counted_in);
+    let frame = use_node_ref();
     use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
         _ = asked.as_ref().map(|_| reveal(frame))
     });
@@ -213,7 +220,8 @@ fn Answers(props: &AnswersProps) -> Html {
         }
         Question::Word { phrase, by, .. } => {
             let on_by = on_ask.reform({
-                let (phrase, texts) = (phrase.clone(), texts.clone());
+                let phrase = phrase.clone();
+                let texts = texts.clone();
                 move |by| Question::Word { phrase: phrase.clone(), by, texts: texts.clone() }
             });
             html! { <word::Word model={model.clone()} {phrase} {by} {texts} {among} {on_by} {on_word} /> }

@@ -32,13 +32,15 @@ pub struct Props {
 #[component]
 pub fn Passage(props: &Props) -> Html {
     let controller = use_controller();
-    let (passage, question) =
-        (use_state(|| None), Question::reading(props.document.id, props.at, &props.phrase));
+    let passage = use_state(|| None);
+    let question = Question::reading(props.document.id, props.at, &props.phrase);
     let read_on = controller.on_click(move |controller| controller.open(Some(question.clone())));
     use_effect_with((props.document.clone(), props.at, props.length), {
         let passage = passage.clone();
         move |(document, at, length)| {
-            let (document, at, length) = (document.clone(), *at, *length);
+            let document = document.clone();
+            let at = *at;
+            let length = *length;
             spawn_local(async move { passage.set(Some(read(&document, at, length).await)) });
         }
     });
@@ -97,8 +99,8 @@ async fn read(document: &Document, at: u64, length: usize) -> Result<[String; 3]
     // The bytes around the range show whether the text continues, and complete its last letter.
     let text_from = from.saturating_sub(1);
     let path = format!("documents/{}/content?start={text_from}&end={}", document.id, to + 4);
-    let (answer, broken) =
-        (send(&RoomAddress::here()?, "GET", &path, None).await?, |_| "the passage did not arrive");
+    let answer = send(&RoomAddress::here()?, "GET", &path, None).await?;
+    let broken = |_| "the passage did not arrive";
     let text =
         Uint8Array::new(&JsFuture::from(answer.array_buffer().map_err(broken)?).await.map_err(broken)?)
             .to_vec();
@@ -117,7 +119,9 @@ fn around(text: &[u8], [from, at, to]: [usize; 3], length: usize) -> [String; 3]
     };
     let part = |from: usize, to: usize| String::from_utf8_lossy(&text[from.min(to)..to]).into_owned();
     let (from, at, end, to) = (letter(from), letter(at), letter((at + length).min(to)), letter(to));
-    let (mut before, place, mut after) = (part(from, at), part(at, end), part(end, to));
+    let mut before = part(from, at);
+    let place = part(at, end);
+    let mut after = part(end, to);
     if from > 0
         && let Some((_, rest)) = before.split_once(char::is_whitespace)
     {

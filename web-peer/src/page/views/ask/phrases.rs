@@ -49,7 +49,9 @@ pub fn Phrases(props: &Props) -> Html {
     let controller = use_controller();
     let mode = use_mode();
     let Props { model, length, texts, among, on_word, on_length } = props;
-    let (answer, attempts, trouble) = (use_texts(texts, 0), use_state(|| 0), use_state(|| None::<String>));
+    let answer = use_texts(texts, 0);
+    let attempts = use_state(|| 0);
+    let trouble = use_state(|| None::<String>);
     let documents = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|texts| texts.ids());
     let kind = JobKind::of_sequence(*length).unwrap_or_default();
     let job = documents.as_ref().and_then(|documents| model.count_of(documents, (*mode, kind))).cloned();
@@ -68,11 +70,13 @@ pub fn Phrases(props: &Props) -> Html {
     let to_count = documents.clone().filter(|_| model.is_loaded);
     use_effect_with((to_count, model.mode_in_use(*mode), kind, *attempts), {
         // A failed or cancelled job keeps its id.
-        let (trouble, is_first) = (trouble.clone(), job.is_none());
+        let trouble = trouble.clone();
+        let is_first = job.is_none();
         move |(documents, mode, kind, _)| {
             trouble.set(None);
             if let Some(documents) = documents.clone().filter(|_| is_wanted) {
-                let (mode, kind) = (*mode, *kind);
+                let mode = *mode;
+                let kind = *kind;
                 let id = is_first.then(|| Job::common_id(&documents, mode, kind));
                 let request = counting(id, documents.into_iter().collect(), mode, kind);
                 spawn_local(async move { trouble.set(controller.change(request).await.err()) });
@@ -139,11 +143,15 @@ struct TableProps {
 fn Table(props: &TableProps) -> Html {
     let controller = use_controller();
     let TableProps { job, result, name, texts, on_word } = props;
-    let (hidden, (prefix, on_input), limit) = (use_hidden(), use_typed(), use_state(|| SHOWN));
+    let hidden = use_hidden();
+    let (prefix, on_input) = use_typed();
+    let limit = use_state(|| SHOWN);
     let top = use_top(job.id, result, &prefix, &hidden, *limit);
     let total = result.summary.totals.total;
     let download = {
-        let (name, job, texts) = (format!("phrases of {name}"), job.clone(), texts.clone());
+        let name = format!("phrases of {name}");
+        let job = job.clone();
+        let texts = texts.clone();
         Callback::from(move |format| controller.download(format, name.clone(), job.clone(), texts.clone()))
     };
     let phrases = match top {
@@ -163,10 +171,12 @@ fn Table(props: &TableProps) -> Html {
                 let row = |WordCount { label, value }: &WordCount| {
                     vec![label.as_str().into(), (*value).into(), per_million(*value, total).into()]
                 };
-                let (head, rows) = (vec!["phrase", "times", "per million"], bars.iter().map(row).collect());
+                let head = vec!["phrase", "times", "per million"];
+                let rows = bars.iter().map(row).collect();
                 export::table(&title, Sheet { name: "phrases", head, rows })
             };
-            let (shown, limit) = (*limit, limit.clone());
+            let shown = *limit;
+            let limit = limit.clone();
             let more = move |_: MouseEvent| limit.set(if shown < MORE { MORE } else { shown + MORE });
             html! {
                 <>

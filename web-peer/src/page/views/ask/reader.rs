@@ -36,7 +36,9 @@ pub struct Props {
 pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let document =
         text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !address::hides_texts());
-    let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(true), use_folder());
+    let rules = use_rules(SEARCHES);
+    let parts = use_parts(true);
+    let folder = use_folder();
     // Word forms would cost a pass over the text.
     let rules = if phrase.is_empty() { "" } else { &rules };
     let asked = parameters(&[("documents", text), ("at", &at.to_string()), ("mark", phrase)]);
@@ -51,7 +53,8 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         return html! { <p class="hint">{ if address::hides_texts() { sentences::NO_LINES } else { "This text is not in the room. Choose another in the list." } }</p> };
     };
     let go = on_ask.reform({
-        let (text, phrase) = (text.clone(), phrase.clone());
+        let text = text.clone();
+        let phrase = phrase.clone();
         move |at| Question::reading(&text, at, &phrase)
     });
     let parts = outline
@@ -69,7 +72,8 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
             go.reform(|at: String| at.parse().unwrap_or(0)),
         )
     });
-    let (answer, bytes) = (page.as_ref().map(|(_, answer)| &**answer), document.bytes);
+    let answer = page.as_ref().map(|(_, answer)| &**answer);
+    let bytes = document.bytes;
     let paragraph = |paragraph: &Paragraph| {
         let runs = paragraph.runs.iter().map(|TextRun { text, hit }| match hit {
             Some(hit) => html! { <mark aria-current={(hit == at).then_some("true")}>{ text }</mark> },
@@ -187,8 +191,11 @@ fn Selected(SelectedProps { text, marked, on_ask }: &SelectedProps) -> Html {
             document.map(|document| Listener::new(document.into(), "selectionchange", move |_| _ = read()));
         move || drop(listener)
     });
-    let ((words, at), close) = (&*selected, selected.setter());
-    let (phrase, here, on_ask) = (literally(words), Question::reading(text, *at, marked), on_ask.clone());
+    let (words, at) = &*selected;
+    let close = selected.setter();
+    let phrase = literally(words);
+    let here = Question::reading(text, *at, marked);
+    let on_ask = on_ask.clone();
     // A step in the history first, so that *Back* returns to this paragraph.
     let on_ask = Callback::from(move |question| {
         let on_ask = on_ask.clone();

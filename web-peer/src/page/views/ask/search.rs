@@ -57,7 +57,8 @@ fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<Strin
 #[component]
 pub fn Search(props: &Props) -> Html {
     let Props { model, on_ask } = props;
-    let (input, chosen) = (use_node_ref(), use_chosen(model, on_ask.clone()));
+    let input = use_node_ref();
+    let chosen = use_chosen(model, on_ask.clone());
     let words = match &model.asked {
         Some(Question::Word { phrase: words, .. } | Question::Trend { words, .. }) => Some(words.clone()),
         Some(Question::Read { phrase, .. }) if !phrase.is_empty() => Some(phrase.clone()),
@@ -93,13 +94,16 @@ pub fn Search(props: &Props) -> Html {
         }
     };
     let submit = on_ask.reform({
-        let (typed, texts, asked) = (typed.clone(), chosen.clone(), model.asked.clone());
+        let typed = typed.clone();
+        let texts = chosen.clone();
+        let asked = model.asked.clone();
         let input = input.clone();
         move |event: SubmitEvent| {
             // The keyboard would cover the answer.
             _ = input.cast::<HtmlInputElement>().filter(|_| is_phone()).map(|input| input.blur());
             event.prevent_default();
-            let (words, texts) = (typed(), (*texts).clone());
+            let words = typed();
+            let texts = (*texts).clone();
             match &asked {
                 Some(Question::Trend { by, group, .. }) => {
                     Question::Trend { words, by: by.clone(), group: group.clone(), texts }
@@ -125,7 +129,9 @@ pub fn Search(props: &Props) -> Html {
             ) => true,
             _ => discriminant(&question) == discriminant(&current),
         };
-        let (model, typed, chosen) = (model.clone(), typed.clone(), chosen.clone());
+        let model = model.clone();
+        let typed = typed.clone();
+        let chosen = chosen.clone();
         let again = is_current.then(|| current.clone());
         let open = on_ask.reform(move |_| {
             again.clone().unwrap_or_else(|| tabs(&model, &typed(), &chosen).swap_remove(at).2)
@@ -167,13 +173,15 @@ fn window(model: &Model) -> u32 {
 
 /// Each tab's id and label, and the question that it opens.
 fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static str, Question)> {
-    let (texts, by, first) = (|| chosen.to_owned(), String::new, first_of(typed));
+    let texts = || chosen.to_owned();
+    let by = String::new;
+    let first = first_of(typed);
     let known = model.texts();
     let fields = fields_of(&known, &model.fields);
     let selected = Chosen::read(chosen, &fields).texts();
     let mut selected = known.iter().filter(|text| selected.as_ref().is_none_or(|ids| ids.contains(&text.id)));
-    let (text, is_one) =
-        (selected.next().map(|text| text.id.to_string()).unwrap_or_default(), selected.next().is_none());
+    let text = selected.next().map(|text| text.id.to_string()).unwrap_or_default();
+    let is_one = selected.next().is_none();
     let keywords = if is_one {
         Question::Distinctive { by: BY_PART.to_owned(), texts: texts() }
     } else if keywords::has_short_essays(model) {

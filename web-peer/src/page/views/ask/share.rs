@@ -25,7 +25,9 @@ pub struct Props {
 
 #[component]
 pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
-    let (addresses, passes, analysis) = (use_addresses(model), use_passes(model, DAYS), use_analysis());
+    let addresses = use_addresses(model);
+    let passes = use_passes(model, DAYS);
+    let analysis = use_analysis();
     let (_, selected) = use_selection(model, question.texts().unwrap_or_default());
     let query = Some(question.query(*mode, settings)).filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let (Some(address), Some(passes), Some(query)) = (addresses.first(), passes, query) else {

@@ -27,7 +27,9 @@ pub struct Props {
 
 #[component]
 pub fn Sides(props: &Props) -> Html {
-    let (here, there, controller) = (use_node_ref(), use_node_ref(), use_controller());
+    let here = use_node_ref();
+    let there = use_node_ref();
+    let controller = use_controller();
     let Props { model, texts, fields, a, b, .. } = props;
     let submit = props.on_ask.reform({
         let menus = [here.clone(), there.clone()];
@@ -130,7 +132,8 @@ pub fn kinds(
         .filter(|field| field.values.len() > 1)
         .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
     let options = usual.into_iter().take(texts.len() + 1).chain(fields_of_groups).collect();
-    let (sides, selected) = (first_comparison(texts, fields, selected), selected.to_owned());
+    let sides = first_comparison(texts, fields, selected);
+    let selected = selected.to_owned();
     let is_one = selected.parse::<base::ids::DocumentId>().is_ok();
     let choose = on_ask.reform(move |by: String| match &*by {
         "" => sides.clone(),

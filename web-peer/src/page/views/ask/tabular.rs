@@ -43,8 +43,11 @@ struct FormProps {
 
 #[component]
 fn TableForm(props: &FormProps) -> Html {
-    let (index, texts, list) = (props.index, props.texts.clone(), use_node_ref());
-    let (Table { route, inputs, .. }, values) = (&TABLES[index], props.values.clone());
+    let index = props.index;
+    let texts = props.texts.clone();
+    let list = use_node_ref();
+    let Table { route, inputs, .. } = &TABLES[index];
+    let values = props.values.clone();
     use_effect_with(
         (list.clone(), values.first().filter(|words| !words.is_empty()).cloned()),
         |(list, words)| {
@@ -93,10 +96,14 @@ pub struct AnswerProps {
 #[component]
 pub fn TableAnswer(props: &AnswerProps) -> Html {
     let AnswerProps { index, values, texts, fields, among, on_ask } = props;
-    let (table, is_divided) = (&TABLES[*index], values.iter().any(|value| value == BY_PART));
-    let (rules, parts) = (use_rules(SEARCHES), use_parts(is_divided));
+    let table = &TABLES[*index];
+    let is_divided = values.iter().any(|value| value == BY_PART);
+    let rules = use_rules(SEARCHES);
+    let parts = use_parts(is_divided);
     let control = |(at, (_, input)): (usize, &(_, Input))| {
-        let (index, others, texts) = (*index, values.clone(), texts.clone());
+        let index = *index;
+        let others = values.clone();
+        let texts = texts.clone();
         let set = on_ask.reform(move |value| {
             let mut values = others.clone();
             values[at] = value;

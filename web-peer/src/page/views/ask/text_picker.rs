@@ -49,7 +49,8 @@ pub fn Texts(props: &Props) -> Html {
             })
         });
         let choose = {
-            let (fields, name) = (fields.clone(), field.name.clone());
+            let fields = fields.clone();
+            let name = field.name.clone();
             let groups: Vec<(String, Value)> =
                 groups.iter().map(|(field, value)| (field.name.clone(), (*value).clone())).collect();
             on_choose.reform(move |event: Event| {

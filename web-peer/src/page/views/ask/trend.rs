@@ -68,8 +68,11 @@ pub fn axes<'a>(
 pub fn Trend(props: &Props) -> Html {
     let Props { model, words, by, group, texts, fields, selected, among, .. } = props;
     let [by, group] = axes(model, fields, [by, group], *selected);
-    let (is_divided, by) = (by == BY_PART, if [BY_PART, BY_TEXT].contains(&by) { "" } else { by });
-    let (rules, parts, folder) = (use_rules(SEARCHES), use_parts(is_divided), use_folder());
+    let is_divided = by == BY_PART;
+    let by = if [BY_PART, BY_TEXT].contains(&by) { "" } else { by };
+    let rules = use_rules(SEARCHES);
+    let parts = use_parts(is_divided);
+    let folder = use_folder();
     let path = format!(
         "trend?{}&{rules}&{parts}",
         parameters(&[("words", words), ("by", by), ("group", group), ("documents", texts)])
@@ -150,8 +153,8 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
     let is_ticked =
         props.fields.iter().any(|field| field.name == group && field.values_in(&props.texts).is_some());
     let ask = |changed: usize| {
-        let (words, values) =
-            (props.words.clone(), [&props.by, &props.group, &props.texts].map(String::clone));
+        let words = props.words.clone();
+        let values = [&props.by, &props.group, &props.texts].map(String::clone);
         props.on_ask.reform(move |value| {
             let mut values = values.clone();
             values[changed] = value;
@@ -253,7 +256,8 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
     };
     let panels = rows.iter().enumerate().map(|(index, row)| {
         let marks = points.iter().zip(&row.hits).zip(index * points.len()..).map(|((point, hits), id)| {
-            let (label, value) = (folder.shorten(&steps[point.step]), per_million(*hits, point.total));
+            let label = folder.shorten(&steps[point.step]);
+            let value = per_million(*hits, point.total);
             let group = groups.get(point.group).map(|group| format!(", {group}")).unwrap_or_default();
             Mark {
                 id,
@@ -278,7 +282,8 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
         }
         Panel { title: if rows.len() > 1 { row.word.clone() } else { String::new() }, marks }
     });
-    let (mut panels, mut legend) = (panels.collect::<Vec<_>>(), groups.clone());
+    let mut panels = panels.collect::<Vec<_>>();
+    let mut legend = groups.clone();
     if kind != Kind::Bars && groups.is_empty() && rows.len() <= LINES_MAX {
         panels = vec![Panel {
             title: String::new(),

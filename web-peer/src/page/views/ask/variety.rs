@@ -29,7 +29,8 @@ pub struct Props {
 #[component]
 pub fn Variety(props: &Props) -> Html {
     let Props { window, texts, among, on_window } = props;
-    let (mode, folder) = (use_mode(), use_folder());
+    let mode = use_mode();
+    let folder = use_folder();
     let words = window.to_string();
     let answer = use_answer::<VarietyList>(format!(
         "variety?{}",

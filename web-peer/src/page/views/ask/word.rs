@@ -40,7 +40,8 @@ pub struct Props {
 #[component]
 pub fn Word(props: &Props) -> Html {
     let Props { model, phrase, by, texts, among, on_by, on_word } = props;
-    let (mode, rules) = (use_mode(), use_rules(SEARCHES));
+    let mode = use_mode();
+    let rules = use_rules(SEARCHES);
     let asked = parameters(&[("phrase", phrase), ("documents", texts)]);
     let answer = use_answer::<WithForms<SpreadList>>(format!("dispersion?{asked}&{rules}"));
     let found = answer.as_deref().and_then(|answer| answer.as_ref().ok());

@@ -37,7 +37,10 @@ pub struct Props {
 #[component]
 pub fn Frequent(props: &Props) -> Html {
     let Props { model, texts, among, on_word } = props;
-    let (mode, hidden, (prefix, on_input), ranking) = (use_mode(), use_hidden(), use_typed(), use_ranking());
+    let mode = use_mode();
+    let hidden = use_hidden();
+    let (prefix, on_input) = use_typed();
+    let ranking = use_ranking();
     // A search finds hidden words too.
     let [stop_words, own] = if prefix.is_empty() { hidden.parameters() } else { Default::default() };
     let asked = [
@@ -48,7 +51,9 @@ pub fn Frequent(props: &Props) -> Html {
         ("limit", &ranking.limit().to_string()),
     ];
     let revision = use_revision(model);
-    let (controller, selected, rules) = (use_controller(), use_texts(texts, revision), use_rules(LISTS));
+    let controller = use_controller();
+    let selected = use_texts(texts, revision);
+    let rules = use_rules(LISTS);
     let answer =
         use_revised::<WithForms<FrequencyList>>(format!("words?{}&{rules}", parameters(&asked)), revision);
     let ids = selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());

@@ -39,7 +39,8 @@ pub fn draw(election: &Election, voters: &[&MemberView], step: Option<usize>) ->
         Some(line(if is_lost(node) { "lost" } else { "arrow" }, (ASKS, winner), (arrival(node), y(node)?)))
     });
     let yeses = answers().enumerate().filter_map(|(rank, node)| {
-        let (from, is_late) = ((arrival(node) + 1.0, y(node)?), rank >= votes.granted.len());
+        let from = (arrival(node) + 1.0, y(node)?);
+        let is_late = rank >= votes.granted.len();
         let to = WINS + 3.0 * (rank as f32 - votes.granted.len() as f32 + f32::from(u8::from(is_late)));
         let (class, says) = if is_late { ("arrow late", "late yes") } else { ("arrow yes", "yes") };
         Some(html! { <>{ line(class, from, (to, winner)) }{ label(says, from) }</> })

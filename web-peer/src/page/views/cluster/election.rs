@@ -89,7 +89,8 @@ impl Election {
         })?;
         events.find_map(|(index, Happening { at, what })| {
             let What::LeaderLost { node, name, .. } = what else { return None };
-            let (former, cause) = ((*node, name.clone()), Cause::of(happenings, index, *node));
+            let former = (*node, name.clone());
+            let cause = Cause::of(happenings, index, *node);
             let was_leaving = happenings.iter().any(|other| {
                 matches!(other.what, What::MemberLeft { node, .. } if node == former.0)
                     && other.at.since(*at).max(at.since(other.at)) < LEAVING_TIME_MAX
@@ -172,7 +173,8 @@ pub struct Props {
 
 #[component]
 pub fn Replay(props: &Props) -> Html {
-    let (step, is_playing) = (props.step.clone(), use_state_eq(|| false));
+    let step = props.step.clone();
+    let is_playing = use_state_eq(|| false);
     let next = |step: Option<usize>| Some(step.map_or(0, |step| step + 1)).filter(|next| *next < STEPS);
     use_effect_with((*step, *is_playing), {
         let setter = step.setter();
@@ -188,7 +190,8 @@ pub fn Replay(props: &Props) -> Html {
     });
     let Some(election) = &props.election else { return Html::default() };
     let go = |to: Option<usize>, plays: bool| {
-        let (step, is_playing) = (step.clone(), is_playing.clone());
+        let step = step.clone();
+        let is_playing = is_playing.clone();
         move |_: MouseEvent| {
             step.set(to);
             is_playing.set(plays);

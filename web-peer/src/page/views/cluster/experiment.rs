@@ -19,7 +19,8 @@ use yew::prelude::*;
 #[component]
 pub fn Experiment(ModelProps { model }: &ModelProps) -> Html {
     let controller = use_controller();
-    let (view, me) = (model.cluster.as_deref(), model.own_member());
+    let view = model.cluster.as_deref();
+    let me = model.own_member();
     // No tab votes by invitation, in a kept room, or without a disk next to members that have one.
     let may_vote = address::is_operator()
         && model.kept_as.is_none()
@@ -30,7 +31,8 @@ pub fn Experiment(ModelProps { model }: &ModelProps) -> Html {
     let wants_to_lead = use_state_eq(address::take_request_to_lead);
     let voter = me.filter(|me| votes(me) && model.leader().is_some()).map(|me| me.node);
     use_effect_with((on_trial, voter), {
-        let (controller, wants_to_lead) = (controller.clone(), wants_to_lead.clone());
+        let controller = controller.clone();
+        let wants_to_lead = wants_to_lead.clone();
         move |&states| match states {
             _ if !*wants_to_lead => {}
             (Some(me), _) => controller.send(skip_trial(me)),

@@ -75,10 +75,12 @@ fn use_description(
     member: &MemberView,
     index: Option<u64>,
 ) -> Option<String> {
-    let (controller, read) = (use_controller(), use_state(|| None::<(u64, String)>));
+    let controller = use_controller();
+    let read = use_state(|| None::<(u64, String)>);
     let own = model.own_member().map(|own| (own.last, own.commit));
     use_effect_with((index, own), {
-        let (model, read) = (model.clone(), read.clone());
+        let model = model.clone();
+        let read = read.clone();
         move |_| {
             let Some(index) = index else { return };
             controller.spawn(async move |controller| {

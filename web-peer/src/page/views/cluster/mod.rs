@@ -43,7 +43,9 @@ const LOG: &str = "The log lists all changes, in the same order on every member.
 #[component]
 pub fn Cluster(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (model, step, new_room) = (&props.model, use_state_eq(|| None::<usize>), use_new_room());
+    let model = &props.model;
+    let step = use_state_eq(|| None::<usize>);
+    let new_room = use_new_room();
     let standing = RoomAddress::here().map(|place| sentences::standing(model, &place)).unwrap_or_default();
     // Rows that arrive while the tab joins would push everything else down.
     let has_waited = use_lasting(true, JOINING_MS);

@@ -35,7 +35,8 @@ pub fn Start(ModelProps { model }: &ModelProps) -> Html {
     let stored = use_state_eq(|| None::<u64>);
     let known = model.documents.values().find(|text| text.name == TEXT_NAME && text.bytes == TEXT_BYTES);
     let start = {
-        let (known, stored) = (known.map(|text| text.id), stored.setter());
+        let known = known.map(|text| text.id);
+        let stored = stored.setter();
         move |_: MouseEvent| {
             let stored = stored.clone();
             stored.set(Some(if known.is_some() { TEXT_BYTES } else { 0 }));

@@ -71,7 +71,8 @@ fn title(member: &MemberView) -> String {
 /// The quarantine notice, with a button to lift it.
 fn quarantine(controller: &Controller, member: &MemberView) -> Html {
     let Some(Quarantine { job, .. }) = member.quarantine else { return Html::default() };
-    let (controller, node) = (controller.clone(), member.node);
+    let controller = controller.clone();
+    let node = member.node;
     html! {
         <>
             <span class="quiet quarantine" title={format!("Outvoted in count {job}")}>

@@ -17,7 +17,8 @@ const SHOWN: usize = 12;
 pub fn Timeline(props: &ModelProps) -> Html {
     let all = use_state(|| false);
     let model = &props.model;
-    let (shows_all, toggle) = (*all, move |_: MouseEvent| all.set(!*all));
+    let shows_all = *all;
+    let toggle = move |_: MouseEvent| all.set(!*all);
     let shown = if shows_all { usize::MAX } else { SHOWN };
     html! {
         <div class="happened">
@@ -196,7 +197,8 @@ fn describe(model: &Model, what: &What) -> String {
         What::JobDone { job, total, unique, micros } => {
             let is_of_phrases = model.jobs.get(job).is_some_and(|job| job.kind.sequence().is_some());
             let counted = if is_of_phrases { "phrases" } else { "words" };
-            let (total, unique) = (count(*total), count(*unique));
+            let total = count(*total);
+            let unique = count(*unique);
             format!("Counted {total} {counted}, {unique} different, in {}", seconds(*micros))
         }
         What::JobFailed { reason, .. } => format!("A count failed: {reason}"),

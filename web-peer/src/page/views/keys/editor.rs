@@ -55,7 +55,8 @@ pub fn Editor(props: &Props) -> Html {
         }
     });
     use_effect_with((props.name.clone(), props.version), {
-        let (controller, read) = (controller.clone(), read.setter());
+        let controller = controller.clone();
+        let read = read.setter();
         move |(key, _)| {
             let Some(key) = key.clone() else { return };
             spawn_local(async move {
@@ -207,7 +208,10 @@ fn indented(text: &str) -> String {
     if !text.trim_start().starts_with(['{', '[']) || js_sys::JSON::parse(text).is_err() {
         return text.to_owned();
     }
-    let (mut out, mut depth, mut is_quoted, mut letters) = (String::new(), 0_usize, false, text.chars());
+    let mut out = String::new();
+    let mut depth = 0_usize;
+    let mut is_quoted = false;
+    let mut letters = text.chars();
     let line = |out: &mut String, depth: usize| out.extend(["\n", &"  ".repeat(depth.min(DEPTH_MAX))]);
     while let Some(letter) = letters.next() {
         if !is_quoted && matches!(letter, '}' | ']') {

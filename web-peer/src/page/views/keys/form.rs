@@ -63,8 +63,10 @@ pub struct Props {
 #[component]
 pub fn Form(props: &Props) -> Html {
     let controller = use_controller();
-    let (name, value, lifetime, problem) =
-        (use_node_ref(), use_node_ref(), use_node_ref(), use_state(|| None::<String>));
+    let name = use_node_ref();
+    let value = use_node_ref();
+    let lifetime = use_node_ref();
+    let problem = use_state(|| None::<String>);
     // After a conflict: the condition that replaces the other change.
     let overwrite = use_state(|| None::<Condition>);
     // It takes a separate button, so that a double click on *Save* replaces nothing.
@@ -86,7 +88,8 @@ pub fn Form(props: &Props) -> Html {
         }
     });
     let typed = {
-        let (before, area) = (props.before.clone(), value.clone());
+        let before = props.before.clone();
+        let area = value.clone();
         move || {
             let [name, lifetime] = inputs.each_ref().map(value_in);
             Draft { before: before.clone(), name, value: value_in(&area), lifetime }
@@ -100,7 +103,9 @@ pub fn Form(props: &Props) -> Html {
         }
     });
     let submit = {
-        let (typed, problem, on_done) = (typed.clone(), problem.setter(), on_done.clone());
+        let typed = typed.clone();
+        let problem = problem.setter();
+        let on_done = on_done.clone();
         move |event: SubmitEvent| {
             event.prevent_default();
             let Draft { before, name, value, lifetime } = typed();
@@ -116,7 +121,9 @@ pub fn Form(props: &Props) -> Html {
             let ttl = lifetime.parse::<f64>().ok().map(|seconds| Duration::from_secs(seconds as u64));
             let change =
                 KeyChange { key: key.clone(), condition, operation: KeyOperation::Put { value, ttl } };
-            let (problem, on_done, overwrite) = (problem.clone(), on_done.clone(), overwrite.setter());
+            let problem = problem.clone();
+            let on_done = on_done.clone();
+            let overwrite = overwrite.setter();
             controller.spawn(async move |controller| match apply(&controller, change).await {
                 Ok(()) => on_done.emit(Some(key)),
                 Err(Refusal::Conflict(_)) if is_new => problem.set(Some(EXISTS.to_owned())),

@@ -35,7 +35,8 @@ pub fn Keys(props: &Props) -> Html {
 #[component]
 fn Store(props: &Props) -> Html {
     let controller = use_controller();
-    let ((search, on_search), selected) = (use_typed(), use_state(key_of_address));
+    let (search, on_search) = use_typed();
+    let selected = use_state(key_of_address);
     use_effect_with(((*selected).clone(), props.is_open), move |(key, is_open)| {
         if *is_open {
             put_into_address(key.as_ref());

@@ -33,8 +33,8 @@ fn level(props: &Props, keys: &[Key], prefix: usize, depth: usize) -> Html {
     let item = |keys: &[Key]| {
         let key = keys[0].clone();
         let Some(end) = folder(&key) else {
-            let (name, is_selected) =
-                (key.as_str()[prefix..].to_owned(), props.selected.as_ref() == Some(&key));
+            let name = key.as_str()[prefix..].to_owned();
+            let is_selected = props.selected.as_ref() == Some(&key);
             return html! {
                 <li key={format!("key {name}")}>
                     <button aria-current={is_selected.then_some("true")} onclick={props.on_select.reform(move |_| key.clone())}>

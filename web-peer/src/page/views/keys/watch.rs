@@ -74,11 +74,13 @@ fn preview(value: &[u8]) -> String {
 /// If the store is too large to load, `search` is taken as a prefix.
 #[hook]
 pub fn use_store(controller: Controller, search: &str, is_open: bool) -> UseStateHandle<Store> {
-    let (store, is_large) = (use_state(Store::default), use_mut_ref(|| false));
+    let store = use_state(Store::default);
+    let is_large = use_mut_ref(|| false);
     *is_large.borrow_mut() |= store.has_more;
     let prefix = if *is_large.borrow() { search } else { "" };
     use_effect_with((prefix.to_owned(), is_open), {
-        let (shown, mut store) = (store.setter(), (*store).clone());
+        let shown = store.setter();
+        let mut store = (*store).clone();
         move |(prefix, is_open)| {
             let prefix = prefix.clone();
             let (following, handle) = abortable(async move {

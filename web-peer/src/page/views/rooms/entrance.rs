@@ -65,7 +65,9 @@ fn explain(reason: &str, place: &RoomAddress) -> Option<[String; 2]> {
 
 #[component]
 fn CodeForm() -> Html {
-    let (code, name, work) = (use_node_ref(), use_node_ref(), use_work());
+    let code = use_node_ref();
+    let name = use_node_ref();
+    let work = use_work();
     // The QR code has it after the `#`.
     let scanned =
         link::fragment_of_address().pass.filter(|_| address::is_entrance()).map(|code| code.to_string());
@@ -104,7 +106,8 @@ fn CodeForm() -> Html {
 /// For visitors who came without the room's link, or want to keep it out of the browser's history.
 #[component]
 pub fn LinkForm() -> Html {
-    let (field, work) = (use_node_ref(), use_work());
+    let field = use_node_ref();
+    let work = use_work();
     let pasted = field.clone();
     html! {
         <form id="link-form" onsubmit={work.on(async move || link::enter(&value_in(&pasted)).await)}>

@@ -18,8 +18,11 @@ const LIFETIMES: [[&str; 2]; 4] =
 
 #[component]
 pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
-    let (addresses, chosen, days) = (use_addresses(model), use_state(|| 0), use_state(|| "30".to_owned()));
-    let (passes, projections) = (use_passes(model, &days), use_state(|| (0, false)));
+    let addresses = use_addresses(model);
+    let chosen = use_state(|| 0);
+    let days = use_state(|| "30".to_owned());
+    let passes = use_passes(model, &days);
+    let projections = use_state(|| (0, false));
     let Some(address) = addresses.get(*chosen).or(addresses.first()) else { return Html::default() };
     let manages = address::permission() == Permission::Manage;
     let link = |permission, heading: &str, what| {

@@ -68,7 +68,8 @@ pub struct Props {
 
 #[component]
 pub fn Rooms(&Props { is_inside }: &Props) -> Html {
-    let (known, work) = (use_state(Vec::new), use_work());
+    let known = use_state(Vec::new);
+    let work = use_work();
     let set = known.setter();
     use_effect_with(*work.ended, move |_| {
         spawn_local(async move { set.set(rows(is_inside).await.unwrap_or_default()) })

@@ -39,7 +39,8 @@ struct DialogProps {
 /// It opens when it is first rendered, and drops its content when it is closed.
 #[component]
 fn Dialog(DialogProps { id, title, children }: &DialogProps) -> Html {
-    let (dialog, is_open) = (use_node_ref(), use_state(|| true));
+    let dialog = use_node_ref();
+    let is_open = use_state(|| true);
     use_effect_with(dialog.clone(), |dialog| {
         dialog.cast::<HtmlDialogElement>().inspect(|dialog| _ = dialog.show_modal());
         address::focus("room-name");

@@ -11,7 +11,9 @@ use yew::prelude::*;
 
 #[component]
 pub fn NewRoom() -> Html {
-    let (name, wants_kept, work) = (use_node_ref(), use_state(|| true), use_work());
+    let name = use_node_ref();
+    let wants_kept = use_state(|| true);
+    let work = use_work();
     let list = use_answer::<RoomList>(if address::is_operator() { ROOMS_PATH } else { "" }.to_owned());
     if !address::is_operator() {
         let why = "Your link is for this room only. To make a room, open the link that you got from the person who runs this server.";
@@ -24,7 +26,8 @@ pub fn NewRoom() -> Html {
         )),
         _ => None,
     };
-    let (is_kept, field) = (*wants_kept, name.clone());
+    let is_kept = *wants_kept;
+    let field = name.clone();
     let onsubmit = work.on(async move || {
         let request = serde_json::to_string(&api::NewRoom { name: value_in(&field) }).ok();
         let room = if is_kept {

@@ -26,7 +26,8 @@ pub struct Props {
 
 #[component]
 pub fn Projector(Props { model, origin, opens }: &Props) -> Html {
-    let (work, refreshes) = (use_work(), use_state(|| 0));
+    let work = use_work();
+    let refreshes = use_state(|| 0);
     let path = if *work.ended > 0 { "code" } else { "" };
     let answer = use_revised::<JoinCode>(path.to_owned(), *work.ended + *refreshes);
     use_effect_with(*refreshes, move |&done| {

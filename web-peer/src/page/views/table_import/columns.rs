@@ -87,16 +87,16 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     let headers = |text: &PreviewedText| {
         text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
     };
-    let (add, alike) = (
-        use_add(),
-        use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text))),
-    );
+    let add = use_add();
+    let alike = use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text)));
     let state = use_state(|| (!text.tables.is_empty()).then(|| Chosen::new(text, 0, None)));
     let Some(chosen) = &*state else { return Html::default() };
     let table = &text.tables[chosen.table];
     let sheets = chosen.filled_by_sheet(text);
     let change = |change: fn(&PreviewedText, &Chosen, usize) -> Chosen| {
-        let (state, text, chosen) = (state.clone(), text.clone(), chosen.clone());
+        let state = state.clone();
+        let text = text.clone();
+        let chosen = chosen.clone();
         Callback::from(move |event: Event| {
             state.set(Some(change(&text, &chosen, value_of(&event).parse().unwrap_or(0))))
         })
@@ -104,7 +104,8 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     let toggle =
         change(|_, chosen, at| Chosen { fields: &chosen.fields ^ &BTreeSet::from([at]), ..chosen.clone() });
     let head = |at: &usize| {
-        let (name, is_ticked) = (title(&table.columns[*at]), chosen.fields.contains(at));
+        let name = title(&table.columns[*at]);
+        let is_ticked = chosen.fields.contains(at);
         let is_possible = is_ticked || chosen.fields.len() < FIELDS_MAX && is_field(table, *at);
         html! {
             <th key={at.to_string()} scope="col" class={(*at == chosen.column).then_some("chosen")}>
@@ -128,7 +129,8 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     });
     let filled =
         if chosen.has_all_sheets { sheets.iter().sum() } else { table.columns[chosen.column].filled } as u64;
-    let (order, others) = (beginning_with(table, chosen.column), more_files(&alike));
+    let order = beginning_with(table, chosen.column);
+    let others = more_files(&alike);
     let label = match chosen.by_row && alike.len() == 1 && text.name == pending.file.name {
         true => format!("Add {}", plural(filled, "text", "texts")),
         false => "Add".to_owned(),

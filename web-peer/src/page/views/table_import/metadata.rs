@@ -156,7 +156,8 @@ pub fn Metadata(Props { model, name, matched, on_close, on_texts }: &Props) -> H
     });
     let texts = plural(matched.texts.len() as u64, "text", "texts");
     if let Stage::Done(before, result) = &*stage {
-        let (before, close) = (before.clone(), on_close.clone());
+        let before = before.clone();
+        let close = on_close.clone();
         let undo = controller.on_click(move |controller| {
             let before = before.to_vec();
             controller.spawn(async move |controller| controller.set_fields(before).await);
@@ -173,9 +174,13 @@ pub fn Metadata(Props { model, name, matched, on_close, on_texts }: &Props) -> H
         };
     }
     let apply = {
-        let (matched, names, model, stage) = (matched.clone(), names.clone(), model.clone(), stage.clone());
+        let matched = matched.clone();
+        let names = names.clone();
+        let model = model.clone();
+        let stage = stage.clone();
         controller.on_click(move |controller| {
-            let (changes, stage) = (matched.changes(&names), stage.clone());
+            let changes = matched.changes(&names);
+            let stage = stage.clone();
             if let Err(reason) = changes.iter().try_for_each(|(_, fields)| check_fields(fields)) {
                 return stage.set(Stage::Asking(Some(reason)));
             }
@@ -188,7 +193,8 @@ pub fn Metadata(Props { model, name, matched, on_close, on_texts }: &Props) -> H
     };
     let Matched { table, column, unknown, missing, .. } = matched;
     let head = |at: &usize| {
-        let (at, all) = (*at, names.clone());
+        let at = *at;
+        let all = names.clone();
         let rename = move |event: InputEvent| {
             let mut changed = (*all).clone();
             changed[at] = value_of(&event);

@@ -89,7 +89,9 @@ fn use_add() -> Add {
 
 impl Add {
     fn on_click(&self, tables: &[PendingTable], choice: Choice) -> Callback<MouseEvent> {
-        let (tables, choice, mode) = (tables.to_vec(), serde_json::to_string(&choice).ok(), self.1);
+        let tables = tables.to_vec();
+        let choice = serde_json::to_string(&choice).ok();
+        let mode = self.1;
         self.0.on_click(move |controller| {
             controller
                 .dispatch(Action::Batch(tables.iter().map(|table| Action::Answered(table.key)).collect()));

@@ -10,7 +10,8 @@ use yew::prelude::*;
 
 #[component]
 pub fn Arrival(ModelProps { model }: &ModelProps) -> Html {
-    let (controller, name) = (use_controller(), person::name());
+    let controller = use_controller();
+    let name = person::name();
     // For someone who explores texts alone, the count says enough.
     let is_wanted = model.asked.is_none()
         && (name.is_some() || model.is_class() || address::permission() == Permission::Contribute);

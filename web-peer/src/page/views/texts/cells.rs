@@ -67,7 +67,8 @@ impl Grid {
         let cell: HtmlInputElement = event.target_dyn_into()?;
         let (row, column) = self.position(&cell)?;
         let fields = TextFields::from([(self.columns[column].clone(), cell.value().trim().to_owned())]);
-        let (model, permission) = (&self.model, address::permission());
+        let model = &self.model;
+        let permission = address::permission();
         let is_mine =
             |id: &DocumentId| model.documents.get(id).is_some_and(|copy| may_change(model, copy, permission));
         let copies = model.copies_of(&self.rows[row..=row]).into_iter().filter(is_mine);
@@ -96,7 +97,8 @@ impl Grid {
             return Some(());
         }
         let lines = pasted.trim_end_matches(['\n', '\r']).split(['\n', '\r']);
-        let (columns, permission) = (&self.columns[column..], address::permission());
+        let columns = &self.columns[column..];
+        let permission = address::permission();
         let fields = |line: &str| {
             columns.iter().cloned().zip(line.split('\t').map(|value| value.trim().to_owned())).collect()
         };

@@ -31,7 +31,8 @@ pub fn Describe(props: &ModelProps) -> Html {
 #[component]
 fn Form(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (name, value) = (use_state(String::new), use_state(String::new));
+    let name = use_state(String::new);
+    let value = use_state(String::new);
     let ticked = use_state(BTreeSet::<DocumentId>::new);
     let outcome = use_state(|| None::<Result<String, String>>);
     let texts = props.model.texts();
@@ -39,8 +40,11 @@ fn Form(props: &ModelProps) -> Html {
     let names: BTreeSet<&str> = fields.iter().map(|field| &*field.name).chain(USUAL).collect();
     let same = fields.iter().find(|field| field.name.to_lowercase() == name.trim().to_lowercase());
     let submit = {
-        let (texts, ticked, name, value, outcome) =
-            (texts.clone(), ticked.clone(), name.clone(), value.clone(), outcome.clone());
+        let texts = texts.clone();
+        let ticked = ticked.clone();
+        let name = name.clone();
+        let value = value.clone();
+        let outcome = outcome.clone();
         let model = props.model.clone();
         move |event: SubmitEvent| {
             event.prevent_default();
@@ -56,7 +60,9 @@ fn Form(props: &ModelProps) -> Html {
                 "" => format!("Removed {} from {about}.", name.trim()),
                 value => format!("Set {} to {value} for {about}.", name.trim()),
             };
-            let (ticked, value, outcome) = (ticked.clone(), value.clone(), outcome.clone());
+            let ticked = ticked.clone();
+            let value = value.clone();
+            let outcome = outcome.clone();
             controller.spawn(async move |controller| {
                 let done = controller.describe(copies).await;
                 if done.is_ok() {

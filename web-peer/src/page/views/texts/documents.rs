@@ -34,10 +34,13 @@ const USUAL: [&str; 2] = ["author", "year"];
 #[component]
 pub fn Documents(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (model, (wanted, on_search)) = (&props.model, use_typed());
-    let (folder, is_long, permission) =
-        (use_folder(), model.documents.len() > ROWS_MAX, address::permission());
-    let (selection, mode) = (use_selection(model), use_mode());
+    let model = &props.model;
+    let (wanted, on_search) = use_typed();
+    let folder = use_folder();
+    let is_long = model.documents.len() > ROWS_MAX;
+    let permission = address::permission();
+    let selection = use_selection(model);
+    let mode = use_mode();
     let has_search = is_long || selection.is_open();
     let wanted = if has_search { wanted.to_lowercase() } else { String::new() };
     let texts = use_memo((model.documents.clone(), model.fields.clone(), wanted), |(.., wanted)| {
@@ -51,13 +54,15 @@ pub fn Documents(props: &ModelProps) -> Html {
         texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
         texts
     });
-    let (first, hidden) = (selection.deleting(), selection.hidden());
+    let first = selection.deleting();
+    let hidden = selection.hidden();
     let shown = first
         .iter()
         .filter_map(|id| model.documents.get(id))
         .chain(texts.iter().filter(|text| !hidden.contains(&text.id)));
     let more = shown.clone().count().saturating_sub(ROWS_MAX);
-    let (columns, words) = (Rc::new(columns(model)), model.words());
+    let columns = Rc::new(columns(model));
+    let words = model.words();
     let read = if let Some(Question::Read { text, .. }) = &model.asked { Some(text) } else { None };
     let row = |text: &Rc<Document>| {
         let key = text.id.to_string();
@@ -81,8 +86,8 @@ pub fn Documents(props: &ModelProps) -> Html {
         Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
     let bar = selection.bar(&typed.controller, model, &texts);
     let mut values = model.fields.values().take(ROWS_MAX).flat_map(TextFields::values);
-    let (pasted, is_wide) =
-        (typed.clone(), columns.len() > 2 || values.any(|value| value.chars().count() > CELL_CHARS_MAX));
+    let pasted = typed.clone();
+    let is_wide = columns.len() > 2 || values.any(|value| value.chars().count() > CELL_CHARS_MAX);
     html! {
         <div class="stored">
             if !address::only_watches() {
@@ -146,7 +151,9 @@ struct RowProps {
 fn Row(props: &RowProps) -> Html {
     let controller = use_controller();
     let RowProps { document, words, notes, columns, fields, may_change, is_own, tick, .. } = props;
-    let (id, folder, is_open) = (document.id, use_folder(), use_state(|| false));
+    let id = document.id;
+    let folder = use_folder();
+    let is_open = use_state(|| false);
     let cell = |name: &String| {
         let value = fields
             .iter()
@@ -205,8 +212,11 @@ struct ActionsProps {
 
 #[component]
 fn Actions(ActionsProps { document, copies, may_change }: &ActionsProps) -> Html {
-    let (controller, mode, is_renaming) = (use_controller(), *use_mode(), use_state(|| false));
-    let (id, copies) = (document.id, copies.clone());
+    let controller = use_controller();
+    let mode = *use_mode();
+    let is_renaming = use_state(|| false);
+    let id = document.id;
+    let copies = copies.clone();
     if *is_renaming {
         let on_close = move |()| {
             is_renaming.set(false);

@@ -15,11 +15,15 @@ use yew::prelude::*;
 #[component]
 pub fn Example() -> Html {
     let controller = use_controller();
-    let (mode, is_opening) = (use_mode(), use_state(|| false));
+    let mode = use_mode();
+    let is_opening = use_state(|| false);
     let offer = |id: &'static str, title: &'static str, teaser: Html, question: Option<Question>| {
-        let (controller, mode, opening) = (controller.clone(), *mode, is_opening.clone());
+        let controller = controller.clone();
+        let mode = *mode;
+        let opening = is_opening.clone();
         let open = move |_: MouseEvent| {
-            let (opening, question) = (opening.clone(), question.clone());
+            let opening = opening.clone();
+            let question = question.clone();
             opening.set(true);
             controller.spawn(async move |controller| {
                 match load().await {

@@ -11,10 +11,12 @@ use yew::prelude::*;
 
 #[component]
 pub fn Explorer(props: &ModelProps) -> Html {
-    let (model, is_listed) = (&props.model, use_state(|| false));
+    let model = &props.model;
+    let is_listed = use_state(|| false);
     let listed = use_memo(model.documents.clone(), |_| model.listed().len());
     let texts = plural(*listed as u64, "text", "texts");
-    let (expanded, toggle) = (*is_listed, move |_: MouseEvent| is_listed.set(!*is_listed));
+    let expanded = *is_listed;
+    let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
     html! {
         <div class="split">
             <div class={classes!("side", expanded.then_some("expanded"))}>

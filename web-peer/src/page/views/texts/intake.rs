@@ -23,9 +23,11 @@ pub struct Props {
 #[component]
 pub fn Intake(props: &Props) -> Html {
     let controller = use_controller();
-    let (mode, is_pasting) = (use_mode(), props.model.is_pasting);
+    let mode = use_mode();
+    let is_pasting = props.model.is_pasting;
     let on_choose = {
-        let (controller, mode) = (controller.clone(), mode.clone());
+        let controller = controller.clone();
+        let mode = mode.clone();
         move |event: Event| {
             let input = event.target_unchecked_into::<HtmlInputElement>();
             controller.count(files_of(input.files()), *mode);
@@ -61,7 +63,8 @@ pub fn Intake(props: &Props) -> Html {
 #[component]
 pub fn Uploads(props: &ModelProps) -> Html {
     let Model { uploads, questions, files_done: done, files_added: all, .. } = &*props.model;
-    let (controller, [done, all]) = (use_controller(), [*done as u64, *all as u64]);
+    let controller = use_controller();
+    let [done, all] = [*done as u64, *all as u64];
     html! {
         <div class="uploads">
             if all > 1 {

@@ -29,7 +29,8 @@ pub struct Props {
 
 #[component]
 pub fn Jobs(props: &Props) -> Html {
-    let (model, controller) = (&props.model, use_controller());
+    let model = &props.model;
+    let controller = use_controller();
     let shown = model.shown_job();
     // A question shows its own job. List it here only while it can be cancelled.
     let is_other = |job: &&Rc<Job>| {
@@ -150,7 +151,8 @@ fn progress_bars(model: &Model, progress: &JobProgress) -> Html {
         }
         _ => String::new(),
     };
-    let (done, all) = (progress.bytes_done, progress.bytes);
+    let done = progress.bytes_done;
+    let all = progress.bytes;
     let label = format!("{} of {tasks}, {} of {}", progress.tasks_done, bytes(done), bytes(all));
     let label = html! { <>{ label }<span>{ format!("{speed}{}", percent(done, all)) }</span></> };
     html! {

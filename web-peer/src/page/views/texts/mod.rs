@@ -62,14 +62,17 @@ impl Piece {
 #[component]
 pub fn Texts(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (model, mode, hovered) = (&props.model, use_mode(), use_state_eq(|| false));
+    let model = &props.model;
+    let mode = use_mode();
+    let hovered = use_state_eq(|| false);
     use_preload(&[Part::Texts], !model.uploads.is_empty());
     let wants_rules = use_state_eq(|| false);
     let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
-        let (controller, mode) = (controller.clone(), *mode);
+        let controller = controller.clone();
+        let mode = *mode;
         move |()| dropped::take_from_shell(move |dropped| count(&controller, dropped, mode))
     });
     let hover = |over: bool| {
@@ -86,13 +89,15 @@ pub fn Texts(props: &ModelProps) -> Html {
         }
     };
     let on_drop = {
-        let (leave, controller) = (hover(false), controller.clone());
+        let leave = hover(false);
+        let controller = controller.clone();
         move |event: DragEvent| {
             let Some(dragged) = event.data_transfer().filter(|_| leave(event)) else { return };
             count(&controller, Dropped::of(&dragged), *mode);
         }
     };
-    let (over, leave) = (hover(true), hover(false));
+    let over = hover(true);
+    let leave = hover(false);
     let content = if !model.documents.is_empty() || !model.jobs.is_empty() && address::only_watches() {
         html! { <Lazy part={Part::Texts} model={model.clone()} /> }
     } else if model.is_loaded || has_waited || has_shell {

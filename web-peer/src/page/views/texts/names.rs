@@ -13,7 +13,8 @@ const FIELDS: [&str; 3] = ["author", "year", "group"];
 
 fn parts(name: &str) -> Parts<'_> {
     let mut path = name.rsplit('/');
-    let (file, folder) = (path.next().unwrap_or_default(), path.next());
+    let file = path.next().unwrap_or_default();
+    let folder = path.next();
     let is_extension =
         |end: &str| end.len() <= 5 && end.starts_with(|letter: char| letter.is_ascii_alphabetic());
     let stem = file.rsplit_once('.').filter(|(_, end)| is_extension(end)).map_or(file, |(stem, _)| stem);
@@ -52,7 +53,8 @@ fn suggest(names: &[&str]) -> Vec<TextFields> {
 #[component]
 pub fn Suggestion(props: &ModelProps) -> Html {
     let controller = use_controller();
-    let (model, is_dismissed) = (&props.model, use_state(|| false));
+    let model = &props.model;
+    let is_dismissed = use_state(|| false);
     let is_bare = |id| model.fields.get(id).is_none_or(TextFields::is_empty);
     let bare: Vec<_> = model.documents.values().filter(|text| is_bare(&text.id)).cloned().collect();
     let suggested = use_memo(bare, |bare| {

@@ -64,7 +64,8 @@ fn restore(controls: &[NodeRef; 3]) -> Option<()> {
 
 #[component]
 pub fn Paste() -> Html {
-    let (controller, mode) = (use_controller(), *use_mode());
+    let controller = use_controller();
+    let mode = *use_mode();
     let controls = [use_node_ref(), use_node_ref(), use_node_ref()];
     use_effect_with(controls.clone(), |controls| {
         restore(controls);
@@ -116,7 +117,8 @@ pub fn Paste() -> Html {
 
 fn file_of(title: &str, text: &str) -> InputFile {
     // An ASCII slash would make a folder of the title's beginning.
-    let (name, title) = (name_of(text), title.replace(char::is_control, " ").replace('/', "∕"));
+    let name = name_of(text);
+    let title = title.replace(char::is_control, " ").replace('/', "∕");
     let title = Some(title.trim()).filter(|title| !title.is_empty()).unwrap_or(&name).to_owned();
     InputFile { title: Some(title), ..InputFile::of(&name, text.as_bytes()) }
 }

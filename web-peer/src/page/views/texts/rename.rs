@@ -18,7 +18,9 @@ pub struct Props {
 
 #[component]
 pub fn Rename(props: &Props) -> Html {
-    let (controller, input, refusal) = (use_controller(), use_node_ref(), use_state(|| None::<String>));
+    let controller = use_controller();
+    let input = use_node_ref();
+    let refusal = use_state(|| None::<String>);
     use_effect_with((input.clone(), props.name.clone()), |(input, name)| {
         if let Some(input) = input.cast::<HtmlInputElement>() {
             input.set_value(name);
@@ -27,10 +29,14 @@ pub fn Rename(props: &Props) -> Html {
         }
     });
     let onsubmit = {
-        let (props, input, refusal) = (props.clone(), input.clone(), refusal.setter());
+        let props = props.clone();
+        let input = input.clone();
+        let refusal = refusal.setter();
         move |event: SubmitEvent| {
             event.prevent_default();
-            let (props, refusal, name) = (props.clone(), refusal.clone(), value_in(&input).trim().to_owned());
+            let props = props.clone();
+            let refusal = refusal.clone();
+            let name = value_in(&input).trim().to_owned();
             controller.spawn(async move |controller| {
                 refusal.set(rename(&controller, props, Renaming { name }).await.err())
             });

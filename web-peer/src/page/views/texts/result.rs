@@ -34,7 +34,8 @@ pub struct Props {
 
 #[component]
 pub fn ResultView(props: &Props) -> Html {
-    let (summary, folder) = (&props.result.summary, use_folder());
+    let summary = &props.result.summary;
+    let folder = use_folder();
     let entries = if props.job.kind.sequence().is_some() { "Phrases" } else { "Words" };
     let is_hidden = props.job.shows_passages() && address::hides_texts();
     // This view is rendered at every change of the model.
@@ -91,11 +92,13 @@ pub struct TotalsProps {
 pub fn Totals(TotalsProps { job, texts, name }: &TotalsProps) -> Html {
     let controller = use_controller();
     let JobState::Done(result) = &job.state else { return Html::default() };
-    let (totals, entries) =
-        (result.summary.totals, if job.kind.sequence().is_some() { "Phrases" } else { "Words" });
+    let totals = result.summary.totals;
+    let entries = if job.kind.sequence().is_some() { "Phrases" } else { "Words" };
     let characters: Option<words::CharacterCounts> = texts.characters.iter().copied().sum();
     let download = {
-        let (name, job, texts) = (name.clone(), job.clone(), texts.clone());
+        let name = name.clone();
+        let job = job.clone();
+        let texts = texts.clone();
         Callback::from(move |format| controller.download(format, name.clone(), job.clone(), texts.clone()))
     };
     html! {
@@ -135,7 +138,9 @@ struct TableProps {
 /// The most frequent words that are not hidden, as a list and as a cloud. A search finds hidden words too.
 #[component]
 fn MostFrequent(props: &TableProps) -> Html {
-    let (hidden, (prefix, on_input), ranking) = (use_hidden(), use_typed(), use_ranking());
+    let hidden = use_hidden();
+    let (prefix, on_input) = use_typed();
+    let ranking = use_ranking();
     let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
     let top = use_top(props.job.id, &props.result, &prefix, &hidden, ranking.limit() as u64);
     let words = match top {

@@ -108,7 +108,8 @@ impl Selection {
             move |_: MouseEvent| state.dispatch(Change::Set(ticked.clone()))
         };
         let delete = |rows: Texts| {
-            let (state, model) = (self.state.dispatcher(), model.clone());
+            let state = self.state.dispatcher();
+            let model = model.clone();
             controller.on_click(move |controller| {
                 let rows: Vec<&Rc<Document>> = rows.iter().filter_map(|id| model.documents.get(id)).collect();
                 let Some(first) = rows.first().map(|text| text.id) else { return };

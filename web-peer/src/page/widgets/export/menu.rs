@@ -57,7 +57,8 @@ impl About {
 
 #[component]
 pub fn Menu(about: &About) -> Html {
-    let (update, controller) = (use_force_update(), use_controller());
+    let update = use_force_update();
+    let controller = use_controller();
     ON_CHANGE.set(Callback::from(move |()| update.force_update()));
     let rows: Vec<Html> = ROWS.with_borrow(|rows| {
         rows.iter().map(|(key, row)| html! { <li key={*key}>{ row.clone() }</li> }).collect()
@@ -134,16 +135,15 @@ struct TableProps {
 fn TableRow(TableProps { name, note, sheet }: &TableProps) -> Html {
     let about = use_context::<About>().unwrap_or_default();
     let offer = |label, format: Format| {
-        let (file, sheet, facts) = (
-            about.file_name(name, format.extension()),
-            sheet.clone(),
-            [&[["table".to_owned(), format!("{name}. {note}")]], &about.facts[..]].concat(),
-        );
+        let file = about.file_name(name, format.extension());
+        let sheet = sheet.clone();
+        let facts = [&[["table".to_owned(), format!("{name}. {note}")]], &about.facts[..]].concat();
         button(
             label,
             name,
             Callback::from(move |button| {
-                let (sheet, facts) = (sheet.emit(()), facts.clone());
+                let sheet = sheet.emit(());
+                let facts = facts.clone();
                 download(button, file.clone(), async move {
                     if format == Format::Csv { csv_of(sheet) } else { workbook_of(sheet, facts).await }
                 });
@@ -163,8 +163,9 @@ struct PictureProps {
 
 #[component]
 fn PictureRow(PictureProps { name, title, caption, chart }: &PictureProps) -> Html {
-    let (about, frame, edited) =
-        (use_context::<About>().unwrap_or_default(), use_node_ref(), use_state(|| None));
+    let about = use_context::<About>().unwrap_or_default();
+    let frame = use_node_ref();
+    let edited = use_state(|| None);
     let filtered = about
         .filter
         .as_ref()
@@ -172,7 +173,8 @@ fn PictureRow(PictureProps { name, title, caption, chart }: &PictureProps) -> Ht
         .map(|filter| format!("{title} · {filter}"));
     let title = (*edited).clone().or(filtered).unwrap_or_else(|| title.clone());
     let offer = |label: &'static str| {
-        let (file, frame) = (about.file_name(name, &label.to_lowercase()), frame.clone());
+        let file = about.file_name(name, &label.to_lowercase());
+        let frame = frame.clone();
         let texts = [title.clone(), caption.clone(), about.sentences()];
         button(
             label,

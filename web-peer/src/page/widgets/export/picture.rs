@@ -65,8 +65,8 @@ pub fn svg_of(chart: &Element, [title, caption, footer]: [&str; 3]) -> Result<Bl
             Ok::<_, JsValue>(top + size * 1.4)
         })
     };
-    let (top, scale) =
-        (write(write(MARGIN, title, "heading", 22.0)?, caption, "caption", 14.0)? + 12.0, WIDTH / width);
+    let top = write(write(MARGIN, title, "heading", 22.0)?, caption, "caption", 14.0)? + 12.0;
+    let scale = WIDTH / width;
     let [width, height] = [WIDTH + MARGIN, write(top + height * scale + 8.0, footer, "caption", 11.0)?]
         .map(|it| (it + MARGIN).round());
     for (name, value) in [
@@ -101,7 +101,8 @@ fn inline_styles(element: &Element) -> Result<(), JsValue> {
 }
 
 pub async fn png_of(svg: &Blob) -> Result<Blob, JsValue> {
-    let (image, url) = (HtmlImageElement::new()?, Url::create_object_url_with_blob(svg)?);
+    let image = HtmlImageElement::new()?;
+    let url = Url::create_object_url_with_blob(svg)?;
     image.set_src(&url);
     let decoded = JsFuture::from(image.decode()).await;
     Url::revoke_object_url(&url)?;
