@@ -45,6 +45,9 @@ pub struct DocumentView {
     /// Present if some chunks are not on any connected member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<MissingChunks>,
+    /// The name of the list, if this is a list of lemmas or frequencies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub word_list: Option<String>,
 }
 
 /// The parts of a text that are unavailable.

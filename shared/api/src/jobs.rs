@@ -43,6 +43,9 @@ pub struct JobView {
     /// The report. Included only when a single job is requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub result: Option<CountReport>,
+    /// Whether the job is slowed down, so that people can watch it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub slow: bool,
 }
 
 /// The state of a job.

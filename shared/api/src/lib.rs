@@ -19,6 +19,7 @@ pub mod naming;
 mod rooms;
 mod safety;
 
+pub use base::WORD_LIST_PREFIX;
 pub use documents::*;
 pub use error::*;
 pub use jobs::*;
@@ -28,6 +29,3 @@ pub use safety::*;
 
 /// The longest path below a room, with its query. A URL has at most 65,534 bytes.
 pub const PATH_BYTES_MAX: usize = 65_200;
-
-/// The start of the name of a stored list of lemmas or frequencies. Questions do not take it for one of the texts.
-pub const WORD_LIST_PREFIX: &str = "[wordraft word list] ";

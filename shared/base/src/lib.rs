@@ -17,8 +17,11 @@ pub mod time;
 /// It is the vertical tab, which is whitespace in every mode, so it never changes a word count.
 pub const RECORD_BOUNDARY: u8 = 0x0B;
 
-/// What a relay tells the members of a deleted room. The session protocol has no refusal for that, so the page recognises this text.
+/// What a relay tells the members of a deleted room.
 pub const ROOM_DELETED: &str = "this room was deleted";
+
+/// The start of the name under which clients store a list of lemmas or frequencies.
+pub const WORD_LIST_PREFIX: &str = "[wordraft word list] ";
 
 /// The worksheet that says how an exported table was made. It is not part of the workbook's text.
 pub const ABOUT_SHEET: &str = "about (wordraft)";

@@ -576,6 +576,15 @@ pub const WORDS_PAGE_DEFAULT: u64 = 100;
 /// Words sorted at a time for a CSV export. A longer table takes several passes.
 pub const CSV_BATCH_WORDS: usize = 500_000;
 
+/// A CSV export with more words is a *large download*.
+pub const SMALL_DOWNLOAD_WORDS_MAX: u64 = 100_000;
+
+/// Large downloads per process. Each holds a batch of words, and further ones wait.
+pub const LARGE_DOWNLOADS_MAX: usize = 16;
+
+/// Large downloads of one room.
+pub const ROOM_LARGE_DOWNLOADS_MAX: usize = 6;
+
 /// The longest word list that is sorted alphabetically. Each page of it takes a pass over the table, so longer ones stay in byte order.
 pub const COLLATED_WORDS_MAX: u64 = 1_000_000;
 
@@ -600,7 +609,7 @@ pub const LINES_PAGE_MAX: u64 = 1_000;
 /// Questions that compute at the same time in a process. The others wait for their turn, and one room cannot have all.
 pub const SEARCHES_MAX: usize = 4;
 
-/// How long a question computes before it lets a waiting one go on.
+/// How long a question computes before it yields to a waiting one.
 pub const QUESTION_TURN: Duration = Duration::from_millis(50);
 
 /// Questions of one room that hold a thread. Their reads must stay below [`STORE_OPERATIONS_MAX`].

@@ -16,7 +16,7 @@ const STEPS_PER_CHECKPOINT: u32 = 128;
 
 /// The time and memory of one question. All its threads share it. By default, there is no limit.
 pub trait Budget: Sync {
-    /// May wait while other questions have their turn. Once nobody wants the answer, this call and all later ones fail.
+    /// May wait while other questions have their turn. Once the client has left, this call and all later ones fail.
     fn checkpoint(&self) -> Result<(), Error> {
         Ok(())
     }

@@ -53,6 +53,19 @@ pub struct Collocates {
     pub explain: Option<String>,
 }
 
+impl Default for Collocates {
+    fn default() -> Collocates {
+        Collocates {
+            word: String::new(),
+            left: span(),
+            right: span(),
+            min: min(),
+            sort: CollocateSort::default(),
+            explain: None,
+        }
+    }
+}
+
 fn span() -> usize {
     5
 }

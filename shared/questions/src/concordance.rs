@@ -45,6 +45,12 @@ pub struct Find {
     pub sort: HitOrder,
 }
 
+impl Default for Find {
+    fn default() -> Find {
+        Find { phrase: String::new(), width: width(), sort: HitOrder::default() }
+    }
+}
+
 fn width() -> usize {
     8
 }

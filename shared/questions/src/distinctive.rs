@@ -37,6 +37,12 @@ pub struct Distinctive {
     pub exclusive: bool,
 }
 
+impl Default for Distinctive {
+    fn default() -> Distinctive {
+        Distinctive { by: None, top: top(), min: min(), exclusive: false }
+    }
+}
+
 fn top() -> usize {
     5
 }

@@ -41,6 +41,7 @@ pub fn number_of(value: &str) -> Option<f64> {
     if let Some(number) = plain_number(value) {
         return Some(number);
     }
+
     let value = value.to_lowercase();
     let (before, rest) = value.split_at(value.find(|letter: char| letter.is_ascii_digit())?);
     let is_qualifier =
@@ -48,24 +49,31 @@ pub fn number_of(value: &str) -> Option<f64> {
     if !before.split(|letter: char| !letter.is_alphabetic()).all(is_qualifier) {
         return None;
     }
+
     let numbers: Vec<&str> =
         rest.split(|letter: char| !letter.is_ascii_digit()).filter(|it| !it.is_empty()).collect();
     let [first, second, third] = [0, 1, 2].map(|at| numbers.get(at).and_then(|it| plain_number(it)));
     let lengths: Vec<usize> = numbers.iter().map(|number| number.len()).collect();
     let has_month = value.split(|letter: char| !letter.is_alphabetic()).any(is_month);
+
+    // The lengths of the runs of digits, and the sign after the first, tell the forms apart.
     let number = match (&lengths[..], rest.as_bytes().get(lengths[0])) {
-        // A date in ISO order is later than its year.
+        // `1790-05-03` gets a fraction, so that it sorts within its year.
         ([4, 2, ..], Some(b'-')) if second? <= 12.0 => {
             first? + (second? * 32.0 + third.unwrap_or(0.0)) / 1000.0
         }
+        // `3.5.1790`
         ([..=2, ..=2, 4, ..], _) => third?,
+        // `3 May 1790` and `5/1790`
         ([..=2, 4], separator) if has_month || matches!(separator, Some(b'/' | b'.')) => second?,
+        // `12,000`
         ([..=3, 3, ..], Some(b',')) => {
             plain_number(&rest.split(|it: char| !it.is_ascii_digit() && it != ',').next()?.replace(',', ""))?
         }
         _ if rest.ends_with("century") => (first? - 1.0) * 100.0,
         _ => first?,
     };
+
     let is_negative = before == "-" || ERAS_BEFORE_CHRIST.iter().any(|era| rest.ends_with(era));
     Some(if is_negative { -number } else { number })
 }

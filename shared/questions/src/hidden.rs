@@ -46,6 +46,7 @@ pub struct Hidden {
     entries: BTreeSet<Vec<u8>>,
     /// The phrases as they were written.
     phrases: Vec<String>,
+    /// See [`Hidden::split_entries`].
     split: Vec<String>,
     /// The words of the phrases that were written without a space, such as `e-mail`.
     compound_words: BTreeSet<Vec<u8>>,
@@ -72,13 +73,8 @@ impl Hidden {
     /// Spaces separate words, as in `the and of`, unless at least half of the entries are single words. Then `New York` is a phrase,
     /// and hides neither of its words. `e-mail` was meant as a word, so it also hides `e` and `mail` in tables of single words.
     pub fn add_list(&mut self, mode: Mode, text: &str) {
-        let words = |entry: &str| as_counted(mode, entry).split(|byte| *byte == b' ').count();
-        // In a list of lines, a comma can be part of a word: `1,000`.
-        let is_one = |line: &str| text.contains('\n') && words(line) == 1 && !line.contains(['*', '?']);
-        let entries = |line| if is_one(line) { vec![line] } else { list::entries(std::iter::once(line)) };
-        let comment_signs: &[char] = if list::is_snowball_list(text) { &['|'] } else { &[] };
-        let lines = list::lines(text).filter_map(|line| line.split(comment_signs).next());
-        let entries: Vec<&str> = lines.filter(|line| !line.is_empty()).flat_map(entries).collect();
+        let words = |entry: &str| word_count(mode, entry);
+        let entries = entries_of(mode, text);
 
         let has_phrases = entries.iter().filter(|entry| words(entry) == 1).count() * 2 >= entries.len();
         for entry in entries {
@@ -96,7 +92,9 @@ impl Hidden {
                 }
             } else {
                 self.add(mode, entry.as_bytes());
-                self.split.extend(may_be_phrase.then(|| entry.to_owned()));
+                if may_be_phrase {
+                    self.split.push(entry.to_owned());
+                }
             }
         }
     }
@@ -168,15 +166,37 @@ impl Hidden {
 
         let has = |part: &[u8]| self.entries.contains(&*with_one_apostrophe(part));
         let mut spaces = (0..entry.len()).filter(|at| entry[*at] == b' ');
-        let is_listed = match self.phrases.is_empty() {
-            true => {
-                entry.split(|byte| *byte == b' ').next().is_some_and(has)
-                    || spaces.next_back().is_some_and(|at| has(&entry[at + 1..]))
-            }
-            false => has(entry) || spaces.any(|at| has(&entry[..at]) || has(&entry[at + 1..])),
+        let is_listed = if self.phrases.is_empty() {
+            // Only the first and the last word can match, which saves most lookups.
+            entry.split(|byte| *byte == b' ').next().is_some_and(has)
+                || spaces.next_back().is_some_and(|at| has(&entry[at + 1..]))
+        } else {
+            has(entry) || spaces.any(|at| has(&entry[..at]) || has(&entry[at + 1..]))
         };
         is_listed || self.patterns.iter().any(|pattern| pattern.is_at_an_end_of(entry))
     }
+}
+
+fn word_count(mode: Mode, entry: &str) -> usize {
+    as_counted(mode, entry).split(|byte| *byte == b' ').count()
+}
+
+/// The entries of a user's list, without its comments.
+fn entries_of(mode: Mode, text: &str) -> Vec<&str> {
+    let has_lines = text.contains('\n');
+    let comment_signs: &[char] = if list::is_snowball_list(text) { &['|'] } else { &[] };
+    let lines = list::lines(text).filter_map(|line| line.split(comment_signs).next());
+
+    let mut entries = Vec::new();
+    for line in lines.filter(|line| !line.is_empty()) {
+        // In a list of lines, a comma can be part of a word: `1,000`.
+        if has_lines && word_count(mode, line) == 1 && !line.contains(['*', '?']) {
+            entries.push(line);
+        } else {
+            entries.extend(list::entries(std::iter::once(line)));
+        }
+    }
+    entries
 }
 
 /// Lists use straight and curly apostrophes interchangeably.

@@ -1,6 +1,6 @@
 //! Which texts a request is about: names, ids and conditions, separated by commas.
 //!
-//! Names and values can have commas and operators too, so only who knows the names of the texts can [parse](Selection::terms) it.
+//! Names and values can have commas and operators too, so [parsing](Selection::terms) needs the names of the texts.
 
 mod condition;
 

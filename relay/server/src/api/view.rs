@@ -25,6 +25,7 @@ pub fn document(document: &Document) -> DocumentView {
         encoding_guessed: origin.is_some_and(|origin| origin.is_guess),
         fields: Default::default(),
         incomplete: None,
+        word_list: document.word_list().map(str::to_owned),
     }
 }
 
@@ -102,6 +103,7 @@ pub fn job(job: &Job) -> JobView {
         deleted,
         waiting_for: Vec::new(),
         result: None,
+        slow: job.is_slow(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Divides the process's threads, processors and memory among the questions of all rooms.
 //!
 //! A question is first *admitted*, which gives it a thread. It computes only while it has a *turn*. If it
-//! grows large, it also waits for a share of the memory. Nobody waits for long while holding a turn, and nobody needs a second share,
+//! grows large, it also waits for a share of the memory. No question waits for long while holding a turn, and none needs a second share,
 //! so questions cannot deadlock.
 
 mod cache;
@@ -26,6 +26,8 @@ pub static PROCESS: LazyLock<Arc<Resources>> = LazyLock::new(Resources::new);
 pub struct Resources {
     questions: FairSemaphore,
     listings: FairSemaphore,
+    validations: FairSemaphore,
+    downloads: FairSemaphore,
     turns: FairSemaphore,
     memory: FairSemaphore,
     cache: Cache,
@@ -37,6 +39,8 @@ pub enum Queue {
     Questions,
     /// The words of a finished count must not wait for the room's long searches.
     Listings,
+    /// Nor must the refusal of an invalid question.
+    Validations,
 }
 
 /// Dropping this ends the question at its next checkpoint.
@@ -47,6 +51,8 @@ impl Resources {
         Arc::new(Resources {
             questions: FairSemaphore::new(limits::QUESTIONS_MAX, limits::ROOM_QUESTIONS_MAX),
             listings: FairSemaphore::new(limits::QUESTIONS_MAX, limits::ROOM_QUESTIONS_MAX),
+            validations: FairSemaphore::new(limits::QUESTIONS_MAX, limits::ROOM_QUESTIONS_MAX),
+            downloads: FairSemaphore::new(limits::LARGE_DOWNLOADS_MAX, limits::ROOM_LARGE_DOWNLOADS_MAX),
             turns: FairSemaphore::new(limits::SEARCHES_MAX, limits::SEARCHES_MAX - 1),
             memory: FairSemaphore::new(limits::LARGE_QUESTIONS_MAX, limits::LARGE_QUESTIONS_MAX - 1),
             cache: Cache::new(limits::QUESTION_CACHE_BYTES_MAX),
@@ -58,6 +64,7 @@ impl Resources {
         let threads = match queue {
             Queue::Questions => &self.questions,
             Queue::Listings => &self.listings,
+            Queue::Validations => &self.validations,
         };
         let thread = threads.acquire(room).await;
 
@@ -72,6 +79,11 @@ impl Resources {
             _thread: thread,
         };
         (budget, interest)
+    }
+
+    /// Waits until the room may begin another large download. Its reader sets the pace, so it takes no memory from questions.
+    pub async fn admit_download(&self, room: &RoomName) -> Permit {
+        self.downloads.acquire(room).await
     }
 }
 
@@ -161,7 +173,7 @@ impl Budget for QuestionBudget {
     }
 
     fn cached(&self, key: Hash, build: &dyn Fn() -> Result<Cached, Error>) -> Result<Cached, Error> {
-        // Whoever holds the slot builds the value. If that question is abandoned, the next one takes over.
+        // The question that holds the slot builds the value. If it is abandoned, the next one takes over.
         let mut slot = self.wait(self.resources.cache.slot(key).lock_owned())?;
         if let Some(value) = &*slot {
             return Ok(value.clone());
@@ -173,7 +185,7 @@ impl Budget for QuestionBudget {
     }
 }
 
-/// Nobody reads this error.
+/// The client has left, so this error is never shown.
 pub fn abandoned() -> Error {
     ErrorKind::Invalid.error("the question was abandoned", "ask again")
 }

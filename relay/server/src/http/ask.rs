@@ -6,13 +6,14 @@ use super::description::Described;
 use super::error::ApiResult;
 use super::query::Query;
 use crate::budget::Queue;
-use crate::service::{Blocking, Selected, StoredCorpus};
+use crate::service::{Admitted, Blocking, Selected, StoredCorpus};
 use axum::response::Response;
 use base::limits;
+use futures_util::FutureExt as _;
 use node::wire::invitation::Permission;
 use questions::forms::Form;
 use questions::selection::Selection;
-use questions::{Answered, Ask, Paging, Question, Registry, check_range};
+use questions::{Analysis, Answered, Ask, Paging, Question, Registry, check_range};
 use serde::Deserialize;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
 use utoipa::openapi::{ArrayBuilder, Content, ObjectBuilder, Ref, RefOr, ResponseBuilder, Schema, Type};
@@ -54,12 +55,20 @@ async fn ask<Q: Question>(
     ask.cursor = cursor;
     ask.view_only = !access.may_read();
 
-    // A long wait begins the response, after which no error has its status. Only regular expressions are too costly to check first.
+    // A long wait begins the response, after which no error has its status. A question that may wait is therefore validated first.
+    let node = access.node.clone();
     let asking = Asking { access, ask, labels };
-    if !asking.ask.analysed.analysis.regex {
+    let Analysis { regex, lemmas, .. } = &asking.ask.analysed.analysis;
+    if !regex
+        && lemmas.is_none()
+        && let Some(admitted) = Admitted::wait(node.clone(), Queue::Questions).now_or_never()
+    {
         asking.check()?;
+        return Ok(respond(asking.run(admitted)).await);
     }
-    Ok(respond(asking.run()).await)
+
+    let asking = Blocking::run(node.clone(), Queue::Validations, |cluster| asking.validate(&cluster)).await?;
+    Ok(respond(async { asking.run(Admitted::wait(node, Queue::Questions).await).await }).await)
 }
 
 /// A question on its way to an answer.
@@ -80,13 +89,32 @@ impl<Q: Question> Asking<Q> {
         self.access.check_passages(self.ask.analysed.reveals_order(self.ask.common.mode))
     }
 
-    async fn run(self) -> ApiResult<Answered<Q::Answer>> {
+    /// Finds the mistakes that show before any text is read. It drops the selected texts, which would be too large for a queue.
+    fn validate(self, cluster: &Blocking) -> ApiResult<Self> {
+        if let Some(which) = &self.ask.analysed.analysis.lemmas {
+            cluster.wait(cluster.node.word_list(which))??;
+        }
+
+        // Patterns are compiled and dropped within one turn, so this need not wait for memory.
+        self.check()?;
+        self.select(cluster)?;
+        Ok(self)
+    }
+
+    fn select(&self, cluster: &Blocking) -> ApiResult<Selected> {
+        let Ask { common, cursor, .. } = &self.ask;
+        if let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? {
+            return Ok(cluster.wait(cluster.node.select_counted(job))??);
+        }
+        Ok(cluster.select(common.documents.as_ref().map_or("", Selection::as_str), common.mode)?)
+    }
+
+    async fn run(self, admitted: Admitted) -> ApiResult<Answered<Q::Answer>> {
         let node = self.access.node.clone();
-        let (asking, mut texts) =
-            match Blocking::run(node.clone(), Queue::Questions, |cluster| self.attempt(cluster)).await? {
-                Attempt::Answered(answer) => return Ok(answer),
-                Attempt::NeedsCount(asking, texts) => (asking, texts),
-            };
+        let (asking, mut texts) = match admitted.run(|cluster| self.attempt(cluster)).await? {
+            Attempt::Answered(answer) => return Ok(answer),
+            Attempt::NeedsCount(asking, texts) => (asking, texts),
+        };
 
         // A count can take long, so the question has given back its budget.
         let may_count = asking.access.may_count(asking.ask.common.mode).await;
@@ -99,18 +127,7 @@ impl<Q: Question> Asking<Q> {
     }
 
     fn attempt(self, cluster: Blocking) -> ApiResult<Attempt<Q>> {
-        let Ask { analysed, common, cursor, .. } = &self.ask;
-        if analysed.analysis.regex {
-            cluster.reserve(limits::FREQUENCY_PATTERNS_MAX * limits::REGEX_BYTES_MAX)?;
-            self.check()?;
-        }
-
-        let job = cursor.as_deref().map_or(Ok(None), Q::job)?;
-        let which = common.documents.as_ref().map_or("", Selection::as_str);
-        let mut texts = match job {
-            Some(job) => cluster.wait(cluster.node.select_counted(job))??,
-            None => cluster.select(which, common.mode)?,
-        };
+        let mut texts = self.select(&cluster)?;
         if self.labels {
             texts.label();
         }
@@ -127,6 +144,9 @@ impl<Q: Question> Asking<Q> {
     fn answer(mut self, cluster: Blocking, texts: Selected) -> ApiResult<Answered<Q::Answer>> {
         if let Some(job) = &texts.job {
             self.access.check_table(job)?;
+        }
+        if self.ask.analysed.analysis.regex {
+            cluster.reserve(limits::FREQUENCY_PATTERNS_MAX * limits::REGEX_BYTES_MAX)?;
         }
         cluster.reserve(texts.documents.len() * TEXT_BYTES)?;
         cluster.load_lemmas(&mut self.ask)?;

@@ -7,7 +7,7 @@ use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
 use super::query::Query;
 use crate::api::WordList;
-use crate::budget::Queue;
+use crate::budget::{self, Queue};
 use crate::driver::NodeHandle;
 use crate::service::{Blocking, StoredCount, StoredTable, result_of};
 use axum::Json;
@@ -213,6 +213,13 @@ async fn write_csv(
     is_for_people: bool,
     pieces: &mpsc::Sender<io::Result<Bytes>>,
 ) -> ApiResult<()> {
+    let words = left.min(result_of(&rows.job)?.summary.totals.unique);
+    let _permit = if words > limits::SMALL_DOWNLOAD_WORDS_MAX {
+        Some(budget::PROCESS.admit_download(rows.node.room()).await)
+    } else {
+        None
+    };
+
     let mut piece = CSV_HEADER.to_vec();
     loop {
         let batch = left.min(BATCH_WORDS);

@@ -128,7 +128,7 @@ impl Choice {
             let mut named = names.exactly(&term.name);
             if id.is_none() && named.is_empty() {
                 named = if term.is_all() {
-                    all.iter().filter(|text| stored != Stored::Once || !is_word_list(text)).collect()
+                    all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect()
                 } else {
                     names.by_end(&term.name)?
                 };
@@ -175,13 +175,9 @@ fn matching<'a>(
     Ok(matching)
 }
 
-fn is_word_list(text: &Document) -> bool {
-    text.name.starts_with(api::WORD_LIST_PREFIX)
-}
-
 /// Drops word lists, and texts that were uploaded only for a count or search, unless there are no others.
 fn kept(mut texts: Vec<&Document>) -> Vec<&Document> {
-    texts.retain(|text| !is_word_list(text));
+    texts.retain(|text| text.word_list().is_none());
     let is_kept = |text: &&Document| text.expires_at.is_none();
     if texts.iter().any(is_kept) {
         texts.retain(is_kept);

@@ -6,7 +6,7 @@ use super::ServiceResult;
 use super::chosen::{AllFields, Chosen, Stored, choose_within, no_field};
 use super::sides::is_count_of;
 use super::table::{self, BLOCKS_AHEAD, result_of};
-use crate::budget::{self, QuestionBudget, Queue};
+use crate::budget::{self, Interest, QuestionBudget, Queue};
 use crate::driver::{NodeHandle, cores};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -73,19 +73,40 @@ pub struct Blocking {
     budget: Arc<QuestionBudget>,
 }
 
-impl Blocking {
+/// A question that has left its queue.
+pub(crate) struct Admitted {
+    cluster: Blocking,
+    interest: Interest,
+}
+
+impl Admitted {
+    pub async fn wait(node: NodeHandle, queue: Queue) -> Admitted {
+        let (budget, interest) = budget::PROCESS.admit(node.room(), queue).await;
+        Admitted { cluster: Blocking { node, budget: Arc::new(budget) }, interest }
+    }
+
     /// Runs `work` on a blocking thread, when it is its turn. If the future is dropped, the work fails at its next checkpoint.
+    pub async fn run<T: Send + 'static, E: From<RequestError> + Send + 'static>(
+        self,
+        work: impl FnOnce(Blocking) -> std::result::Result<T, E> + Send + 'static,
+    ) -> std::result::Result<T, E> {
+        let Admitted { cluster, interest: _interest } = self;
+        let work = move || {
+            cluster.checkpoint()?;
+            work(cluster)
+        };
+        tokio::task::spawn_blocking(work).await.map_err(aborted)?
+    }
+}
+
+impl Blocking {
+    /// Waits in a queue, and then [runs](Admitted::run) `work`.
     pub(crate) async fn run<T: Send + 'static, E: From<RequestError> + Send + 'static>(
         node: NodeHandle,
         queue: Queue,
         work: impl FnOnce(Blocking) -> std::result::Result<T, E> + Send + 'static,
     ) -> std::result::Result<T, E> {
-        let (budget, _interest) = budget::PROCESS.admit(node.room(), queue).await;
-        let work = move || {
-            budget.checkpoint().map_err(aborted)?;
-            work(Blocking { node, budget: Arc::new(budget) })
-        };
-        tokio::task::spawn_blocking(work).await.map_err(aborted)?
+        Admitted::wait(node, queue).await.run(work).await
     }
 
     pub(crate) fn budget(&self) -> &dyn Budget {

@@ -21,6 +21,7 @@ mod word_lists;
 
 pub(crate) use catalogue::CatalogueCache;
 pub use chosen::Stored;
+pub(crate) use corpus::Admitted;
 pub use corpus::{Blocking, CorpusError, Selected, StoredCorpus, StoredCount};
 pub use files::{StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};

@@ -33,7 +33,7 @@ impl NodeHandle {
 
 impl StoredList {
     pub fn name(&self) -> &str {
-        self.0.name.trim_start_matches(api::WORD_LIST_PREFIX)
+        self.0.word_list().unwrap_or(&self.0.name)
     }
 
     pub fn read(&self, cluster: &Blocking) -> ServiceResult<String> {

@@ -151,6 +151,7 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
     if output.is_json() {
         return output.json(&DocumentList { documents });
     }
+
     documents.sort_by_cached_key(|document| sort_key(&document.name));
     let rows = documents.into_iter().map(|document| {
         let DocumentView { id, name, bytes, chunks, added_at, expires_at, incomplete, .. } = document;
@@ -188,6 +189,7 @@ async fn add(
     if name.is_some() && inputs.len() > 1 {
         return Err(Failure::usage("--name is for one file").hint("add the files one by one"));
     }
+
     let names = name.map_or_else(|| local::document_names(&inputs), |name| vec![name]);
     let mut documents = Vec::with_capacity(inputs.len());
     let end = store(client, &inputs, names, storing, |document| {
@@ -203,6 +205,8 @@ async fn add(
         Ok(())
     })
     .await;
+
+    // A script learns which texts were stored, even if a later one failed.
     output.json_if_wanted(serde_json::json!({"documents": documents}))?;
     end
 }
@@ -225,6 +229,7 @@ pub async fn store(
         stored(document)
     })
     .await;
+
     // Set the fields of the stored texts even if a later upload failed.
     let described = fields::describe(client, described).await.map(drop);
     check_refused(&sent?)?;
@@ -238,6 +243,7 @@ async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Ou
         );
     }
     fields::check(&fields.all())?;
+
     let texts = chosen(client, which, Some(true)).await?.into_iter();
     let texts = texts.map(|text| DescribedText {
         text: text.id.to_string(),
@@ -272,6 +278,7 @@ async fn rename(client: &Client, which: &str, name: String, output: &mut Output)
         let request = Request::new(Method::PATCH, format!("documents/{id}")).json(&renaming);
         client.fetch::<DocumentView>(request).await
     };
+
     // A copy that kept its name would count as another text.
     let copies = chosen(client, which, Some(which.parse::<DocumentId>().is_err())).await?;
     let renamed = rename(document).await?;
@@ -320,6 +327,7 @@ async fn remove(
         };
         documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
     }
+
     delete_all(client, &documents, keep_results).await?;
     match (output.is_json(), documents.len()) {
         (true, _) => output.json(&serde_json::json!({"removed": documents})),

@@ -109,6 +109,7 @@ impl Arguments {
         if nodes == Some(0) && self.room_store_max.is_some() {
             tracing::warn!("--room-store-max is ignored: a relay with --nodes 0 keeps no rooms");
         }
+
         let (tls, public_url) = self.tls.with(self.public_url)?;
         let only_here = listen.ip().is_loopback() && public_url.is_none();
         let room = self.room.as_deref().map(str::parse::<RoomName>).transpose();
@@ -117,6 +118,7 @@ impl Arguments {
             Some(link) => (joining(&link, room, only_here)?, link.room().clone()),
             None => (Join::default(), room.unwrap_or_default()),
         };
+
         Ok(RelayOptions {
             listen,
             join,
@@ -159,8 +161,9 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
         );
     }
     announce(&running, format, output)?;
+
     let mut announcement = None;
-    let announce = async {
+    let advertise = async {
         if mdns {
             announcement = local_network::announce(&running);
             local_network::keep_cluster_current(&running, announcement.as_ref()).await;
@@ -169,8 +172,9 @@ pub async fn run(arguments: Arguments, format: LogFormat, output: &mut Output) -
     };
     let signal = tokio::select! {
         signal = signal => signal,
-        never = announce => never,
+        never = advertise => never,
     };
+
     let stopping = async {
         if let Some(announcement) = announcement {
             announcement.withdraw().await;
@@ -197,6 +201,7 @@ fn joining(link: &Link, room: Option<RoomName>, only_here: bool) -> Result<Join,
         return Err(Failure::usage("this relay listens on a loopback address, where the others cannot reach it")
             .hint("add --listen 0.0.0.0:3000. On a machine that others cannot reach, use `wordraft node --relay LINK`"));
     }
+
     let secret = match link.pass() {
         Some(Pass::Invitation(_)) => {
             return Err(Failure::not_allowed(
@@ -259,6 +264,7 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
         "link": running.link, "other_links": running.other_links, "listen": running.addr, "nodes": nodes,
         "memcached": running.memcached, "lab_link": running.lab_link
     }))?;
+
     // Print the secret only on a terminal: logs are stored, and read by others.
     let link = running.link.split('#').next();
     let authority = running.link.find("&ca=").map(|at| &running.link[at..]);
@@ -266,8 +272,12 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
     match format {
         LogFormat::Text if std::io::stderr().is_terminal() => {
             print_message!("open {}", running.link);
-            running.other_links.iter().for_each(|link| print_message!("or   {link}"));
-            running.lab_link.iter().for_each(|link| print_message!("lab  {link}"));
+            for link in &running.other_links {
+                print_message!("or   {link}");
+            }
+            if let Some(link) = &running.lab_link {
+                print_message!("lab  {link}");
+            }
             // A phone cannot reach a loopback address.
             let code = if running.addr.ip().is_loopback() { None } else { invite::qr_code(&running.link) };
             output::prompt(&code.unwrap_or_default());
@@ -275,9 +285,9 @@ fn announce(running: &RunningRelay, format: LogFormat, output: &mut Output) -> R
         LogFormat::Text => {
             print_message!("open {}", link.unwrap_or_default());
             let authority = authority.map(|authority| format!(", then {authority}")).unwrap_or_default();
-            secret_file.inspect(|file| {
+            if let Some(file) = secret_file {
                 print_message!("to complete the link, append # and the secret in {file}{authority}");
-            });
+            }
         }
         LogFormat::Json => {
             tracing::info!(link, secret_file = secret_file.map(tracing::field::display), authority, "open")

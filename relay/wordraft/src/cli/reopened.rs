@@ -14,6 +14,7 @@ pub async fn tidy(client: &Client, added: &mut Vec<AddedDocument>) -> Result<usi
     if added.is_empty() {
         return Ok(0);
     }
+
     let new_ids: HashSet<_> = added.iter().map(|added| added.document.id).collect();
     let distinct: HashSet<_> = documents::chosen_once(client, "").await?.iter().map(|text| text.id).collect();
     let all = documents::chosen(client, "", Some(true)).await?;
@@ -24,31 +25,35 @@ pub async fn tidy(client: &Client, added: &mut Vec<AddedDocument>) -> Result<usi
 
     let mut repeated = HashSet::new();
     for new in all.iter().filter(|text| new_ids.contains(&text.id)) {
-        let namesakes = by_name.get(last_part(&new.name)).into_iter().flatten();
-        let versions = namesakes.clone().filter(|text| distinct.contains(&text.id));
+        let namesakes = by_name.get(last_part(&new.name)).map_or(&[][..], Vec::as_slice);
+        let versions: Vec<_> = namesakes.iter().filter(|text| distinct.contains(&text.id)).collect();
         let mut earlier =
-            namesakes.filter(|text| !new_ids.contains(&text.id) && are_alike(&text.name, &new.name));
-        if versions.clone().filter(|text| text.name == new.name).count() > 1 {
-            let ids: Vec<_> =
-                earlier.filter(|text| text.name == new.name).map(|text| text.id.to_string()).collect();
-            if !ids.is_empty() {
-                print_message!(
-                    "An earlier version of {} is still counted. To delete it, run:",
-                    printable(&new.name)
-                );
-                print_message!("  wordraft documents rm {}", ids.join(" "));
-            }
+            namesakes.iter().filter(|text| !new_ids.contains(&text.id) && are_alike(&text.name, &new.name));
+
+        let was_edited = versions.iter().filter(|text| text.name == new.name).count() > 1;
+        if was_edited {
+            let same_name = earlier.filter(|text| text.name == new.name);
+            report_versions(&new.name, same_name.map(|text| text.id.to_string()).collect());
             continue;
         }
+
         // The relay compares the contents: if it leaves one text of this name and size, the others are copies of it.
-        let are_copies = versions.filter(|text| text.bytes == new.bytes).count() == 1;
+        let are_copies = versions.iter().filter(|text| text.bytes == new.bytes).count() == 1;
         if are_copies && earlier.any(|old| old.bytes == new.bytes && makes_redundant(old, new)) {
             repeated.insert(new.id);
         }
     }
+
     documents::delete_all(client, &repeated, false).await?;
     added.retain(|added| !repeated.contains(&added.document.id));
     Ok(repeated.len())
+}
+
+fn report_versions(name: &str, earlier_ids: Vec<String>) {
+    if !earlier_ids.is_empty() {
+        print_message!("An earlier version of {} is still counted. To delete it, run:", printable(name));
+        print_message!("  wordraft documents rm {}", earlier_ids.join(" "));
+    }
 }
 
 /// For two copies of a text: whether `new` adds neither a missing part nor a field.

@@ -39,6 +39,7 @@ fn write_totals(report: &CountReport, output: &mut Output) -> Result<(), Failure
     output.line(format!("{done} ({}/s){}", show(speed), verified.unwrap_or_default()))?;
     output.line(output.dim(format!("{mode}: {}", report.description())))?;
     output.line("")?;
+
     let figures = [
         (entries(report), Some(report.total), None),
         ("by space", report.total_by_space, Some("as word processors count")),
@@ -53,6 +54,7 @@ fn write_totals(report: &CountReport, output: &mut Output) -> Result<(), Failure
         let note = note.map(|note| format!("  {}", output.dim(note))).unwrap_or_default();
         output.line(format!("  {name:<10} {}{note}", output.bold(format!("{number:>18}"))))?;
     }
+
     for (name, word) in [("most", &report.max), ("least", &report.min)] {
         if let Some(word) = word {
             let count = thousands(word.count);
@@ -111,6 +113,7 @@ fn write_documents(report: &CountReport, output: &mut Output) -> Result<(), Fail
         "lines",
         "bytes",
     ])))?;
+
     for document in documents.iter().take(DOCUMENTS_SHOWN) {
         let [total, unique, lines] = [document.total, document.unique, document.lines].map(thousands);
         let characters = document.characters.map(|of| [of.with_spaces, of.without_spaces].map(thousands));
@@ -119,6 +122,7 @@ fn write_documents(report: &CountReport, output: &mut Output) -> Result<(), Fail
         let name = document.name.as_deref().map_or("(deleted)".to_owned(), printable);
         output.line(format!("{figures}  {}", output.bold(name)))?;
     }
+
     match documents.len().saturating_sub(DOCUMENTS_SHOWN) {
         0 => Ok(()),
         more => output.line(format!("  and {} more: --json has all", thousands(more as u64))),

@@ -40,6 +40,7 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     if let Some(folder) = example {
         return write_example(&folder, output);
     }
+
     let mut sample = Sample::new(SampleOptions { bytes, seed, words });
     let mut piece = Vec::with_capacity(PIECE_BYTES + 4096);
     loop {
@@ -55,6 +56,7 @@ pub fn run(arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
 /// Writes the files that are missing, or none if one of the names is taken by other content.
 fn write_example(folder: &Path, output: &mut Output) -> Result<(), Failure> {
     std::fs::create_dir_all(folder).map_err(|error| Failure::unwritable(folder, &error))?;
+
     let mut files = Vec::new();
     let mut missing = Vec::new();
     for ExampleText { title, author, year, text } in example::parse(EXAMPLE) {
@@ -70,6 +72,7 @@ fn write_example(folder: &Path, output: &mut Output) -> Result<(), Failure> {
             Err(error) => return Err(Failure::unwritable(&path, &error)),
         }
     }
+
     for (path, text) in missing {
         let written = File::create_new(&path).and_then(|mut file| file.write_all(text.as_bytes()));
         written.map_err(|error| Failure::unwritable(&path, &error))?;
@@ -77,6 +80,7 @@ fn write_example(folder: &Path, output: &mut Output) -> Result<(), Failure> {
     if output.is_json() {
         return output.json(&serde_json::json!({ "files": files }));
     }
+
     // The Windows command prompt knows only double quotes.
     let quoted = |text: &str| match cfg!(windows) {
         true => format!("\"{text}\""),

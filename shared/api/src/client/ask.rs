@@ -6,8 +6,7 @@ use base::ids::JobId;
 use base::limits;
 use futures_util::{Stream, stream};
 use questions::keywords::{Compare, Compared};
-use questions::{Answer as _, Answered, Ask, Common, Listing, Question, Signature, Subject};
-use serde_json::{Map, Value, json};
+use questions::{Analysis, Answer as _, Answered, Ask, Common, Listing, Question, Signature, Subject};
 
 /// The sides of a comparison of stored texts.
 pub struct Sides<'a> {
@@ -23,6 +22,39 @@ pub struct Sides<'a> {
 struct Progress {
     rows: u64,
     cursor: Option<String>,
+}
+
+impl Request {
+    /// A request with those of the shared options that its route takes.
+    pub fn asking(path: &str, route: Signature, common: &Common, analysis: &Analysis) -> Request {
+        let encode = |common: &Common| Request::get("").query(common);
+        let given = encode(common).query(analysis);
+        let defaults = encode(&Common::default());
+
+        let mut request = Request::get(path);
+        for pair in given.path.split(['?', '&']) {
+            let Some((name, _)) = pair.split_once('=') else { continue };
+            // An earlier relay refuses an option that it does not know, so those that were not given are left out.
+            let is_default = defaults.path.split(['?', '&']).any(|default| default == pair);
+            if !is_default && (route.takes(name) || route.analysis.contains(&name)) {
+                request = request.encoded_query(pair);
+            }
+        }
+        request
+    }
+
+    /// Adds the parameters of a comparison. The reference is a selection, a stored list, or else all other texts.
+    pub fn sides(self, target: &str, reference: Option<&str>, list: Option<&str>, top: usize) -> Request {
+        self.parameter("a", Some(target))
+            .parameter("b", reference)
+            .parameter("reference_list", list)
+            .parameter("top", Some(&top.to_string()))
+    }
+
+    /// Asks for one page of an answer.
+    pub fn page(self, limit: Option<u64>, cursor: Option<&str>) -> Request {
+        self.parameter("limit", limit.map(|limit| limit.to_string()).as_deref()).parameter("cursor", cursor)
+    }
 }
 
 impl<T: Transport> Client<T> {
@@ -64,7 +96,7 @@ impl<T: Transport> Client<T> {
         progress: Progress,
     ) -> Result<(Answered<Q::Answer>, Option<Progress>), Error> {
         let wanted = Q::PAGING.map(|paging| paging.page_max.min(limit - progress.rows));
-        let request = request.query(&[("limit", wanted)]).query(&[("cursor", progress.cursor)]);
+        let request = request.page(wanted, progress.cursor.as_deref());
         let page: Answered<Q::Answer> = self.fetch(request).await?;
 
         let next = page.next_page().map(|(rows, cursor)| Progress {
@@ -77,11 +109,11 @@ impl<T: Transport> Client<T> {
     pub async fn compare(&self, ask: &Ask<Compare>, sides: Sides<'_>) -> Result<Answered<Compared>, Error> {
         let request =
             self.with_options("compare", ask, Compare::SIGNATURE).await?.query(&ask.analysed.question);
-        let mut request =
-            request.query(&[("a", Some(sides.target)), ("b", sides.reference)]).query(&[("top", ask.top())]);
-        if let Some((name, list)) = sides.reference_list {
-            request = request.query(&[("reference_list", self.store_list(name, list).await?)]);
-        }
+        let list = match sides.reference_list {
+            Some((name, list)) => Some(self.store_list(name, list).await?),
+            None => None,
+        };
+        let request = request.sides(sides.target, sides.reference, list.as_deref(), ask.top());
 
         let mut compared: Answered<Compared> = self.fetch(request).await?;
         compared.warn(ask.option_warnings());
@@ -94,27 +126,21 @@ impl<T: Transport> Client<T> {
         Ok(if min > 1 { request.query(&[("min", min)]) } else { request })
     }
 
-    /// A request with the shared options that its route takes. A list of lemmas is stored first.
+    /// Like [`Request::asking`], but stores a list of lemmas first.
     async fn with_options<Q>(&self, path: &str, ask: &Ask<Q>, route: Signature) -> Result<Request, Error> {
         let mut analysis = ask.analysed.analysis.clone();
         if let Some(list) = &analysis.lemma_list {
             analysis.lemmas = Some(self.store_list("lemmas", list).await?);
         }
-
-        // An earlier relay refuses an option that it does not know, so those that were not given are left out.
-        let defaults = json!(Common::default());
-        let mut common: Map<String, Value> = json!(ask.common).as_object().cloned().unwrap_or_default();
-        common.retain(|name, value| route.takes(name) && *value != defaults[name]);
-        Ok(Request::get(path).query(&common).query(&analysis))
+        Ok(Request::asking(path, route, &ask.common, &analysis))
     }
 
     /// The first `limit` words of a [listing](Client::listing).
     pub async fn words(&self, request: &Request, limit: u64) -> Result<WordList, Error> {
         let mut found = WordList { words: Vec::new(), cursor: None };
         while let left @ 1.. = limit.saturating_sub(found.words.len() as u64) {
-            let page = request.clone().query(&[("limit", left.min(limits::WORDS_PAGE_MAX))]);
-            let WordList { words, cursor } =
-                self.fetch(page.query(&[("cursor", found.cursor.take())])).await?;
+            let page = request.clone().page(Some(left.min(limits::WORDS_PAGE_MAX)), found.cursor.as_deref());
+            let WordList { words, cursor } = self.fetch(page).await?;
             found.words.extend(words);
             found.cursor = cursor;
             if found.cursor.is_none() {

@@ -36,13 +36,27 @@ impl Request {
     }
 
     /// Appends a struct or a list of pairs, without the values that are `None`.
-    pub fn query(mut self, parameters: &(impl Serialize + ?Sized)) -> Request {
-        let query = serde_urlencoded::to_string(parameters).expect("parameters are flat");
+    pub fn query(self, parameters: &(impl Serialize + ?Sized)) -> Request {
+        self.encoded_query(&serde_urlencoded::to_string(parameters).expect("parameters are flat"))
+    }
+
+    /// Adds one parameter, if it has a value.
+    pub fn parameter(self, name: &str, value: Option<&str>) -> Request {
+        self.query(&[(name, value)])
+    }
+
+    /// Adds parameters in the form `name=value&…`.
+    pub fn encoded_query(mut self, query: &str) -> Request {
         if !query.is_empty() {
             self.path.push(if self.path.contains('?') { '&' } else { '?' });
-            self.path.push_str(&query);
+            self.path.push_str(query);
         }
         self
+    }
+
+    /// The path with its query, for a caller that sends the request itself.
+    pub fn into_path(self) -> String {
+        self.path
     }
 
     /// A value that a header cannot have is replaced by one that the relay refuses, so that no condition is dropped.

@@ -64,6 +64,13 @@ pub struct Document {
 }
 
 impl Document {
+    /// The name of the list, if this is a list of lemmas or frequencies. Questions do not take such a list for one of the texts.
+    ///
+    /// Released clients mark a list by its name alone, so that remains its stored form.
+    pub fn word_list(&self) -> Option<&str> {
+        self.name.strip_prefix(base::WORD_LIST_PREFIX)
+    }
+
     pub(super) fn new(
         at: Time,
         id: DocumentId,

@@ -2,6 +2,7 @@
 
 use super::{Server, error_of};
 use crate::api::{CollocateList, FrequencyList, LineList, SpreadList, VarietyList};
+use crate::budget::{PROCESS, Queue};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
@@ -221,4 +222,33 @@ async fn invalid_questions_are_explained() {
     ] {
         assert_eq!(error_of(server.get(question).await).await.0, status, "{question}");
     }
+}
+
+#[tokio::test]
+async fn a_mistake_gets_its_status_while_the_room_is_busy() {
+    let server = Server::start().await;
+    server.add("log", "The deep sea.").await;
+    let mut running = Vec::new();
+    for _ in 0..base::limits::ROOM_QUESTIONS_MAX {
+        running.push(PROCESS.admit(&Default::default(), Queue::Questions).await);
+    }
+
+    for (question, status) in [
+        ("find?phrase=sea&documents=diary", 404),
+        ("find?phrase=sea&lemmas=verbs", 404),
+        ("find?phrase=(sea&regex=true", 400),
+    ] {
+        assert_eq!(server.get(question).await.status(), status, "{question}");
+    }
+}
+
+#[tokio::test]
+async fn a_word_list_is_marked_and_is_none_of_the_texts() {
+    let server = Server::start().await;
+    let text = server.add("log", "We go.").await;
+    let list = server.add("[wordraft word list] verbs", "go -> went").await;
+
+    assert_eq!(server.json(&format!("documents/{list}")).await["word_list"], "verbs");
+    assert_eq!(server.json(&format!("documents/{text}")).await.get("word_list"), None);
+    assert_eq!(server.json("dispersion?phrase=go").await["hits"], 1);
 }
