@@ -5,7 +5,7 @@ import { disk, inputs } from "./disk.js";
 import * as all from "./questions.js";
 import { table } from "./wasm.js";
 
-const { ask, STORED, ...questions } = all;
+const { run, STORED, ...questions } = all;
 
 export async function connect(link, options) {
   const cluster = new Cluster(new Connection(String(link), options?.timeout));
@@ -48,7 +48,7 @@ class Cluster {
   }
 
   documents() {
-    return ask("documents", [this]);
+    return run("documents", [this]);
   }
 
   async rename(document, name) {

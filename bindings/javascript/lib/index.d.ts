@@ -287,6 +287,13 @@ export function keywords(
   options?: Omit<ListOptions, "limit"> & FormOptions & PartOptions & { by?: string; top?: number; exclusive?: boolean },
 ): Promise<Table<{ word: string; count: number; elsewhere: number; g2: number; log_ratio: number } & Fields>>;
 
+/** Asks a question by the name of its command. The question's own options are those of the HTTP API. */
+export function ask(
+  source: Source | Cluster,
+  question: string,
+  options?: Options & Record<string, unknown>,
+): Promise<Table<Record<string, unknown>>>;
+
 /** Measures each text's vocabulary. */
 export function variety(
   source: Source | Cluster,
@@ -322,6 +329,7 @@ type Method<F> = F extends (source: Cluster, ...rest: infer Rest) => infer Resul
 
 /** The texts and keys of a room. It has the package's functions as methods. */
 export interface Cluster {
+  ask: Method<typeof ask>;
   read: Method<typeof read>;
   texts: Method<typeof texts>;
   count: Method<typeof count>;

@@ -1,5 +1,6 @@
 export { connect } from "./cluster.js";
 export {
+  ask,
   collocates,
   compare,
   count,

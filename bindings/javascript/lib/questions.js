@@ -6,10 +6,10 @@ import { table } from "./wasm.js";
 /** The key of a cluster's `{connection, selection}`. */
 export const STORED = Symbol("stored texts");
 
-export async function ask(name, sides, { lemmas, referenceList, ...options } = {}) {
+export async function run(name, sides, { lemmas, referenceList, ...options } = {}) {
   options.parts = options.parts?.toString();
   for (const [option, source] of Object.entries({ lemmas, reference_list: referenceList })) {
-    if (source != null) options[option] = (await ask("list", [source])).summary.list;
+    if (source != null) options[option] = (await run("list", [source])).summary.list;
   }
   const stored = sides.map((side) => side?.[STORED]);
   if (stored.some(Boolean)) {
@@ -25,24 +25,25 @@ export async function ask(name, sides, { lemmas, referenceList, ...options } = {
   return table(options, (wasm, encoded) => wasm.onFiles(files, name, a, b, encoded));
 }
 
-export const texts = (source, options) => ask("texts", [source], options);
+export const ask = (source, question, options) => run(question, [source], options);
+export const texts = (source, options) => run("texts", [source], options);
 export const read = async (source, options) => (await texts(source, options)).map((row) => row.text).join("\n\n");
-export const preview = (source, options) => ask("preview", [source], options);
-export const count = (source, options) => ask("count", [source], options);
+export const preview = (source, options) => run("preview", [source], options);
+export const count = (source, options) => run("count", [source], options);
 export const ngrams = (source, length, options) =>
-  ask("ngrams", [source], typeof length === "object" ? length : { ...options, length });
-export const words = (source, options) => ask("words", [source], options);
-export const find = (source, phrase, options) => ask("find", [source], { ...options, phrase });
-export const collocates = (source, word, options) => ask("collocates", [source], { ...options, word });
-export const dispersion = (source, phrase, options) => ask("dispersion", [source], { ...options, phrase });
-export const variety = (source, options) => ask("variety", [source], options);
-export const compare = (a, b, options) => ask("compare", b == null ? [a] : [a, b], options);
-export const keywords = (source, options) => ask("keywords", [source], options);
-export const parts = (source, options) => ask("parts", [source], options);
-export const passage = (source, options) => ask("passage", [source], options);
+  run("ngrams", [source], typeof length === "object" ? length : { ...options, length });
+export const words = (source, options) => run("words", [source], options);
+export const find = (source, phrase, options) => run("find", [source], { ...options, phrase });
+export const collocates = (source, word, options) => run("collocates", [source], { ...options, word });
+export const dispersion = (source, phrase, options) => run("dispersion", [source], { ...options, phrase });
+export const variety = (source, options) => run("variety", [source], options);
+export const compare = (a, b, options) => run("compare", b == null ? [a] : [a, b], options);
+export const keywords = (source, options) => run("keywords", [source], options);
+export const parts = (source, options) => run("parts", [source], options);
+export const passage = (source, options) => run("passage", [source], options);
 
 const joined = (words) => (typeof words === "string" ? words : [...words].join(","));
 
-export const trend = async (source, words, options) => ask("trend", [source], { ...options, words: joined(words) });
+export const trend = async (source, words, options) => run("trend", [source], { ...options, words: joined(words) });
 export const frequencies = async (source, words, options) =>
-  ask("frequencies", [source], { ...options, words: joined(words) });
+  run("frequencies", [source], { ...options, words: joined(words) });

@@ -46,6 +46,7 @@ from ._lock import Lock
 from ._native import VERSION as __version__
 from ._partial import PartialCount, partial_count
 from ._questions import (
+    ask,
     collocates,
     compare,
     count,
@@ -77,6 +78,7 @@ __all__ = [
     "Table",
     "Text",
     "__version__",
+    "ask",
     "collocates",
     "compare",
     "connect",

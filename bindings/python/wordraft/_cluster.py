@@ -64,6 +64,7 @@ class Cluster(_questions.Stored):
         where = f" where {self._selection}" if self._selection else ""
         return f"<wordraft.Cluster {self._connection.name}{where}>"
 
+    ask = _questions.ask
     collocates = _questions.collocates
     compare = _questions.compare
     count = _questions.count

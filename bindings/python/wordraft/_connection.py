@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import _thread
 import functools
 import hashlib
 import http.client
@@ -84,7 +85,8 @@ def _in_thread(work: Callable[[], None], done: threading.Event) -> None:
         done.set()
 
     try:
-        threading.Thread(target=run, daemon=True).start()
+        # Freeing a `threading.Thread` runs a weakref callback, in which Python would discard a Ctrl-C.
+        _thread.start_new_thread(run, ())
     except RuntimeError:
         # Python 3.12 starts no threads in `atexit` functions.
         run()

@@ -51,6 +51,15 @@ def _ask(function: str, sides: list[Source | Stored], options: Mapping[str, Any]
     return table(connection.run(connection.client.ask(function, [side._selection for side in stored], encoded)), 2)
 
 
+def ask(source: Source | Stored, question: str, /, **options: Any) -> Table:
+    """Asks a question by the name of its command. The question's own options are those of the HTTP API.
+
+    >>> ask(Text("The sea, the open sea."), "find", phrase="open")[0]["at"]
+    13
+    """
+    return _ask(question, [source], options)
+
+
 def read(source: Source | Stored, **options: Unpack[Options]) -> str:
     """Returns the text of a file. Several texts are joined by blank lines.
 

@@ -79,7 +79,7 @@ impl<T: Transport> Room<'_, T> {
         while let Some(page) = pages.try_next().await? {
             answer.append(page);
         }
-        Ok(Table::of_answer(Q::NAME, answer))
+        Ok(Table::of_question(Q::NAME, &answer))
     }
 
     async fn compare(&self, target: Option<&str>, reference: Option<&str>) -> Result<Table, Error> {
@@ -91,7 +91,7 @@ impl<T: Transport> Room<'_, T> {
         }
 
         let sides = Sides { target: target.unwrap_or("*"), reference, reference_list };
-        Ok(Table::of_answer("compare", self.client.compare(&ask, sides).await?))
+        Ok(Table::of_answer("compare", &self.client.compare(&ask, sides).await?))
     }
 
     /// Submits a job, waits for it, and reads its words.

@@ -139,7 +139,7 @@ impl Call {
             }
             answer
         });
-        Ok(Table::of_answer(Q::NAME, answer.map_err(file_error)?))
+        Ok(Table::of_question(Q::NAME, &answer.map_err(file_error)?))
     }
 
     fn compare(&self, a: &Files, b: Option<&Files>) -> Result<Table, Error> {
@@ -156,7 +156,7 @@ impl Call {
         };
         let target = ("a".to_owned(), a.count().map_err(file_error)?.table);
         let compared = ask.compare(target, ("b".to_owned(), reference), None).map_err(file_error)?;
-        Ok(Table::of_answer("compare", compared))
+        Ok(Table::of_answer("compare", &compared))
     }
 
     fn count(&self, files: &Files) -> Result<Table, Error> {

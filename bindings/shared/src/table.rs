@@ -1,9 +1,11 @@
 //! Flattens answers into tables with one value per cell, as data frames and plotting libraries expect.
 
+use questions::{Answer, Answered};
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use tables::{Cell, Sheet};
 use texts::Preview;
 use words::ByCount;
 
@@ -54,11 +56,22 @@ impl Serialize for Counts {
 
 impl Table {
     /// Flattens the answer to a request, and keeps its warnings.
-    pub(crate) fn of_answer(function: &str, answer: questions::Answered<impl Serialize>) -> Table {
-        Table::of(function, json!(answer.found)).after(answer.warnings)
+    pub(crate) fn of_answer(function: &str, answer: &Answered<impl Serialize>) -> Table {
+        Table::of(function, json!(answer.found)).after(answer.warnings.clone())
     }
 
-    /// Flattens the answer of a function.
+    /// A question has the table that it exports, unless the packages have released other columns for it.
+    pub(crate) fn of_question(function: &str, answer: &Answered<impl Answer>) -> Table {
+        let mut table = Table::of_answer(function, answer);
+        if table.columns.is_empty() {
+            let Sheet { head, rows, .. } = answer.sheet();
+            table.columns = head.into_iter().map(str::to_owned).collect();
+            table.rows = Rows::Cells(rows.iter().map(|row| row.iter().map(value_of).collect()).collect());
+        }
+        table
+    }
+
+    /// Flattens the answer of a function into its released columns.
     pub(crate) fn of(function: &str, answer: Value) -> Table {
         let Value::Object(mut summary) = answer else { return Table::default() };
         summary.remove("cursor");
@@ -89,7 +102,7 @@ impl Table {
             "compare" => keywords(&summary.remove("typical").unwrap_or_default()),
             "texts" => Table::pick(take("texts"), "name text"),
             "documents" => Table::pick(take("documents"), "id name kind bytes"),
-            _ => first_list(&mut summary),
+            _ => Table::default(),
         };
         Table { summary, ..table }
     }
@@ -153,12 +166,13 @@ impl Table {
     }
 }
 
-/// For a question without columns of its own: the first list of objects in its answer, with all their properties.
-fn first_list(answer: &mut Map<String, Value>) -> Table {
-    let found = answer.iter().find_map(|(name, value)| Some((name.clone(), value.get(0)?.as_object()?)));
-    let Some((name, row)) = found else { return Table::default() };
-    let columns = row.keys().filter(|column| *column != "fields").cloned().collect::<Vec<_>>().join(" ");
-    Table::pick(list(answer.remove(&name).unwrap_or_default()), &columns)
+fn value_of(cell: &Cell) -> Value {
+    match cell {
+        Cell::Text(text) | Cell::Before(text) => json!(text),
+        Cell::Number(number) if number.fract() == 0.0 => json!(*number as i64),
+        Cell::Number(number) => json!(number),
+        Cell::Empty => Value::Null,
+    }
 }
 
 fn list(value: Value) -> Vec<Value> {
@@ -224,15 +238,24 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    #[derive(Serialize, serde::Deserialize)]
+    struct Rhymes {
+        total: u64,
+    }
+
+    impl Answer for Rhymes {
+        fn sheet(&self) -> Sheet<'_> {
+            let row = vec![Cell::Text("sea".into()), self.total.into(), Cell::Number(0.5), Cell::Empty];
+            Sheet { name: "rhymes", head: vec!["word", "times", "share", "year"], rows: vec![row] }
+        }
+    }
+
     #[test]
-    fn a_new_question_gets_the_columns_of_its_first_list() {
-        let table = Table::of(
-            "rhymes",
-            json!({"total": 3, "pairs": [{"word": "sea", "with": "tea", "fields": {"year": "1901"}}]}),
-        );
+    fn a_new_question_has_the_table_that_it_exports() {
+        let table = Table::of_question("rhymes", &Answered::plain(Rhymes { total: 3 }, Vec::new()));
         assert_eq!(
             json!([table.columns, table.rows, table.summary]),
-            json!([["with", "word", "year"], [["tea", "sea", "1901"]], {"total": 3}])
+            json!([["word", "times", "share", "year"], [["sea", 3, 0.5, null]], {"total": 3}])
         );
     }
 }
