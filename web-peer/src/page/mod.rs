@@ -62,6 +62,7 @@ fn App() -> Html {
         model.leader().is_some_and(|leader| model.is_me(leader.node)),
     );
     let refusal = refusal(&model);
+
     // A view stays in the document once it was opened, so that it keeps its input, answers and uploads.
     let opened = use_mut_ref(Vec::<View>::new);
     if !opened.borrow().contains(&view) {

@@ -4,15 +4,14 @@ use super::address::{RoomAddress, is_for_manager};
 use api::Error;
 use js_sys::{JSON, Reflect, Uint8Array, encode_uri_component};
 use serde::de::DeserializeOwned;
+use std::any::Any;
+use std::cell::OnceCell;
 use std::rc::Rc;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortController, AbortSignal, ReadableStreamDefaultReader, Response};
 use yew::platform::spawn_local;
 use yew::prelude::*;
-
-/// The questions whose answers name texts.
-const LABELLED: [&str; 6] = ["find?", "dispersion?", "variety?", "trend?", "frequencies?", "keywords?"];
 
 const LOST: &str = "the server cannot be reached";
 
@@ -35,38 +34,49 @@ pub async fn call<T: DeserializeOwned>(method: &str, path: &str, body: Option<St
     serde_json::from_str(&answer).map_err(|_| LOST.to_owned())
 }
 
-/// The answer to `GET path`, below the room's address; otherwise why there is none.
-async fn ask<T: DeserializeOwned>(path: &str, stop: &AbortSignal) -> Result<T, String> {
-    let path = &with_labels(path);
+/// The body of the answer to `GET path`, below the room's address; otherwise why there is none.
+async fn get(path: &str, stop: &AbortSignal) -> Result<String, String> {
     Error::check_path(path).map_err(|error| api::one_line(&error.message, &error.hint))?;
     let answer = RoomAddress::here()?.fetch(path, Some(stop)).await.map_err(|_| LOST)?;
     if !answer.ok() {
         return Err(reason_of(&answer).await);
     }
+
     match read(&answer).await {
-        (body, true) => serde_json::from_str(&body)
-            .map_err(|error| format!("the relay sent an unexpected answer: {error}")),
+        (body, true) => Ok(body),
         // A late failure sends its error in the body, then breaks the stream.
         (body, false) => Err(error_message(&body).unwrap_or_else(|| LOST.to_owned())),
     }
 }
 
-fn with_labels(path: &str) -> String {
-    [path, if LABELLED.iter().any(|route| path.starts_with(route)) { "&labels=true" } else { "" }].concat()
+/// Why a request was refused.
+pub struct Refusal {
+    /// One of [`api::code`], or empty.
+    pub code: String,
+    pub reason: String,
 }
 
-/// Why a question was refused.
+pub async fn refusal_of(answer: &Response) -> Refusal {
+    let (body, _) = read(answer).await;
+    let reason = failure(answer.status()).or(error_message(&body));
+    Refusal {
+        code: error_field(&body, "code").unwrap_or_default(),
+        reason: reason.unwrap_or_else(|| format!("the relay answers with {}", answer.status())),
+    }
+}
+
 pub async fn reason_of(answer: &Response) -> String {
-    failure(answer.status())
-        .or(error_message(&read(answer).await.0))
-        .unwrap_or_else(|| format!("the relay answers with {}", answer.status()))
+    refusal_of(answer).await.reason
 }
 
-/// That of an [`api::ErrorResponse`]. The browser parses it, to keep serde_json out of the page's first download.
-fn error_message(body: &str) -> Option<String> {
+/// A field of an [`api::ErrorResponse`]. The browser parses it, to keep the page's first download small.
+fn error_field(body: &str, name: &str) -> Option<String> {
     let error = Reflect::get(&JSON::parse(body).ok()?, &"error".into()).ok()?;
-    let part = |name: &str| Reflect::get(&error, &name.into()).ok()?.as_string();
-    Some(api::one_line(&part("message")?, &part("hint").unwrap_or_default()))
+    Reflect::get(&error, &name.into()).ok()?.as_string()
+}
+
+fn error_message(body: &str) -> Option<String> {
+    Some(api::one_line(&error_field(body, "message")?, &error_field(body, "hint").unwrap_or_default()))
 }
 
 /// Reads the body, and reports whether it is complete.
@@ -107,17 +117,39 @@ impl Drop for Stop {
     }
 }
 
-/// Calls `take` with the answer, unless the request was aborted.
-pub fn ask_until<T: DeserializeOwned + 'static>(
-    stop: &Stop,
-    path: String,
-    take: impl FnOnce(Result<T, String>) + 'static,
-) {
+/// The outcome of a request. It has no type until it is read, so that the page has the code for fetching only once.
+pub struct Fetched {
+    pub path: String,
+    body: Result<String, String>,
+    answer: OnceCell<Rc<dyn Any>>,
+}
+
+impl Fetched {
+    pub fn parse<T: DeserializeOwned>(&self) -> Result<T, String> {
+        let body = self.body.as_ref()?;
+        serde_json::from_str(body).map_err(|error| format!("the relay sent an unexpected answer: {error}"))
+    }
+
+    /// Parses the body once for all renders.
+    pub fn answer<T: DeserializeOwned + 'static>(&self) -> Answer<T> {
+        let answer = self.answer.get_or_init(|| Rc::new(self.parse::<T>()));
+        answer.clone().downcast().expect("a path has one type of answer")
+    }
+}
+
+impl PartialEq for Fetched {
+    fn eq(&self, other: &Fetched) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+/// Calls `take` with the outcome, unless the request was aborted.
+pub fn fetch_until(stop: &Stop, path: String, take: Box<dyn FnOnce(Fetched)>) {
     let signal = stop.signal();
     spawn_local(async move {
-        let answer = ask(&path, &signal).await;
+        let body = get(&path, &signal).await;
         if !signal.aborted() {
-            take(answer);
+            take(Fetched { path, body, answer: OnceCell::new() });
         }
     });
 }
@@ -142,25 +174,26 @@ pub fn use_answer<T: DeserializeOwned + 'static>(path: String) -> Option<Answer<
 #[hook]
 pub fn use_revised<T: DeserializeOwned + 'static>(path: String, revision: u32) -> Option<Answer<T>> {
     let latest = use_fetched(path.clone(), revision);
-    latest.filter(|(asked, _)| *asked == path).map(|(_, answer)| answer)
+    latest.filter(|fetched| fetched.path == path).map(|fetched| fetched.answer())
 }
 
-/// The latest answer and its path, kept until the next arrives. An empty path fetches nothing.
+/// The latest answer and its path, kept until the next arrives.
 #[hook]
 pub fn use_latest<T: DeserializeOwned + 'static>(path: String) -> Option<(String, Answer<T>)> {
-    use_fetched(path, 0)
+    let latest = use_fetched(path, 0);
+    latest.map(|fetched| (fetched.path.clone(), fetched.answer()))
 }
 
+/// The latest outcome, which may be that of an earlier path. An empty path fetches nothing.
 #[hook]
-fn use_fetched<T: DeserializeOwned + 'static>(path: String, revision: u32) -> Option<(String, Answer<T>)> {
+pub fn use_fetched(path: String, revision: u32) -> Option<Rc<Fetched>> {
     let latest = use_state(|| None);
     use_effect_with((path, revision), {
         let latest = latest.clone();
         move |(path, _)| {
-            let path = path.clone();
             let stop = Stop::new();
             if !path.is_empty() {
-                ask_until(&stop, path.clone(), move |answer| latest.set(Some((path, Rc::new(answer)))));
+                fetch_until(&stop, path.clone(), Box::new(move |fetched| latest.set(Some(Rc::new(fetched)))));
             }
             move || drop(stop)
         }

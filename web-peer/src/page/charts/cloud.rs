@@ -1,8 +1,10 @@
 //! A word cloud. Each word takes the first free place on a spiral from the centre, so the same list gives the same picture.
 
-use super::multiples::colour;
+use super::svg::{Canvas, colour, length};
+use super::{Chart, Content, Drawing, Props, offer};
 use crate::page::browser::address;
 use crate::page::browser::format::capitalised;
+use crate::page::state::request::Options;
 use crate::page::state::top_words::WordCount;
 use crate::page::state::word_uses::use_uses;
 use crate::page::widgets::export;
@@ -10,7 +12,7 @@ use node::state_machine::Job;
 use std::rc::Rc;
 use wasm_bindgen::JsCast as _;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
-use words::Mode;
+use words::{Mode, WordOptions};
 use yew::prelude::*;
 
 const WORDS: usize = 75;
@@ -59,6 +61,7 @@ fn pack(bars: &[WordCount], extents: &[Extent], [width, height]: [f64; 2]) -> Ve
         .zip(extents)
         .map(|(weight, [wide, up, down])| weight * weight * wide * (up + down))
         .sum();
+
     let spiral: Vec<[f64; 2]> = (0..6000)
         .map(f64::from)
         .map(|step| {
@@ -67,6 +70,7 @@ fn pack(bars: &[WordCount], extents: &[Extent], [width, height]: [f64; 2]) -> Ve
             [width * (0.5 + radius * cosine), height * (0.5 + radius * sine)]
         })
         .collect();
+
     let attempt = |scale: f64| {
         let mut placed: Vec<Placed> = Vec::new();
         for (weight, [wide, up, down]) in weights.iter().zip(extents) {
@@ -87,18 +91,16 @@ fn pack(bars: &[WordCount], extents: &[Extent], [width, height]: [f64; 2]) -> Ve
         }
         Some(placed)
     };
+
     let largest = (0.44 * width * height / area).sqrt().min(height / 4.0 / weights.first().unwrap_or(&1.0));
     (0..30).find_map(|step| attempt(largest * 0.93f64.powi(step))).unwrap_or_default()
 }
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
+#[derive(Clone, PartialEq)]
+pub struct Cloud {
     /// By descending frequency.
-    pub bars: Rc<[WordCount]>,
-    #[prop_or([export::WIDTH, 430.0])]
-    pub size: [f64; 2],
-    #[prop_or_default]
-    pub on_word: Callback<String>,
+    bars: Rc<[WordCount]>,
+    size: [f64; 2],
 }
 
 #[derive(PartialEq, Properties)]
@@ -114,6 +116,7 @@ pub struct FigureProps {
 #[component]
 pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> Html {
     let bars = &bars[..bars.len().min(WORDS)];
+
     // It takes another pass over the texts.
     let is_small = |job: &&Rc<Job>| {
         job.documents.len() <= 200 && job.totals().map(|(_, it)| it.bytes).sum::<u64>() < 20_000_000
@@ -124,8 +127,10 @@ pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> H
         .filter(|job| job.options.mode == Mode::Words && !address::hides_texts());
     let plain = bars.iter().filter(|bar| job.is_some() && bar.label.chars().all(char::is_lowercase));
     let spellings: Vec<_> = plain.flat_map(|bar| [bar.label.clone(), capitalised(&bar.label)]).collect();
-    let uses =
-        use_uses(&spellings, &job.map(|job| job.id.to_string()).unwrap_or_default(), "mode=words,case");
+    let mut options = Options::default().among(&job.map(|job| job.id.to_string()).unwrap_or_default());
+    options.common.mode = Mode::Words.toggled(WordOptions::CASE);
+    let uses = use_uses(spellings, &options);
+
     let count = |word: &str| uses.iter().find(|(other, _)| other == word).map_or(0, |(_, count)| *count);
     let spelled = |word: &str| {
         Some(capitalised(word))
@@ -134,30 +139,52 @@ pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> H
     };
     let bars: Rc<[WordCount]> =
         bars.iter().map(|bar| WordCount { label: spelled(&bar.label), ..*bar }).collect();
+
+    let chart = |title, size| Chart::new(title, "", Content::Cloud(Cloud { bars: bars.clone(), size }));
+    let on_screen = chart("The most frequent words as a word cloud", [480.0, 380.0]);
+    let on_slide = chart(title, [export::WIDTH, 430.0]);
+    let on_mark = on_word.reform(move |rank: usize| bars[rank].label.clone());
+
     let figure = use_node_ref();
     let shown = figure.clone();
     let onclick = move |_| _ = shown.cast::<web_sys::Element>().map(|figure| figure.request_fullscreen());
     html! {
         <figure ref={figure}>
             <button class="link enlarge" {onclick}>{ "Full screen" }</button>
-            <Cloud bars={bars.clone()} size={[480.0, 380.0]} {on_word} />
-            { export::picture("word cloud", title, "", html! { <Cloud {bars} /> }) }
+            <Drawing chart={on_screen} {on_mark} />
+            { offer("word cloud", &on_slide, "") }
         </figure>
     }
 }
 
+pub(super) fn draw(props: &Props, cloud: &Cloud) -> Canvas {
+    let [width, height] = cloud.size;
+    let words = html! { <Words cloud={cloud.clone()} on_mark={props.on_mark.clone().unwrap_or_default()} /> };
+    Canvas { class: "cloud", width, height, elements: vec![words] }
+}
+
+#[derive(PartialEq, Properties)]
+struct WordsProps {
+    cloud: Cloud,
+    on_mark: Callback<usize>,
+}
+
+/// A component, so that the costly layout outlasts a render.
 #[component]
-fn Cloud(Props { bars, size, on_word }: &Props) -> Html {
-    let layout = use_memo(bars.clone(), |bars| {
+fn Words(WordsProps { cloud, on_mark }: &WordsProps) -> Html {
+    let layout = use_memo(cloud.clone(), |Cloud { bars, size }| {
         let extents = measure(bars).unwrap_or_default();
         pack(bars, &extents, *size).into_iter().zip(extents).collect::<Vec<_>>()
     });
-    let words = layout.iter().zip(bars.iter()).enumerate().map(|(rank, ((Placed { size, edges }, [_, up, _]), bar))| {
-        let word = bar.label.clone();
-        let [x, y, size] = [(edges[0] + edges[2]) / 2.0, edges[1] + PADDING + up * size, *size].map(|it| format!("{it:.1}"));
-        html! { <text {x} {y} font-size={size} class={colour(rank)} onclick={on_word.reform(move |_| word.clone())}>{ &bar.label }</text> }
-    });
-    html! { <svg class="cloud" viewBox={format!("0 0 {} {}", size[0], size[1])} role="img" aria-label="The most frequent words as a word cloud">{ for words }</svg> }
+
+    let mut words = Vec::new();
+    for (rank, (Placed { size, edges: [left, top, right, _] }, [_, ascent, _])) in layout.iter().enumerate() {
+        let x = length((left + right) / 2.0);
+        let y = length(top + PADDING + ascent * size);
+        let onclick = on_mark.reform(move |_| rank);
+        words.push(html! { <text {x} {y} font-size={length(*size)} class={colour(rank)} {onclick}>{ &cloud.bars[rank].label }</text> });
+    }
+    words.into_iter().collect()
 }
 
 #[cfg(test)]

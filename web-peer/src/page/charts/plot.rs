@@ -1,7 +1,8 @@
-//! Scatter, line and stem plots in SVG. Each comes with a table of the same figures.
+//! Scatter, line and stem plots. Each comes with a table of the same figures.
 
-use crate::page::browser::format::{count, rate};
-use crate::page::widgets::export;
+use super::scale::{Range, Scale, label};
+use super::svg::{Canvas, grid_line, length, path, text, through};
+use crate::page::browser::format::rate;
 use yew::prelude::*;
 
 /// In SVG units, about one per pixel on a phone.
@@ -16,151 +17,67 @@ const BOTTOM: f64 = 40.0;
 /// The approximate number of ticks on an axis.
 const TICKS: f64 = 4.0;
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Scale {
-    /// Linear, from zero or from the smallest value.
-    Even {
-        from_zero: bool,
-    },
-    Logarithmic,
-}
-
-#[derive(Clone, Debug, PartialEq)]
+#[derive(PartialEq)]
 pub struct Axis {
-    pub label: AttrValue,
+    pub label: String,
     pub scale: Scale,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub enum Drawn {
-    #[default]
-    Nothing,
+#[derive(Clone, Copy, PartialEq)]
+pub enum Style {
+    Scatter,
     /// A line through the points.
-    Joined,
+    Line,
     /// A vertical line from each point to the axis.
     Stems,
 }
 
-#[derive(PartialEq, Properties)]
-pub struct Props {
-    /// A description for screen readers.
-    pub title: AttrValue,
+#[derive(PartialEq)]
+pub struct Plot {
     pub x: Axis,
     pub y: Axis,
     /// From left to right.
     pub points: Vec<(f64, f64)>,
-    #[prop_or_default]
-    pub drawn: Drawn,
-    /// A dashed reference line.
-    #[prop_or_default]
-    pub beside: Option<[(f64, f64); 2]>,
+    pub style: Style,
+    /// The ends of a dashed line.
+    pub reference: Option<[(f64, f64); 2]>,
 }
 
-/// Maps values to positions on an axis, from 0 to 1.
-pub struct Range {
-    scale: Scale,
-    from: f64,
-    to: f64,
-    pub ticks: Vec<f64>,
-}
-
-impl Range {
-    pub fn over(scale: Scale, values: impl Iterator<Item = f64>, ticks: f64) -> Range {
-        let (least, most) =
-            values.fold((f64::MAX, f64::MIN), |(least, most), value| (least.min(value), most.max(value)));
-        match scale {
-            Scale::Logarithmic => {
-                let from = least.max(1.0).log10().floor();
-                let to = most.max(10.0).log10().ceil();
-                let ticks = (from as i32..=to as i32).map(|power| 10f64.powi(power)).collect();
-                Range { scale, from, to, ticks }
-            }
-            Scale::Even { from_zero } => {
-                let least = if from_zero { least.min(0.0) } else { least };
-                let step = step((most - least).max(1e-6) / ticks);
-                let last = if from_zero { (most / step).ceil() } else { (most / step).floor() };
-                let ticks: Vec<f64> =
-                    ((least / step).ceil() as i64..=last as i64).map(|tick| tick as f64 * step).collect();
-                let to = ticks.last().map_or(most, |last| last.max(most));
-                Range { scale, from: least, to, ticks }
-            }
-        }
-    }
-
-    pub fn share(&self, value: f64) -> f64 {
-        let value = if self.scale == Scale::Logarithmic { value.max(1.0).log10() } else { value };
-        if self.to > self.from { (value - self.from) / (self.to - self.from) } else { 0.5 }
-    }
-}
-
-/// Rounds up to 1, 2 or 5 times a power of ten.
-pub fn step(least: f64) -> f64 {
-    let power = 10f64.powf(least.log10().floor());
-    let factor = [1.0, 2.0, 5.0].into_iter().find(|factor| factor * power >= least).unwrap_or(10.0);
-    factor * power
-}
-
-/// Years have no commas.
-pub fn label(scale: Scale, value: f64) -> String {
-    match value {
-        1e6.. => format!("{} M", value / 1e6),
-        1e3.. if scale != (Scale::Even { from_zero: false }) => count(value.round() as u64),
-        _ => ((value * 1e3).round() / 1e3).to_string(),
-    }
-}
-
-/// A horizontal line of the grid, with its label to the left.
-pub fn grid_line([left, right]: [f64; 2], y: f64, label: String) -> Html {
-    html! {
-        <>
-            <path class="ground" d={format!("M{left} {y:.1}H{right}")} />
-            <text class="axis end" x={(left - 6.0).to_string()} y={format!("{:.1}", y + 4.0)}>{ label }</text>
-        </>
-    }
-}
-
-#[component]
-pub fn Plot(props: &Props) -> Html {
-    let Props { title, x, y, points, drawn, beside } = props;
+pub(super) fn draw(Plot { x, y, points, style, reference }: &Plot) -> Canvas {
     let across = Range::over(x.scale, points.iter().map(|(x, _)| *x), TICKS);
     let up = Range::over(y.scale, points.iter().map(|(_, y)| *y), TICKS);
-    let x_scale = x.scale;
     let left = |x: f64| LEFT + across.share(x) * (WIDTH - LEFT - RIGHT);
     let top = |y: f64| HEIGHT - BOTTOM - up.share(y) * (HEIGHT - TOP - BOTTOM);
-    let path = |points: &[(f64, f64)]| {
-        let places: Vec<String> =
-            points.iter().map(|(x, y)| format!("{:.1} {:.1}", left(*x), top(*y))).collect();
-        format!("M{}", places.join("L"))
-    };
+    let line =
+        |points: &[(f64, f64)]| through(&Vec::from_iter(points.iter().map(|(x, y)| [left(*x), top(*y)])));
+
+    // Later elements cover earlier ones, so the axes come first and the points last.
+    let mut elements = Vec::new();
+    for tick in &up.ticks {
+        elements.extend(grid_line(LEFT, WIDTH - RIGHT, top(*tick), &label(y.scale, *tick)));
+    }
+    for tick in &across.ticks {
+        elements.push(text("axis", [left(*tick), HEIGHT - BOTTOM + 16.0], &label(x.scale, *tick)));
+    }
+    elements.push(text("axis start", [4.0, 12.0], &y.label));
+    elements.push(text("axis end", [WIDTH - RIGHT, HEIGHT - 6.0], &x.label));
+
+    if let Some(ends) = reference {
+        elements.push(path("beside", line(ends)));
+    }
     let stem = |(x, y): &(f64, f64)| format!("M{:.1} {}V{:.1}", left(*x), HEIGHT - BOTTOM, top(*y));
-    let stems: String = points.iter().map(stem).collect();
-    let rows =
-        up.ticks.iter().map(|tick| grid_line([LEFT, WIDTH - RIGHT], top(*tick), label(y.scale, *tick)));
-    let columns = across.ticks.iter().map(|tick| {
-        html! {
-            <text class="axis" x={format!("{:.1}", left(*tick))} y={(HEIGHT - BOTTOM + 16.0).to_string()}>{ label(x.scale, *tick) }</text>
-        }
-    });
-    let chart = html! {
-        <svg class="plot" viewBox={format!("0 0 {WIDTH} {HEIGHT}")} role="img" aria-label={title.clone()}>
-            { for rows }
-            { for columns }
-            <text class="axis start" x="4" y="12">{ y.label.clone() }</text>
-            <text class="axis end" x={(WIDTH - RIGHT).to_string()} y={(HEIGHT - 6.0).to_string()}>{ x.label.clone() }</text>
-            if let Some(line) = beside {
-                <path class="beside" d={path(line)} />
-            }
-            { match drawn {
-                Drawn::Nothing => Html::default(),
-                Drawn::Joined => html! { <path class="joined" d={path(points)} /> },
-                Drawn::Stems => html! { <path class="joined" d={stems} /> },
-            } }
-            { for points.iter().map(|(x, y)| html! {
-                <circle class="point" cx={format!("{:.1}", left(*x))} cy={format!("{:.1}", top(*y))} r="2.5">
-                    <title>{ format!("{}: {}", label(x_scale, *x), rate(*y)) }</title>
-                </circle>
-            }) }
-        </svg>
-    };
-    html! { <>{ chart.clone() }{ export::picture("plot", title, "", chart) }</> }
+    match style {
+        Style::Scatter => {}
+        Style::Line => elements.push(path("joined", line(points))),
+        Style::Stems => elements.push(path("joined", points.iter().map(stem).collect())),
+    }
+
+    for (at, value) in points {
+        elements.push(html! {
+            <circle class="point" cx={length(left(*at))} cy={length(top(*value))} r="2.5">
+                <title>{ format!("{}: {}", label(x.scale, *at), rate(*value)) }</title>
+            </circle>
+        });
+    }
+    Canvas { class: "plot", width: WIDTH, height: HEIGHT, elements }
 }

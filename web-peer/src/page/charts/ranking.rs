@@ -1,10 +1,12 @@
 //! The most frequent words as a cloud and a list, whether they come from a count or from a question.
 
-use super::bar_rows::{self, Row, RowsPicture};
 use super::cloud::CloudFigure;
+use super::rows::Row;
+use super::{Chart, offer};
 use crate::page::browser::format::count;
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
+use crate::page::widgets::bar_table;
 use crate::page::widgets::markup::{headings, members, numbers};
 use node::state_machine::Job;
 use std::rc::Rc;
@@ -48,13 +50,19 @@ impl Ranking {
         let step = self.0.clone();
         let title = format!("Frequent words: {of}");
         let shown = &entries[..entries.len().min(SHOWN[*step])];
+        let chart = Chart::of_rows(
+            &title,
+            "Number of uses.",
+            shown.iter().map(|entry| Row::from(&entry.bar)).collect(),
+        );
+
         let row = |Entry { bar, forms, figures }: &Entry| {
             let word = bar.label.clone();
             html! {
                 <tr>
                     <th scope="row" class="word"><button class="link" onclick={on_word.reform(move |_| word.clone())}>{ &bar.label }</button>{ members(forms.clone()) }</th>
                     <td class="number">{ count(bar.value) }</td>
-                    { bar_rows::share(bar.value, first.bar.value) }
+                    { bar_table::share(bar.value, first.bar.value) }
                     { numbers(figures) }
                 </tr>
             }
@@ -70,7 +78,7 @@ impl Ranking {
                     if *step + 1 < SHOWN.len() && (shown.len() < entries.len() || shown.len() == self.limit()) {
                         <button class="link more" onclick={move |_| step.set(*step + 1)}>{ "More words" }</button>
                     }
-                    <RowsPicture {title} caption="Number of uses." rows={shown.iter().map(|entry| Row::from(&entry.bar)).collect::<Vec<_>>()} />
+                    { offer("bar chart", &chart, "") }
                 </div>
             </div>
         }

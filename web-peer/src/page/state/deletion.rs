@@ -36,6 +36,7 @@ impl Controller {
     /// Deletes the `copies` that the row of `document` stands for.
     pub fn delete(&self, document: DocumentId, copies: Vec<DocumentId>) {
         self.dispatch(Action::Deleting(document, Deletion::Waiting));
+
         let controller = self.clone();
         let _timer = Interval::new(UNDO_TIME_MS, move || {
             let undo = window().and_then(|window| {
@@ -45,6 +46,7 @@ impl Controller {
                 controller.request_deletion(document);
             }
         });
+
         // Phones hide a page before they close it. Other browsers ask first, which gives the request its time.
         let _listeners = window().map(|window| {
             ["visibilitychange", "beforeunload"].map(|name| {
@@ -55,6 +57,7 @@ impl Controller {
                 })
             })
         });
+
         self.deletions().insert(document, Pending { copies, _timer, _listeners });
     }
 
@@ -90,17 +93,19 @@ impl Controller {
         // The browser goes on asking before it closes the page, while requests remain to be sent.
         let _listeners = listeners.filter(|_| copies.len() > DELETED_AT_ONCE);
         self.dispatch(Action::Deleting(document, Deletion::Requested));
+
         let delete = async |document| {
             let ask = || self.ask(Request::DeleteDocument { document });
             match ask().await {
                 // A class is counted again whenever its texts change, which blocks deletions for a moment.
                 Some(Err(error)) if error.code == ErrorCode::Conflict => {
-                    gloo_timers::future::TimeoutFuture::new(1000).await;
+                    TimeoutFuture::new(1000).await;
                     ask().await
                 }
                 answer => answer,
             }
         };
+
         // Many at once, because the page may be closing.
         for some in copies.chunks(DELETED_AT_ONCE) {
             for answer in join_all(some.iter().map(|&document| delete(document))).await {

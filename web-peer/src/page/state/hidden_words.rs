@@ -6,7 +6,7 @@ use super::question::settings_of_address;
 use crate::page::browser::format::{capitalised, list};
 use crate::page::browser::http::parameters;
 use crate::page::browser::{address, storage};
-use questions::EXTENDED_STOP_WORDS;
+use questions::{Common, EXTENDED_STOP_WORDS};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -59,7 +59,7 @@ impl Hidden {
     }
 
     pub fn in_address(&self) -> String {
-        parameters(&[(IN_ADDRESS[0], &self.parameters()[0]), (IN_ADDRESS[1], &self.own)])
+        parameters(&[(IN_ADDRESS[0], &self.options().stop_words), (IN_ADDRESS[1], &self.own)])
     }
 
     fn own_words(&self) -> Vec<&str> {
@@ -68,10 +68,13 @@ impl Hidden {
         self.own.split(separator).map(str::trim).filter(|word| !word.is_empty()).collect()
     }
 
-    /// The query parameters `stop_words` and `without`.
-    pub fn parameters(&self) -> [String; 2] {
+    /// The options of a request that hides these words.
+    pub fn options(&self) -> Common {
         let lists: Vec<&str> = self.lists.iter().map(String::as_str).collect();
-        [lists.join(","), self.own_words().join(",")]
+        let mut options = Common::default();
+        options.stop_words = lists.join(",");
+        options.without = self.own_words().join(",");
+        options
     }
 
     pub fn remember(&self) {

@@ -1,7 +1,8 @@
 //! Recognises the languages of a room by the stop words among the most frequent words of its counts.
 
+use super::hidden_words::Hidden;
 use super::model::Model;
-use super::top_words::WordList;
+use super::top_words::{WordList, listing};
 use crate::page::browser::address;
 use crate::page::browser::http::{parameters, use_latest};
 use api::StopWordLists;
@@ -12,7 +13,7 @@ use yew::prelude::*;
 
 const MATCHES_MIN: u64 = 12;
 /// The largest count can have several languages, so more of its words are sampled than its summary has.
-const SAMPLED: usize = 300;
+const SAMPLED: u64 = 300;
 const COUNTS_MAX: usize = 20;
 /// No stop word is longer.
 const WORD_BYTES_MAX: usize = 16;
@@ -32,22 +33,26 @@ pub fn use_recognised(model: &Model) -> Languages {
     });
     let mut counts: Vec<_> = counts.collect();
     counts.sort_by_key(|(_, summary)| Reverse(summary.totals.total));
+
     let largest = counts.first().filter(|(id, summary)| {
         summary.totals.unique > summary.top.len() as u64
             && !(address::hides_texts() && model.jobs[id].shows_passages())
     });
-    let largest = use_latest::<WordList>(
-        largest.map(|(id, _)| format!("jobs/{id}/words?limit={SAMPLED}")).unwrap_or_default(),
-    );
+    let sample =
+        largest.map(|(id, _)| listing(*id, &Hidden::default()).page(Some(SAMPLED), None).into_path());
+    let largest = use_latest::<WordList>(sample.unwrap_or_default());
+
     let more =
         largest.iter().flat_map(|(_, answer)| &**answer).flat_map(|list| &list.words).map(|word| &*word.word);
     let tops = counts.iter().take(COUNTS_MAX).flat_map(|(_, summary)| summary.top.iter().take(50));
     let words = tops.filter_map(|word| str::from_utf8(&word.prefix).ok()).chain(more);
     let words = Vec::from_iter(words.filter(|word| word.len() <= WORD_BYTES_MAX).collect::<BTreeSet<_>>());
+
     let path = format!("stop-words?{}", parameters(&[("words", &words.join(" "))]));
     let answer =
         use_latest::<StopWordLists>(if words.len() < MATCHES_MIN as usize { String::new() } else { path });
     let lists = answer.iter().flat_map(|(_, answer)| &**answer).flat_map(|lists| &lists.languages);
+
     // A related language has many matches too, but few of its own.
     let mut found: Vec<_> =
         lists.filter(|list| list.own_matches >= list.matches.map(|all| MATCHES_MIN.max(all / 2))).collect();

@@ -282,7 +282,7 @@ impl Model {
 
     /// The question on show: the user's, or else the words of the whole class.
     pub fn shown_question(&self) -> Option<Question> {
-        let all = || Question::Frequent { texts: String::new() };
+        let all = || Question::WordList { texts: String::new() };
         self.asked.clone().or_else(|| (self.may_count() && self.prefers_class()).then(all))
     }
 
@@ -491,7 +491,8 @@ impl Model {
             }
             Event::Job(job) => self.job(*job),
             Event::DocumentAdded(document) => {
-                let all = if is_word_list(&document) { &mut self.word_lists } else { &mut self.documents };
+                let all =
+                    if document.word_list().is_some() { &mut self.word_lists } else { &mut self.documents };
                 all.insert(document.id, Rc::new(*document));
             }
             Event::DocumentRemoved(id) => {
@@ -573,10 +574,6 @@ impl Model {
     }
 }
 
-fn is_word_list(document: &Document) -> bool {
-    document.name.starts_with(api::WORD_LIST_PREFIX)
-}
-
 /// Whether one person has added the same text twice.
 fn is_repeated(one: &Document, other: &Document) -> bool {
     let author = |text: &Document| text.by.as_ref().map(|by| by.id);
@@ -603,7 +600,8 @@ impl Reducible for Model {
             Action::Loaded { documents, jobs, fields, level } => {
                 let changed = model.changed.take().unwrap_or_default();
                 let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
-                let (lists, documents): (Vec<_>, _) = documents.partition(|(_, text)| is_word_list(text));
+                let (lists, documents): (Vec<_>, _) =
+                    documents.partition(|(_, text)| text.word_list().is_some());
                 merge(&mut model.word_lists, lists, &changed.documents);
                 merge(&mut model.documents, documents, &changed.documents);
                 merge(&mut model.fields, fields, &changed.fields);

@@ -54,7 +54,7 @@ pub enum Question {
         phrase: String,
     },
     /// The keywords of each value of a field, or [`BY_TEXT`] or [`BY_PART`].
-    Distinctive {
+    Keywords {
         by: String,
         texts: String,
     },
@@ -73,11 +73,11 @@ pub enum Question {
         texts: String,
     },
     /// The word list.
-    Frequent {
+    WordList {
         texts: String,
     },
     /// Each names texts in the same way, or a count; `b` is all others if it is empty, and can be a frequency list.
-    Typical {
+    Comparison {
         a: String,
         b: String,
     },
@@ -145,7 +145,7 @@ impl Question {
                 phrase: phrase.unwrap_or_default(),
             });
         } else if let Some(by) = get(KEYWORDS) {
-            return Some(Question::Distinctive { by, texts });
+            return Some(Question::Keywords { by, texts });
         } else if let Some(index) =
             tables().iter().position(|table| get(TABLE).as_deref() == Some(table.route))
         {
@@ -167,8 +167,8 @@ impl Question {
             (Some(phrase), ..) => Some(Question::Word { phrase, by: by.unwrap_or_default(), texts }),
             (_, Some(length), _) => Some(Question::Phrases { length, texts }),
             (.., Some(window)) => Some(Question::Variety { window, texts }),
-            _ if frequent.is_some() => Some(Question::Frequent { texts }),
-            _ => Some(Question::Typical { a: typical?, b: beside.unwrap_or_default() }),
+            _ if frequent.is_some() => Some(Question::WordList { texts }),
+            _ => Some(Question::Comparison { a: typical?, b: beside.unwrap_or_default() }),
         }
     }
 
@@ -190,7 +190,7 @@ impl Question {
             Question::Read { text, at, phrase } => {
                 parameters(&[(READING[0], text), (READING[1], &at.to_string()), (READING[2], phrase)])
             }
-            Question::Distinctive { by, texts: of } => parameters(&[(KEYWORDS, by), (texts, of)]),
+            Question::Keywords { by, texts: of } => parameters(&[(KEYWORDS, by), (texts, of)]),
             Question::Phrases { length, texts: of } => {
                 parameters(&[(phrases, &length.to_string()), (texts, of)])
             }
@@ -200,8 +200,8 @@ impl Question {
             Question::Table { index, values, texts: of } => {
                 tables()[*index].query(&[(TABLE, tables()[*index].route), (texts, of)], values)
             }
-            Question::Frequent { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
-            Question::Typical { a, b } => parameters(&[(typical, a), (beside, b)]),
+            Question::WordList { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
+            Question::Comparison { a, b } => parameters(&[(typical, a), (beside, b)]),
         };
         let mut all = [&[question], settings, &[parameters(&[(MODE, mode.as_str())])]].concat();
         all.retain(|part| !part.is_empty());
@@ -243,9 +243,9 @@ impl Question {
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
-            | Question::Distinctive { texts, .. }
-            | Question::Frequent { texts } => Some(texts),
-            Question::Typical { .. } | Question::Read { .. } => None,
+            | Question::Keywords { texts, .. }
+            | Question::WordList { texts } => Some(texts),
+            Question::Comparison { .. } | Question::Read { .. } => None,
         }
     }
 
@@ -258,9 +258,9 @@ impl Question {
             | Question::Phrases { texts, .. }
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
-            | Question::Distinctive { texts, .. }
-            | Question::Frequent { texts } => others.clone_into(texts),
-            Question::Typical { .. } | Question::Read { .. } => {}
+            | Question::Keywords { texts, .. }
+            | Question::WordList { texts } => others.clone_into(texts),
+            Question::Comparison { .. } | Question::Read { .. } => {}
         }
         (question != *self).then_some(question)
     }

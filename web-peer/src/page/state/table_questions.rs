@@ -1,6 +1,7 @@
 //! Questions that need no view of their own. A [`Table`] gives a question its tab, its form and its link.
 
-use crate::page::browser::http::parameters;
+use crate::page::browser::http::{Fetched, parameters};
+use questions::Signature;
 use std::sync::OnceLock;
 use yew::Html;
 
@@ -13,12 +14,15 @@ pub fn registered() -> &'static [Table] {
 
 pub struct Table {
     pub route: &'static str,
+    pub signature: Signature,
+    /// Whether view-only links cannot ask it.
+    pub quotes_texts: bool,
     pub tab: &'static str,
     pub title: &'static str,
     /// The route's parameters by name.
     pub inputs: &'static [(&'static str, Input)],
-    /// Shows the answer at a path.
-    pub view: fn(String) -> Html,
+    /// Shows the answer.
+    pub view: fn(&Fetched) -> Html,
 }
 
 pub enum Input {
@@ -31,6 +35,11 @@ pub enum Input {
 }
 
 impl Table {
+    /// Whether its first input is a list of words.
+    pub fn has_list(&self) -> bool {
+        matches!(self.inputs.first(), Some((_, Input::List(_))))
+    }
+
     /// A query string of `others` and the inputs.
     pub fn query(&self, others: &[(&str, &str)], values: &[String]) -> String {
         let own = self.inputs.iter().zip(values).map(|((name, _), value)| (*name, value.as_str()));

@@ -1,9 +1,12 @@
 //! Loads the most frequent words or n-grams of a finished job.
 
 use super::hidden_words::Hidden;
-use crate::page::browser::http::{parameters, use_latest};
+use super::warnings::use_warnings_of;
+use crate::page::browser::http::use_fetched;
+use api::client::Request;
 use base::ids::JobId;
 use node::state_machine::JobResult;
+use questions::{Analysis, Listing, Subject as _};
 use serde::Deserialize;
 use words::SummaryWord;
 use yew::prelude::*;
@@ -39,29 +42,34 @@ pub fn use_top(
 ) -> Option<Result<Top, String>> {
     let is_plain = prefix.is_empty() && hidden.is_empty();
     let is_known = is_plain && result.summary.top.len() as u64 >= limit.min(result.summary.totals.unique);
-    let shown = limit as usize;
-    let [stop_words, without] = hidden.parameters();
-    let limit = limit.to_string();
-    let given = [("prefix", prefix), ("stop_words", &stop_words), ("without", &without), ("limit", &limit)];
-    let path = if is_known { String::new() } else { format!("jobs/{job}/words?{}", parameters(&given)) };
-    let latest = use_latest::<WordList>(path.clone());
+
+    let listing = listing(job, hidden).parameter("prefix", Some(prefix)).page(Some(limit), None);
+    let path = if is_known { String::new() } else { listing.into_path() };
+    let latest = use_fetched(path.clone(), 0);
     let but_limit = |path: &str| path.rsplit_once("limit=").map(|(rest, _)| rest.to_owned());
-    let latest = latest.filter(|(asked, _)| but_limit(asked) == but_limit(&path));
+    let latest = latest.filter(|fetched| but_limit(&fetched.path) == but_limit(&path));
+    use_warnings_of(latest.clone());
+
     if is_plain && latest.is_none() && !result.summary.top.is_empty() || is_known {
-        let top = result.summary.top.iter().take(shown);
+        let top = result.summary.top.iter().take(limit as usize);
         let bars =
             top.map(|word| WordCount { label: text_of(word), value: word.count }).collect::<Vec<WordCount>>();
         let has_more = result.summary.totals.unique > bars.len() as u64;
         return Some(Ok(Top { bars, has_more }));
     }
-    let (_, answer) = latest?;
-    Some(match &*answer {
+
+    Some(match &*latest?.answer() {
         Ok(WordList { words, cursor }) => {
             let bars = words.iter().map(|word| WordCount { label: word.word.clone(), value: word.count });
             Ok(Top { bars: bars.collect(), has_more: cursor.is_some() })
         }
         Err(reason) => Err(reason.clone()),
     })
+}
+
+/// The request for the words of a finished count.
+pub fn listing(job: JobId, hidden: &Hidden) -> Request {
+    Request::asking(&format!("jobs/{job}/words"), Listing::SIGNATURE, &hidden.options(), &Analysis::default())
 }
 
 fn text_of(word: &SummaryWord) -> String {

@@ -3,7 +3,7 @@
 use super::model::Action;
 use crate::bridge::{Connection, Notice, Relays, Remedy};
 use crate::page::browser::address::RoomAddress;
-use crate::page::browser::http::{Stop, next_piece, reason_of};
+use crate::page::browser::http::{Refusal, Stop, next_piece, refusal_of};
 use crate::page::browser::relays;
 use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
@@ -28,7 +28,7 @@ enum StreamError {
     /// Trying again may help.
     Broken(String),
     /// The link is no longer valid.
-    Refused(String),
+    Refused(String, Remedy),
     /// The relay has been upgraded.
     Outdated,
 }
@@ -47,9 +47,7 @@ pub async fn watch(place: RoomAddress, dispatch: impl Fn(Action)) {
             }
             Ok(()) => "the relay ended the connection".to_owned(),
             Err(StreamError::Broken(reason)) => reason,
-            Err(StreamError::Refused(reason)) => {
-                return dispatch(refused(reason, Remedy::Invitation));
-            }
+            Err(StreamError::Refused(reason, remedy)) => return dispatch(refused(reason, remedy)),
             Err(StreamError::Outdated) => {
                 let reason = "the page is older than the relay: reload it".to_owned();
                 return dispatch(refused(reason, Remedy::NewPage));
@@ -75,10 +73,10 @@ async fn follow(
     let stop = Stop::new();
     let answer = in_time(place.fetch("cluster/live", Some(&stop.signal()))).await?.map_err(unreachable)?;
     if !answer.ok() {
-        let reason = reason_of(&answer).await;
+        let Refusal { code, reason } = refusal_of(&answer).await;
         return Err(match answer.status() {
-            401 | 403 => StreamError::Refused(reason),
-            404 if reason.contains(base::ROOM_DELETED) => StreamError::Refused(reason),
+            401 | 403 => StreamError::Refused(reason, Remedy::Invitation),
+            404 if code == api::code::ROOM_DELETED => StreamError::Refused(reason, Remedy::Unknown),
             _ => StreamError::Broken(reason),
         });
     }

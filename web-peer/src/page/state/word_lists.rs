@@ -13,7 +13,7 @@ use node::state_machine::Retention;
 /// The id and name of each list, without those that a command has sent for one question.
 pub fn stored(model: &Model) -> impl Iterator<Item = [String; 2]> {
     let kept = model.word_lists.values().filter(|list| list.expires_at.is_none());
-    kept.map(|list| [list.id.to_string(), list.name.trim_start_matches(WORD_LIST_PREFIX).to_owned()])
+    kept.map(|list| [list.id.to_string(), list.word_list().unwrap_or_default().to_owned()])
 }
 
 pub fn name_of(model: &Model, id: &str) -> Option<String> {

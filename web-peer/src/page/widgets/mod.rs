@@ -1,6 +1,7 @@
 //! Controls and markup that several views use.
 
 pub mod analysis_form;
+pub mod bar_table;
 pub mod copyable;
 pub mod delay;
 pub mod export;

@@ -1,8 +1,9 @@
 //! Points with a line for each series. Outliers sit above the scale, with their values.
 
-use super::{Mark, Panel, Props, colour, interactive, shape, text, width_of};
+use super::{Mark, Panel, Props, interactive, shape, width_of};
 use crate::page::browser::format::{rate, shorten};
-use crate::page::charts::plot::{Range, Scale, grid_line, label};
+use crate::page::charts::scale::{Range, Scale, label};
+use crate::page::charts::svg::{Point, colour, grid_line, length, path, text, through};
 use std::collections::BTreeMap;
 use yew::prelude::*;
 
@@ -62,10 +63,14 @@ impl Labels {
             .placed
             .iter()
             .all(|other| (other[0] - x).abs() > other[2] + half + 12.0 || (other[1] - y).abs() > 14.0);
-        is_free.then(|| {
-            self.placed.push([x, y, half]);
-            html! { <>{ (class == "peak").then(|| text("peak halo", [x, y], label)) }{ text(class, [x, y], label) }</> }
-        })
+        if !is_free {
+            return None;
+        }
+
+        self.placed.push([x, y, half]);
+        Some(
+            html! { <>if class == "peak" { { text("peak halo", [x, y], label) } }{ text(class, [x, y], label) }</> },
+        )
     }
 }
 
@@ -103,81 +108,141 @@ fn steps(marks: &[Mark]) -> Vec<(f64, String)> {
         .collect()
 }
 
+const ACROSS: Scale = Scale::Even { from_zero: false };
+const UP: Scale = Scale::Even { from_zero: true };
+/// Outliers take up to two rows above the scale: one for the highest, and one for the others.
+const OUTLIER_ROW: f64 = 18.0;
+
+/// Where positions and values are in a panel.
+struct Frame {
+    xs: Range,
+    ys: Range,
+    width: f64,
+    height: f64,
+    /// The margins of the scale.
+    left: f64,
+    top: f64,
+    highest: f64,
+}
+
+impl Frame {
+    fn new(panels: &[Panel], marks: &[Mark], [width, height]: [f64; 2]) -> Frame {
+        let ceilings = shared_top(panels).into_iter().chain([top_of(marks)]);
+        let xs = Range::over(ACROSS, marks.iter().map(|mark| mark.at), width / 58.0);
+        let ys = Range::over(UP, ceilings, height / 45.0);
+
+        let outliers = marks.iter().filter(|mark| ys.share(mark.value) > 1.0).count();
+        let top = TOP + OUTLIER_ROW * outliers.min(2) as f64;
+        let left = ys.ticks.iter().map(|tick| width_of(&label(UP, *tick))).fold(0.0, f64::max) + 8.0;
+        let highest = marks.iter().map(|mark| mark.value).fold(0.0, f64::max);
+        Frame { xs, ys, width, height, left, top, highest }
+    }
+
+    fn is_outlier(&self, value: f64) -> bool {
+        self.ys.share(value) > 1.0
+    }
+
+    fn x(&self, at: f64) -> f64 {
+        self.left + 10.0 + self.xs.share(at) * (self.width - self.left - 24.0)
+    }
+
+    fn y(&self, value: f64) -> f64 {
+        if !self.is_outlier(value) {
+            return self.height - BOTTOM - self.ys.share(value) * (self.height - self.top - BOTTOM);
+        }
+        if value < self.highest { TOP + OUTLIER_ROW } else { TOP }
+    }
+
+    fn point(&self, at: f64, value: f64) -> Point {
+        [self.x(at), self.y(value)]
+    }
+}
+
+/// Draws the `marks` of one of the `panels`.
 pub fn draw(
     props: &Props,
+    panels: &[Panel],
     marks: &[Mark],
-    [width, height]: [f64; 2],
+    size: [f64; 2],
     is_numeric: bool,
     smoothing: Option<f64>,
 ) -> Html {
-    let [across, up] = [Scale::Even { from_zero: false }, Scale::Even { from_zero: true }];
+    let frame = Frame::new(panels, marks, size);
     let mut series = BTreeMap::<usize, Vec<&Mark>>::new();
-    marks.iter().for_each(|mark| series.entry(mark.series).or_default().push(mark));
-    let ceilings = shared_top(&props.chart.panels).into_iter().chain([top_of(marks)]);
-    let xs = Range::over(across, marks.iter().map(|mark| mark.at), width / 58.0);
-    let ys = Range::over(up, ceilings, height / 45.0);
-    let is_outlier = |value: f64| ys.share(value) > 1.0;
-    let highest = marks.iter().map(|mark| mark.value).fold(0.0, f64::max);
-    let top = TOP + 18.0 * marks.iter().filter(|mark| is_outlier(mark.value)).count().min(2) as f64;
-    let left = ys.ticks.iter().map(|tick| width_of(&label(up, *tick))).fold(0.0, f64::max) + 8.0;
-    let x = |at: f64| left + 10.0 + xs.share(at) * (width - left - 24.0);
-    let y = |value: f64| {
-        if is_outlier(value) {
-            TOP + if value < highest { 18.0 } else { 0.0 }
-        } else {
-            height - BOTTOM - ys.share(value) * (height - top - BOTTOM)
-        }
-    };
-    let mut drawn: Vec<Html> =
-        ys.ticks.iter().map(|tick| grid_line([left, width], y(*tick), label(up, *tick))).collect();
-    let ticks: Vec<_> = match is_numeric && series.values().any(|marks| marks.len() > xs.ticks.len()) {
-        true => xs.ticks.iter().map(|tick| (*tick, label(across, *tick))).collect(),
-        false => steps(marks),
-    };
-    let mut labels = Labels { width, placed: Vec::new() };
-    let mut last_word = None;
-    for &(at, ref name) in &ticks {
-        // `Chapter 1`, then only `3`.
-        let (word, number) = name.split_once(' ').unzip();
-        let name = number.filter(|it| word == last_word && !it.contains(char::is_lowercase)).unwrap_or(name);
-        let tick = |label| html! { <><path class="tick" d={format!("M{:.1} {}v6", x(at), height - BOTTOM)} />{ label }</> };
-        drawn.extend(
-            labels.place("axis", [x(at), height - 5.0], name).inspect(|_| last_word = word).map(tick),
-        );
-    }
-    for (index, marks) in &series {
-        let path: Vec<_> = line(marks, smoothing)
-            .iter()
-            .map(|(at, value)| format!("{:.1} {:.1}", x(*at), y(*value)))
-            .collect();
-        drawn.push(
-            html! { <path class={classes!("line", colour(*index))} d={format!("M{}", path.join("L"))} /> },
-        );
-    }
     for mark in marks {
-        let at = [x(mark.at), y(mark.value)];
-        let class = if smoothing.is_some() { "mark faint" } else { "mark" };
-        let target = html! { <circle cx={format!("{:.1}", at[0])} cy={format!("{:.1}", at[1])} r="10" /> };
-        drawn.push(interactive(props, mark, html! { <>{ target }{ shape(class, mark.series, at) }</> }));
+        series.entry(mark.series).or_default().push(mark);
     }
+
+    // A few points are clearer with their own names than with round numbers.
+    let ticks = if is_numeric && series.values().any(|marks| marks.len() > frame.xs.ticks.len()) {
+        frame.xs.ticks.iter().map(|tick| (*tick, label(ACROSS, *tick))).collect()
+    } else {
+        steps(marks)
+    };
+    let mut labels = Labels { width: frame.width, placed: Vec::new() };
+    let mut elements = axes(&frame, &ticks, &mut labels);
+
+    for (index, marks) in &series {
+        let points: Vec<_> =
+            line(marks, smoothing).into_iter().map(|(at, value)| frame.point(at, value)).collect();
+        elements.push(path(classes!("line", colour(*index)), through(&points)));
+    }
+
+    let class = if smoothing.is_some() { "mark faint" } else { "mark" };
+    for mark in marks {
+        let [x, y] = frame.point(mark.at, mark.value);
+        let target = html! { <circle cx={length(x)} cy={length(y)} r="10" /> };
+        elements.push(interactive(
+            props,
+            mark,
+            html! { <>{ target }{ shape(class, mark.series, [x, y]) }</> },
+        ));
+    }
+
+    // Outliers get their names, and so do the peaks that the title mentions. The highest choose their places first.
     let peaks = series
         .values()
         .filter_map(|marks| marks.iter().copied().max_by(|one, other| one.value.total_cmp(&other.value)));
-    let mut named: Vec<_> = peaks
-        .filter(|mark| props.chart.title.contains(&mark.label))
-        .chain(marks.iter().filter(|mark| is_outlier(mark.value)))
-        .collect();
+    let mut named: Vec<_> = peaks.filter(|mark| props.chart.title.contains(&mark.label)).collect();
+    named.extend(marks.iter().filter(|mark| frame.is_outlier(mark.value)));
     named.sort_by(|one, other| other.value.total_cmp(&one.value));
     for mark in named.into_iter().filter(|mark| mark.value > 0.0) {
-        let value = if is_outlier(mark.value) { format!(" ↑ {}", rate(mark.value)) } else { String::new() };
-        let name = shorten(short(&mark.label), 2 * LABEL_CHARS_MAX) + &value;
-        // Outliers may be above each other, so their labels are beside them.
-        let aside = (width_of(&name) / 2.0 + 10.0).copysign(width / 2.0 - x(mark.at));
-        let [right, down] = if is_outlier(mark.value) { [aside, 4.0] } else { [0.0, -9.0] };
-        let label = labels.place("peak", [x(mark.at) + right, y(mark.value) + down], &name);
-        drawn.push(interactive(props, mark, label.unwrap_or_default()));
+        elements.push(interactive(props, mark, name(&frame, mark, &mut labels).unwrap_or_default()));
     }
-    drawn.into_iter().collect()
+    elements.into_iter().collect()
+}
+
+fn axes(frame: &Frame, ticks: &[(f64, String)], labels: &mut Labels) -> Vec<Html> {
+    let mut elements = Vec::new();
+    for tick in &frame.ys.ticks {
+        elements.extend(grid_line(frame.left, frame.width, frame.y(*tick), &label(UP, *tick)));
+    }
+
+    let mut last_word = None;
+    for (at, name) in ticks {
+        // `Chapter 1`, then only `3`.
+        let (word, number) = name.split_once(' ').unzip();
+        let name = number.filter(|it| word == last_word && !it.contains(char::is_lowercase)).unwrap_or(name);
+        let x = frame.x(*at);
+        if let Some(label) = labels.place("axis", [x, frame.height - 5.0], name) {
+            elements.extend([path("tick", format!("M{x:.1} {}v6", frame.height - BOTTOM)), label]);
+            last_word = word;
+        }
+    }
+    elements
+}
+
+fn name(frame: &Frame, mark: &Mark, labels: &mut Labels) -> Option<Html> {
+    let [x, y] = frame.point(mark.at, mark.value);
+    let name = shorten(short(&mark.label), 2 * LABEL_CHARS_MAX);
+    if !frame.is_outlier(mark.value) {
+        return labels.place("peak", [x, y - 9.0], &name);
+    }
+
+    // Outliers may be above each other, so their labels are to one side.
+    let name = format!("{name} ↑ {}", rate(mark.value));
+    let aside = (width_of(&name) / 2.0 + 10.0).copysign(frame.width / 2.0 - x);
+    labels.place("peak", [x + aside, y + 4.0], &name)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Says how an answer was made, for its files and its citation: what a reader needs to repeat it.
 
 use super::phrases::SelectedTexts;
-use super::{class, is_analysed, trend};
+use super::{TABLES, class, is_analysed, trend};
 use crate::page::browser::format::{count, plural, shorten};
 use crate::page::browser::http::{parameters, use_answer};
 use crate::page::state::analysis::{grouping, use_analysis};
@@ -10,6 +10,7 @@ use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::selection::Chosen;
+use crate::page::state::table_questions::Input;
 use crate::page::state::word_lists;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::About;
@@ -21,7 +22,7 @@ use yew::prelude::*;
 pub fn use_selection(model: &Model, which: &str) -> (Option<String>, usize) {
     // The word list of a class does follow them.
     let revision = class::use_revision(model);
-    let revision = matches!(model.shown_question(), Some(Question::Frequent { .. })).then_some(revision);
+    let revision = matches!(model.shown_question(), Some(Question::WordList { .. })).then_some(revision);
     let settings = (use_mode(), use_analysis(), use_hidden(), revision);
     let known =
         use_memo((which.to_owned(), model.asked.clone(), model.repeats, model.is_loaded, settings), |_| {
@@ -62,14 +63,23 @@ fn describe(question: &Question) -> String {
                 by(group)
             )
         }
-        Question::Distinctive { by: field, .. } => format!("keywords{}", by(field)),
+        Question::Keywords { by: field, .. } => format!("keywords{}", by(field)),
         Question::Phrases { length, .. } => format!("phrases of {length} words"),
         Question::Variety { window, .. } => format!("vocabulary richness in windows of {window} words"),
-        Question::Table { values, .. } => {
-            format!("frequencies of “{}”{}", shorten(&values[0], 2000), by(&values[1]))
+        Question::Table { index, values, .. } => {
+            let table = &TABLES[*index];
+            let mut described = table.route.to_owned();
+            for ((_, input), value) in table.inputs.iter().zip(values) {
+                match input {
+                    Input::List(_) => described += &format!(" of “{}”", shorten(value, 2000)),
+                    Input::Field => described += &by(value),
+                    Input::Flag(_) => {}
+                }
+            }
+            described
         }
-        Question::Frequent { .. } => "frequent words".to_owned(),
-        Question::Typical { .. } => "keywords".to_owned(),
+        Question::WordList { .. } => "frequent words".to_owned(),
+        Question::Comparison { .. } => "keywords".to_owned(),
     }
 }
 
@@ -82,11 +92,12 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         let texts = model.shown_job().map(|job| job.id.to_string()).unwrap_or_default();
         match model.shown_job().and_then(|job| job.kind.sequence()) {
             Some(length) => Question::Phrases { length, texts },
-            None => Question::Frequent { texts },
+            None => Question::WordList { texts },
         }
     });
+
     let (which, beside) = match &question {
-        Question::Typical { a, b } => (&**a, Some(&**b)),
+        Question::Comparison { a, b } => (&**a, Some(&**b)),
         Question::Read { text, .. } => (&**text, None),
         other => (other.texts().unwrap_or_default(), None),
     };
@@ -98,6 +109,7 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         (None, None) if !beside.is_empty() => format!("all {others} texts"),
         (None, None) => plural(others.saturating_sub(texts) as u64, "other text", "other texts"),
     });
+
     // A side that is a count brings its own word rules.
     let mode = [Some(which), beside]
         .into_iter()
@@ -107,12 +119,14 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         [*by, *group] =
             trend::axes(model, &fields_of(&stored, &model.fields), [by, group], texts).map(String::from);
     }
+
     let described = describe(&question);
     let filter = filter.or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
-    let hides = !matches!(
-        question,
-        Question::Trend { .. } | Question::Variety { .. } | Question::Table { .. } | Question::Read { .. }
-    );
+    let hides = match question {
+        Question::Trend { .. } | Question::Variety { .. } | Question::Read { .. } => false,
+        Question::Table { index, .. } => TABLES[index].signature.takes("without"),
+        _ => true,
+    };
     let is_analysed = is_analysed(&question) && model.shown_question().is_some();
     let today = String::from(js_sys::Date::new_0().to_iso_string());
     let facts = [
@@ -136,6 +150,7 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         ),
         ("program", Some(format!("wordraft {}, {}", env!("CARGO_PKG_VERSION"), &today[..10]))),
     ];
+
     let search = if let Question::Word { phrase, .. } | Question::Trend { words: phrase, .. } = question {
         phrase
     } else {

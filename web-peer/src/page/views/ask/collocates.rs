@@ -2,17 +2,17 @@
 
 use super::figures::{Row, bar, forms, largest, shown, without};
 use crate::page::browser::format::count;
-use crate::page::browser::http::{parameters, use_answer};
-use crate::page::state::analysis::{SEARCHES, use_rules};
-use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::request::{use_ask, use_options};
 use crate::page::state::sentences;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use crate::page::widgets::markup::headings;
 use questions::Answer as _;
-use questions::collocates::{CollocateList, CollocateView};
+use questions::collocates::{self, CollocateList, CollocateView};
 use questions::forms::WithForms;
 use yew::prelude::*;
+
+const SHOWN: u64 = 25;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -24,16 +24,10 @@ pub struct Props {
 #[component]
 pub fn Collocates(props: &Props) -> Html {
     let Props { phrase, texts, on_word } = props;
-    let rules = use_rules(SEARCHES);
-    let [stop_words, without_these] = use_hidden().parameters();
-    let asked = [
-        ("word", phrase.as_str()),
-        ("documents", texts),
-        ("limit", "25"),
-        ("stop_words", &stop_words),
-        ("without", &without_these),
-    ];
-    let answer = use_answer::<WithForms<CollocateList>>(format!("collocates?{}&{rules}", parameters(&asked)));
+    let options = use_options(texts);
+    let question = collocates::Collocates { word: phrase.clone(), ..Default::default() };
+    let answer = use_ask(Some(options.ask(&question).page(SHOWN, "")));
+
     let found = match answer.as_deref() {
         Some(Ok(list)) => table(list, on_word),
         _ => without(answer.as_deref()),
@@ -43,8 +37,9 @@ pub fn Collocates(props: &Props) -> Html {
 
 fn table(found: &WithForms<CollocateList>, on_word: &Callback<String>) -> Html {
     let list = &found.answer;
-    let (collocates, export) =
-        (&list.collocates, export::table(&format!("collocates of {}", list.word), found.sheet()));
+    let collocates = &list.collocates;
+    let export = export::table(&format!("collocates of {}", list.word), found.sheet());
+
     let closest = largest(collocates.iter().map(|word| Some(word.log_dice)));
     // 1 more is twice as close.
     let closeness = |log_dice: f64| (log_dice - closest).exp2();

@@ -3,26 +3,24 @@
 use super::figures::{Row, bar, forms, largest, shown, without};
 use super::literally;
 use crate::page::browser::format::{count, plural, rate};
-use crate::page::browser::http::{parameters, use_answer};
-use crate::page::charts::multiples::{self, Chart, Figure, Kind, Mark, Panel};
-use crate::page::state::analysis::{LISTS, use_analysis, use_rules};
+use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
+use crate::page::charts::{Chart, Content, Figure, offer};
 use crate::page::state::folder::{Folder, use_folder};
-use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::request::{use_ask, use_options};
 use crate::page::state::sentences;
-use crate::page::state::word_rules::use_mode;
+use crate::page::state::word_uses::use_frequencies;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use base::ids::JobId;
 use measures::{ComparedWord, ComparisonReport};
 use questions::forms::WithForms;
-use questions::frequencies::FrequencyTable;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use tables::Sheet;
 use yew::prelude::*;
 
 /// Words of each text on the page.
-const TOP: &str = "25";
+const TOP: usize = 25;
 
 const CHARTED: usize = 12;
 
@@ -42,21 +40,18 @@ pub struct Props {
 }
 
 #[component]
-pub fn Typical(props: &Props) -> Html {
+pub fn Comparison(props: &Props) -> Html {
     let Props { a, b, is_list, names, on_word } = props;
     let folder = use_folder();
-    let rules = use_rules(LISTS);
-    let mode = use_mode();
-    let [stop_words, without_these] = use_hidden().parameters();
-    let asked = [
-        ("a", a.as_str()),
-        (if *is_list { "reference_list" } else { "b" }, b),
-        ("top", TOP),
-        ("stop_words", &stop_words),
-        ("without", &without_these),
-        ("keep_negations", "true"),
-    ];
-    let answer = use_answer::<WithForms<ComparisonReport>>(format!("compare?{}&{rules}", parameters(&asked)));
+    let mut options = use_options("");
+    options.common.keep_negations = true;
+    let query = if *is_list {
+        options.compare(a, None, Some(b), TOP)
+    } else {
+        options.compare(a, Some(b), None, TOP)
+    };
+    let answer = use_ask(Some(query));
+
     let report = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|found| &found.answer);
     let spreads = [use_spread(report, 0), use_spread(report, 1)];
     let on_words = [a, if *is_list { a } else { b }].into_iter().zip(0..).map(|(side, at): (_, usize)| {
@@ -66,13 +61,14 @@ pub fn Typical(props: &Props) -> Html {
     });
     let sides: Vec<Side> =
         spreads.into_iter().zip(on_words).map(|(spread, on_word)| Side { spread, on_word }).collect();
+
     let found = match answer.as_deref() {
         _ if a == b => {
             html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
         }
         Some(Ok(found @ WithForms { answer: report, .. })) => html! {
             <>
-                if report.mode != *mode {
+                if report.mode != options.common.mode {
                     <p class="quiet">{ sentences::other_rules(report.mode) }</p>
                 }
                 { chart(report, names, &folder, &sides) }
@@ -87,7 +83,7 @@ pub fn Typical(props: &Props) -> Html {
             { found }
             <p class="quiet">{ sentences::EVIDENCE }<span class="size">{ sentences::SIZE }</span>{ sentences::FORMULAS }</p>
             <Hiding />
-            if !stop_words.is_empty() {
+            if !options.common.stop_words.is_empty() {
                 <p class="quiet">{ "Negations such as “not” stay visible here." }</p>
             }
         </div>
@@ -105,26 +101,19 @@ struct Side {
 /// A keyword that one person repeats says little about the group. `None` for a single text, and until the answer has arrived.
 #[hook]
 fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> {
-    let analysis = use_analysis();
-    let [forms, lemmas] = [&analysis.forms, &analysis.lemmas].map(|it| it.as_deref().unwrap_or_default());
-    let path = report.and_then(|report| {
-        let words: Vec<String> =
-            [&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)).collect();
-        let job = report.texts[side].job?.to_string();
-        let words = Some(words.join(",")).filter(|words| !words.is_empty())?;
-        Some(format!(
-            "frequencies?{}",
-            parameters(&[
-                ("words", &words),
-                ("documents", &job),
-                ("mode", report.mode.as_str()),
-                ("forms", forms),
-                ("lemmas", lemmas)
-            ])
-        ))
-    });
-    let answer = use_answer::<FrequencyTable>(path.unwrap_or_default())?;
-    let table = answer.as_ref().as_ref().ok().filter(|table| table.columns.len() > 1)?;
+    let mut options = use_options("");
+    let mut words = Vec::new();
+    if let Some(report) = report
+        && let Some(job) = report.texts[side].job
+    {
+        options = options.among(&job.to_string());
+        options.common.mode = report.mode;
+        options.analysis.regex = false;
+        words.extend([&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)));
+    }
+
+    let found = use_frequencies(words, &options)?;
+    let table = &found.as_ref().as_ref().ok().filter(|found| found.answer.columns.len() > 1)?.answer;
     let texts = table
         .rows
         .iter()
@@ -141,6 +130,7 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
             *all > 5 && texts.get(&literally(&word.word)).is_some_and(|texts| *texts < 3)
         })
     };
+
     let panel = |series: usize| {
         let marks =
             [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
@@ -163,6 +153,7 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
             );
         Panel { title: format!("More frequent in {}", names[series]), marks: marks.collect() }
     };
+
     let chart = Rc::new(Chart {
         title: format!("What sets {} apart from {}", names[0], names[1]),
         caption: format!(
@@ -175,16 +166,21 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
                 ""
             }
         ),
-        kind: Kind::Bars,
-        legend: Vec::new(),
-        panels: (0..if is_list { 1 } else { 2 }).map(panel).collect(),
+        content: Content::Multiples(Multiples {
+            kind: Kind::Bars,
+            legend: Vec::new(),
+            panels: (0..if is_list { 1 } else { 2 }).map(panel).collect(),
+        }),
     });
+
     let drawn = chart.clone();
     let on_words = [0, 1].map(|side| sides[side].on_word.clone());
     let on_mark = Callback::from(move |id: usize| {
-        on_words[id / CHARTED].emit(drawn.panels[id / CHARTED].marks[id % CHARTED].label.clone())
+        if let Some(mark) = drawn.marks().find(|mark| mark.id == id) {
+            on_words[mark.series].emit(mark.label.clone());
+        }
     });
-    html! { <><Figure chart={chart.clone()} {on_mark} />{ multiples::offer("keyword chart", &chart, "") }</> }
+    html! { <><Figure chart={chart.clone()} {on_mark} />{ offer("keyword chart", &chart, "") }</> }
 }
 
 fn keywords(
@@ -214,6 +210,7 @@ fn keywords(
             </Row>
         }
     };
+
     // The most evidence comes first.
     let is_sure = |word: &ComparedWord| word.g2.is_some_and(|g2| g2.abs() >= EVIDENCE_MIN);
     let (sure, unsure) = words.split_at(words.partition_point(is_sure));

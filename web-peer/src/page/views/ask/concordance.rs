@@ -1,15 +1,16 @@
 //! The concordance, which loads more hits as the reader scrolls.
 
 use super::passage::Passage;
-use crate::page::browser::http::{Stop, ask_until, parameters};
-use crate::page::state::analysis::{SEARCHES, use_rules};
+use crate::page::browser::http::{Fetched, Stop, fetch_until};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
+use crate::page::state::request::{Options, Query, use_options};
 use crate::page::state::sentences;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{value_of, warning};
 use questions::Answer as _;
-use questions::concordance::{LineList, LineView};
+use questions::concordance::{Find, HitOrder, LineList, LineView};
+use questions::forms::WithForms;
 use questions::parts::locate;
 use std::rc::Rc;
 use web_sys::Element;
@@ -18,8 +19,14 @@ use yew::prelude::*;
 /// Scrolling within this many pixels of the end loads the next page.
 const NEAR_THE_END: i32 = 300;
 
-const ORDERS: [(&str, &str); 3] =
-    [("text", "as in the texts"), ("left", "by the word before"), ("right", "by the word after")];
+const PAGE_LINES: u64 = 50;
+
+/// Each with its value and label in the menu.
+const ORDERS: [(HitOrder, &str, &str); 3] = [
+    (HitOrder::Text, "text", "as in the texts"),
+    (HitOrder::Left, "left", "by the word before"),
+    (HitOrder::Right, "right", "by the word after"),
+];
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -43,50 +50,64 @@ impl Pages {
     fn cursor(&self) -> Option<&str> {
         self.list.as_ref()?.cursor.as_deref()
     }
+
+    /// Appends the hits of a page that are before the byte `end`.
+    fn with(self, fetched: &Fetched, end: u64) -> Pages {
+        let mut page = match fetched.parse::<WithForms<LineList>>() {
+            Ok(found) => found.answer,
+            Err(reason) => return Pages { trouble: Some(reason), is_waiting: false, ..self },
+        };
+        if page.lines.last().is_some_and(|line| line.at >= end) {
+            page.lines.retain(|line| line.at < end);
+            page.hits = None;
+            page.cursor = None;
+        }
+
+        let mut list = self.list.map(Rc::unwrap_or_clone);
+        match &mut list {
+            Some(list) => list.append(page),
+            None => list = Some(page),
+        }
+        Pages { list: list.map(Rc::new), ..Pages::default() }
+    }
+}
+
+/// Asks for the first hit in a text from this byte on.
+pub fn first_hit(options: &Options, phrase: &str, text: &str, at: u64) -> Query<LineList> {
+    let question = Find { phrase: phrase.to_owned(), ..Find::default() };
+    options.clone().among(text).ask(&question).page(1, &cursor_before(text, at))
 }
 
 /// Makes a search begin at this byte.
-pub fn cursor_before(text: &str, at: u64) -> String {
+fn cursor_before(text: &str, at: u64) -> String {
     at.checked_sub(1).map(|before| format!("{text}-{before}-")).unwrap_or_default()
 }
 
 /// The pages loaded so far, and a callback that loads the next.
 #[hook]
-fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, Callback<()>) {
+fn use_lines(phrase: &str, texts: &str, sort: HitOrder) -> (UseStateHandle<Pages>, Callback<()>) {
     let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
-    let rules = use_rules(SEARCHES);
     let (texts, bytes) = locate(texts).unwrap_or((texts, 0..u64::MAX));
-    let first = cursor_before(texts, bytes.start);
-    let end = bytes.end;
-    let path =
-        format!("{}&{rules}", parameters(&[("phrase", phrase), ("documents", texts), ("sort", order)]));
+    let options = use_options(texts);
+    let question = Find { phrase: phrase.to_owned(), sort, ..Find::default() };
+    let path = options.ask(&question).into_path();
+
     let load = {
         let lines = lines.clone();
-        let path = path.clone();
+        let first = cursor_before(texts, bytes.start);
+        let end = bytes.end;
         move |known: Pages| {
-            let cursor = known.cursor().unwrap_or(&first);
-            let path = format!("find?{path}&{}", parameters(&[("limit", "50"), ("cursor", cursor)]));
+            let query = options.ask(&question).page(PAGE_LINES, known.cursor().unwrap_or(&first));
             lines.set(Pages { is_waiting: true, ..known.clone() });
+
             let lines = lines.clone();
             let stop = Stop::new();
-            ask_until::<LineList>(&stop, path, move |answer| {
-                lines.set(match answer {
-                    Ok(mut page) => {
-                        if page.lines.last().is_some_and(|line| line.at >= end) {
-                            page.lines.retain(|line| line.at < end);
-                            (page.hits, page.cursor) = (None, None);
-                        }
-                        let mut list = known.list.map(Rc::unwrap_or_clone);
-                        match &mut list {
-                            Some(list) => list.append(page),
-                            None => list = Some(page),
-                        }
-                        Pages { list: list.map(Rc::new), ..Pages::default() }
-                    }
-                    Err(reason) => Pages { trouble: Some(reason), is_waiting: false, ..known },
-                });
-            });
+            fetch_until(
+                &stop,
+                query.into_path(),
+                Box::new(move |fetched| lines.set(known.with(&fetched, end))),
+            );
             latest.replace(Some(stop));
         }
     };
@@ -94,6 +115,7 @@ fn use_lines(phrase: &str, texts: &str, order: &str) -> (UseStateHandle<Pages>, 
         let load = load.clone();
         move |_| load(Pages::default())
     });
+
     let more = {
         let lines = lines.clone();
         Callback::from(move |()| {
@@ -116,13 +138,16 @@ fn source(line: &LineView, folder: &Folder) -> String {
 pub fn Concordance(props: &Props) -> Html {
     let Props { model, phrase, texts, is_detail } = props;
     let folder = use_folder();
-    let order = use_state(|| ORDERS[0].0.to_owned());
-    let (lines, more) = use_lines(phrase, texts, &order);
+    let order = use_state(|| ORDERS[0].1.to_owned());
+    let sort =
+        ORDERS.iter().find(|(_, value, _)| *value == *order).map_or(HitOrder::Text, |(sort, ..)| *sort);
+    let (lines, more) = use_lines(phrase, texts, sort);
     let opened = use_state(|| None::<usize>);
     use_effect_with((phrase.clone(), texts.clone(), (*order).clone()), {
         let opened = opened.clone();
         move |_| opened.set(None)
     });
+
     let on_scroll = {
         let more = more.clone();
         let is_in_trouble = lines.trouble.is_some();
@@ -138,6 +163,7 @@ pub fn Concordance(props: &Props) -> Html {
         let order = order.clone();
         move |event: Event| order.set(value_of(&event))
     };
+
     let shown = lines.list.as_ref().map_or(&[][..], |list| &list.lines);
     let has_texts = model.documents.len() > 1;
     let row = |(at, line): (usize, &LineView)| {
@@ -175,7 +201,7 @@ pub fn Concordance(props: &Props) -> Html {
                 <span class="pair" hidden={*is_detail}>
                     <label for="order">{ "Lines" }</label>
                     <select id="order" onchange={choose}>
-                        { for ORDERS.iter().map(|(value, label)| html! {
+                        { for ORDERS.iter().map(|(_, value, label)| html! {
                             <option value={*value} selected={*order == *value}>{ *label }</option>
                         }) }
                     </select>

@@ -1,6 +1,7 @@
 //! Shows which words each line of a trend adds up. A wrong form or a misspelt word would go unnoticed in the sum.
 
 use crate::page::browser::format::count;
+use crate::page::state::request::use_options;
 use crate::page::state::word_uses::use_uses;
 use crate::page::widgets::markup::warning;
 use questions::forms::WithForms;
@@ -14,7 +15,8 @@ type Member = (String, Option<u64>);
 pub struct Counted(Vec<(String, Vec<Member>)>);
 
 #[hook]
-pub fn use_counted(found: Option<&WithForms<TrendTable>>, texts: &str, rules: &str) -> Counted {
+pub fn use_counted(found: Option<&WithForms<TrendTable>>, texts: &str) -> Counted {
+    let options = use_options(texts);
     let groups = found.and_then(|found| found.forms.as_ref());
     let members = |word: &str| match groups.and_then(|groups| groups.get(&word.to_lowercase())) {
         Some(forms) => Some(forms.iter().map(|form| (form.word.clone(), Some(form.count))).collect()),
@@ -31,8 +33,9 @@ pub fn use_counted(found: Option<&WithForms<TrendTable>>, texts: &str, rules: &s
         Some((row.word.clone(), all))
     });
     let mut counted = Counted(rows.collect::<Option<_>>().unwrap_or_default());
+
     let unknown = counted.sums().flatten().filter(|(_, hits)| hits.is_none());
-    let uses = use_uses(&unknown.map(|(word, _)| word.clone()).collect::<Vec<_>>(), texts, rules);
+    let uses = use_uses(unknown.map(|(word, _)| word.clone()).collect(), &options);
     for (word, hits) in counted.0.iter_mut().flat_map(|(_, members)| members) {
         *hits = hits.or(uses.iter().find(|(other, _)| other == word).map(|(_, hits)| *hits));
     }

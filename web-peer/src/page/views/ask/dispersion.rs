@@ -5,7 +5,8 @@ use super::passage::Marked;
 use crate::page::browser::address;
 use crate::page::browser::format::count;
 use crate::page::browser::http::Answer;
-use crate::page::charts::bar_rows::{Row, RowsPicture, Shape};
+use crate::page::charts::rows::{Row, Shape};
+use crate::page::charts::{Chart, offer};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
 use crate::page::state::sentences;
@@ -16,6 +17,7 @@ use questions::Answer as _;
 use questions::dispersion::{SpreadList, SpreadView};
 use questions::forms::WithForms;
 use std::fmt::Write as _;
+use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -24,6 +26,16 @@ pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub phrase: String,
     pub answer: Answer<WithForms<SpreadList>>,
+}
+
+fn chart(phrase: &str, texts: &[SpreadView], folder: &Folder) -> Rc<Chart> {
+    let row = |text: &SpreadView| Row {
+        label: folder.shorten(&text.name),
+        figure: count(text.hits),
+        shape: Shape::Strip(text.places.clone()),
+    };
+    let caption = "Each mark is a use, from the start of a text to its end.";
+    Chart::of_rows(&format!("Dispersion of “{phrase}”"), caption, texts.iter().map(row).collect())
 }
 
 #[component]
@@ -39,11 +51,7 @@ pub fn Dispersion(props: &Props) -> Html {
         Callback::from(move |place: usize| opened.set(Some((document, place))))
     };
     let may_read = !address::hides_texts();
-    let row = |text: &SpreadView| Row {
-        label: folder.shorten(&text.name),
-        figure: count(text.hits),
-        shape: Shape::Strip(text.places.clone()),
-    };
+
     let passage = opened.and_then(|(id, place)| {
         let text = spread.texts.iter().find(|text| text.document == id.to_string())?;
         let document = model.documents.get(&id)?;
@@ -93,8 +101,7 @@ pub fn Dispersion(props: &Props) -> Html {
             <div>
                 { export }
                 if may_read {
-                    <RowsPicture name="dispersion plot" title={format!("Dispersion of “{phrase}”")} caption="Each mark is a use, from the start of a text to its end."
-                        rows={spread.texts.iter().map(row).collect::<Vec<_>>()} />
+                    { offer("dispersion plot", &chart(phrase, &spread.texts, &folder), "") }
                 }
                 if !spread.formulas.is_empty() {
                     <details><summary>{ "Formulas" }</summary>{ formulas(&spread.formulas) }</details>

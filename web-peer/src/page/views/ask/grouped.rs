@@ -2,20 +2,22 @@
 
 use super::figures::{bar, without};
 use crate::page::browser::format::{count, rate};
-use crate::page::browser::http::{Answer, parameters, use_answer};
-use crate::page::charts::bar_rows::{Row, RowsPicture, Shape};
-use crate::page::charts::plot::{Axis, Drawn, Plot, Scale};
-use crate::page::state::analysis::{SEARCHES, use_rules};
+use crate::page::charts::plot::{Axis, Plot, Style};
+use crate::page::charts::rows::{Row, Shape};
+use crate::page::charts::scale::Scale;
+use crate::page::charts::{Chart, Content, Drawing, offer};
 use crate::page::state::fields::{Field, fields_of};
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
+use crate::page::state::request::{Found, given, use_ask, use_options};
 use crate::page::state::sentences;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{headings, value_of};
 use questions::Answer as _;
-use questions::dispersion::{GroupView, SpreadList, SpreadView};
+use questions::dispersion::{Dispersion, GroupView, SpreadList, SpreadView};
 use questions::fields::positions;
 use questions::forms::WithForms;
+use std::rc::Rc;
 use yew::prelude::*;
 
 /// Fewer make no line.
@@ -28,20 +30,17 @@ pub struct Props {
     /// The field to group by, or empty.
     pub by: String,
     pub texts: String,
-    pub answer: Answer<WithForms<SpreadList>>,
+    pub answer: Found<SpreadList>,
     pub on_by: Callback<String>,
 }
 
 #[component]
 pub fn Grouped(props: &Props) -> Html {
     let Props { model, phrase, by, texts, answer, on_by } = props;
-    let rules = use_rules(SEARCHES);
-    let asked = parameters(&[("phrase", phrase), ("documents", texts), ("by", by)]);
-    let grouped = use_answer::<WithForms<SpreadList>>(if by.is_empty() {
-        String::new()
-    } else {
-        format!("dispersion?{asked}&{rules}")
-    });
+    let options = use_options(texts);
+    let grouped =
+        use_ask(given(by).map(|by| options.ask(&Dispersion { phrase: phrase.clone(), by: Some(by) })));
+
     let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
     let known: Vec<_> = spread
         .texts
@@ -52,6 +51,7 @@ pub fn Grouped(props: &Props) -> Html {
     if spread.hits == 0 || spread.texts.len() < 2 {
         return Html::default();
     }
+
     let choose = on_by.reform(|event: Event| value_of(&event));
     let groups =
         |list: &SpreadList| html! { <Groups phrase={phrase.clone()} by={by.clone()} list={list.clone()} /> };
@@ -100,6 +100,7 @@ fn Groups(props: &GroupsProps) -> Html {
     let folder = use_folder();
     let export = export::table(&format!("frequency of {phrase}"), list.sheet());
     let groups = &list.groups.clone().unwrap_or_else(|| list.texts.iter().map(single_text).collect());
+
     let most = groups.iter().fold(0.0f64, |most, group| most.max(group.per_million));
     let row = |group: &GroupView| {
         let name = match &group.value {
@@ -135,27 +136,36 @@ fn Groups(props: &GroupsProps) -> Html {
             </table>
         </div>
     };
+
+    if let Some(points) = points(groups).filter(|_| !by.is_empty()) {
+        let chart = plot(phrase, by, groups, points);
+        return html! {
+            <>
+                <Drawing chart={chart.clone()} />{ offer("plot", &chart, "") }
+                <details><summary>{ "As a table" }</summary>{ table }</details>
+                { export }
+            </>
+        };
+    }
+
     let pictured = |group: &GroupView| {
         let label = group.value.as_ref().map_or_else(|| sentences::unsaid(by), |value| folder.shorten(value));
         Row { label, figure: rate(group.per_million), shape: Shape::Bar(group.per_million) }
     };
-    let points = points(groups).filter(|_| !by.is_empty());
-    let picture = points.is_none().then(|| html! {
-        <RowsPicture title={format!("Frequency of “{phrase}”")} caption="Uses per million words." rows={groups.iter().map(pictured).collect::<Vec<_>>()} />
-    });
-    html! {
-        <>
-            if let Some(points) = points {
-                <Plot title={format!("Frequency of “{phrase}” per million words, by {by}")} drawn={drawn(groups, &points)} {points}
-                    x={Axis { label: by.clone().into(), scale: Scale::Even { from_zero: false } }}
-                    y={Axis { label: "per million words".into(), scale: Scale::Even { from_zero: true } }} />
-                <details><summary>{ "As a table" }</summary>{ table }</details>
-            } else {
-                { table }
-            }
-            { export }{ picture }
-        </>
-    }
+    let rows = groups.iter().map(pictured).collect();
+    let chart = Chart::of_rows(&format!("Frequency of “{phrase}”"), "Uses per million words.", rows);
+    html! { <>{ table }{ export }{ offer("bar chart", &chart, "") }</> }
+}
+
+fn plot(phrase: &str, by: &str, groups: &[GroupView], points: Vec<(f64, f64)>) -> Rc<Chart> {
+    let plot = Plot {
+        x: Axis { label: by.into(), scale: Scale::Even { from_zero: false } },
+        y: Axis { label: "per million words".into(), scale: Scale::Even { from_zero: true } },
+        style: style(groups, &points),
+        points,
+        reference: None,
+    };
+    Chart::new(&format!("Frequency of “{phrase}” per million words, by {by}"), "", Content::Plot(plot))
 }
 
 /// The points of a plot, if all values are numbers, such as years.
@@ -167,9 +177,9 @@ fn points(groups: &[GroupView]) -> Option<Vec<(f64, f64)>> {
 }
 
 /// A line suggests interpolation, which single texts and gaps between years do not support.
-fn drawn(groups: &[GroupView], points: &[(f64, f64)]) -> Drawn {
+fn style(groups: &[GroupView], points: &[(f64, f64)]) -> Style {
     let steps = || points.windows(2).map(|pair| pair[1].0 - pair[0].0);
     let least = steps().fold(f64::MAX, f64::min);
     let is_series = groups.iter().all(|group| group.texts > 1) && steps().all(|step| step < least * 1.5);
-    if is_series { Drawn::Joined } else { Drawn::Stems }
+    if is_series { Style::Line } else { Style::Stems }
 }

@@ -1,29 +1,28 @@
 //! The keywords of each chapter, text or group.
 
-use super::concordance::cursor_before;
+use super::concordance::first_hit;
 use super::figures::{forms, without};
 use super::{in_context, literally, sides};
-use crate::page::browser::http::{Stop, ask_until, parameters, use_answer};
-use crate::page::charts::bar_rows::bar_table;
-use crate::page::charts::multiples::{self, Chart, Kind, Mark, Panel};
-use crate::page::state::analysis::{LISTS, use_parts, use_rules};
+use crate::page::browser::http::{Fetched, Stop, fetch_until};
+use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
+use crate::page::charts::{Chart, Content, offer};
 use crate::page::state::fields::{Field, written};
 use crate::page::state::folder::use_folder;
-use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::request::{given, use_ask, use_options, use_options_by_part};
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
 use crate::page::widgets::analysis_form::Division;
+use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use questions::Answer as _;
 use questions::concordance::LineList;
-use questions::distinctive::{KeywordList, KeywordView};
+use questions::distinctive::{Distinctive, KeywordView};
 use questions::forms::WithForms;
 use questions::parts::{FRONT_MATTER, locate};
-use std::rc::Rc;
 use yew::prelude::*;
 
 /// The exported table has all.
@@ -43,48 +42,47 @@ pub struct Props {
 
 /// Opens the reader at the first hit in a text from some byte on.
 #[hook]
-fn use_first_hit(rules: String, on_ask: Callback<Question>) -> Callback<(String, u64, String)> {
+fn use_first_hit(on_ask: Callback<Question>) -> Callback<(String, u64, String)> {
     let stop = use_memo((), |()| Stop::new());
+    let mut options = use_options("");
+    options.analysis.regex = false;
+
     Callback::from(move |(text, at, phrase): (String, u64, String)| {
-        let asked =
-            parameters(&[("phrase", &phrase), ("documents", &text), ("cursor", &cursor_before(&text, at))]);
+        let path = first_hit(&options, &phrase, &text, at).into_path();
         let on_ask = on_ask.clone();
-        ask_until::<LineList>(&stop, format!("find?limit=1&{asked}&{rules}"), move |list| {
-            on_ask.emit(Question::reading(
-                text,
-                list.ok().and_then(|list| Some(list.lines.first()?.at)).unwrap_or(at),
-                &phrase,
-            ));
-        });
+        let open = move |fetched: Fetched| {
+            let found = fetched.parse::<WithForms<LineList>>().ok();
+            let hit = found.and_then(|found| Some(found.answer.lines.first()?.at));
+            on_ask.emit(Question::reading(text, hit.unwrap_or(at), &phrase));
+        };
+        fetch_until(&stop, path, Box::new(open));
     })
 }
 
 #[component]
-pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) -> Html {
+pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Html {
     let (field, each) = match &**by {
         BY_PART => ("", "part"),
         BY_TEXT => ("", "text"),
         field => (field, field),
     };
-    let rules = use_rules(LISTS);
-    let parts = use_parts(by == BY_PART);
-    let [stop_words, own] = use_hidden().parameters();
+    let mut question = Distinctive { by: given(field), ..Distinctive::default() };
+    let mut title = format!("What sets each {} apart", each.to_lowercase());
+    let mut meaning = CAPTION;
+    if by != BY_PART && has_short_essays(model) {
+        question = Distinctive { exclusive: true, min: 1, top: 8, ..question };
+        title = format!("Words that only one {} uses", each.to_lowercase());
+        meaning = "Up to eight each, the most frequent and longest first.";
+    }
+
+    let options = use_options_by_part(texts, by == BY_PART);
+    let answer = use_ask(Some(options.ask(&question)));
+
     let folder = use_folder();
-    let asked =
-        parameters(&[("documents", texts), ("by", field), ("stop_words", &stop_words), ("without", &own)]);
-    let (exclusive, title, meaning) = match by != BY_PART && has_short_essays(model) {
-        true => (
-            "&exclusive=true&min=1&top=8",
-            format!("Words that only one {} uses", each.to_lowercase()),
-            "Up to eight each, the most frequent and longest first.",
-        ),
-        false => ("", format!("What sets each {} apart", each.to_lowercase()), CAPTION),
-    };
-    let answer = use_answer::<WithForms<KeywordList>>(format!("keywords?{asked}&{rules}&{parts}{exclusive}"));
     let name = |first: &KeywordView| {
         first.name.as_ref().map_or_else(|| sentences::unsaid(field), |name| folder.shorten(name))
     };
-    let read_hit = use_first_hit(rules, on_ask.clone());
+    let read_hit = use_first_hit(on_ask.clone());
     let selected = Chosen::read(texts, fields).texts();
     let card = |keywords: &&[KeywordView]| {
         let first = &keywords[0];
@@ -112,7 +110,7 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
         html! {
             <div>
                 <h3 translate="no">if field.is_empty() { <button class="link" onclick={on_ask.reform(move |_| read.clone())}>{ name }</button> } else { { name } }</h3>
-                if exclusive.is_empty() {
+                if !question.exclusive {
                     { bar_table("Keywords", &bars, Some(&on_word)) }
                 } else {
                     <p class="choices">{ for bars.into_iter().map(|bar| own_word(bar, &on_word)) }</p>
@@ -120,6 +118,7 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
             </div>
         }
     };
+
     let found = match answer.as_deref() {
         Some(Ok(found)) if found.answer.keywords.is_empty() => {
             html! { <p>{ "No word stands out. Choose larger parts or groups, or show all words." }</p> }
@@ -145,18 +144,14 @@ pub fn Distinctive(Props { model, by, texts, fields, among, on_ask }: &Props) ->
                 title: name(&keywords[0]),
                 marks: keywords.iter().map(mark).collect(),
             });
-            let chart = Chart {
-                title: title.clone(),
-                caption: caption(PICTURED_MAX),
-                kind: if all.len() > 9 { Kind::Lists } else { Kind::Bars },
-                legend: Vec::new(),
-                panels: panels.collect(),
-            };
+            let kind = if all.len() > 9 { Kind::Lists } else { Kind::Bars };
+            let multiples = Multiples { kind, legend: Vec::new(), panels: panels.collect() };
+            let chart = Chart::new(&title, &caption(PICTURED_MAX), Content::Multiples(multiples));
             html! {
                 <>
                     <div class="cards">{ for all.iter().take(SHOWN_MAX).map(card) }</div>
                     <p class="quiet">{ caption(SHOWN_MAX) }{ " The numbers are frequencies." }</p>
-                    { forms(found) }{ multiples::offer("keyword chart", &Rc::new(chart), "") }{ export::table("keywords", found.sheet()) }
+                    { forms(found) }{ offer("keyword chart", &chart, "") }{ export::table("keywords", found.sheet()) }
                 </>
             }
         }

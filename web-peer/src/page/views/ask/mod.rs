@@ -26,6 +26,7 @@ mod word_list;
 pub use tabular::TABLES;
 
 use super::texts::Jobs;
+use crate::page::browser::format::capitalised;
 use crate::page::browser::{address, lifecycle};
 use crate::page::state::analysis::{self, use_analysis};
 use crate::page::state::controller::use_controller;
@@ -35,11 +36,13 @@ use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::question::{Question, mode_of_address};
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
+use crate::page::state::warnings::{Reporter, Warnings};
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::analysis_form::Controls;
 use crate::page::widgets::copyable::Copyable;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
+use crate::page::widgets::markup::quoting;
 use crate::page::widgets::rules_form::Rules;
 use about::{use_about, use_selection};
 use base::ids::{DocumentId, JobId};
@@ -71,8 +74,12 @@ fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
             if asked != *shown.borrow() {
                 controller.open(asked);
             }
-            mode_of_address().into_iter().for_each(|asked| mode.set(asked));
-            analysis::of_address().into_iter().for_each(|asked| analysis.set(asked));
+            if let Some(asked) = mode_of_address() {
+                mode.set(asked);
+            }
+            if let Some(asked) = analysis::of_address() {
+                analysis.set(asked);
+            }
         };
         let listener =
             web_sys::window().map(|window| lifecycle::Listener::new(window.into(), "popstate", follow));
@@ -90,9 +97,11 @@ pub fn Ask(props: &ModelProps) -> Html {
     use_question_in_address(model.asked.clone(), settings.clone());
     let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
     class::use_return_to_class(model);
+
     let job = model.shown_job().filter(|_| model.asked.is_none());
     let counted_in = job.map_or(*mode, |job| job.options.mode);
     let counted = texts_of(model, job);
+
     // A finished count keeps its rules and has no groups, so those need a question.
     let former = use_mut_ref(|| (*mode, analysis.forms.is_some()));
     use_effect_with((*mode, analysis.forms.is_some() || analysis.lemmas.is_some(), job.is_some()), {
@@ -101,21 +110,26 @@ pub fn Ask(props: &ModelProps) -> Html {
         move |&(mode, is_grouped, is_count)| {
             let (former_mode, was_grouped) = former.replace((mode, is_grouped));
             if is_count && (former_mode != mode || is_grouped && !was_grouped) {
-                on_ask.emit(Question::Frequent { texts });
+                on_ask.emit(Question::WordList { texts });
             } else if is_count {
                 analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
             }
         }
     });
+
     let about = use_about(model, counted_in);
     let frame = use_node_ref();
     use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
-        _ = asked.as_ref().map(|_| reveal(frame))
+        if asked.is_some() {
+            reveal(frame);
+        }
     });
+
     let shared = model.shown_question().unwrap_or_else(|| match job.and_then(|job| job.kind.sequence()) {
         Some(length) => Question::Phrases { length, texts: counted.clone() },
-        None => Question::Frequent { texts: counted.clone() },
+        None => Question::WordList { texts: counted.clone() },
     });
+    let warnings = use_reducer(Warnings::default);
     let citation = format!("{} The word rules are: {}.", about.sentences(), counted_in.description());
     html! {
         <div id="ask" ref={frame}>
@@ -131,12 +145,17 @@ pub fn Ask(props: &ModelProps) -> Html {
                     </div>
                 </div>
                 <div class="answers">
-                    if let Some(question) = model.shown_question() {
-                        <Answers key={model.repeats.to_string()} model={model.clone()} {question} {on_ask} />
-                    } else {
-                        <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
-                            on_all={on_ask.reform(|_| Question::Frequent { texts: String::new() })} />
-                    }
+                    <ContextProvider<Reporter> context={warnings.dispatcher()}>
+                        if let Some(question) = model.shown_question() {
+                            <Answers key={model.repeats.to_string()} model={model.clone()} {question} {on_ask} />
+                        } else {
+                            <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                                on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
+                        }
+                    </ContextProvider<Reporter>>
+                    <div id="warnings" aria-live="polite">
+                        { for warnings.distinct().map(|warning| html! { <p class="quiet">{ quoting(&capitalised(warning)) }{ "." }</p> }) }
+                    </div>
                 </div>
                 <details id="method">
                     <summary>{ format!("Counted with {}. Change the rules, or cite this", sentences::mode(counted_in)) }</summary>
@@ -211,6 +230,7 @@ fn Answers(props: &AnswersProps) -> Html {
         let texts = texts.clone();
         move |word: String| in_context(&word, &texts)
     });
+
     match question.clone() {
         Question::Word { phrase, .. } if phrase.is_empty() => {
             html! { <p class="hint">{ sentences::WILDCARDS }</p> }
@@ -244,16 +264,16 @@ fn Answers(props: &AnswersProps) -> Html {
             let fields: Vec<_> = fields.into_iter().map(|field| field.name).collect();
             html! { <tabular::TableAnswer {index} {values} {texts} {fields} {among} {on_ask} /> }
         }
-        Question::Frequent { .. } => {
-            html! { <word_list::Frequent model={model.clone()} {texts} {among} {on_word} /> }
+        Question::WordList { .. } => {
+            html! { <word_list::WordList model={model.clone()} {texts} {among} {on_word} /> }
         }
         Question::Read { text, at, phrase } => {
             html! { <reader::Reader key={text.clone()} model={model.clone()} text={text.clone()} {at} {phrase} {on_ask} /> }
         }
-        Question::Distinctive { by, .. } => {
-            html! { <keywords::Distinctive model={model.clone()} {by} {texts} {fields} {among} {on_ask} /> }
+        Question::Keywords { by, .. } => {
+            html! { <keywords::Keywords model={model.clone()} {by} {texts} {fields} {among} {on_ask} /> }
         }
-        Question::Typical { a, b } => {
+        Question::Comparison { a, b } => {
             let is_list = b.parse().is_ok_and(|id| model.word_lists.contains_key(&id));
             let is_alone = known.len() < 2 && !is_list;
             let label = |side: &str| {
@@ -283,7 +303,7 @@ fn Answers(props: &AnswersProps) -> Html {
                     if is_alone {
                         <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>
                     } else {
-                        <comparison::Typical {a} {b} {is_list} {names} {on_word} />
+                        <comparison::Comparison {a} {b} {is_list} {names} {on_word} />
                     }
                 </>
             }

@@ -1,16 +1,15 @@
 //! Shows a hit in its passage.
 
-use super::concordance::cursor_before;
+use super::concordance::first_hit;
 use super::figures::without;
 use crate::page::browser::address::RoomAddress;
-use crate::page::browser::http::{parameters, send, use_answer};
-use crate::page::state::analysis::{SEARCHES, use_rules};
+use crate::page::browser::http::send;
 use crate::page::state::controller::use_controller;
 use crate::page::state::question::Question;
+use crate::page::state::request::{use_ask, use_options};
 use crate::page::widgets::markup::warning;
 use js_sys::Uint8Array;
 use node::state_machine::Document;
-use questions::concordance::LineList;
 use std::rc::Rc;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Element, ScrollIntoViewOptions, ScrollLogicalPosition};
@@ -76,15 +75,13 @@ pub struct MarkedProps {
 #[component]
 pub fn Marked(props: &MarkedProps) -> Html {
     let MarkedProps { document, phrase, place } = props;
-    let id = document.id.to_string();
-    let cursor = cursor_before(&id, (place * document.bytes as f64).floor() as u64);
-    let rules = use_rules(SEARCHES);
-    let parameters =
-        parameters(&[("phrase", phrase), ("documents", &id), ("limit", "1"), ("cursor", &cursor)]);
-    let answer = use_answer::<LineList>(format!("find?{parameters}&{rules}"));
+    let options = use_options("");
+    let at = (place * document.bytes as f64).floor() as u64;
+    let answer = use_ask(Some(first_hit(&options, phrase, &document.id.to_string(), at)));
+
     match answer.as_deref() {
-        Some(Ok(LineList { lines, .. })) => html! {
-            { for lines.iter().map(|line| html! {
+        Some(Ok(found)) => html! {
+            { for found.answer.lines.iter().map(|line| html! {
                 <Passage document={document.clone()} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
             }) }
         },
@@ -118,7 +115,7 @@ fn around(text: &[u8], [from, at, to]: [usize; 3], length: usize) -> [String; 3]
         at
     };
     let part = |from: usize, to: usize| String::from_utf8_lossy(&text[from.min(to)..to]).into_owned();
-    let (from, at, end, to) = (letter(from), letter(at), letter((at + length).min(to)), letter(to));
+    let [from, at, end, to] = [from, at, (at + length).min(to), to].map(letter);
     let mut before = part(from, at);
     let place = part(at, end);
     let mut after = part(end, to);

@@ -5,7 +5,8 @@ use crate::files::TextsOfJob;
 use crate::page::browser::address;
 use crate::page::browser::format::percent;
 use crate::page::browser::http::{Answer, parameters, use_revised};
-use crate::page::charts::bar_rows::{Row, RowsPicture};
+use crate::page::charts::rows::Row;
+use crate::page::charts::{Chart, offer};
 use crate::page::state::controller::{counting, use_controller};
 use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
@@ -189,7 +190,7 @@ fn Table(props: &TableProps) -> Html {
                             <button class="link more" onclick={more}>{ "More phrases" }</button>
                         }
                         { export }
-                        <RowsPicture {title} caption="Number of uses." rows={bars.iter().map(Row::from).collect::<Vec<_>>()} />
+                        { offer("bar chart", &Chart::of_rows(&title, "Number of uses.", bars.iter().map(Row::from).collect()), "") }
                         if !address::only_watches() {
                             { export::files("the whole count", &download) }
                         }

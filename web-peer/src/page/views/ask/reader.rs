@@ -4,17 +4,18 @@ use super::figures::without;
 use super::{centre, in_context, literally};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, percent, plural};
-use crate::page::browser::http::{parameters, use_answer, use_latest};
+use crate::page::browser::http::use_latest;
 use crate::page::browser::lifecycle::Listener;
-use crate::page::state::analysis::{SEARCHES, use_parts, use_rules};
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
+use crate::page::state::request::{Options, given, use_ask, use_options_by_part};
 use crate::page::state::sentences;
 use crate::page::widgets::markup::{menu, value_of};
 use gloo_timers::callback::Timeout;
-use questions::parts::PartList;
-use questions::passage::{PAGE_BYTES, Paragraph, TextPage, TextRun};
+use questions::forms::WithForms;
+use questions::parts::Outline;
+use questions::passage::{PAGE_BYTES, Paragraph, Passage, TextPage, TextRun};
 use web_sys::window;
 use yew::prelude::*;
 
@@ -36,19 +37,21 @@ pub struct Props {
 pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let document =
         text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !address::hides_texts());
-    let rules = use_rules(SEARCHES);
-    let parts = use_parts(true);
     let folder = use_folder();
-    // Word forms would cost a pass over the text.
-    let rules = if phrase.is_empty() { "" } else { &rules };
-    let asked = parameters(&[("documents", text), ("at", &at.to_string()), ("mark", phrase)]);
-    let page =
-        use_latest::<TextPage>(document.map(|_| format!("passage?{asked}&{rules}")).unwrap_or_default());
+    let options = use_options_by_part(text, true);
+    let plain = Options::default().among(text);
+
+    let outline =
+        Outline { parts: options.analysis.parts.clone(), headings: options.analysis.headings.clone() };
     let outlined = document.filter(|text| text.bytes <= OUTLINED_BYTES_MAX);
-    let outline = use_answer::<PartList>(
-        outlined.map(|text| format!("parts?documents={}&{parts}", text.id)).unwrap_or_default(),
-    );
+    let outline = use_ask(outlined.map(|_| plain.ask(&outline)));
+
+    // Word forms would cost a pass over the text.
+    let options = if phrase.is_empty() { plain } else { options };
+    let path = options.ask(&Passage { at: *at, bytes: PAGE_BYTES, mark: given(phrase) }).into_path();
+    let page = use_latest::<WithForms<TextPage>>(document.map(|_| path.clone()).unwrap_or_default());
     use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));
+
     let Some(document) = document else {
         return html! { <p class="hint">{ if address::hides_texts() { sentences::NO_LINES } else { "This text is not in the room. Choose another in the list." } }</p> };
     };
@@ -57,10 +60,11 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
         let phrase = phrase.clone();
         move |at| Question::reading(&text, at, &phrase)
     });
+
     let parts = outline
         .as_deref()
         .and_then(|outline| outline.as_ref().ok())
-        .map_or(&[][..], |outline| &outline.parts);
+        .map_or(&[][..], |outline| &outline.answer.parts);
     let current = parts.iter().rfind(|part| part.at <= *at).filter(|_| document.bytes > 3 * PAGE_BYTES);
     let contents = current.map(|current| {
         let options = parts.iter().map(|part| [part.at.to_string(), part.title.clone()]).collect();
@@ -72,6 +76,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
             go.reform(|at: String| at.parse().unwrap_or(0)),
         )
     });
+
     let answer = page.as_ref().map(|(_, answer)| &**answer);
     let bytes = document.bytes;
     let paragraph = |paragraph: &Paragraph| {
@@ -87,7 +92,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     html! {
         <div id="reader">
             <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&model.document_name(document.id)) }</bdi></h2>{ contents }</div>
-            if let Some(Ok(page)) = answer {
+            if let Some(Ok(WithForms { answer: page, .. })) = answer {
                 <small>{ "Tap or click a word to ask about it." }</small>
                 { (!phrase.is_empty()).then(|| hits(page, *at, current.map_or(&document.name, |part| &part.title), &go)) }
                 <article onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
@@ -99,7 +104,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
                 if page.next.is_none() {
                     { next_text(model, text, phrase, on_ask) }
                 }
-                <Selected key={asked} text={text.clone()} marked={phrase.clone()} {on_ask} />
+                <Selected key={path} text={text.clone()} marked={phrase.clone()} {on_ask} />
             } else {
                 { without(answer) }
             }

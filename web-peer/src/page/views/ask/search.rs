@@ -37,15 +37,23 @@ fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<Strin
     use_effect_with((texts_asked, model.asked.is_none().then_some(model.repeats)), {
         let chosen = chosen.setter();
         move |(texts, count)| {
-            texts.clone().or(count.map(|_| String::new())).into_iter().for_each(|texts| chosen.set(texts))
+            if texts.is_some() || count.is_some() {
+                chosen.set(texts.clone().unwrap_or_default());
+            }
         }
     });
+
     let there = still_there(&chosen, |id| !model.deleted.contains_key(id));
     use_effect_with((there != *chosen).then_some(there), {
         let chosen = chosen.setter();
-        move |there| there.iter().for_each(|there| chosen.set(there.clone()))
+        move |there| {
+            if let Some(there) = there {
+                chosen.set(there.clone());
+            }
+        }
     });
-    let shown = model.asked.clone().unwrap_or(Question::Frequent { texts: String::new() });
+
+    let shown = model.asked.clone().unwrap_or(Question::WordList { texts: String::new() });
     use_effect_with(shown.among(&chosen), move |changed| {
         let pause =
             changed.clone().map(|changed| Timeout::new(CHOOSING_PAUSE_MS, move || on_ask.emit(changed)));
@@ -79,6 +87,7 @@ pub fn Search(props: &Props) -> Html {
             }
         },
     );
+
     let typed = {
         let input = input.clone();
         move || {
@@ -108,7 +117,7 @@ pub fn Search(props: &Props) -> Html {
                 Some(Question::Trend { by, group, .. }) => {
                     Question::Trend { words, by: by.clone(), group: group.clone(), texts }
                 }
-                Some(Question::Table { index, values, .. }) => {
+                Some(Question::Table { index, values, .. }) if TABLES[*index].has_list() => {
                     Question::Table { index: *index, values: [&[words], &values[1..]].concat(), texts }
                 }
                 _ if words.contains([',', '=']) && first_of(&words) != words => {
@@ -119,13 +128,14 @@ pub fn Search(props: &Props) -> Html {
             }
         }
     });
-    let current = model.asked.clone().unwrap_or(Question::Frequent { texts: String::new() });
+
+    let current = model.asked.clone().unwrap_or(Question::WordList { texts: String::new() });
     let tab = |(at, (id, label, question)): (usize, (&'static str, &'static str, Question))| {
         let is_current = match (&question, &current) {
             (Question::Table { index, .. }, Question::Table { index: shown, .. }) => index == shown,
             (
-                Question::Typical { .. } | Question::Distinctive { .. },
-                Question::Typical { .. } | Question::Distinctive { .. },
+                Question::Comparison { .. } | Question::Keywords { .. },
+                Question::Comparison { .. } | Question::Keywords { .. },
             ) => true,
             _ => discriminant(&question) == discriminant(&current),
         };
@@ -183,14 +193,15 @@ fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static
     let text = selected.next().map(|text| text.id.to_string()).unwrap_or_default();
     let is_one = selected.next().is_none();
     let keywords = if is_one {
-        Question::Distinctive { by: BY_PART.to_owned(), texts: texts() }
+        Question::Keywords { by: BY_PART.to_owned(), texts: texts() }
     } else if keywords::has_short_essays(model) {
-        Question::Distinctive { by: question::BY_TEXT.to_owned(), texts: texts() }
+        Question::Keywords { by: question::BY_TEXT.to_owned(), texts: texts() }
     } else {
         first_comparison(&known, &fields, chosen)
     };
+
     let mut tabs = vec![
-        ("words", "Words", Question::Frequent { texts: texts() }),
+        ("words", "Words", Question::WordList { texts: texts() }),
         ("context", "In context", Question::Word { phrase: first.to_owned(), by: by(), texts: texts() }),
         ("read", "Read", Question::reading(text, 0, first)),
         ("trend", "Trend", Question::trend(typed, chosen)),
@@ -199,6 +210,9 @@ fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static
         ("variety", "Vocabulary", Question::Variety { window: window(model), texts: texts() }),
     ];
     for (index, table) in TABLES.iter().enumerate() {
+        if table.quotes_texts && address::hides_texts() {
+            continue;
+        }
         let value = |(_, input): &(_, Input)| {
             if matches!(input, Input::List(_)) { typed.to_owned() } else { String::new() }
         };
@@ -208,6 +222,7 @@ fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static
             Question::Table { index, values: table.inputs.iter().map(value).collect(), texts: texts() },
         ));
     }
+
     // A view-only link can neither read texts nor start counts.
     let is_refused =
         |id| ["read", "phrases"].contains(&id) || id == "keywords" && (is_one || !model.may_count());

@@ -1,5 +1,6 @@
 //! *Copy link*: the weakest link that shows the result.
 
+use super::TABLES;
 use super::about::use_selection;
 use crate::page::browser::address;
 use crate::page::state::analysis::use_analysis;
@@ -46,7 +47,7 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
     if pass.is_some()
         && !reveals
         && model.kept_as.is_none()
-        && matches!(question, Question::Frequent { .. } | Question::Typical { .. })
+        && matches!(question, Question::WordList { .. } | Question::Comparison { .. })
     {
         remark.push_str(" After you add texts, open this result once to renew it.");
     }
@@ -63,14 +64,15 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
 fn reveals_texts(model: &Model, question: &Question, selected: usize) -> bool {
     match question {
         Question::Word { .. } | Question::Read { .. } | Question::Phrases { .. } => true,
-        Question::Frequent { .. } | Question::Variety { .. } => false,
+        Question::WordList { .. } | Question::Variety { .. } => false,
         Question::Trend { words, by, .. } => selected == 1 || by == BY_PART || may_have_phrases(words),
-        Question::Distinctive { by, .. } => selected == 1 || by == BY_PART,
-        Question::Table { values, .. } => {
-            values.iter().any(|value| value == BY_PART)
+        Question::Keywords { by, .. } => selected == 1 || by == BY_PART,
+        Question::Table { index, values, .. } => {
+            TABLES[*index].quotes_texts
+                || values.iter().any(|value| value == BY_PART)
                 || values.first().is_some_and(|words| may_have_phrases(words))
         }
-        Question::Typical { b, .. } => b.parse().is_ok_and(|id| model.word_lists.contains_key(&id)),
+        Question::Comparison { b, .. } => b.parse().is_ok_and(|id| model.word_lists.contains_key(&id)),
     }
 }
 

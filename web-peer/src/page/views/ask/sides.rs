@@ -35,7 +35,7 @@ pub fn Sides(props: &Props) -> Html {
         let menus = [here.clone(), there.clone()];
         move |_: Event| {
             let [a, b] = menus.each_ref().map(value_in);
-            Question::Typical { a, b }
+            Question::Comparison { a, b }
         }
     });
     let is_counted =
@@ -84,7 +84,7 @@ pub fn Sides(props: &Props) -> Html {
             let mut sides = sides.clone();
             sides[side] = texts;
             let [a, b] = sides;
-            Question::Typical { a, b }
+            Question::Comparison { a, b }
         })
     };
     let joined = [(a, "First group"), (b, "Second group")].into_iter().enumerate().filter_map(
@@ -137,7 +137,7 @@ pub fn kinds(
     let is_one = selected.parse::<base::ids::DocumentId>().is_ok();
     let choose = on_ask.reform(move |by: String| match &*by {
         "" => sides.clone(),
-        _ => Question::Distinctive {
+        _ => Question::Keywords {
             texts: if is_one && by != BY_PART { String::new() } else { selected.clone() },
             by,
         },
@@ -180,17 +180,17 @@ pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str
         .as_ref()
         .map(|(_, values)| &values[..])
     {
-        Some([a]) => return Question::Typical { a: a.written(), b: String::new() },
-        Some([a, b]) => return Question::Typical { a: a.written(), b: b.written() },
+        Some([a]) => return Question::Comparison { a: a.written(), b: String::new() },
+        Some([a, b]) => return Question::Comparison { a: a.written(), b: b.written() },
         _ if texts.iter().any(|text| text.id.to_string() == selected) => {
-            return Question::Typical { a: selected.to_owned(), b: String::new() };
+            return Question::Comparison { a: selected.to_owned(), b: String::new() };
         }
         _ => {}
     }
     let scale =
         fields.iter().find_map(Field::ends_of_scale).map(|[low, high]| (low.written(), high.written()));
     let (a, b) = scale.or_else(|| first_groups(fields)).unwrap_or_else(|| first_text(texts));
-    Question::Typical { a, b }
+    Question::Comparison { a, b }
 }
 
 /// The first group of a field that has several, such as an author, compared with the second or with all others.

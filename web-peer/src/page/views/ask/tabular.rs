@@ -3,31 +3,45 @@
 use super::figures::{forms, without};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, rate};
-use crate::page::browser::http::use_answer;
-use crate::page::state::analysis::{SEARCHES, use_parts, use_rules};
+use crate::page::browser::http::Fetched;
 use crate::page::state::question::{BY_PART, Question};
+use crate::page::state::request::{use_asked, use_options_by_part};
 use crate::page::state::table_questions::{Input, Table};
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
-use crate::page::widgets::markup::menu;
-use questions::Answer;
+use crate::page::widgets::markup::{menu, warning};
 use questions::forms::WithForms;
-use questions::frequencies::FrequencyTable;
+use questions::frequencies::Frequencies;
+use questions::{Answer, Subject as _};
 use tables::{Cell, Sheet};
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
-pub const TABLES: &[Table] = &[Table {
-    route: "frequencies",
-    tab: "Table",
-    title: "Word frequencies",
-    inputs: &[
+pub const TABLES: &[Table] = &[table::<Frequencies>(
+    "Table",
+    "Word frequencies",
+    &[
         ("words", Input::List("sea, ship*, war = battle|army")),
         ("by", Input::Field),
         ("counts", Input::Flag("Show counts")),
     ],
-    view: |path| html! { <Fetched<FrequencyTable> {path} /> },
-}];
+)];
+
+const fn table<Q: questions::Question>(
+    tab: &'static str,
+    title: &'static str,
+    inputs: &'static [(&'static str, Input)],
+) -> Table {
+    Table {
+        route: Q::NAME,
+        signature: Q::SIGNATURE,
+        quotes_texts: Q::QUOTES_TEXTS,
+        tab,
+        title,
+        inputs,
+        view: answer::<Q::Answer>,
+    }
+}
 
 /// Larger tables are shown in part, and exported in full.
 const CELLS_MAX: usize = 10_000;
@@ -98,8 +112,18 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
     let AnswerProps { index, values, texts, fields, among, on_ask } = props;
     let table = &TABLES[*index];
     let is_divided = values.iter().any(|value| value == BY_PART);
-    let rules = use_rules(SEARCHES);
-    let parts = use_parts(is_divided);
+    let mut options = use_options_by_part(texts, is_divided);
+    options.analysis.names = true;
+
+    let own: Vec<_> =
+        values.iter().map(|value| if value == BY_PART { String::new() } else { value.clone() }).collect();
+    let request = options.request(table.route, table.signature).encoded_query(&table.query(&[], &own));
+    let is_complete = !table.has_list() || !values[0].is_empty();
+    let fetched = use_asked(if is_complete { request.into_path() } else { String::new() }, 0);
+    // A large table is not built again at each event of the cluster.
+    let shown =
+        use_memo(fetched, |fetched| fetched.as_deref().map_or_else(|| without::<()>(None), table.view));
+
     let control = |(at, (_, input)): (usize, &(_, Input))| {
         let index = *index;
         let others = values.clone();
@@ -111,9 +135,13 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
         });
         match input {
             Input::Field => {
-                let usual = [["", "text"], [BY_PART, "chapter or part"]]
-                    .into_iter()
-                    .take(if address::hides_texts() { 1 } else { 2 });
+                let usual = [["", "text"], [BY_PART, "chapter or part"]].into_iter().take(
+                    if address::hides_texts() || !table.signature.analysis.contains(&"parts") {
+                        1
+                    } else {
+                        2
+                    },
+                );
                 let options =
                     usual.chain(fields.iter().map(|name| [&**name; 2])).map(|it| it.map(String::from));
                 html! { <>{ menu("table-by", "By", options.collect(), &values[at], set) } if is_divided { <Division /> }</> }
@@ -128,34 +156,25 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
             Input::List(_) => Html::default(),
         }
     };
-    let own: Vec<_> =
-        values.iter().map(|value| if value == BY_PART { String::new() } else { value.clone() }).collect();
-    let query = table.query(&[("documents", texts), ("names", "true")], &own);
+
     html! {
         <div id={table.route}>
             <h2 class="asked">{ table.title }{ among.clone() }</h2>
             <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} />
-            if !matches!(table.inputs.first(), Some((_, Input::List(_))) if values[0].is_empty()) {
+            if is_complete {
                 <div class="choices">{ for table.inputs.iter().enumerate().map(control) }</div>
-                { (table.view)(format!("{}?{query}&{rules}&{parts}", table.route)) }
+                { (*shown).clone() }
             }
         </div>
     }
 }
 
-#[derive(PartialEq, Properties)]
-struct FetchedProps {
-    path: String,
-}
-
-#[component]
-fn Fetched<A: Answer>(props: &FetchedProps) -> Html {
-    let answer = use_answer::<WithForms<A>>(props.path.clone());
-    match answer.as_deref() {
-        Some(Ok(answer)) => {
-            html! { <>{ view(&answer.answer.sheet()) }{ export::table("table", answer.answer.sheet()) }{ forms(answer) }</> }
+fn answer<A: Answer>(fetched: &Fetched) -> Html {
+    match fetched.parse::<WithForms<A>>() {
+        Ok(found) => {
+            html! { <>{ view(&found.answer.sheet()) }{ export::table("table", found.answer.sheet()) }{ forms(&found) }</> }
         }
-        pending => without(pending),
+        Err(reason) => warning(&reason),
     }
 }
 

@@ -6,14 +6,14 @@ use super::figures::{forms, without};
 use super::{centre, sides, tabular};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate, sentence, shorten};
-use crate::page::browser::http::{Answer, parameters, use_answer};
-use crate::page::charts::multiples::{self, Chart, Figure, Kind, Mark, Panel};
-use crate::page::charts::plot;
-use crate::page::state::analysis::{SEARCHES, use_analysis, use_parts, use_rules};
+use crate::page::charts::multiples::{self, Kind, Mark, Multiples, Panel};
+use crate::page::charts::{Chart, Content, Figure, offer, scale};
+use crate::page::state::analysis::use_analysis;
 use crate::page::state::fields::Field;
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::request::{Found, given, use_ask, use_options_by_part};
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, quoting};
@@ -21,7 +21,7 @@ use measures::per_million;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
 use questions::parts::FRONT_MATTER;
-use questions::trend::TrendTable;
+use questions::trend::{self, TrendTable};
 use questions::{Analysis, Answer as _};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -70,25 +70,25 @@ pub fn Trend(props: &Props) -> Html {
     let [by, group] = axes(model, fields, [by, group], *selected);
     let is_divided = by == BY_PART;
     let by = if [BY_PART, BY_TEXT].contains(&by) { "" } else { by };
-    let rules = use_rules(SEARCHES);
-    let parts = use_parts(is_divided);
     let folder = use_folder();
-    let path = format!(
-        "trend?{}&{rules}&{parts}",
-        parameters(&[("words", words), ("by", by), ("group", group), ("documents", texts)])
-    );
-    let answer =
-        use_answer::<WithForms<TrendTable>>(if words.is_empty() { String::new() } else { path.clone() });
-    let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts, &rules);
+
+    let options = use_options_by_part(texts, is_divided);
+    let question = trend::Trend { words: vec![words.clone()], by: given(by), group: given(group) };
+    let path = options.ask(&question).into_path();
+    let answer = use_ask(given(words).map(|_| options.ask(&question)));
+    let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts);
+
     let clicked = use_state_eq(|| (String::new(), None));
     use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
     let is_smooth = use_state(|| true);
     let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
         Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
     });
+
     // The heading keeps its space while the next answer loads, or the menus would jump under the pointer.
     let last = use_mut_ref(|| None);
     last.replace_with(|last| (*chart).clone().or(last.take()));
+
     let analysis = use_analysis();
     let on_words = props.on_ask.reform({
         let [by, group, texts] = [&props.by, &props.group, texts].map(String::clone);
@@ -97,6 +97,7 @@ pub fn Trend(props: &Props) -> Html {
             Question::Trend { words, by: by.clone(), group: group.clone(), texts: texts.clone() }
         }
     });
+
     if words.is_empty() {
         let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
         return html! { <p class="hint">{ hint }</p> };
@@ -111,14 +112,14 @@ pub fn Trend(props: &Props) -> Html {
             }
             <div class="choices">
                 { menus(props, by, group, is_divided) }
-                if !*is_smooth || (*chart).as_ref().is_some_and(|chart| matches!(chart.kind, Kind::Lines { smoothing: Some(_), .. })) {
+                if !*is_smooth || (*chart).as_ref().and_then(|chart| chart.multiples()).is_some_and(|lines| matches!(lines.kind, Kind::Lines { smoothing: Some(_), .. })) {
                     <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
                 }
             </div>
             if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
                 { counted.warnings() }
                 <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
-                { multiples::offer("trend chart", chart, &shorten(&counted.sentence(), 260)) }
+                { offer("trend chart", chart, &shorten(&counted.sentence(), 260)) }
                 { counted.ticks(&on_words).unwrap_or_else(|| forms(found)) }
                 if chart.title.contains("no clear") {
                     <p class="quiet">{ "“No clear” means that chance, or a few texts, could explain the differences." }</p>
@@ -138,7 +139,7 @@ pub fn Trend(props: &Props) -> Html {
 #[derive(PartialEq, Properties)]
 struct FiguresProps {
     counted: String,
-    answer: Option<Answer<WithForms<TrendTable>>>,
+    answer: Option<Found<TrendTable>>,
 }
 
 /// A component, so that a large table is not built again at each event of the cluster.
@@ -167,6 +168,7 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
             }
         })
     };
+
     let options = |first: [&str; 2], is_offered: &dyn Fn(&&Field) -> bool| -> Vec<_> {
         let fields = props.fields.iter().filter(is_offered).map(|field| [&*field.name; 2]);
         [first].into_iter().chain(fields).map(|option| option.map(String::from)).collect()
@@ -184,6 +186,7 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
             };
             sides::ticks("Show", field, &ticked, &ask(2))
         });
+
     if is_divided {
         return html! { <><Division />{ ticks }</> };
     }
@@ -204,7 +207,7 @@ fn passages(
     selected: Option<usize>,
     on_point: &Callback<Option<usize>>,
 ) -> Html {
-    let marks = chart.panels.iter().flat_map(|panel| &panel.marks).filter(|mark| mark.value > 0.0);
+    let marks = chart.marks().filter(|mark| mark.value > 0.0);
     let options = [["", "Click the chart, or choose here"].map(String::from)]
         .into_iter()
         .chain(marks.map(|mark| [mark.id.to_string(), mark.detail.clone()]));
@@ -248,12 +251,13 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
         None => (steps.len() >= AVERAGED_PARTS_MIN).then(|| steps.len() as f64 / 80.0),
     };
     // Rounded, so that a slightly shorter period leaves the lines as they are.
-    let smoothing = smoothing.filter(|_| is_smooth).map(plot::step);
+    let smoothing = smoothing.filter(|_| is_smooth).map(scale::step);
     let kind = if *ordered && steps.len() > 2 {
         Kind::Lines { is_numeric: axis.is_some(), smoothing }
     } else {
         Kind::Bars
     };
+
     let panels = rows.iter().enumerate().map(|(index, row)| {
         let marks = points.iter().zip(&row.hits).zip(index * points.len()..).map(|((point, hits), id)| {
             let label = folder.shorten(&steps[point.step]);
@@ -291,6 +295,7 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
         }];
         legend = rows.iter().map(|row| row.word.clone()).collect();
     }
+
     let title = match rows.len() > LINES_MAX {
         true => format!(
             "Frequency of {}",
@@ -298,7 +303,11 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
         ),
         false => table.headline.clone(),
     };
-    Chart { title: sentence(title), caption: caption(table, kind, &panels), kind, legend, panels }
+    Chart {
+        title: sentence(title),
+        caption: caption(table, kind, &panels),
+        content: Content::Multiples(Multiples { kind, legend, panels }),
+    }
 }
 
 /// One hit on a title page would be the highest rate.

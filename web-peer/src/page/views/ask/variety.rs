@@ -2,18 +2,20 @@
 
 use super::figures::{Row, shown, without};
 use crate::page::browser::format::{count, plural};
-use crate::page::browser::http::{parameters, use_answer};
-use crate::page::charts::bar_rows::{self, bar_table};
-use crate::page::charts::plot::{Axis, Plot, Scale};
+use crate::page::charts::plot::{Axis, Plot, Style};
+use crate::page::charts::scale::Scale;
+use crate::page::charts::{Chart, Content, Drawing, offer};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::question::WINDOWS;
+use crate::page::state::request::{use_ask, use_options};
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
-use crate::page::state::word_rules::use_mode;
+use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{headings, numbers, value_of};
 use questions::Answer as _;
-use questions::variety::{VarietyList, VarietyView, ZipfView};
+use questions::forms::WithForms;
+use questions::variety::{self, VarietyList, VarietyView, ZipfView};
 use tables::Sheet;
 use yew::prelude::*;
 
@@ -29,13 +31,10 @@ pub struct Props {
 #[component]
 pub fn Variety(props: &Props) -> Html {
     let Props { window, texts, among, on_window } = props;
-    let mode = use_mode();
     let folder = use_folder();
-    let words = window.to_string();
-    let answer = use_answer::<VarietyList>(format!(
-        "variety?{}",
-        parameters(&[("documents", texts), ("mode", mode.as_str()), ("window", &words)])
-    ));
+    let options = use_options(texts);
+    let answer = use_ask(Some(options.ask(&variety::Variety { window: u64::from(*window) })));
+
     let choose = on_window.filter_reform(|event: Event| value_of(&event).parse().ok());
     html! {
         <div id="variety">
@@ -48,7 +47,7 @@ pub fn Variety(props: &Props) -> Html {
                     }) }
                 </select>
             </label>
-            if let Some(Ok(list)) = answer.as_deref() {
+            if let Some(Ok(WithForms { answer: list, .. })) = answer.as_deref() {
                 { ranking(list, *window, &folder) }
                 <div class="charts uneven">
                     { table(list, &folder) }
@@ -66,6 +65,7 @@ fn ranking(VarietyList { texts, .. }: &VarietyList, window: u32, folder: &Folder
     if !(2..=40).contains(&texts.len()) {
         return Html::default();
     }
+
     let are_long = texts.iter().all(|text| text.moving_ttr.is_some());
     let bar = |text: &VarietyView| WordCount {
         label: folder.shorten(&text.name),
@@ -76,12 +76,14 @@ fn ranking(VarietyList { texts, .. }: &VarietyList, window: u32, folder: &Folder
     };
     let mut bars: Vec<WordCount> = texts.iter().map(bar).collect();
     bars.sort_by_key(|bar| std::cmp::Reverse(bar.value));
+
     let title = if are_long {
         format!("Different words in every {window} words")
     } else {
         "Different words. Longer texts have more".to_owned()
     };
-    html! { <div id="richest"><h3>{ &title }</h3>{ bar_table("Different words", &bars, None) }<bar_rows::RowsPicture {title} caption="Number of different words." rows={Vec::from_iter(bars.iter().map(bar_rows::Row::from))} /></div> }
+    let chart = Chart::of_rows(&title, "Number of different words.", bars.iter().map(Into::into).collect());
+    html! { <div id="richest"><h3>{ title }</h3>{ bar_table("Different words", &bars, None) }{ offer("bar chart", &chart, "") }</div> }
 }
 
 fn table(list: &VarietyList, folder: &Folder) -> Html {
@@ -122,9 +124,18 @@ fn zipf_plot(ZipfView { slope, points, formula }: &ZipfView) -> Html {
     let (Some([_, most]), Some([last, _])) = (points.first().copied(), points.last().copied()) else {
         return Html::default();
     };
+
     // The word of rank 2 comes half as often as the first, that of rank 3 a third as often.
     let end = last.min(most).max(1) as f64;
-    let expected = [(1.0, most as f64), (end, most as f64 / end)];
+    let plot = Plot {
+        x: Axis { label: "rank of the word".into(), scale: Scale::Logarithmic },
+        y: Axis { label: "times".into(), scale: Scale::Logarithmic },
+        points: points.iter().map(|[rank, times]| (*rank as f64, *times as f64)).collect(),
+        style: Style::Scatter,
+        reference: Some([(1.0, most as f64), (end, most as f64 / end)]),
+    };
+    let chart = Chart::new("Frequency of words, by rank", "", Content::Plot(plot));
+
     let row = |point: &[u64; 2]| html! { <tr>{ numbers(&point.map(count)) }</tr> };
     let sheet = Sheet {
         name: "ranks",
@@ -135,10 +146,7 @@ fn zipf_plot(ZipfView { slope, points, formula }: &ZipfView) -> Html {
     html! {
         <div id="zipf">
             <h3>{ "Frequency by rank" }</h3>
-            <Plot title="Frequency of words, by rank" beside={expected}
-                points={points.iter().map(|[rank, times]| (*rank as f64, *times as f64)).collect::<Vec<_>>()}
-                x={Axis { label: "rank of the word".into(), scale: Scale::Logarithmic }}
-                y={Axis { label: "times".into(), scale: Scale::Logarithmic }} />
+            <Drawing chart={chart.clone()} />{ offer("plot", &chart, "") }
             <p class="quiet">{ sentences::zipf(*slope) }</p>
             <details>
                 <summary>{ "As a table" }</summary>

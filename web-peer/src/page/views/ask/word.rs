@@ -8,21 +8,20 @@ use super::grouped::Grouped;
 use super::literally;
 use crate::page::browser::address;
 use crate::page::browser::format::{count, rate};
-use crate::page::browser::http::{parameters, use_answer};
-use crate::page::state::analysis::{SEARCHES, use_analysis, use_rules};
+use crate::page::browser::http::use_answer;
+use crate::page::state::hidden_words::Hidden;
 use crate::page::state::model::Model;
+use crate::page::state::request::{use_ask, use_options};
 use crate::page::state::sentences;
-use crate::page::state::top_words::WordList;
-use crate::page::state::word_rules::use_mode;
+use crate::page::state::top_words::{WordList, listing};
 use measures::per_million;
 use node::state_machine::{JobKind, JobState};
-use questions::dispersion::SpreadList;
-use questions::forms::WithForms;
+use questions::dispersion::{self, SpreadList};
 use words::Mode;
 use yew::prelude::*;
 
 /// How far down a word's rank is looked for.
-const RANK_MAX: &str = "1000";
+const RANK_MAX: u64 = 1000;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -40,20 +39,25 @@ pub struct Props {
 #[component]
 pub fn Word(props: &Props) -> Html {
     let Props { model, phrase, by, texts, among, on_by, on_word } = props;
-    let mode = use_mode();
-    let rules = use_rules(SEARCHES);
-    let asked = parameters(&[("phrase", phrase), ("documents", texts)]);
-    let answer = use_answer::<WithForms<SpreadList>>(format!("dispersion?{asked}&{rules}"));
+    let options = use_options(texts);
+    let answer = use_ask(Some(options.ask(&dispersion::Dispersion { phrase: phrase.clone(), by: None })));
+
     let found = answer.as_deref().and_then(|answer| answer.as_ref().ok());
     let spread = found.map(|found| &found.answer);
-    let rank =
-        use_rank(model, phrase, *mode, spread.filter(|_| found.is_some_and(|found| found.forms.is_none())));
-    let hint = questions::question_mark_hint(phrase)
-        .unwrap_or("* stands for any letters: sea* also finds seas and seaside");
-    let hint = if use_analysis().regex {
-        "regular expression must match a whole word: sea.* also finds seaside"
+    let rank = use_rank(
+        model,
+        phrase,
+        options.common.mode,
+        spread.filter(|_| found.is_some_and(|found| found.forms.is_none())),
+    );
+
+    let hint = if options.analysis.regex {
+        " A regular expression must match a whole word: sea.* also finds seaside."
+    } else if questions::question_mark_hint(phrase).is_none() {
+        " A * stands for any letters: sea* also finds seas and seaside."
     } else {
-        hint
+        // The answer's warning explains it.
+        ""
     };
     html! {
         <div id="word">
@@ -61,7 +65,7 @@ pub fn Word(props: &Props) -> Html {
             <div class="headline">{ spread.map_or_else(|| without(answer.as_deref()), |spread| headline(spread, rank)) }</div>
             { found.map(forms) }
             if spread.is_some_and(|spread| spread.hits == 0) {
-                <p>{ format!("No hits in these texts. A {hint}.") }</p>
+                <p>{ format!("No hits in these texts.{hint}") }</p>
             } else if address::hides_texts() {
                 <p class="quiet">{ sentences::NO_LINES }</p>
             } else if answer.is_none() || spread.is_some() {
@@ -111,11 +115,12 @@ fn use_rank(model: &Model, phrase: &str, mode: Mode, spread: Option<&SpreadList>
             (mode, kind),
         )?;
         let JobState::Done(result) = &job.state else { return None };
-        let asked = parameters(&[("min", &spread.hits.to_string()), ("limit", RANK_MAX)]);
-        Some((result.summary.totals.unique, format!("jobs/{}/words?{asked}", job.id)))
+        let listing = listing(job.id, &Hidden::default()).parameter("min", Some(&spread.hits.to_string()));
+        Some((result.summary.totals.unique, listing.page(Some(RANK_MAX), None).into_path()))
     });
     let (unique, path) = counted.unwrap_or_default();
     let answer = use_answer::<WordList>(path);
+
     let Some(Ok(WordList { words, .. })) = answer.as_deref() else { return None };
     let written = phrase.to_lowercase().replace('’', "'");
     let found = words.iter().find(|word| literally(&word.word) == written)?;

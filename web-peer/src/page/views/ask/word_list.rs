@@ -4,15 +4,12 @@ use super::class::use_revision;
 use super::figures::{formulas, shown, without};
 use super::phrases::use_texts;
 use crate::page::browser::format::{count, plural, rate};
-use crate::page::browser::http::{parameters, use_revised};
 use crate::page::charts::ranking::{Entry, Ranking, use_ranking};
-use crate::page::state::analysis::{LISTS, use_rules};
 use crate::page::state::controller::use_controller;
-use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
+use crate::page::state::request::{use_asked, use_options};
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
-use crate::page::state::word_rules::use_mode;
 use crate::page::views::texts::Totals;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::filters;
@@ -20,7 +17,7 @@ use crate::page::widgets::typing::use_typed;
 use node::state_machine::{Job, JobKind, JobState};
 use questions::Answer as _;
 use questions::forms::WithForms;
-use questions::word_list::FrequencyList;
+use questions::word_list::{self, FrequencyList, Order};
 use std::cell::Cell;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -35,41 +32,43 @@ pub struct Props {
 }
 
 #[component]
-pub fn Frequent(props: &Props) -> Html {
+pub fn WordList(props: &Props) -> Html {
     let Props { model, texts, among, on_word } = props;
-    let mode = use_mode();
-    let hidden = use_hidden();
+    let controller = use_controller();
     let (prefix, on_input) = use_typed();
     let ranking = use_ranking();
-    // A search finds hidden words too.
-    let [stop_words, own] = if prefix.is_empty() { hidden.parameters() } else { Default::default() };
-    let asked = [
-        ("documents", texts.as_str()),
-        ("prefix", &prefix),
-        ("stop_words", &stop_words),
-        ("without", &own),
-        ("limit", &ranking.limit().to_string()),
-    ];
     let revision = use_revision(model);
-    let controller = use_controller();
+
+    let mut options = use_options(texts);
+    if !prefix.is_empty() {
+        // A search finds hidden words too.
+        options.common.stop_words.clear();
+        options.common.without.clear();
+    }
+    let question = word_list::WordList { prefix: prefix.clone(), min: 0, order: Order::Count };
+    let fetched = use_asked(options.ask(&question).page(ranking.limit() as u64, "").into_path(), revision);
+    let answer = fetched.map(|fetched| fetched.answer());
+
+    let mode = options.common.mode;
     let selected = use_texts(texts, revision);
-    let rules = use_rules(LISTS);
-    let answer =
-        use_revised::<WithForms<FrequencyList>>(format!("words?{}&{rules}", parameters(&asked)), revision);
     let ids = selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());
-    let job = ids.and_then(|ids| model.count_of(&ids, (*mode, JobKind::Words)));
+    let job = ids.and_then(|ids| model.count_of(&ids, (mode, JobKind::Words)));
     // The earlier totals stay while new texts are counted.
-    let done = use_memo((texts.clone(), *mode), |_| Cell::new(None));
+    let done = use_memo((texts.clone(), mode), |_| Cell::new(None));
     done.update(|done| job.filter(|job| matches!(job.state, JobState::Done(_))).map(|job| job.id).or(done));
     let job = done.get().and_then(|id| model.jobs.get(&id)).or(job);
+
     let all = job.filter(|_| texts.is_empty() && model.is_class()).map(|job| {
         html! { <span class="among">{ format!(" · {}", plural(job.documents.len() as u64, "text", "texts")) }</span> }
     });
     let id = job.map(|job| job.id);
     let show_count = controller.on_click(move |controller| {
-        id.inspect(|id| controller.select(*id));
+        if let Some(id) = id {
+            controller.select(id);
+        }
         controller.open(None);
     });
+
     let words = match answer.as_deref() {
         Some(Ok(found)) => list(
             found,

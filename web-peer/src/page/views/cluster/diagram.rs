@@ -25,28 +25,39 @@ pub fn draw(election: &Election, voters: &[&MemberView], step: Option<usize>) ->
     let Some(winner) = y(&election.winner.0) else { return Html::default() };
     let is_lost = |node: &NodeId| *node == election.former.0 && election.cause == Cause::Disconnected;
     let votes = election.votes.as_ref().map(|(votes, _)| votes.clone()).unwrap_or_default();
+
     // Later arrivals lie further right, so that arrows do not cover each other.
     let answers = || votes.granted.iter().chain(&votes.late);
     let arrival = |node: &NodeId| {
         let rank = answers().position(|other| other == node).unwrap_or(votes.asked.len());
         ASKS + FLIGHT + 8.0 * rank as f32 / votes.asked.len().max(1) as f32
     };
+
+    // 1. The former leader stops, unless it is elected again.
     let stop = y(&election.former.0).filter(|y| *y != winner).map(|y| {
         let says = if is_lost(&election.former.0) { "disconnects" } else { "stops leading" };
         html! { <>{ line("reign", (0.0, y), (STOPS, y)) }{ number(1, (4.0, y)) }{ label(says, (1.0, y)) }</> }
     });
+
+    // 2. The winner asks for votes.
     let requests = votes.asked.iter().filter_map(|node| {
         Some(line(if is_lost(node) { "lost" } else { "arrow" }, (ASKS, winner), (arrival(node), y(node)?)))
     });
+
+    // 3. The votes that it needed arrive before it wins, and the others after that.
     let yeses = answers().enumerate().filter_map(|(rank, node)| {
         let from = (arrival(node) + 1.0, y(node)?);
         let is_late = rank >= votes.granted.len();
-        let to = WINS + 3.0 * (rank as f32 - votes.granted.len() as f32 + f32::from(u8::from(is_late)));
+        let place = if is_late { rank + 1 } else { rank };
+        let to = WINS + 3.0 * (place as f32 - votes.granted.len() as f32);
         let (class, says) = if is_late { ("arrow late", "late yes") } else { ("arrow yes", "yes") };
         Some(html! { <>{ line(class, from, (to, winner)) }{ label(says, from) }</> })
     });
+
+    // 4. It sends heartbeats.
     let followers = voters.iter().enumerate().filter(|(row, voter)| y_of(*row) != winner && voter.online);
     let beats = followers.map(|(row, _)| line("arrow late", (BEATS, winner), (BEATS + FLIGHT, y_of(row))));
+
     let steps = [
         stop.unwrap_or_default(),
         html! { <>{ for requests }{ number(2, (ASKS, winner)) }</> },

@@ -4,18 +4,30 @@ use super::{list, use_work};
 use crate::bridge::{Connection, Remedy};
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::sentence;
-use crate::page::browser::http::call;
+use crate::page::browser::http::{call, refusal_of};
 use crate::page::browser::{link, person};
 use crate::page::state::model::ModelProps;
+use crate::page::widgets::delay::use_lasting;
 use crate::page::widgets::markup::value_in;
 use api::{JoinRequest, Joined};
 use node::wire::fragment::Pass;
+use yew::platform::spawn_local;
 use yew::prelude::*;
+
+/// How long a refusal waits for the relay to say whether the room was deleted.
+const LOOKUP_MS: u32 = 3000;
 
 #[component]
 pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
-    if let Some(Connection::Refused { reason, remedy: Remedy::Unknown }) = &model.connection
-        && !is_deleted(reason)
+    let unexplained = match &model.connection {
+        Some(Connection::Refused { reason, remedy: Remedy::Unknown }) => Some(reason),
+        _ => None,
+    };
+    let is_deleted = use_is_deleted(unexplained.is_some());
+    let Some(is_deleted) = is_deleted else { return Html::default() };
+
+    if let Some(reason) = unexplained
+        && !is_deleted
     {
         return html! {
             <section class="notice" id="refused" role="alert">
@@ -27,6 +39,10 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
     }
 
     let refusal = match (&model.connection, RoomAddress::here()) {
+        _ if is_deleted => Some(
+            ["This room was deleted", "Someone who managed it has deleted it, with its texts."]
+                .map(String::from),
+        ),
         (Some(Connection::Refused { reason, .. }), Ok(place)) => explain(reason, &place),
         _ => None,
     };
@@ -46,21 +62,38 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
     }
 }
 
-fn is_deleted(reason: &str) -> bool {
-    reason.to_lowercase().contains(base::ROOM_DELETED)
+/// The session protocol has no refusal for a deleted room, but the HTTP API has a code. Returns `None` while it asks.
+#[hook]
+fn use_is_deleted(is_refused: bool) -> Option<bool> {
+    let known = use_state_eq(|| None);
+    let is_late = use_lasting(is_refused, LOOKUP_MS);
+    let answer = known.setter();
+    use_effect_with(is_refused, move |is_refused| {
+        if *is_refused {
+            spawn_local(async move {
+                answer.set(Some(error_code().await.as_deref() == Some(api::code::ROOM_DELETED)))
+            });
+        }
+    });
+
+    if !is_refused || is_late && known.is_none() { Some(false) } else { *known }
 }
 
+async fn error_code() -> Option<String> {
+    let answer = RoomAddress::here().ok()?.fetch("cluster", None).await.ok()?;
+    Some(refusal_of(&answer).await.code)
+}
+
+/// A title and advice, unless the visitor came without a link.
 fn explain(reason: &str, place: &RoomAddress) -> Option<[String; 2]> {
-    let ask = "Ask the person who invited you for a new link or code.";
-    Some(match place.pass() {
-        _ if is_deleted(reason) => {
-            ["This room was deleted", "Someone who managed it has deleted it, with its texts."]
-                .map(String::from)
-        }
-        None => return None,
-        _ if place.has_ended() => ["This link has expired", ask].map(String::from),
-        _ => ["This link does not open the room".to_owned(), sentence(reason.to_owned())],
-    })
+    place.pass()?;
+    if place.has_ended() {
+        return Some(
+            ["This link has expired", "Ask the person who invited you for a new link or code."]
+                .map(String::from),
+        );
+    }
+    Some(["This link does not open the room".to_owned(), sentence(reason.to_owned())])
 }
 
 #[component]
@@ -68,15 +101,19 @@ fn CodeForm() -> Html {
     let code = use_node_ref();
     let name = use_node_ref();
     let work = use_work();
+
     // The QR code has it after the `#`.
     let scanned =
         link::fragment_of_address().pass.filter(|_| address::is_entrance()).map(|code| code.to_string());
     use_effect_with((scanned, code.clone()), |(scanned, code)| {
-        let field = code.cast::<web_sys::HtmlInputElement>();
-        field.zip(scanned.as_ref()).inspect(|(field, scanned)| field.set_value(scanned));
-        address::is_entrance()
-            .then(|| address::focus(if scanned.is_some() { "join-name" } else { "join-code" }));
+        if let (Some(field), Some(scanned)) = (code.cast::<web_sys::HtmlInputElement>(), scanned) {
+            field.set_value(scanned);
+        }
+        if address::is_entrance() {
+            address::focus(if scanned.is_some() { "join-name" } else { "join-code" });
+        }
     });
+
     let fields = [code.clone(), name.clone()];
     let onsubmit = work.on(async move || {
         let [code, name] = fields.map(|field| value_in(&field));

@@ -16,15 +16,24 @@ use yew::prelude::*;
 const LIFETIMES: [[&str; 2]; 4] =
     [["7", "in a week"], ["30", "in 30 days"], ["180", "in half a year"], ["", "never"]];
 
+/// The dialog for the projector.
+#[derive(Clone, Copy, Default)]
+struct Projection {
+    /// How often it was asked for. As its key, this reopens a dialog that was closed.
+    clicks: u32,
+    with_code: bool,
+}
+
 #[component]
 pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
     let addresses = use_addresses(model);
     let chosen = use_state(|| 0);
     let days = use_state(|| "30".to_owned());
     let passes = use_passes(model, &days);
-    let projections = use_state(|| (0, false));
+    let projection = use_state(Projection::default);
     let Some(address) = addresses.get(*chosen).or(addresses.first()) else { return Html::default() };
     let manages = address::permission() == Permission::Manage;
+
     let link = |permission, heading: &str, what| {
         let Some(pass) = passes.as_ref().and_then(|passes| passes.only(permission)) else {
             return Html::default();
@@ -41,8 +50,10 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
             </>
         }
     };
-    let (shown, opens) = *projections;
-    let project = Callback::from(move |opens| projections.set((shown + 1, opens)));
+
+    let Projection { clicks, with_code } = *projection;
+    let project =
+        Callback::from(move |with_code| projection.set(Projection { clicks: clicks + 1, with_code }));
     html! {
         <>
             <h2>{ "Invite people" }</h2>
@@ -58,8 +69,8 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
                     <button id="attendance" onclick={project.reform(|_| false)}>{ "See who has joined" }</button>
                 </p>
             }
-            if shown > 0 {
-                <Dialog key={shown} id="projector" title={model.room_name()}><Projector {opens} model={model.clone()} origin={address.origin().to_owned()} /></Dialog>
+            if clicks > 0 {
+                <Dialog key={clicks} id="projector" title={model.room_name()}><Projector opens={with_code} model={model.clone()} origin={address.origin().to_owned()} /></Dialog>
             }
             { address_menu(&addresses, chosen) }
             if passes.is_none() {

@@ -82,17 +82,28 @@ fn title(Column { name, label, .. }: &Column) -> String {
     shorten(&if label.is_empty() { name.clone() } else { format!("{name}: {label}") }, TITLE_CHARS_MAX)
 }
 
+fn table_title(text: &PreviewedText, table: &Table) -> String {
+    let name = if table.name.is_empty() { "Table" } else { &table.name };
+    let is_hidden = text.sheets.iter().any(|sheet| sheet.is_hidden && sheet.name == table.name);
+    let remark = if is_hidden { " (hidden)" } else { "" };
+    format!("{name}{remark}, {}", plural(table.records as u64, "row", "rows"))
+}
+
 #[component]
 pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html {
     let headers = |text: &PreviewedText| {
         text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
     };
     let add = use_add();
+    // Waiting files with the same headers get the same choice.
     let alike = use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text)));
+
     let state = use_state(|| (!text.tables.is_empty()).then(|| Chosen::new(text, 0, None)));
     let Some(chosen) = &*state else { return Html::default() };
     let table = &text.tables[chosen.table];
     let sheets = chosen.filled_by_sheet(text);
+
+    // Makes the handler of a control, from how it changes the choice. The number is the control's value.
     let change = |change: fn(&PreviewedText, &Chosen, usize) -> Chosen| {
         let state = state.clone();
         let text = text.clone();
@@ -103,6 +114,7 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     };
     let toggle =
         change(|_, chosen, at| Chosen { fields: &chosen.fields ^ &BTreeSet::from([at]), ..chosen.clone() });
+
     let head = |at: &usize| {
         let name = title(&table.columns[*at]);
         let is_ticked = chosen.fields.contains(at);
@@ -118,23 +130,20 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
         }
     };
     let option = |(at, label): (usize, String), now: usize| html! { <option value={at.to_string()} selected={at == now}>{ label }</option> };
-    let tables = text.tables.iter().map(|table| {
-        let is_hidden = text.sheets.iter().any(|sheet| sheet.is_hidden && sheet.name == table.name);
-        let name = if table.name.is_empty() { "Table" } else { &table.name };
-        format!(
-            "{name}{}, {}",
-            if is_hidden { " (hidden)" } else { "" },
-            plural(table.records as u64, "row", "rows")
-        )
-    });
+    let tables = text.tables.iter().map(|table| table_title(text, table));
+
     let filled =
         if chosen.has_all_sheets { sheets.iter().sum() } else { table.columns[chosen.column].filled } as u64;
     let order = beginning_with(table, chosen.column);
     let others = more_files(&alike);
-    let label = match chosen.by_row && alike.len() == 1 && text.name == pending.file.name {
-        true => format!("Add {}", plural(filled, "text", "texts")),
-        false => "Add".to_owned(),
+    // The number of texts is known only for a single table.
+    let is_only_table = alike.len() == 1 && text.name == pending.file.name;
+    let label = if chosen.by_row && is_only_table {
+        format!("Add {}", plural(filled, "text", "texts"))
+    } else {
+        "Add".to_owned()
     };
+
     html! {
         <Dialog title="Which column has the text?" on_close={on_close.clone()}>
             <p class="quiet"><bdi>{ &text.name }</bdi>{ format!(": {}{others}", plural(table.records as u64, "row", "rows")) }</p>

@@ -35,10 +35,12 @@ fn Form(props: &ModelProps) -> Html {
     let value = use_state(String::new);
     let ticked = use_state(BTreeSet::<DocumentId>::new);
     let outcome = use_state(|| None::<Result<String, String>>);
+
     let texts = props.model.texts();
     let fields = fields_of(&texts, &props.model.fields);
     let names: BTreeSet<&str> = fields.iter().map(|field| &*field.name).chain(USUAL).collect();
     let same = fields.iter().find(|field| field.name.to_lowercase() == name.trim().to_lowercase());
+
     let submit = {
         let texts = texts.clone();
         let ticked = ticked.clone();
@@ -54,12 +56,14 @@ fn Form(props: &ModelProps) -> Html {
             if meant.is_empty() {
                 return outcome.set(Some(Err("Select at least one text.".to_owned())));
             }
+
             let copies = model.copies_of(&meant).into_iter().map(|id| (id, changes.clone())).collect();
             let about = plural(meant.len() as u64, "text", "texts");
             let saved = match value.trim() {
                 "" => format!("Removed {} from {about}.", name.trim()),
                 value => format!("Set {} to {value} for {about}.", name.trim()),
             };
+
             let ticked = ticked.clone();
             let value = value.clone();
             let outcome = outcome.clone();
@@ -73,6 +77,7 @@ fn Form(props: &ModelProps) -> Html {
             });
         }
     };
+
     let write = |into: &UseStateHandle<String>| {
         let into = into.clone();
         move |event: InputEvent| into.set(value_of(&event))

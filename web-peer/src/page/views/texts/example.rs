@@ -44,7 +44,7 @@ pub fn Example() -> Html {
         group: String::new(),
         texts,
     };
-    let keywords = Question::Typical { a: "author=Flett".to_owned(), b: String::new() };
+    let keywords = Question::Comparison { a: "author=Flett".to_owned(), b: String::new() };
     let teaser = |text: &'static str| html! { <p class="quiet">{ text }</p> };
     let hits = html! {
         <table class="lines" aria-hidden="true">

@@ -6,10 +6,12 @@ use node::state_machine::TextFields;
 use std::collections::BTreeSet;
 use yew::prelude::*;
 
-/// What one name says: author, year and group (its folder).
-type Parts<'a> = [Option<&'a str>; 3];
-
-const FIELDS: [&str; 3] = ["author", "year", "group"];
+/// What one name says.
+struct Parts<'a> {
+    author: Option<&'a str>,
+    year: Option<&'a str>,
+    folder: Option<&'a str>,
+}
 
 fn parts(name: &str) -> Parts<'_> {
     let mut path = name.rsplit('/');
@@ -18,35 +20,45 @@ fn parts(name: &str) -> Parts<'_> {
     let is_extension =
         |end: &str| end.len() <= 5 && end.starts_with(|letter: char| letter.is_ascii_alphabetic());
     let stem = file.rsplit_once('.').filter(|(_, end)| is_extension(end)).map_or(file, |(stem, _)| stem);
+
     let mut numbers = stem.split(|letter: char| !letter.is_ascii_digit());
     let year = numbers.find(|number| number.len() == 4 && ("1000".."2100").contains(number));
+
     // The author is the first run of words, before or after the year.
     let pieces = stem
         .split(|letter: char| letter.is_ascii_digit() || "_,([".contains(letter))
         .flat_map(|piece| piece.split(" - "));
     let mut pieces = pieces.map(|piece| piece.trim_matches(|letter: char| !letter.is_alphabetic()));
-    [pieces.find(|piece| !piece.is_empty()).filter(|_| year.is_some()), year, folder]
+    let author = pieces.find(|piece| !piece.is_empty()).filter(|_| year.is_some());
+    Parts { author, year, folder }
 }
 
 /// The fields for each name. A field is suggested only if it is useful: most names have it, and it tells texts apart.
 fn suggest(names: &[&str]) -> Vec<TextFields> {
     let parts: Vec<Parts<'_>> = names.iter().map(|name| parts(name)).collect();
-    let is_useful = |field: usize| {
-        let values: Vec<&str> = parts.iter().filter_map(|parts| parts[field]).collect();
-        let different = values.iter().collect::<BTreeSet<_>>().len();
+    let candidates: [(&str, Vec<_>); 3] = [
+        ("author", parts.iter().map(|parts| parts.author).collect()),
+        ("year", parts.iter().map(|parts| parts.year).collect()),
+        ("group", parts.iter().map(|parts| parts.folder).collect()),
+    ];
+
+    let mut suggested = vec![TextFields::new(); names.len()];
+    for (field, values) in candidates {
+        let present = values.iter().flatten().count();
+        let different = values.iter().flatten().collect::<BTreeSet<_>>().len();
         // Names that never repeat are titles, not authors.
-        different > 1
-            && 2 * values.len() > names.len()
-            && (FIELDS[field] == "year" || different < values.len())
-    };
-    let useful: Vec<usize> = (0..FIELDS.len()).filter(|field| is_useful(*field)).collect();
-    let fields = |parts: &Parts<'_>| {
-        useful
-            .iter()
-            .filter_map(|field| Some((FIELDS[*field].to_owned(), parts[*field]?.to_owned())))
-            .collect()
-    };
-    parts.iter().map(fields).collect()
+        let are_titles = field != "year" && different == present;
+        if different < 2 || 2 * present <= names.len() || are_titles {
+            continue;
+        }
+
+        for (fields, value) in suggested.iter_mut().zip(values) {
+            if let Some(value) = value {
+                fields.insert(field.to_owned(), value.to_owned());
+            }
+        }
+    }
+    suggested
 }
 
 /// Appears while texts without fields have telling names.
@@ -55,18 +67,21 @@ pub fn Suggestion(props: &ModelProps) -> Html {
     let controller = use_controller();
     let model = &props.model;
     let is_dismissed = use_state(|| false);
+
     let is_bare = |id| model.fields.get(id).is_none_or(TextFields::is_empty);
     let bare: Vec<_> = model.documents.values().filter(|text| is_bare(&text.id)).cloned().collect();
     let suggested = use_memo(bare, |bare| {
         let fields = suggest(&bare.iter().map(|text| text.name.as_str()).collect::<Vec<_>>());
         bare.iter().cloned().zip(fields).filter(|(_, fields)| !fields.is_empty()).collect::<Vec<_>>()
     });
+
     let is_settled = model.uploads.is_empty() && model.files_added == 0;
     let Some((text, fields)) =
         suggested.iter().max_by_key(|(_, fields)| fields.len()).filter(|_| is_settled && !*is_dismissed)
     else {
         return Html::default();
     };
+
     let names = fields.keys().cloned().collect::<Vec<_>>().join(" and ");
     let example = fields.iter().map(|(name, value)| format!("{name} {value}")).collect::<Vec<_>>().join(", ");
     let accept = {
@@ -102,7 +117,8 @@ mod tests {
             ("1961-01-20-Ødegård.pdf", [Some("Ødegård"), Some("1961"), None]),
             ("scan 12345.txt", [None; 3]),
         ] {
-            assert_eq!(parts(name), expected, "{name}");
+            let Parts { author, year, folder } = parts(name);
+            assert_eq!([author, year, folder], expected, "{name}");
         }
     }
 

@@ -3,13 +3,13 @@
 use crate::files::TextsOfJob;
 use crate::page::browser::address;
 use crate::page::browser::format::{bytes, count, percent, plural, rate, seconds};
-use crate::page::charts::bar_rows::bar_table;
 use crate::page::charts::ranking::{Entry, use_ranking};
 use crate::page::state::controller::use_controller;
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::hidden_words::{Hidden, use_hidden};
 use crate::page::state::sentences;
 use crate::page::state::top_words::{Top, WordCount, use_top};
+use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::filters;
