@@ -582,6 +582,9 @@ pub const SMALL_DOWNLOAD_WORDS_MAX: u64 = 100_000;
 /// Large downloads per process. Each holds a batch of words, and further ones wait.
 pub const LARGE_DOWNLOADS_MAX: usize = 16;
 
+/// How long a download keeps a batch for a slow reader. The rest of the batch is sorted again later.
+pub const DOWNLOAD_TURN: Duration = Duration::from_secs(10);
+
 /// Large downloads of one room.
 pub const ROOM_LARGE_DOWNLOADS_MAX: usize = 6;
 

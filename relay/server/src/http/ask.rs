@@ -67,8 +67,12 @@ async fn ask<Q: Question>(
         return Ok(respond(asking.run(admitted)).await);
     }
 
-    let asking = Blocking::run(node.clone(), Queue::Validations, |cluster| asking.validate(&cluster)).await?;
-    Ok(respond(async { asking.run(Admitted::wait(node, Queue::Questions).await).await }).await)
+    let work = async {
+        let asking =
+            Blocking::run(node.clone(), Queue::Validations, |cluster| asking.validate(&cluster)).await?;
+        asking.run(Admitted::wait(node, Queue::Questions).await).await
+    };
+    Ok(respond(work).await)
 }
 
 /// A question on its way to an answer.

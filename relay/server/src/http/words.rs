@@ -23,6 +23,7 @@ use serde::Deserialize;
 use std::io;
 use std::sync::Arc;
 use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
 use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::{IntoParams, ToSchema};
 use words::{CSV_HEADER, ReportWord, prefix_as_counted, put_csv_line};
@@ -214,31 +215,31 @@ async fn write_csv(
     pieces: &mpsc::Sender<io::Result<Bytes>>,
 ) -> ApiResult<()> {
     let words = left.min(result_of(&rows.job)?.summary.totals.unique);
-    let _permit = if words > limits::SMALL_DOWNLOAD_WORDS_MAX {
-        Some(budget::PROCESS.admit_download(rows.node.room()).await)
-    } else {
-        None
-    };
+    let is_large = words > limits::SMALL_DOWNLOAD_WORDS_MAX;
 
+    // A reader can pause for ever, as a pager does. Meanwhile, its download holds neither a batch nor a permit.
     let mut piece = CSV_HEADER.to_vec();
-    loop {
-        let batch = left.min(BATCH_WORDS);
-        let (found, last) = rows.first(batch).await?;
+    while pieces.send(Ok(std::mem::take(&mut piece).into())).await.is_ok() && left > 0 {
+        let _permit =
+            if is_large { Some(budget::PROCESS.admit_download(rows.node.room()).await) } else { None };
+        let (found, next) = rows.first(left.min(BATCH_WORDS)).await?;
+        if next.is_none() {
+            left = found.len() as u64;
+        }
+
+        let deadline = Instant::now() + limits::DOWNLOAD_TURN;
         for (word, rank) in &found {
+            if piece.len() >= PIECE_BYTES {
+                let Ok(Ok(slot)) = timeout_at(deadline, pieces.reserve()).await else { break };
+                slot.send(Ok(std::mem::take(&mut piece).into()));
+            }
+
             let is_escaped = is_for_people && !is_number(word);
             let word = if is_escaped { tables::escape_formulas(word.into()) } else { word.into() };
             put_csv_line(&mut piece, &word, rank.count);
-            if piece.len() >= PIECE_BYTES && pieces.send(Ok(std::mem::take(&mut piece).into())).await.is_err()
-            {
-                return Ok(());
-            }
+            rows.selection.after = Some(*rank);
+            left -= 1;
         }
-        left -= found.len() as u64;
-        if left == 0 || last.is_none() {
-            break;
-        }
-        rows.selection.after = last;
     }
-    let _reader_is_there = pieces.send(Ok(piece.into())).await;
     Ok(())
 }

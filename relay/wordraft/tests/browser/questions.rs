@@ -70,6 +70,32 @@ async fn every_view_answers_and_a_link_shows_the_same() {
     browser.close().await;
 }
 
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn warnings_are_shown_once_and_leave_with_their_answer() {
+    let relay = TestRelay::start(1).await;
+    for _ in 0..2 {
+        relay.room().post("documents?name=log.txt", "The deep sea. ".repeat(9)).await.unwrap().ok();
+    }
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+
+    asked(&tab, "sea?").await;
+    tab.until(
+        "document.querySelector('#warnings')?.innerText.includes('If you meant a question mark')",
+        TIMEOUT,
+    )
+    .await;
+
+    // The dispersion and the collocates both leave out the copy.
+    asked(&tab, "sea").await;
+    tab.element("#collocates table").await;
+    assert_eq!(tab.text("#warnings").await, "Left out: 1 text with the same name and content as another.");
+    tab.screenshot("warnings").await;
+    browser.close().await;
+}
+
 /// Three texts of three years.
 async fn store(room: &Http) {
     let texts = [

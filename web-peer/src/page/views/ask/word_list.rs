@@ -45,7 +45,7 @@ pub fn WordList(props: &Props) -> Html {
         options.common.stop_words.clear();
         options.common.without.clear();
     }
-    let question = word_list::WordList { prefix: prefix.clone(), min: 0, order: Order::Count };
+    let question = word_list::WordList { prefix: (*prefix).clone(), min: 0, order: Order::Count };
     let fetched = use_asked(options.ask(&question).page(ranking.limit() as u64, "").into_path(), revision);
     let answer = fetched.map(|fetched| fetched.answer());
 
