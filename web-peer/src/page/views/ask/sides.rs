@@ -4,10 +4,12 @@ use crate::page::state::controller::use_controller;
 use crate::page::state::fields::{Field, Value};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::selection::Chosen;
 use crate::page::state::{sentences, word_lists};
 use crate::page::widgets::markup::{menu, value_in};
 use crate::page::widgets::word_list_file;
 use node::state_machine::{Document, JobKind, JobState};
+use std::cell::Cell;
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -47,9 +49,12 @@ pub fn Sides(props: &Props) -> Html {
     let counts = counts
         .filter(|job| !is_class || !model.common.contains(&job.id) || [a, b].contains(&&job.id.to_string()));
     let counts: Vec<(String, String)> = counts.map(|job| (job.id.to_string(), model.title_of(job))).collect();
+
     let options = |chosen: &str| {
+        let is_offered = Cell::new(chosen.is_empty() || word_lists::name_of(model, chosen).is_some());
         let option = |id: String, name: String| {
             let selected = id == chosen;
+            is_offered.set(is_offered.get() || selected);
             html! { <option key={id.clone()} translate="no" value={id} {selected}>{ name }</option> }
         };
         let group = |value: &Value| option(value.written(), sentences::group(value, value.texts.len()));
@@ -75,9 +80,14 @@ pub fn Sides(props: &Props) -> Html {
                         { for counts.iter().map(|(id, title)| option(id.clone(), title.clone())) }
                     </optgroup>
                 }
+                // A link can have any selection. Without an entry for it, the menu would show another.
+                if !is_offered.get() {
+                    { option(chosen.to_owned(), Chosen::read(chosen, fields).name(texts).unwrap_or_default()) }
+                }
             </>
         }
     };
+
     let ask = |side: usize| {
         let sides = [a.clone(), b.clone()];
         props.on_ask.reform(move |texts| {
