@@ -180,7 +180,11 @@ fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
 
 /// Whether word forms apply to a question.
 fn is_analysed(question: &Question) -> bool {
-    !matches!(question, Question::Phrases { .. } | Question::Variety { .. })
+    match question {
+        Question::Phrases { .. } | Question::Variety { .. } => false,
+        Question::Table { index, .. } => TABLES[*index].signature.analysis.contains(&"forms"),
+        _ => true,
+    }
 }
 
 /// Scrolls to a new answer if its start is out of sight. A phone needs its whole screen for it.
