@@ -45,6 +45,15 @@ def processor_seconds(pids: Iterable[int]) -> list[float]:
     return [time.clock_gettime(-8 * pid - 6) for pid in pids]
 
 
+def use_only_idle_time(groups: list[int]) -> None:
+    """Lets these process groups run only on idle cores. `nice` is too weak, as counting threads are nice themselves."""
+    for task in Path("/proc").glob("[0-9]*/task/*"):
+        thread = int(task.name)
+        with contextlib.suppress(ProcessLookupError):
+            if os.getpgid(thread) in groups:
+                os.sched_setscheduler(thread, os.SCHED_IDLE, os.sched_param(0))
+
+
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         return int(listener.getsockname()[1])

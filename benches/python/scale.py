@@ -20,11 +20,10 @@ from statistics import median
 from typing import Any, NamedTuple
 
 import distributed
-from room import Cost, Room, SlowLink, processor_seconds, wait_for
+from room import Cost, Room, SlowLink, processor_seconds, use_only_idle_time, wait_for
 from scale_plot import Curves, plot
 
 MEGABYTE = 10**6
-LOWEST_PRIORITY = 19
 SERVERS = [1, 2, 4, 8, 16]
 SIMULATED = [1, 4, 16, 32, 64, 128, 256]
 WORD_MODES = ["words", "words,elision", "words,no-accents", "words,no-numbers", "unicode"]
@@ -260,8 +259,7 @@ class Benchmark:
                 self.wait_for_tabs(room, tabs)
             room.wait_for_members(26)
             # Real pupils do not take the teacher's processor.
-            for pupil in room.pids[1:]:
-                os.setpriority(os.PRIO_PGRP, pupil, LOWEST_PRIORITY)
+            use_only_idle_time(room.pids[1:])
 
             head("40 texts, 20 MB: elapsed seconds", "command", "with the class", "alone", "ratio", "lowest", "highest")
             for question in WORDS, PHRASES:
