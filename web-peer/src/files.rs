@@ -7,7 +7,8 @@ use self::tables::Choice;
 use crate::bridge::{Attachment, READY, from_value, post, post_with};
 use ::tables::{Cell, Format, Sheet};
 use js_sys::{Array, Uint8Array};
-use node::state_machine::{Job, JobState, Origin, TextFields};
+use node::sources::{self, TableNames};
+use node::state_machine::{FIELDS_MAX, Job, JobState, Origin, TextFields};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
 use texts::{Encoding, Evidence, Kind, Metadata, Note, Refusal, TextSink};
@@ -144,7 +145,8 @@ fn read(
 ) -> Result<(), JsValue> {
     let chosen: Choice = choice.and_then(|choice| serde_json::from_str(choice).ok()).unwrap_or_default();
     let extraction = chosen.extraction(encoding.and_then(|label| Encoding::for_label(label.as_bytes())));
-    let mut sink = PageSink { text: None, choice: &chosen, messages: Vec::new(), is_table: None };
+    let tables = chosen.column.as_ref().map(|column| TableNames::new(name, chosen.sheet.as_deref(), column));
+    let mut sink = PageSink { text: None, tables, choice: &chosen, messages: Vec::new(), is_table: None };
     if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
         let _never_fails = sink.refused(name, why);
     }
@@ -214,6 +216,7 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
 /// Collects the extracted texts for the page. The browser holds their content.
 struct PageSink<'a> {
     text: Option<PendingText>,
+    tables: Option<TableNames>,
     choice: &'a Choice,
     messages: Vec<(FromFiles, Option<Blob>)>,
     /// Whether all texts so far are tables.
@@ -281,7 +284,10 @@ impl TextSink for PageSink<'_> {
             words_by_space: None,
             characters: None,
         };
-        let fields = self.choice.fields(about.fields);
+        let mut fields = self.choice.fields(about.fields);
+        if let Some(tables) = self.tables.as_mut().filter(|_| fields.len() < FIELDS_MAX) {
+            fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
+        }
         let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields };
         self.messages.push((FromFiles::Text(extracted), Some(blob)));
         Ok(())

@@ -57,6 +57,12 @@ class Cluster {
     await this.#connection.fetch(`documents/${encodeURIComponent(document)}`, { method: "PATCH", headers, body });
   }
 
+  async restore(document) {
+    const headers = { "content-type": "application/json" };
+    const body = JSON.stringify({ documents: [document] });
+    await this.#connection.fetch("versions", { method: "PATCH", headers, body });
+  }
+
   async remove(document, { keepResults = false, ...unknown } = {}) {
     refuseUnknown(unknown);
     const query = keepResults ? "?keep_results=true" : "";

@@ -64,6 +64,8 @@ export interface FormOptions {
 export interface SearchOptions extends FormOptions {
   /** Reads each word of the search as a regular expression. */
   regex?: boolean;
+  /** When the summary's `searches` lists the words that matched, and those that nearly did. */
+  matches?: "auto" | "always" | "never";
 }
 
 export interface PartOptions {
@@ -92,6 +94,9 @@ export interface FindOptions extends Options, SearchOptions {
   /** Words of context on each side. By default 8. */
   width?: number;
   sort?: "text" | "left" | "right";
+  /** Draws this many hits at random. The same `seed` draws the same hits. */
+  sample?: number;
+  seed?: number;
   /** The maximum number of rows. By default there is none. */
   limit?: number;
 }
@@ -208,6 +213,7 @@ export function preview(
     filled: number;
     is_text: boolean;
     examples: string;
+    type: "date" | "number" | "category" | "text";
   }>
 >;
 
@@ -255,6 +261,13 @@ export function dispersion(
   >
 >;
 
+/** Shows the share of texts that mention a word. Dates take a period, as in `by: "date:month"`. */
+export function mentions(
+  source: Source | Cluster,
+  words: string | Iterable<string>,
+  options?: GroupOptions & { group?: string },
+): Promise<Table<{ texts: number; mentions: number; percent: number | null } & Fields, { headline: string }>>;
+
 /** Returns a row for each of the words or phrases in each text or group. Commas always separate words. */
 export function frequencies(
   source: Source | Cluster,
@@ -285,7 +298,9 @@ export function passage(
 export function keywords(
   source: Source | Cluster,
   options?: Omit<ListOptions, "limit"> & FormOptions & PartOptions & { by?: string; top?: number; exclusive?: boolean },
-): Promise<Table<{ word: string; count: number; elsewhere: number; g2: number; log_ratio: number } & Fields>>;
+): Promise<
+  Table<{ word: string; count: number; elsewhere: number; g2: number; log_ratio: number; texts: number } & Fields>
+>;
 
 /** Asks a question by the name of its command. The question's own options are those of the HTTP API. */
 export function ask(
@@ -349,10 +364,12 @@ export interface Cluster {
   /** Selects texts by ids, names or conditions, such as `author=Austen & year<1815`. A comma means "or". */
   where(selection: string): Cluster;
   /**
-   * Stores texts, and lists them. Texts with the same name and content count once, but `documents` lists each copy. An
-   * edited text does not replace its earlier version: `remove` that.
+   * Stores texts, and lists them. Texts with the same name and content count once, but `documents` lists each copy.
+   * With `replace`, an edited text takes the place and the fields of its earlier version.
    */
-  add(source: Source, options?: Options): Promise<Table<Document>>;
+  add(source: Source, options?: Options & { replace?: boolean }): Promise<Table<Document>>;
+  /** Lets the earlier version with this id count again, instead of the current one. */
+  restore(document: string): Promise<void>;
   /** Lists the stored texts. */
   documents(): Promise<Table<Document>>;
   /** Renames the text with this id. It keeps its fields and results. */

@@ -8,6 +8,7 @@ export {
   find,
   frequencies,
   keywords,
+  mentions,
   ngrams,
   parts,
   passage,

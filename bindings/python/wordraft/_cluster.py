@@ -72,6 +72,7 @@ class Cluster(_questions.Stored):
     find = _questions.find
     frequencies = _questions.frequencies
     keywords = _questions.keywords
+    mentions = _questions.mentions
     ngrams = _questions.ngrams
     parts = _questions.parts
     passage = _questions.passage
@@ -93,13 +94,14 @@ class Cluster(_questions.Stored):
         selected._selection = selection
         return selected
 
-    def add(self, source: Source, **options: Unpack[Options]) -> Table:
+    def add(self, source: Source, *, replace: bool = False, **options: Unpack[Options]) -> Table:
         """Stores texts, and lists them.
 
         Texts with the same name and content count once, so running a cell again changes no figure. `documents` lists
-        each copy. An edited text does not replace its earlier version: `remove` that.
+        each copy. With `replace`, an edited text takes the place and the fields of its earlier version.
         """
-        added = self._connection.run(self._connection.client.add(inputs(source, options), encode(options)))
+        encoded = encode({**options, "replace": replace})
+        added = self._connection.run(self._connection.client.add(inputs(source, options), encoded))
         return table(added, stacklevel=1)
 
     def documents(self) -> Table:
@@ -110,6 +112,11 @@ class Cluster(_questions.Stored):
         """Renames the text with this id. It keeps its fields and results."""
         body, headers = json.dumps({"name": name}).encode(), {"content-type": "application/json"}
         self._connection.fetch("PATCH", f"documents/{quote(document, safe='')}", body, headers)
+
+    def restore(self, document: str) -> None:
+        """Lets the earlier version with this id count again, instead of the current one."""
+        body = json.dumps({"documents": [document]}).encode()
+        self._connection.fetch("PATCH", "versions", body, {"content-type": "application/json"})
 
     def remove(self, document: str, *, keep_results: bool = False) -> None:
         """Deletes the text with this id, and the results of its counts unless `keep_results` is set."""

@@ -162,17 +162,20 @@ def find(
     width: int | None = None,
     sort: Literal["text", "left", "right"] = "text",
     limit: int | None = None,
+    sample: int | None = None,
+    seed: int | None = None,
     **options: Unpack[SearchOptions],
 ) -> Table:
     """Finds a word or phrase, with `width` (8) words of context on each side. `at` is its byte offset.
 
-    ``*`` matches any letters or a whole word, ``?`` one letter, and ``|`` either side.
+    ``*`` matches any letters or a whole word, ``?`` one letter, and ``|`` either side. `sample` draws so many hits at
+    random. The summary's `searches` has the words that matched, and those that nearly did.
 
     >>> find({"log": "We saw the open sea at dawn."}, "the * sea", width=1)
     name  at  left  match         right
     log    7   saw  the open sea  at
     """
-    return _ask("find", [source], options, phrase=phrase, width=width, sort=sort, limit=limit)
+    return _ask("find", [source], options, phrase=phrase, width=width, sort=sort, limit=limit, sample=sample, seed=seed)
 
 
 def collocates(
@@ -253,6 +256,23 @@ def trend(
     '“water” is most frequent in Part 1'
     """
     return _ask("trend", [source], options, words=_joined(words), by=by, group=group)
+
+
+def mentions(
+    source: Source | Stored,
+    words: str | Iterable[str],
+    *,
+    by: str | None = None,
+    group: str | None = None,
+    **options: Unpack[TrendOptions],
+) -> Table:
+    """Like `trend`, with the share of texts that mention a word. Dates take a period, as in ``by="date:month"``.
+
+    >>> posts = {"posts.csv": b"date,text\\n17.10.2023,late again\\n30.10.2023,on time"}
+    >>> [row["percent"] for row in mentions(posts, "late", by="date:month", column="text", rows=True)]
+    [50]
+    """
+    return _ask("mentions", [source], options, words=_joined(words), by=by, group=group)
 
 
 def parts(source: Source | Stored, **options: Unpack[PartOptions]) -> Table:

@@ -9,7 +9,7 @@ import operator
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import IO, TYPE_CHECKING, Any, Protocol, TypeAlias, TypedDict
+from typing import IO, TYPE_CHECKING, Any, Literal, Protocol, TypeAlias, TypedDict
 
 from . import _native
 
@@ -84,6 +84,7 @@ class SearchOptions(FormOptions, total=False):
     """The options of functions that search."""
 
     regex: bool
+    matches: Literal["auto", "always", "never"]
 
 
 class CollocateOptions(ListOptions, SearchOptions):

@@ -20,7 +20,7 @@ pub struct PartialCount {
 impl PartialCount {
     /// `others` may be empty.
     pub fn merge(&self, others: &[&PartialCount]) -> Result<PartialCount, Error> {
-        let rules = |it: &PartialCount| (it.length, it.mode(), it.whole_texts.unicode());
+        let rules = |it: &PartialCount| (it.length, it.mode().former(), it.whole_texts.unicode());
         if let Some(other) = others.iter().find(|other| rules(other) != rules(self)) {
             let [one, other] = [self, other]
                 .map(rules)

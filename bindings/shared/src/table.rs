@@ -57,7 +57,11 @@ impl Serialize for Counts {
 impl Table {
     /// Flattens the answer to a request, and keeps its warnings.
     pub(crate) fn of_answer(function: &str, answer: &Answered<impl Serialize>) -> Table {
-        Table::of(function, json!(answer.found)).after(answer.warnings.clone())
+        let mut table = Table::of(function, json!(answer.found)).after(answer.warnings.clone());
+        if !answer.searches.is_empty() {
+            table.summary.insert("searches".to_owned(), json!(answer.searches));
+        }
+        table
     }
 
     /// A question has the table that it exports, unless the packages have released other columns for it.
@@ -95,13 +99,13 @@ impl Table {
             "frequencies" => frequencies(&take("columns"), &take("rows")).rename(1, by),
             "trend" => trend(["rows", "points", "steps", "groups"].map(take)).rename(1, by).rename(2, group),
             "keywords" => {
-                Table::pick(take("keywords"), "name word count elsewhere g2 log_ratio").rename(0, by)
+                Table::pick(take("keywords"), "name word count elsewhere g2 log_ratio texts").rename(0, by)
             }
             "parts" => Table::pick(take("parts"), "name title at total"),
             "passage" => Table::new("at text hits", take("paragraphs").iter().map(paragraph).collect()),
             "compare" => keywords(&summary.remove("typical").unwrap_or_default()),
-            "texts" => Table::pick(take("texts"), "name text"),
-            "documents" => Table::pick(take("documents"), "id name kind bytes"),
+            "texts" => Table::pick(take("texts").into_iter().map(without_marks).collect(), "name text"),
+            "documents" => documents(take("documents")),
             _ => Table::default(),
         };
         Table { summary, ..table }
@@ -115,12 +119,21 @@ impl Table {
                 rows.extend(table.columns.iter().enumerate().map(|(at, column)| {
                     let is_text = number == 0 && table.text_column == Some(at);
                     let (name, label, examples) = (&column.name, &column.label, column.examples.join(" | "));
-                    list(json!([text.name, table.name, name, label, column.filled, is_text, examples]))
+                    list(json!([
+                        text.name,
+                        table.name,
+                        name,
+                        label,
+                        column.filled,
+                        is_text,
+                        examples,
+                        column.field_type
+                    ]))
                 }));
             }
         }
         let summary = Map::from_iter([("files".to_owned(), json!(previews))]);
-        Table { summary, ..Table::new("name table column label filled is_text examples", rows) }
+        Table { summary, ..Table::new("name table column label filled is_text examples type", rows) }
     }
 
     /// Puts earlier warnings first.
@@ -173,6 +186,16 @@ fn value_of(cell: &Cell) -> Value {
         Cell::Number(number) => json!(number),
         Cell::Empty => Value::Null,
     }
+}
+
+fn without_marks(mut text: Value) -> Value {
+    text["text"] = text["text"].as_str().map(base::headings::unmarked).into();
+    text
+}
+
+fn documents(texts: Vec<Value>) -> Table {
+    let has_versions = texts.iter().any(|text| text["replaced_by"].is_string());
+    Table::pick(texts, if has_versions { "id name kind bytes replaced_by" } else { "id name kind bytes" })
 }
 
 fn list(value: Value) -> Vec<Value> {

@@ -1,6 +1,5 @@
 //! Stores files on a cluster, with the fields in their names.
 
-use crate::call::NoOptions;
 use crate::cluster::Room;
 use crate::files::left_out;
 use crate::{Error, Table, file_error};
@@ -8,15 +7,23 @@ use api::client::{Method, Request, Transport, Upload, read_piece};
 use api::{AddedDocument, AddedFile, Described, DescribedText, Description, DocumentView, code};
 use futures_util::{StreamExt as _, stream};
 use local::{Input, document_names};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
 
 /// Texts whose fields are set by one request.
 const DESCRIBED_MAX: usize = 500;
 
+#[derive(Serialize, Deserialize)]
+struct Adding {
+    #[serde(default)]
+    replace: bool,
+}
+
 impl<T: Transport> Room<'_, T> {
     pub async fn add(&self, inputs: Vec<Input>) -> Result<Table, Error> {
-        let (options, NoOptions {}) = (&self.call.options, self.call.own()?);
+        let options = &self.call.options;
+        let Adding { replace } = self.call.own()?;
         options.check(&inputs)?;
         let pattern = options.settings(self.call.common.mode)?.fields;
         let (mut documents, mut described, mut warnings, mut first_refusal) =
@@ -56,6 +63,9 @@ impl<T: Transport> Room<'_, T> {
                 Request::new(Method::PATCH, "documents").json(&Description { texts: texts.to_vec() });
             self.client.fetch::<Described>(request).await?;
         }
+        if replace {
+            self.client.make_current(documents.iter().collect()).await?;
+        }
         warnings.extend(self.earlier_versions(&documents).await?);
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })
     }
@@ -69,7 +79,7 @@ impl<T: Transport> Room<'_, T> {
         }
         let repeated = counts.into_iter().find(|(_, count)| *count > 0);
         Ok(repeated.map(|(name, _)| {
-            format!("{name}: a different text has this name too, and both count. Remove it if it is an earlier version")
+            format!("{name}: a different text has this name too, and both count. If it is an earlier version, use the option replace")
         }))
     }
 

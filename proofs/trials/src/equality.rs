@@ -37,24 +37,26 @@ pub fn check_digest(texts: u64) {
     let social = (0..100).flat_map(|seed| {
         let mut rng = Rng::from_u64(seed);
         let text = [&texts::text(&mut rng), " #Ferry @mira https://a.org/B 👍🏽".as_bytes()].concat();
-        *Hash::of(check(Mode::WordsWith(WordOptions::SOCIAL), &text, &mut rng).as_bytes()).as_bytes()
+        *Hash::of(check(Mode::WordsWith(WordOptions::SOCIAL).former(), &text, &mut rng).as_bytes()).as_bytes()
     });
     assert_eq!(Hash::of(&social.collect::<Vec<u8>>()).to_string(), SOCIAL_DIGEST);
 }
 
-/// The hashes of all tables with the legacy rules, and of those with the current rules. Each text also takes one option in turn.
+/// The hashes of all tables with the legacy rules, and of those with the former rules. Each text also takes one option in turn.
 fn digests(texts: u64) -> [Hash; 2] {
     let released = WordOptions::each().filter(|option| *option != WordOptions::SOCIAL);
     let options: Vec<WordOptions> = released.chain([WordOptions::ALL]).collect();
-    let (mut legacy, mut current) = (Vec::new(), Vec::new());
+    let mut legacy = Vec::new();
+    let mut former = Vec::new();
     for (seed, option) in (0..texts).zip(options.into_iter().cycle()) {
         let mut rng = Rng::from_u64(seed);
         let text = texts::text(&mut rng);
         let mut hash = |mode| *Hash::of(check(mode, &text, &mut rng).as_bytes()).as_bytes();
         legacy.extend(Mode::ALL.into_iter().filter_map(Mode::legacy).flat_map(&mut hash));
-        current.extend([Mode::Words, Mode::WordsWith(option)].into_iter().flat_map(hash));
+        former.extend([Mode::Words, Mode::WordsWith(option)].into_iter().map(Mode::former).flat_map(hash));
+        check(Mode::Words, &text, &mut rng);
     }
-    [Hash::of(&legacy), Hash::of(&current)]
+    [Hash::of(&legacy), Hash::of(&former)]
 }
 
 /// The input is a mode byte, a seed byte and a text.

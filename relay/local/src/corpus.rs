@@ -43,6 +43,19 @@ impl Corpus for Files {
         self.check_second_pass("word forms need")
     }
 
+    fn bytes(&self) -> Option<u64> {
+        self.inputs.iter().map(Input::size).sum()
+    }
+
+    fn values_everywhere(&self, name: &str) -> Vec<String> {
+        let chosen = self.chosen.lock();
+        chosen
+            .iter()
+            .flat_map(|chosen| &chosen.fields)
+            .filter_map(|fields| value_of(fields, name).cloned())
+            .collect()
+    }
+
     fn spool(&self) -> Box<dyn Spool> {
         // A word list must also work without a folder for temporary files, as in a read-only container.
         let has_folder = cfg!(not(target_family = "wasm")) && tempfile::tempfile().is_ok();

@@ -31,7 +31,7 @@ pub use list::read_list;
 pub use name_fields::NamePattern;
 pub use ngrams::Ngrams;
 pub use paths::{Disk, FileSystem, FolderEntry, expand};
-pub use stop_words::{stop_list, stop_lists, stop_words};
+pub use stop_words::{stop_list, stop_list_names, stop_lists, stop_words};
 pub use {questions, texts, words};
 
 use parking_lot::Mutex;

@@ -1,9 +1,10 @@
 //! Selects some of the texts in files. A text's name and fields are known only once it has been read, so that takes a pass of its own.
 
 use crate::extract::Position;
-use crate::{Error, ErrorKind, Files, Refused, Text};
+use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
+use base::paths::is_end;
 use questions::fields::value_of;
-use questions::selection::{Condition, Selection, Term, is_end};
+use questions::selection::{Selection, Term};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -11,6 +12,8 @@ pub(crate) struct Chosen {
     pub texts: BTreeSet<Position>,
     /// Nobody knows whether these would have been selected.
     pub refused: Vec<Refused>,
+    /// Of all texts, selected or not.
+    pub fields: Vec<Fields>,
 }
 
 impl Chosen {
@@ -49,9 +52,10 @@ impl Files {
             return Err(not_found(format!("no text has {}", selection.as_str())));
         }
 
-        let wanted = texts.into_iter().filter(|text| matches.contains(&text.value) == wants_matches);
-        let texts = wanted.map(|text| text.value).collect();
-        *self.chosen.lock() = Some(Arc::new(Chosen { texts, refused: self.take_refused() }));
+        let wanted =
+            texts.iter().map(|text| text.value).filter(|at| matches.contains(at) == wants_matches).collect();
+        let fields = texts.into_iter().map(|text| text.fields).collect();
+        *self.chosen.lock() = Some(Arc::new(Chosen { texts: wanted, refused: self.take_refused(), fields }));
         Ok(())
     }
 }
@@ -84,12 +88,18 @@ fn texts_of<'a>(term: &Term, all: &'a [Text<Position>]) -> Result<Vec<&'a Text<P
     let Some(conditions) = &term.conditions else {
         return Err(not_found(format!("there is no text called \"{name}\"")));
     };
-    for field in conditions.iter().map(Condition::field) {
+    let all_fields: Vec<&Fields> = all.iter().map(|text| &text.fields).collect();
+    let mut matching: Vec<_> = all.iter().collect();
+    for condition in conditions {
+        let field = condition.field(&all_fields).name;
         if all.iter().all(|text| value_of(&text.fields, field).is_none()) {
             return Err(not_found(format!("no text has the field \"{field}\"")));
         }
+        let own: Vec<&Fields> = matching.iter().map(|text| &text.fields).collect();
+        let mut met = condition.test(&own, &all_fields)?.into_iter();
+        matching.retain(|_| met.next() == Some(true));
     }
-    Ok(all.iter().filter(|text| conditions.iter().all(|condition| condition.holds(&text.fields))).collect())
+    Ok(matching)
 }
 
 fn not_found(message: String) -> Error {

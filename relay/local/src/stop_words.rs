@@ -1,7 +1,7 @@
 //! The built-in lists of stop words. The build script selects them.
 
 use questions::{EXTENDED_STOP_WORDS, Error, ErrorKind};
-use std::sync::{LazyLock, OnceLock};
+use std::sync::LazyLock;
 
 /// Each language with the number of its stop words, and these, one per line.
 const STOP_WORDS: &[(&str, usize, &str)] = &include!(concat!(env!("OUT_DIR"), "/stop_words.rs"));
@@ -11,25 +11,72 @@ pub fn stop_lists() -> impl Iterator<Item = (&'static str, usize)> {
     STOP_WORDS.iter().map(|(language, number, _)| (*language, *number))
 }
 
-/// The stop words of a language such as `english` or `english-extended`, one per line.
+/// A list that is made from that of its language.
+struct Derived {
+    name: &'static str,
+    added: &'static str,
+    removed: &'static str,
+}
+
+/// NLTK's English list suits a tokenizer that splits at apostrophes, and so has `won` for `won't`.
+const REVISED: [Derived; 4] = [
+    Derived {
+        name: "english-revised",
+        added: "can't cannot could here's how's let's might must ought shall that's there's us what's when's where's who's why's would",
+        removed: "ain aren couldn d didn doesn don hadn hasn haven isn ll m ma mightn mustn needn o re s shan shouldn t ve wasn weren won wouldn y",
+    },
+    Derived {
+        name: "turkish-revised",
+        added: "ancak arasında artık bana ben beni benim bile böyle bunu bunun bütün değil dedi fakat göre ilk iki kadar karşı kendi mi ona onu onun \
+                olan olarak olduğu olduğunu oldu olur önce öyle sen sonra şimdi tarafından üzere var yine yok zaten",
+        removed: "",
+    },
+    Derived {
+        name: "italian-revised",
+        added: "allora altra altri altro ancora aver avere c'è c'era ciò così cui dopo due egli ella essa essere esso fa fare fra già mai me né ogni \
+                ora però po poi proprio può qualche quando quei quel qui sempre senza sé sì tanto te tutta tutte",
+        removed: "",
+    },
+    Derived {
+        name: "hindi-revised",
+        added: "अब आ उस उसकी उसने उन्होंने ऐसा क्या गई गए गये जाए तो था थीं दी दे बार मुझे मेरे मैं रही लिया सकती हम हूँ हूं होगा",
+        removed: "",
+    },
+];
+
+/// Each with its words, one per line.
+static DERIVED: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
+    let list = |Derived { name, added, removed }| {
+        let usual = name.split('-').next().and_then(published_list).unwrap_or_default();
+        let kept = usual.lines().filter(|word| !removed.split(' ').any(|other| other == *word));
+        (name, kept.chain(added.split(' ')).collect::<Vec<_>>().join("\n"))
+    };
+    derived().map(list).collect()
+});
+
+fn derived() -> impl Iterator<Item = Derived> {
+    EXTENDED_STOP_WORDS.into_iter().map(|(name, added)| Derived { name, added, removed: "" }).chain(REVISED)
+}
+
+/// The names of all lists, also such as `english-extended` and `english-revised`.
+pub fn stop_list_names() -> impl Iterator<Item = &'static str> {
+    stop_lists().map(|(language, _)| language).chain(derived().map(|list| list.name))
+}
+
+/// The stop words of a list such as `english` or `english-extended`, one per line.
 pub fn stop_list(language: &str) -> Option<&'static str> {
-    static EXTENDED: [OnceLock<String>; EXTENDED_STOP_WORDS.len()] = [const { OnceLock::new() }; _];
-    let mut extended = EXTENDED_STOP_WORDS.iter().zip(&EXTENDED);
-    if let Some(((name, more), list)) =
-        extended.find(|((name, _), _)| name.eq_ignore_ascii_case(language.trim()))
-    {
-        let usual = stop_list(name.split('-').next()?)?;
-        return Some(
-            list.get_or_init(|| usual.lines().chain(more.split(' ')).collect::<Vec<_>>().join("\n")),
-        );
-    }
+    let derived = || DERIVED.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim()));
+    published_list(language).or_else(|| Some(&derived()?.1))
+}
+
+fn published_list(language: &str) -> Option<&'static str> {
     STOP_WORDS.iter().find(|(name, ..)| name.eq_ignore_ascii_case(language.trim())).map(|(.., words)| *words)
 }
 
 /// Like [`stop_list`], for [`Ask::new`](questions::Ask::new).
 pub fn stop_words(language: &str) -> Result<&'static str, Error> {
     static HINT: LazyLock<String> = LazyLock::new(|| {
-        let languages: Vec<&str> = stop_lists().map(|(name, _)| name).collect();
+        let languages: Vec<&str> = stop_list_names().collect();
         format!("hide single words with the option without, or choose from: {}", languages.join(", "))
     });
     stop_list(language).ok_or_else(|| {

@@ -48,6 +48,31 @@ pub struct DocumentView {
     /// The name of the list, if this is a list of lemmas or frequencies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub word_list: Option<String>,
+    /// The table and the column that it was read from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub table: Option<String>,
+    /// The id of the current version, if this is an earlier one. Questions leave it out, unless they name its id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<DocumentId>,
+}
+
+/// A request to make texts the current versions of their sources.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct CurrentVersions {
+    /// The ids of new texts, or of earlier versions to restore. Name all rows of a new table, since it is replaced as a whole.
+    pub documents: Vec<DocumentId>,
+}
+
+/// The other versions of texts that were made current.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct OtherVersions {
+    /// Those that no longer count.
+    pub replaced: Vec<DocumentId>,
+    /// Those that go on counting: they may have another source, this link may not change them, or they have 32 fields.
+    pub kept: Vec<DocumentId>,
 }
 
 /// The parts of a text that are unavailable.
@@ -129,6 +154,9 @@ pub struct Described {
 pub struct DocumentList {
     /// The stored texts.
     pub documents: Vec<DocumentView>,
+    /// What `copies=false` has left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A document that was just stored.

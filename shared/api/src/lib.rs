@@ -9,7 +9,6 @@
 //! The answers to questions are in the crate `questions`. The cluster's status is in the server, since it shows the node's own types.
 
 pub mod client;
-pub mod copies;
 mod documents;
 mod error;
 pub mod idempotency;

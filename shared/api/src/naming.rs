@@ -1,6 +1,6 @@
 //! Finds the texts that the rows of a table of fields are about.
 
-use crate::copies::{are_alike, last_part};
+use base::paths::{are_alike, last_part};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The names of texts, as people write them in a spreadsheet: in any case, with or without folders and extension.

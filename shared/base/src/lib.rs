@@ -3,10 +3,12 @@
 
 pub mod backoff;
 pub mod codec;
+pub mod headings;
 pub mod histogram;
 pub mod ids;
 pub mod key;
 pub mod limits;
+pub mod paths;
 pub mod read_buffer;
 pub mod relay_list;
 pub mod rng;

@@ -15,18 +15,20 @@ pub fn labels<'a>(
     }
     let mut labels = BTreeMap::new();
     for namesakes in by_name.values() {
-        let (first, first_author) = namesakes[0];
-        let differ =
-            namesakes.iter().any(|(text, author)| *author != first_author && text.blocks != first.blocks);
+        let (_, first_author) = namesakes[0];
+        let differ = namesakes.iter().any(|(_, author)| *author != first_author);
         for (text, author) in namesakes {
-            // Members with the same name get a suffix.
-            let has_added = |author: &str| text.by.as_ref().is_some_and(|by| by.name.starts_with(author));
-            if let Some(author) = author.filter(|author| differ || has_added(author)) {
+            if let Some(author) = author.filter(|author| differ || has_added(text, author)) {
                 labels.insert(text.id, format!("{author}: {}", text.name));
             }
         }
     }
     labels
+}
+
+/// Members with the same name get a suffix.
+pub(crate) fn has_added(text: &Document, person: &str) -> bool {
+    text.by.as_ref().is_some_and(|by| by.name.starts_with(person))
 }
 
 /// The field that names a text's author.

@@ -30,6 +30,7 @@ pub mod recording;
 mod requests;
 pub mod safety;
 mod settle;
+pub mod sources;
 pub mod state_machine;
 mod steps;
 #[cfg(test)]

@@ -2,21 +2,19 @@
 //!
 //! They wrap the corpus, so a question needs no parameters for them, and treats a chapter like any other text.
 
-use crate::budget::{Budget, Unlimited};
-use crate::corpus::{check_memory, count_each, in_memory};
-use crate::forms::{Groups, Rules, WithForms};
-use crate::parts::{Division, PART_FIELD};
+mod view;
+
+use crate::budget::Unlimited;
+use crate::forms::{Rules, WithForms};
+use crate::matches::Listed;
+use crate::parts::Division;
 use crate::report::Block;
-use crate::survey::{Lookup, Order, Take};
-use crate::{Answer as _, Corpus, Error, MergedCounts, Options, Paging, Question, Scan, Spool, Syntax, Text};
+use crate::{Answer as _, Answered, Common, Corpus, Error, Options, Paging, Question, Syntax};
 use base::ids::JobId;
-use parking_lot::Mutex;
-use search::Segment;
 use serde::{Deserialize, Serialize};
-use std::iter::repeat_n;
 use std::path::Path;
-use std::sync::Arc;
-use words::{Mode, SINGLE_THREAD, Table};
+use view::View;
+use words::Mode;
 
 /// Options that several questions share. Each lists its own in [`Question::ANALYSIS`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -76,7 +74,7 @@ impl Analysis {
     }
 
     fn syntax(&self, mode: Mode) -> Syntax {
-        Syntax { mode, regex: self.regex, names: self.names, groups: None }
+        Syntax { regex: self.regex, names: self.names, ..Syntax::plain(mode) }
     }
 }
 
@@ -91,6 +89,27 @@ pub struct Analysed<Q> {
     pub analysis: Analysis,
 }
 
+impl<Q: Question> Analysed<Q> {
+    /// The answer with its warnings and its matches.
+    pub(crate) fn answer<C: Corpus>(
+        &self,
+        corpus: &C,
+        options: &Options,
+        common: &Common,
+    ) -> Result<Answered<Q::Answer>, C::Error> {
+        let mut options = options.clone();
+        let view = View::new(corpus, &self.analysis, common, &mut options.hidden)?;
+        let answer = self.question.ask(&view, &options)?;
+
+        let patterns = self.question.patterns(&view.syntax);
+        let searches = view.explain(&patterns, &options, common.matches)?;
+
+        // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
+        let forms = view.syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
+        Ok(Answered { found: WithForms { answer, forms }, warnings: view.warnings.into_inner(), searches })
+    }
+}
+
 impl<Q: Question> Question for Analysed<Q> {
     type Answer = WithForms<Q::Answer>;
     const NAME: &str = Q::NAME;
@@ -101,19 +120,7 @@ impl<Q: Question> Question for Analysed<Q> {
     const PAGING: Option<Paging> = Q::PAGING;
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error> {
-        let mut syntax = self.analysis.syntax(corpus.mode());
-        let mut options = options.clone();
-        if let Some(rules) = Rules::of(&self.analysis, corpus.mode(), corpus.budget())? {
-            let groups = Groups::new(rules, &vocabulary(corpus)?, corpus.budget())?;
-            groups.hide(&mut options.hidden, corpus.budget())?;
-            syntax.groups = Some(Arc::new(groups));
-        }
-
-        let view = View { corpus, syntax, division: self.analysis.division()?, parts: Mutex::default() };
-        let answer = self.question.ask(&view, &options)?;
-        // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
-        let forms = view.syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
-        Ok(WithForms { answer, forms })
+        Ok(self.answer(corpus, options, &Common { matches: Listed::Never, ..Common::default() })?.found)
     }
 
     fn ask_for_all<C: Corpus, T>(
@@ -126,7 +133,7 @@ impl<Q: Question> Question for Analysed<Q> {
             return Ok(take(self.ask(corpus, options)?, &mut std::iter::empty()));
         }
         // The same type as in `ask`, so that each question is compiled once.
-        let view = View { corpus, syntax: corpus.syntax(), division: None, parts: Mutex::default() };
+        let view = View::plain(corpus);
         self.question.ask_for_all(&view, options, |first, more| take(first.into(), &mut more.map(Into::into)))
     }
 
@@ -160,123 +167,5 @@ impl<Q: Question> Question for Analysed<Q> {
 
     fn json(&self, WithForms { answer, forms }: &Self::Answer) -> Result<impl Serialize, Error> {
         Ok(WithForms { answer: self.question.json(answer)?, forms: forms.clone() })
-    }
-}
-
-/// The word list of all texts: from their finished count, if there is one.
-fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
-    if let Some(count) = corpus.finished_count()? {
-        return Ok(in_memory(&count, corpus.budget())?);
-    }
-    if let Some((_, table)) = Lookup::all().sum(corpus, corpus.mode())? {
-        return Ok(table);
-    }
-    corpus.check_rereadable()?;
-    let merged = MergedCounts::new(corpus.mode());
-    count_each(corpus, corpus.mode(), |counts, _| check_memory(corpus, merged.add(counts)))?;
-    Ok(merged.take().into_table(SINGLE_THREAD))
-}
-
-/// A corpus as an [`Analysis`] shows it.
-struct View<'a, C> {
-    corpus: &'a C,
-    syntax: Syntax,
-    division: Option<Division>,
-    /// The number of parts of each text, after a scan.
-    parts: Mutex<Vec<usize>>,
-}
-
-impl<C> View<'_, C> {
-    fn undivided(&self) -> Option<&C> {
-        self.division.is_none().then_some(self.corpus)
-    }
-}
-
-impl<C: Corpus> Corpus for View<'_, C> {
-    type Error = C::Error;
-    type Count = C::Count;
-    const LIMITS_MEMORY: bool = C::LIMITS_MEMORY;
-
-    fn mode(&self) -> Mode {
-        self.corpus.mode()
-    }
-
-    fn syntax(&self) -> Syntax {
-        self.syntax.clone()
-    }
-
-    fn budget(&self) -> &dyn Budget {
-        self.corpus.budget()
-    }
-
-    fn texts(&self) -> Option<&[Text]> {
-        self.undivided()?.texts()
-    }
-
-    fn scan<S: Send + Sync, T: Send>(
-        &self,
-        scan: &Scan,
-        begin: impl Fn(Option<usize>) -> S + Sync,
-        add: impl Fn(&S, &Segment) -> Result<(), Error> + Sync,
-        end: impl Fn(S) -> Result<T, Error> + Sync,
-    ) -> Result<Vec<(Text, T)>, C::Error> {
-        let Some(division) = &self.division else { return self.corpus.scan(scan, begin, add, end) };
-        let results = Mutex::new(Vec::new());
-        let texts = division.scan(self.corpus, scan, &|segments| {
-            let state = begin(None);
-            for segment in segments {
-                add(&state, &segment?)?;
-            }
-            let result = end(state)?;
-
-            let mut results = results.lock();
-            results.push(Some(result));
-            Ok(results.len() as u64 - 1)
-        })?;
-        *self.parts.lock() = texts.iter().map(|(_, parts)| parts.len()).collect();
-
-        let is_alone = texts.len() == 1;
-        let mut results = results.into_inner();
-        let parts = texts
-            .iter()
-            .flat_map(|(text, parts)| parts.iter().map(move |(part, at)| (part.of(text, is_alone), *at)));
-        Ok(parts.filter_map(|(part, at)| Some((part, results[at as usize].take()?))).collect())
-    }
-
-    fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool, C::Error> {
-        self.undivided().map_or(Ok(false), |corpus| corpus.survey(order, take))
-    }
-
-    fn field(&self, name: &str) -> Result<Vec<Option<String>>, C::Error> {
-        let parts = self.parts.lock();
-        Ok(match self.division {
-            None => self.corpus.field(name)?,
-            Some(_) if name == PART_FIELD => {
-                parts.iter().flat_map(|parts| 1..=*parts).map(|number| Some(number.to_string())).collect()
-            }
-            Some(_) => self
-                .corpus
-                .field(name)?
-                .into_iter()
-                .zip(&*parts)
-                .flat_map(|(value, parts)| repeat_n(value, *parts))
-                .collect(),
-        })
-    }
-
-    fn finished_count(&self) -> Result<Option<C::Count>, C::Error> {
-        self.corpus.finished_count()
-    }
-
-    fn spool(&self) -> Box<dyn Spool> {
-        self.corpus.spool()
-    }
-
-    fn cached_size(&self, text: usize) -> Option<u64> {
-        self.undivided()?.cached_size(text)
-    }
-
-    fn cache_size(&self, text: usize, words: u64) {
-        self.undivided().inspect(|corpus| corpus.cache_size(text, words));
     }
 }

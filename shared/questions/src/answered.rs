@@ -2,6 +2,7 @@
 
 use crate::Answer;
 use crate::forms::WithForms;
+use crate::matches::Matches;
 use serde::{Deserialize, Serialize};
 use tables::Sheet;
 
@@ -15,12 +16,15 @@ pub struct Answered<A> {
     /// What was guessed or left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// What each search pattern matched, if that was looked up.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub searches: Vec<Matches>,
 }
 
 impl<A> Answered<A> {
-    /// Takes its two fields.
+    /// An answer that lists no searches.
     pub fn new(found: WithForms<A>, warnings: Vec<String>) -> Answered<A> {
-        Answered { found, warnings }
+        Answered { found, warnings, searches: Vec::new() }
     }
 
     /// An answer that lists no word forms.

@@ -5,13 +5,20 @@
 
 use crate::budget::{Budget, Unlimited};
 use crate::corpus::{in_memory, reserve_rows};
-use crate::forms::{Groups, Rules, WithForms};
+use crate::forms::{Groups, Rules, WithForms, lemma_list};
 use crate::keywords::{Compare, Compared, Reference};
+use crate::matches::{Listed, Matches};
+use crate::report::Block;
 use crate::selection::Selection;
 use crate::subject::{Input, Signature};
-use crate::{Analysed, Analysis, Answered, Corpus, Count, Error, ErrorKind, Hidden, Options, Question};
+use crate::{
+    Analysed, Analysis, Answered, Corpus, Count, Error, ErrorKind, Hidden, Options, Question, Syntax,
+    check_range,
+};
 use serde::{Deserialize, Serialize};
 use words::{Mode, Table};
+
+const SAMPLE_MAX: usize = 10_000;
 
 /// Returns the stop words of a language, one per line. The lists are not in this crate, so that a page can do without them.
 pub type StopLists = fn(&str) -> Result<&'static str, Error>;
@@ -42,6 +49,19 @@ pub struct Common {
     /// Hide these words or phrases, and phrases that begin or end with one. They may have wildcards. Separate them by commas or line ends
     #[cfg_attr(feature = "describe", arg(long, required = false), param(example = "ship,boat"))]
     pub without: String,
+    /// When to list the words that a search matched, and those that it nearly did. That takes a word list of the texts
+    #[cfg_attr(
+        feature = "describe",
+        arg(long, value_enum, value_name = "WHEN", default_value_t),
+        param(inline)
+    )]
+    pub matches: Listed,
+    /// Draw this many hits at random
+    #[cfg_attr(feature = "describe", arg(long, value_name = "N"), param(minimum = 1, maximum = 10000))]
+    pub sample: Option<usize>,
+    /// The seed of the sample, by default 1. The same seed draws the same hits from the same texts
+    #[cfg_attr(feature = "describe", arg(long, value_name = "N"))]
+    pub seed: Option<u32>,
 }
 
 impl Signature {
@@ -51,6 +71,8 @@ impl Signature {
             "documents" => self.input == Input::Selection,
             "mode" => self.input != Input::FinishedCount,
             "stop_words" | "keep_negations" | "without" => self.hides_words,
+            "matches" => self.analysis.contains(&"regex"),
+            "sample" | "seed" => self.samples,
             _ => false,
         }
     }
@@ -110,13 +132,16 @@ impl<Q> Ask<Q> {
         if self.common.keep_negations {
             hidden.show_negations(mode);
         }
+        hidden.take_as_stop_words();
         hidden.add_list(mode, &self.common.without);
         hidden
     }
 
     /// The warnings that do not depend on the answer.
     pub fn option_warnings(&self) -> Vec<String> {
-        self.hidden(self.common.mode).warnings()
+        let mut warnings = self.hidden(self.common.mode).warnings();
+        warnings.extend(self.analysed.analysis.lemma_list.as_deref().and_then(lemma_list::note));
+        warnings
     }
 
     /// Whether the forms of a word count as one.
@@ -138,7 +163,7 @@ impl<Q> Ask<Q> {
             return Ok((table, hidden));
         };
 
-        let groups = Groups::new(rules, &table, budget)?;
+        let mut groups = Groups::new(rules, &table, budget)?;
         groups.hide(&mut hidden, budget)?;
         Ok((groups.table().clone(), hidden))
     }
@@ -162,13 +187,18 @@ impl<Q: Question> Ask<Q> {
                 ErrorKind::Invalid.error("the option documents is empty", "leave it out to select all texts")
             );
         }
+        if let Some(size) = self.common.sample {
+            check_range("sample", size, 1..=SAMPLE_MAX)?;
+        } else if self.common.seed.is_some() {
+            return Err(ErrorKind::Invalid.error("a seed needs a sample", "add the option sample"));
+        }
         self.analysed.check(self.common.mode)
     }
 
     /// Computes the answer. The corpus has only the selected texts.
     pub fn answer<C: Corpus>(&self, corpus: &C) -> Result<Answered<Q::Answer>, C::Error> {
         let options = self.options(corpus.mode());
-        Ok(self.with_warnings(self.analysed.ask(corpus, &options)?))
+        Ok(self.with_warnings(self.analysed.answer(corpus, &options, &self.common)?))
     }
 
     /// Passes the answer to `take`. Without a limit, further pages may follow.
@@ -177,12 +207,33 @@ impl<Q: Question> Ask<Q> {
         corpus: &C,
         take: impl FnOnce(Answered<Q::Answer>, &mut dyn Iterator<Item = Answered<Q::Answer>>) -> T,
     ) -> Result<T, C::Error> {
-        if self.limit.is_some() {
+        // Only a plain word list can be too long for memory.
+        let is_endless = self.limit.is_none() && Q::PAGING.is_some_and(|paging| paging.max == u64::MAX);
+        if !is_endless || self.groups_forms() {
             return Ok(take(self.answer(corpus)?, &mut std::iter::empty()));
         }
         self.analysed.ask_for_all(corpus, &self.options(corpus.mode()), |first, more| {
-            take(self.with_warnings(first), &mut more.map(|page| Answered::new(page, Vec::new())))
+            take(
+                self.with_warnings(Answered::new(first, Vec::new())),
+                &mut more.map(|page| Answered::new(page, Vec::new())),
+            )
         })
+    }
+
+    /// What a command prints.
+    pub fn report<'a>(&self, answer: &'a Answered<Q::Answer>) -> Result<Vec<Block<'a>>, Error> {
+        let mut report = self.analysed.report(&answer.found)?;
+        // The forms of a word are listed already.
+        let is_listed = |search: &Matches| answer.found.members(&search.pattern.to_lowercase()).is_some();
+        report.extend(
+            answer.searches.iter().filter(|it| !is_listed(it)).filter_map(Matches::summary).map(Block::Note),
+        );
+
+        let has_patterns = !self.analysed.question.patterns(&Syntax::plain(self.common.mode)).is_empty();
+        if has_patterns && answer.searches.is_empty() && self.common.matches == Listed::Auto {
+            report.push(Block::Note("other spellings were not looked for; see --matches".to_owned()));
+        }
+        Ok(report)
     }
 
     /// The warnings that follow from the request and the first page of its answer.
@@ -192,9 +243,9 @@ impl<Q: Question> Ask<Q> {
         warnings
     }
 
-    fn with_warnings(&self, found: WithForms<Q::Answer>) -> Answered<Q::Answer> {
-        let warnings = self.warnings(&found);
-        Answered::new(found, warnings)
+    fn with_warnings(&self, mut answer: Answered<Q::Answer>) -> Answered<Q::Answer> {
+        answer.warn(self.warnings(&answer.found));
+        answer
     }
 }
 
@@ -219,7 +270,8 @@ impl Ask<Compare> {
             reserve_rows(budget, options.limit, count)?;
         }
 
-        let found = question.ask_within(budget, target, reference, analysis, &options)?;
-        Ok(Answered::new(found, self.option_warnings()))
+        let mut answer = question.ask_within(budget, target, reference, analysis, &options)?;
+        answer.warn(self.option_warnings());
+        Ok(answer)
     }
 }

@@ -154,6 +154,10 @@ impl Question for Collocates {
         cursor: None,
     });
 
+    fn patterns(&self, _: &Syntax) -> Vec<&str> {
+        vec![&self.word]
+    }
+
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
         syntax.query(&self.word)?;
         check_range("left", self.left, 0..=limits::WINDOW_WORDS_MAX)?;

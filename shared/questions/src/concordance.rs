@@ -3,6 +3,7 @@
 //! A cursor is the sort key of a page's last line, so the server keeps no state. In text order, the scan starts at the cursor
 //! and stops when the page is full.
 
+use crate::corpus::{ROW_BYTES, fits_memory};
 use crate::report::{Block, counted, row, thousands};
 use crate::survey::{Aim, Search};
 use crate::{
@@ -13,16 +14,18 @@ use base::ids::DocumentId;
 use base::limits;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
-use search::{Concordance, ConcordanceLine, ConcordanceRequest, Sort, SortKey};
+use search::{
+    Candidates, Concordance, ConcordanceLine, ConcordanceRequest, Sampling, Segment, Sort, SortKey,
+};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use tables::{Cell, Sheet};
 use words::Mode;
 
 /// Find a word or phrase in context (concordance)
 ///
-/// '*' matches any letters, '?' one letter, and '*' alone any word, as in 'the * sea'. '|' matches either side: 'colour|color'.
+/// '*' matches any letters, '?' one letter, and '*' alone any word, as in 'the * sea'. '|' matches either side: 'it (is|was)'. 'ship NEAR/5 storm' and 'pay NOT NEAR/1 attention' look at the words around a hit.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
 #[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
@@ -112,6 +115,7 @@ impl Question for Find {
     const NAME: &str = "find";
     const OPERATION: &str = "find_phrase";
     const ANALYSIS: &[&str] = &["forms", "lemmas", "regex"];
+    const SAMPLES: bool = true;
     const QUOTES_TEXTS: bool = true;
     const PAGING: Option<Paging> = Some(Paging {
         rows: "hits",
@@ -121,6 +125,10 @@ impl Question for Find {
         page_max: limits::LINES_PAGE_MAX,
         cursor: Some("^[a-z2-7]+-[0-9]+-[lr]?[0-9a-f]*$"),
     });
+
+    fn patterns(&self, _: &Syntax) -> Vec<&str> {
+        vec![&self.phrase]
+    }
 
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
         syntax.query(&self.phrase)?;
@@ -145,19 +153,24 @@ impl Question for Find {
             after: after.transpose()?,
         };
         let mut scan = Scan::new(corpus.syntax().query(&self.phrase)?, width, width);
-        if let (Sort::Text, Some(after)) = (sort, &request.after) {
+        let sampling = corpus.syntax().sampling;
+        let may_stop = sort == Sort::Text && sampling.is_none();
+        if may_stop && let Some(after) = &request.after {
             scan.start = (after.text, after.at);
         }
         let search = Search {
             queries: vec![corpus.syntax().portable(&self.phrase)?],
             aim: Aim::Lines(request.clone()),
         };
-        let (all, texts) = match search.run(corpus, scan.start)? {
-            Some(found) => (found.lines, Vec::new()),
-            None => scan_lines(corpus, &scan, &request)?,
+        let (all, texts) = if let Some(sampling) = sampling {
+            sample_lines(corpus, &scan, &request, sampling)?
+        } else if let Some(found) = search.run(corpus, scan.start)? {
+            (found.lines, Vec::new())
+        } else {
+            scan_lines(corpus, &scan, &request)?
         };
 
-        let has_stopped = listed.is_some() && sort == Sort::Text && all.len() >= request.limit;
+        let has_stopped = listed.is_some() && may_stop && all.len() >= request.limit;
         let texts = listed.unwrap_or(&texts);
         let hits = (scan.start == (0, 0) && !has_stopped).then_some(all.hits);
         let has_more = listed.is_some() && all.len() > options.limit;
@@ -224,6 +237,39 @@ fn scan_lines<C: Corpus>(
         texts.push(text);
     }
     Ok((all, texts))
+}
+
+/// Like [`scan_lines`], for a page of a random sample.
+fn sample_lines<C: Corpus>(
+    corpus: &C,
+    scan: &Scan,
+    request: &ConcordanceRequest,
+    sampling: Sampling,
+) -> Result<(Concordance, Vec<Text>), C::Error> {
+    let held = AtomicUsize::new(0);
+    let add = |text: &Mutex<Candidates>, segment: &Segment| {
+        let more = sampling.search(&scan.query, segment, request, &mut text.lock()) * ROW_BYTES;
+        let bytes = held.fetch_add(more, Relaxed) + more;
+        if !fits_memory::<C>(bytes) {
+            return Err(ErrorKind::TooLarge
+                .error("this sample needs too much memory", "draw fewer hits, or select fewer texts"));
+        }
+        corpus.budget().reserve(bytes)
+    };
+    let scanned = corpus.scan(scan, |_| Mutex::default(), add, |text| Ok(text.into_inner()))?;
+    let (texts, candidates): (Vec<Text>, Vec<Candidates>) = scanned.into_iter().unzip();
+
+    let hits = candidates.iter().map(|text| text.hits).sum();
+    let sample = sampling.draw(candidates, request);
+    if sample.hits < hits {
+        corpus.warn(format!(
+            "this is a random sample of {} of {}, with the seed {}",
+            thousands(sample.hits),
+            counted(hits, "hit"),
+            sampling.seed
+        ));
+    }
+    Ok((sample, texts))
 }
 
 /// Reads `TEXT-BYTE-KEY`, where the key starts with the `tag` of the order.

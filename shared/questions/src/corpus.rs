@@ -3,6 +3,7 @@
 //! The calls block, and the corpus supplies the threads. Questions can therefore borrow freely, and need no async runtime.
 
 use crate::budget::{Budget, Unlimited};
+use crate::fields::Field;
 use crate::survey::{Order, Take};
 use crate::{Error, ErrorKind, Syntax};
 use base::ids::JobId;
@@ -66,6 +67,19 @@ pub trait Corpus: Sync {
     fn field(&self, _name: &str) -> Result<Vec<Option<String>>, Self::Error> {
         Err(ErrorKind::Invalid.error("these texts have no fields", "only stored texts have fields").into())
     }
+
+    /// The values of a field among all texts, also those that are not selected. They can settle how its dates are read.
+    fn values_everywhere(&self, _name: &str) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// About how large the texts are, if that is known in advance.
+    fn bytes(&self) -> Option<u64> {
+        None
+    }
+
+    /// Adds to the answer's warnings what was guessed or left out.
+    fn warn(&self, _warning: String) {}
 
     /// A count of exactly these texts, if one has finished.
     fn finished_count(&self) -> Result<Option<Self::Count>, Self::Error> {
@@ -337,5 +351,5 @@ pub(crate) fn search<C: Corpus, H: Default + Send>(
 
 /// Fails before a scan if the texts are known, and none has the field.
 pub(crate) fn check_field<C: Corpus>(corpus: &C, name: Option<&str>) -> Result<(), C::Error> {
-    name.filter(|_| corpus.texts().is_some()).map_or(Ok(()), |name| corpus.field(name).map(drop))
+    name.filter(|_| corpus.texts().is_some()).map_or(Ok(()), |name| Field::read(corpus, name).map(drop))
 }

@@ -1,7 +1,7 @@
 //! Dispersion: where a word or phrase occurs in each text, and how evenly it is distributed over the texts.
 
 use crate::corpus::{Searched, check_field, search};
-use crate::fields::group;
+use crate::fields::Field;
 use crate::report::{Block, counted, row};
 use crate::survey::{Aim, Lookup, Search};
 use crate::{
@@ -119,6 +119,10 @@ impl Question for Dispersion {
     const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings"];
     const QUOTES_TEXTS: bool = false;
 
+    fn patterns(&self, _: &Syntax) -> Vec<&str> {
+        vec![&self.phrase]
+    }
+
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
         syntax.query(&self.phrase).map(drop)
     }
@@ -141,14 +145,14 @@ impl Question for Dispersion {
                 HitPositions::join,
             )?,
         };
-        let values = by.as_deref().map(|field| corpus.field(field)).transpose()?;
+        let field = by.as_deref().map(|field| Field::read(corpus, field)).transpose()?;
         let texts = texts.into_iter().map(|(text, Searched { hits, bytes, words: total })| {
             let places = if options.view_only { Vec::new() } else { hits.positions(bytes) };
             let (hits, per_million) = (hits.hits, per_million(hits.hits, total));
             SpreadView { document: text.id, name: text.name, bytes, total, hits, per_million, places }
         });
         let texts: Vec<_> = texts.collect();
-        let groups = values.map(|values| group(&texts, values).into_iter().map(GroupView::new).collect());
+        let groups = field.map(|field| field.group(&texts).into_iter().map(GroupView::new).collect());
         let all = Distribution::over(texts.iter().map(|text| Part { words: text.total, hits: text.hits }));
         let measures = [Dp, DpNorm, JuillandD];
         let [dp, dp_norm, juilland_d] = measures.map(|measure| all.measure(measure));

@@ -1,8 +1,12 @@
 //! The keywords of each text, part or group, compared with all the others.
 
+mod ranges;
+
+pub use ranges::{RangedKeyword, RangedKeywords, WithRanges};
+
 use crate::budget::{Budget, Pace};
 use crate::corpus::{ROW_BYTES, check_field, check_memory, count_each};
-use crate::fields::group;
+use crate::fields::Field;
 use crate::report::{Block, row};
 use crate::survey::Lookup;
 use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, Text, check_range};
@@ -121,14 +125,31 @@ impl Question for Distinctive {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
+        Ok(self.with_ranges(corpus, options)?.into())
+    }
+
+    fn report<'a>(&self, list: &'a KeywordList) -> Result<Vec<Block<'a>>, Error> {
+        Ok(report(list.sheet()))
+    }
+}
+
+fn report(sheet: Sheet<'_>) -> Vec<Block<'_>> {
+    let note = "G2: evidence, if words did not come in bursts   log ratio: 1 is twice as often as elsewhere, 2 four times";
+    let decimals = &[0, 0, 0, 0, 2, 2, 0][..sheet.head.len()];
+    vec![Block::table(sheet, decimals, "no significant words"), Block::Gap, Block::Note(note.into())]
+}
+
+impl Distinctive {
+    fn with_ranges<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<RangedKeywords, C::Error> {
         check_field(corpus, self.by.as_deref())?;
         let mode = corpus.mode();
         let texts = table_of_each(corpus)?;
         let mut held: usize = texts.iter().map(|(_, table)| table.as_bytes().len()).sum();
-        let groups = match &self.by {
-            Some(field) => group(&texts, corpus.field(field)?),
+        let mut groups = match &self.by {
+            Some(field) => Field::read(corpus, field)?.group(&texts),
             None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
         };
+        groups.retain(|(_, texts)| !texts.is_empty());
         if groups.len() < 2 {
             let hint = "select several texts or groups, or divide a text with the option parts";
             return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
@@ -156,30 +177,28 @@ impl Question for Distinctive {
             check_memory(corpus, held)?;
 
             let (first, _) = texts[0];
-            keywords.extend(best.into_iter().map(|Keyword { word, comparison }| KeywordView {
-                name: name.clone(),
-                document: first.id.clone(),
-                word,
-                count: comparison.here,
-                elsewhere: comparison.there,
-                g2: comparison.measure(Keyness::G2).unwrap_or_default(),
-                log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
+            let ranges = ranges::of(&best, &texts, corpus.budget())?;
+            keywords.extend(best.into_iter().zip(ranges).map(|(Keyword { word, comparison }, range)| {
+                RangedKeyword {
+                    name: name.clone(),
+                    document: first.id.clone(),
+                    word,
+                    count: comparison.here,
+                    elsewhere: comparison.there,
+                    g2: comparison.measure(Keyness::G2).unwrap_or_default(),
+                    log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
+                    texts: Some(range.texts),
+                    due_to: range.due_to.filter(|_| !self.exclusive),
+                }
             }));
         }
-        Ok(KeywordList { mode, by: self.by.clone(), keywords })
+
+        if let Some(warning) = ranges::warning(&keywords) {
+            corpus.warn(warning);
+        }
+        Ok(RangedKeywords { mode, by: self.by.clone(), keywords })
     }
 
-    fn report<'a>(&self, list: &'a KeywordList) -> Result<Vec<Block<'a>>, Error> {
-        let note = "G2: evidence; above 15.13, p < 0.0001   log ratio: 1 is twice as often as elsewhere, 2 four times";
-        Ok(vec![
-            Block::table(list.sheet(), &[0, 0, 0, 0, 2, 2], "no significant words"),
-            Block::Gap,
-            Block::Note(note.into()),
-        ])
-    }
-}
-
-impl Distinctive {
     /// The keywords of one group. `all` and `total` are of all groups, this one included.
     fn keywords_of(
         &self,
@@ -228,6 +247,12 @@ impl Distinctive {
 
 impl Answer for KeywordList {
     fn sheet(&self) -> Sheet<'_> {
+        self.to_sheet()
+    }
+}
+
+impl KeywordList {
+    fn to_sheet(&self) -> Sheet<'static> {
         let rows = self.keywords.iter().map(|it| {
             row![
                 it.name.as_deref().unwrap_or("(without)"),

@@ -1,5 +1,11 @@
 //! The order of a field's values, and the groups that they form. Years are often uncertain: `c. 1790`, `1790/91`, `[1790?]`.
 
+mod typed;
+
+pub(crate) use typed::Field;
+pub use typed::FieldName;
+pub(crate) use typed::spelling_of;
+
 use search::collation::name_key;
 use std::collections::BTreeMap;
 use unicode_normalization::UnicodeNormalization as _;
@@ -66,6 +72,8 @@ pub fn number_of(value: &str) -> Option<f64> {
         ([..=2, ..=2, 4, ..], _) => third?,
         // `3 May 1790` and `5/1790`
         ([..=2, 4], separator) if has_month || matches!(separator, Some(b'/' | b'.')) => second?,
+        // `3,5`
+        ([_, 1 | 2], Some(b',')) if !has_month => plain_number(&numbers.join("."))?,
         // `12,000`
         ([..=3, 3, ..], Some(b',')) => {
             plain_number(&rest.split(|it: char| !it.is_ascii_digit() && it != ',').next()?.replace(',', ""))?
@@ -111,7 +119,7 @@ impl ValueKey {
 }
 
 /// Groups texts by their values: by number, then alphabetically. Texts without a value come last.
-pub(crate) fn group<T>(texts: &[T], values: Vec<Option<String>>) -> Vec<(Option<String>, Vec<&T>)> {
+fn group<T>(texts: &[T], values: Vec<Option<String>>) -> Vec<(Option<String>, Vec<&T>)> {
     let mut groups = BTreeMap::new();
     for (value, text) in values.into_iter().zip(texts) {
         groups.entry(value.as_deref().map(ValueKey::of)).or_insert((value, Vec::new())).1.push(text);

@@ -5,13 +5,14 @@
 
 mod answer;
 mod irregular;
+pub(crate) mod lemma_list;
 mod rules;
 #[cfg(test)]
 mod tests;
 
 pub use answer::{Form, Forms, WithForms};
 pub(crate) use rules::Rules;
-pub use rules::languages;
+pub use rules::{STEMMER, languages};
 
 use crate::budget::{Budget, Pace, build_once, cache_key};
 use crate::corpus::WORD_BYTES;
@@ -30,6 +31,10 @@ pub(crate) struct Groups {
     mode: Mode,
     rules: Arc<Rules>,
     grouping: Arc<Grouping>,
+    /// In tables, these belong to no group. `tant` would otherwise hide `tante`, or swell its count.
+    stop_words: Hidden,
+    /// The word list, if there are stop words.
+    own_table: OnceLock<Table>,
     /// The words of searches, whose forms the answer lists.
     searched: Mutex<BTreeSet<Vec<u8>>>,
 }
@@ -98,11 +103,18 @@ impl Groups {
         let bytes = (vocabulary.totals().unique as usize).saturating_mul(WORD_BYTES);
         let bytes = bytes.saturating_add(3 * vocabulary.as_bytes().len());
         let grouping = build_once(budget, key, bytes, || Grouping::new(&rules, vocabulary, budget))?;
-        Ok(Groups { mode: vocabulary.mode(), rules, grouping, searched: Mutex::default() })
+        Ok(Groups {
+            mode: vocabulary.mode(),
+            rules,
+            grouping,
+            stop_words: Hidden::default(),
+            own_table: OnceLock::new(),
+            searched: Mutex::default(),
+        })
     }
 
     /// The forms of a word that the texts have. The word itself need not be among them.
-    pub fn members(&self, word: &[u8]) -> &[Member] {
+    fn forms(&self, word: &[u8]) -> &[Member] {
         let Grouping { groups, members, indexes, .. } = &*self.grouping;
         let index = (indexes.count(word) as usize).checked_sub(1).or_else(|| {
             let key = self.rules.key(word);
@@ -111,33 +123,56 @@ impl Groups {
         index.map_or(&[], |index| &members[groups[index].members.clone()])
     }
 
+    /// The forms that share a row of a table with this word.
+    pub fn members<'a>(&'a self, word: &'a [u8]) -> impl Iterator<Item = &'a Member> {
+        let is_alone = self.stop_words.hides(word);
+        self.forms(word)
+            .iter()
+            .filter(move |(form, _)| if is_alone { form == word } else { !self.stop_words.hides(form) })
+    }
+
     pub fn name<'a>(&'a self, word: &'a [u8]) -> &'a [u8] {
-        self.members(word).first().map_or(word, |(name, _)| name)
+        self.members(word).next().map_or(word, |(name, _)| name)
     }
 
     pub fn count(&self, word: &[u8]) -> u64 {
-        self.members(word).iter().map(|(_, count)| count).sum()
+        self.members(word).map(|(_, count)| count).sum()
+    }
+
+    /// Says so if the user's list does not fit the texts.
+    pub fn misfit(&self) -> Option<String> {
+        let is_used = self.grouping.members.iter().any(|(word, _)| self.rules.lists(word));
+        (!self.rules.own_lemmas.is_empty() && !is_used)
+            .then(|| "none of the forms in the list of lemmas occurs in these texts".to_owned())
+    }
+
+    /// Says which search words miss the forms that the user's list gives them.
+    pub fn doubts(&self) -> Vec<String> {
+        let doubt = |word: &Vec<u8>| {
+            let [word, other] = [word, self.rules.rival_of(word)?].map(|it| String::from_utf8_lossy(it));
+            Some(format!(
+                "“{word}” counts as a form of “{other}” in the list of lemmas, so its own forms are not found"
+            ))
+        };
+        self.searched.lock().iter().filter_map(doubt).collect()
     }
 
     /// The words that a search for this one finds.
     pub fn search(&self, word: &[u8]) -> Option<Vec<String>> {
         self.searched.lock().insert(word.to_vec());
-        let forms = self.members(word).iter().map(|(form, _)| String::from_utf8(form.clone()).ok());
+        let forms = self.forms(word).iter().map(|(form, _)| String::from_utf8(form.clone()).ok());
         forms.collect::<Option<Vec<_>>>().filter(|forms| !forms.is_empty())
     }
 
-    /// Hides each group of which a form is hidden.
-    pub fn hide(&self, hidden: &mut Hidden, budget: &dyn Budget) -> Result<(), Error> {
+    /// Hides each group of which the user's own list hides a form, and sets the stop words apart.
+    pub fn hide(&mut self, hidden: &mut Hidden, budget: &dyn Budget) -> Result<(), Error> {
+        self.stop_words = hidden.stop_words();
         let pace = Pace::new(budget);
         let mut names = Vec::new();
-        for members in self.grouping.iter() {
-            let [(name, _), others @ ..] = members else { continue };
-            for (form, _) in others {
-                pace.step()?;
-                if hidden.hides(form) && !name.contains(&b' ') {
-                    names.push(name.as_slice());
-                    break;
-                }
+        for (form, _) in self.grouping.iter().filter(|members| members.len() > 1).flatten() {
+            pace.step()?;
+            if !form.contains(&b' ') && hidden.hides(form) {
+                names.push(self.name(form));
             }
         }
         hidden.add(self.mode, &names.join(&b'\n'));
@@ -146,8 +181,10 @@ impl Groups {
 
     /// The word list, with one entry for each group.
     pub fn table(&self) -> &Table {
-        self.grouping.table.get_or_init(|| {
-            let names = self.grouping.iter().map(|members| &members[0].0);
+        let table = if self.stop_words.is_empty() { &self.grouping.table } else { &self.own_table };
+        table.get_or_init(|| {
+            let names =
+                self.grouping.members.iter().map(|(word, _)| word).filter(|word| self.name(word) == *word);
             Table::of_counts(self.mode, names.map(|name| (name, self.count(name))).collect())
         })
     }
@@ -178,11 +215,13 @@ impl Groups {
             .flat_map(answer::words_in)
             .map(str::as_bytes)
             .filter(|word| self.grouping.indexes.count(word) > 0);
-        let words = searched.iter().map(Vec::as_slice).chain(listed);
-        let words = words.filter(|word| self.members(word).iter().any(|(form, _)| form != word));
+        let listed = listed.map(|word| (word, self.members(word).collect::<Vec<_>>()));
+        let words =
+            searched.iter().map(|word| (word.as_slice(), self.forms(word).iter().collect())).chain(listed);
+        let words = words.filter(|(word, forms)| forms.iter().any(|(form, _)| form != word));
 
         let text = |word: &[u8]| String::from_utf8_lossy(word).into_owned();
         let form = |(word, count): &Member| Form { word: text(word), count: *count };
-        words.map(|word| (text(word), self.members(word).iter().map(form).collect())).collect()
+        words.map(|(word, forms)| (text(word), forms.into_iter().map(form).collect())).collect()
     }
 }

@@ -4,7 +4,7 @@
 
 use crate::budget::{Budget, Pace};
 use crate::corpus::{Searched, WORD_BYTES, check_field, search};
-use crate::fields::group;
+use crate::fields::Field;
 use crate::list;
 use crate::report::{Block, row};
 use crate::survey::{Aim, Lookup, Search, count_hits};
@@ -117,12 +117,16 @@ impl Question for Frequencies {
         Ok(())
     }
 
+    fn patterns(&self, syntax: &Syntax) -> Vec<&str> {
+        split(&self.words, syntax.regex).into_iter().map(|row| syntax.row(row).1).collect()
+    }
+
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
         Matcher::new(syntax, &split(&self.words, syntax.regex)).map(drop)
     }
 
     fn reveals_order(&self, mode: Mode) -> bool {
-        self.reveals_order_with(&Syntax { mode, regex: false, names: false, groups: None })
+        self.reveals_order_with(&Syntax::plain(mode))
     }
 
     fn reveals_order_with(&self, syntax: &Syntax) -> bool {
@@ -136,9 +140,8 @@ impl Question for Frequencies {
         let words = split(&self.words, syntax.regex);
         check_field(corpus, self.by.as_deref())?;
         let texts = Matcher::new(&syntax, &words)?.search(corpus)?;
-        let values = self.by.as_deref().map(|field| corpus.field(field)).transpose()?;
-        let groups = match values {
-            Some(values) => group(&texts, values),
+        let groups = match &self.by {
+            Some(field) => Field::read(corpus, field)?.group(&texts),
             None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
         };
         let row = |word: &&str| FrequencyRow {
@@ -236,6 +239,8 @@ impl Matcher {
             if query.words() > scan.query.words() {
                 scan.query = query.clone();
             }
+            scan.span.left = scan.span.left.max(query.reach());
+            scan.span.right = scan.span.left;
             let mut tokens = Vec::new();
             if given.len() > SEARCHED_WORDS_MAX && !syntax.regex && !pattern.contains(['*', '?', '|', '\\']) {
                 for_each_token(mode, pattern.as_bytes(), |word, _| tokens.push(word.to_vec()));
@@ -299,7 +304,9 @@ impl Matcher {
         for (row, term) in self.rows.iter().enumerate() {
             match term {
                 Term::Word(forms) => words.extend_from_slice(forms),
-                Term::Pattern(query, portable) if query.words() > 1 => phrases.push((row, portable.clone())),
+                Term::Pattern(query, portable) if !query.is_one_word() => {
+                    phrases.push((row, portable.clone()))
+                }
                 Term::Pattern(query, portable) => match query.plain_words().concat().into_iter().collect() {
                     Some(mut plain) => words.append(&mut plain),
                     None => patterns.push(portable.clone()),
@@ -331,7 +338,7 @@ impl Matcher {
         let pace = Pace::new(budget);
         let count = |row: &Term| match row {
             Term::Word(forms) => Ok(forms.iter().filter_map(|form| found.get(form)).sum()),
-            Term::Pattern(query, _) if query.words() > 1 => Ok(0),
+            Term::Pattern(query, _) if !query.is_one_word() => Ok(0),
             Term::Pattern(query, _) => {
                 let mut hits = 0;
                 for (word, count) in &found {

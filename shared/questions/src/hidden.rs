@@ -1,6 +1,6 @@
 //! Words that a table leaves out, such as stop words. They are hidden only from display: totals and measures include them.
 
-use crate::list;
+use crate::{Syntax, list};
 use search::Query;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -51,6 +51,8 @@ pub struct Hidden {
     /// The words of the phrases that were written without a space, such as `e-mail`.
     compound_words: BTreeSet<Vec<u8>>,
     patterns: Vec<Query>,
+    /// Those that come from a stop list.
+    stop_words: Option<Box<Hidden>>,
 }
 
 impl Hidden {
@@ -82,7 +84,7 @@ impl Hidden {
             let is_pattern = entry.contains(['*', '?', '|']) && entry.contains(char::is_alphanumeric);
             // No table has a longer phrase.
             let may_be_phrase = (2..=usize::from(NgramLength::MAX)).contains(&words(entry));
-            if let Some(pattern) = Query::new(mode, entry).ok().filter(|_| is_pattern) {
+            if let Some(pattern) = is_pattern.then(|| Syntax::plain(mode).query(entry).ok()).flatten() {
                 self.patterns.push(pattern);
             } else if may_be_phrase && has_phrases {
                 self.insert(mode, &as_counted(mode, entry));
@@ -97,6 +99,15 @@ impl Hidden {
                 }
             }
         }
+    }
+
+    /// Takes the words so far for stop words, which hide no other forms.
+    pub(crate) fn take_as_stop_words(&mut self) {
+        self.stop_words = (!self.is_empty()).then(|| Box::new(self.clone()));
+    }
+
+    pub(crate) fn stop_words(&self) -> Hidden {
+        self.stop_words.as_deref().cloned().unwrap_or_default()
     }
 
     fn add_compound(&mut self, mode: Mode, entry: &str) {

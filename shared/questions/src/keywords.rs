@@ -5,7 +5,7 @@ use crate::budget::{Budget, Paced, Unlimited};
 use crate::corpus::in_memory;
 use crate::forms::{Groups, Rules, WithForms};
 use crate::report::{Block, counted, row};
-use crate::{Analysis, Count, ErrorKind, Options, frequency_list};
+use crate::{Analysis, Answered, Count, ErrorKind, Options, frequency_list};
 use measures::{ComparedTexts, ComparedWord, Comparison, ComparisonReport, ExplainedWord, Keyword, Keywords};
 use search::collation::compare_words;
 use serde::{Deserialize, Serialize};
@@ -62,7 +62,7 @@ impl Compare {
         analysis: &Analysis,
         options: &Options,
     ) -> Result<WithForms<Compared>, C::Error> {
-        self.ask_within(&Unlimited, target, reference, analysis, options)
+        Ok(self.ask_within(&Unlimited, target, reference, analysis, options)?.found)
     }
 
     pub(crate) fn ask_within<C: Count>(
@@ -72,25 +72,35 @@ impl Compare {
         (other_name, reference): (String, Reference<C>),
         analysis: &Analysis,
         options: &Options,
-    ) -> Result<WithForms<Compared>, C::Error> {
+    ) -> Result<Answered<Compared>, C::Error> {
+        let mut warnings = Vec::new();
+        let is_list = matches!(reference, Reference::List(_));
         let mode = target.mode();
         let rules = Rules::of(analysis, mode, budget)?;
         let (reference_job, reference) = match reference {
             Reference::Count(count) if rules.is_none() => {
                 let sides = [(name, Paced::new(&target, budget)), (other_name, Paced::new(&count, budget))];
-                return Ok(self.ask(sides, options)?.into());
+                return Ok(Answered::plain(self.ask(sides, options)?, warnings));
             }
             Reference::Count(count) => (count.job(), in_memory(&count, budget)?),
-            Reference::List(list) => (None, frequency_list::read_within(budget, mode, &list)?),
+            Reference::List(list) => {
+                let list = frequency_list::read_within(budget, mode, &list)?;
+                warnings = list.notes;
+                (None, list.table)
+            }
         };
         let mut tables = [in_memory(&target, budget)?, reference];
+        if is_list {
+            warnings.extend(frequency_list::misfit(&tables[0], &tables[1]));
+        }
 
         // Both sides must name each group alike, so the groups are made from their sum.
-        let groups =
+        let mut groups =
             rules.map(|rules| Groups::new(rules, &Table::merge(mode, &tables), budget)).transpose()?;
         let mut question = self.clone();
         let mut options = options.clone();
-        if let Some(groups) = &groups {
+        if let Some(groups) = &mut groups {
+            warnings.extend(groups.misfit());
             groups.hide(&mut options.hidden, budget)?;
             tables = tables.map(|table| groups.regroup(&table));
             let name = |word: String| String::from_utf8_lossy(groups.name(&as_counted(mode, &word))).into();
@@ -104,7 +114,7 @@ impl Compare {
             report.texts[1].job = reference_job;
             compared.forms = groups.map(|groups| groups.shown_in(Some(Sheet::from(&*report))));
         }
-        Ok(compared)
+        Ok(Answered::new(compared, warnings))
     }
 
     /// Compares the target corpus with the reference corpus, each with its name. The limit applies to each side.

@@ -5,6 +5,20 @@
 //! in, and take their help from the parameters' documentation, so they cannot drift apart.
 #![warn(missing_docs)]
 
+/// Describes a question that wraps another to OpenAPI.
+macro_rules! same_parameters {
+    ($wrapper:ty, $wrapped:ty) => {
+        #[cfg(feature = "describe")]
+        impl utoipa::IntoParams for $wrapper {
+            fn into_params(
+                place: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
+            ) -> Vec<utoipa::openapi::path::Parameter> {
+                <$wrapped as utoipa::IntoParams>::into_params(place)
+            }
+        }
+    };
+}
+
 mod analysis;
 mod answered;
 mod ask;
@@ -21,6 +35,9 @@ mod frequency_list;
 mod hidden;
 pub mod keywords;
 mod list;
+mod list_table;
+pub mod matches;
+pub mod mentions;
 pub mod parts;
 pub mod passage;
 pub mod report;
@@ -47,7 +64,7 @@ pub use syntax::Syntax;
 
 use base::ids::JobId;
 use report::Block;
-use search::{Query, QueryError};
+use search::QueryError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::fmt::Display;
@@ -62,13 +79,14 @@ pub fn register<R: Registry>(registry: R) -> R {
         .add::<word_list::WordList>()
         .add::<frequencies::Frequencies>()
         .add::<trend::Trend>()
+        .add::<mentions::Mentions>()
         .add::<concordance::Find>()
         .add::<passage::Passage>()
         .add::<parts::Outline>()
         .add::<collocates::Collocates>()
         .add::<dispersion::Dispersion>()
         .add::<variety::Variety>()
-        .add::<distinctive::Distinctive>()
+        .add::<distinctive::WithRanges>()
 }
 
 /// An interface that offers all questions, such as the command line.
@@ -100,6 +118,8 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     const PAGING: Option<Paging> = None;
     /// The options of [`Analysis`] that it takes.
     const ANALYSIS: &[&str] = &[];
+    /// Whether it takes [`Common::sample`].
+    const SAMPLES: bool = false;
 
     /// Computes the answer. The caller has run [`check`](Question::check).
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<Self::Answer, C::Error>;
@@ -142,6 +162,11 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     /// Loads the parameters that the command line takes from files.
     fn read_files<E>(&mut self, _read: impl Fn(&Path) -> Result<String, E>) -> Result<(), E> {
         Ok(())
+    }
+
+    /// Its search patterns, whose [matches](mod@matches) the answer lists.
+    fn patterns(&self, _syntax: &Syntax) -> Vec<&str> {
+        Vec::new()
     }
 
     /// What the command prints.
@@ -289,5 +314,5 @@ fn is_revealing(mode: Mode) -> bool {
 }
 
 fn is_phrase(mode: Mode, pattern: &str) -> bool {
-    !Query::new(mode, pattern).is_ok_and(|query| query.words() == 1)
+    !Syntax::plain(mode).query(pattern).is_ok_and(|query| query.is_one_word())
 }

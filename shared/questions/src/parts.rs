@@ -4,12 +4,14 @@
 //! question can divide it differently.
 
 mod headings;
+mod marked;
+mod series;
 #[cfg(test)]
 mod tests;
 
 use crate::budget::Pace;
 use crate::corpus::fits_memory;
-use crate::report::{Block, row};
+use crate::report::{Block, counted, row};
 use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Scan, Text, check_range, syntax};
 use base::limits;
 use parking_lot::Mutex;
@@ -24,7 +26,7 @@ use words::{CountError, Mode, is_cut};
 
 /// The value of `parts` that looks for headings.
 pub const CHAPTERS: &str = "chapters";
-/// The field with a part's number in its text, from 1.
+/// The field with a part's number in its text, from 1. The front matter is 0.
 pub const PART_FIELD: &str = "part";
 /// The title of what comes before the first heading.
 pub const FRONT_MATTER: &str = "Front matter";
@@ -86,9 +88,12 @@ impl Question for Outline {
         let division =
             Division::new(self.parts.as_deref(), self.headings.as_deref())?.unwrap_or(Division::Chapters);
         let sizes = Sizes::new(corpus.mode());
-        let texts = division.scan(corpus, &Scan::all_words(corpus.mode()), &|segments| {
-            segments.map(|segment| Ok(sizes.words(&segment?)?)).sum()
-        })?;
+        let texts = division.scan(
+            corpus,
+            &Scan::all_words(corpus.mode()),
+            &|warning| corpus.warn(warning),
+            &|segments| segments.map(|segment| Ok(sizes.words(&segment?)?)).sum(),
+        )?;
         let parts = texts.into_iter().flat_map(|(text, parts)| {
             parts.into_iter().map(move |(Part { title, bytes }, total)| TextPart {
                 document: text.id.clone(),
@@ -174,6 +179,7 @@ impl Division {
         &self,
         corpus: &C,
         scan: &Scan,
+        warn: &dyn Fn(String),
         read: &ReadPart<'_>,
     ) -> Result<Vec<Divided>, C::Error> {
         let budget = corpus.budget();
@@ -201,7 +207,12 @@ impl Division {
         let found = AtomicUsize::new(0);
         let end = |text: Mutex<Vec<u8>>| {
             let text = text.into_inner();
-            let starts = self.starts(corpus.mode(), &text, &Pace::new(budget))?;
+            let pace = Pace::new(budget);
+            let mut starts = self.starts(corpus.mode(), &text, &pace)?;
+            let lacks_chapters = starts.is_empty() && matches!(self, Division::Chapters);
+            if lacks_chapters {
+                starts = Division::Equal(EQUAL_PARTS).starts(corpus.mode(), &text, &pace)?;
+            }
             found.fetch_add(starts.len(), Relaxed);
             hold(starts.len() * PART_BYTES)?;
             let read = |part: Part| {
@@ -212,9 +223,9 @@ impl Division {
                 let result = read(&mut segments)?;
                 Ok((part, result))
             };
-            let parts = parts(&text, starts).into_iter().map(read).collect();
+            let parts = parts(&text, starts).into_iter().map(read).collect::<Result<Vec<_>, Error>>()?;
             held.fetch_sub(text.len(), Relaxed);
-            parts
+            Ok((parts, lacks_chapters))
         };
 
         let texts = corpus.scan(&Scan::all_words(corpus.mode()), |_| Mutex::default(), add, end)?;
@@ -222,15 +233,37 @@ impl Division {
             let hint = r"the pattern is case-sensitive. ^Chapter \d+ matches Chapter 12";
             return Err(ErrorKind::NotFound.error("no line matches the pattern for headings", hint).into());
         }
-        Ok(texts)
+
+        let undivided: Vec<&Text> =
+            texts.iter().filter(|(_, (_, lacks_chapters))| *lacks_chapters).map(|(text, _)| text).collect();
+        if let [first, others @ ..] = &undivided[..] {
+            let others = if others.is_empty() {
+                String::new()
+            } else {
+                format!(" and {}", counted(others.len() as u64, "other text"))
+            };
+            warn(format!(
+                "no chapters were found in {}{others}, so {EQUAL_PARTS} equal parts are used. The option headings takes a pattern for them",
+                first.name
+            ));
+        }
+        for (text, (parts, _)) in &texts {
+            if let Some([before, after]) = series::gap(parts.iter().map(|(part, _)| &*part.title)) {
+                warn(format!("a heading may be missing in {}: “{after}” follows “{before}”", text.name));
+            }
+        }
+        Ok(texts.into_iter().map(|(text, (parts, _))| (text, parts)).collect())
     }
 
     /// The offset and title of each part.
     fn starts(&self, mode: Mode, text: &[u8], pace: &Pace<'_>) -> Result<Vec<(usize, String)>, Error> {
         let max = limits::TEXT_PARTS_MAX;
         match self {
-            Division::Chapters => headings::find(text, pace)
-                .map_or_else(|| Division::Equal(EQUAL_PARTS).starts(mode, text, pace), Ok),
+            Division::Chapters => {
+                let marks = marked::all(text, pace)?;
+                let found = marked::chapters(text, &marks).or_else(|| headings::find(text, pace));
+                Ok(found.or_else(|| marked::last_resort(text, &marks)).unwrap_or_default())
+            }
             Division::Headings(pattern) => {
                 let mut starts = Vec::new();
                 for (at, line) in headings::lines(text) {
@@ -259,6 +292,12 @@ impl Division {
             }
         }
     }
+}
+
+/// The values of the field `part`. Chapter 16 is part 16, also after front matter.
+pub(crate) fn numbers(parts: &[(Part, u64)]) -> Range<usize> {
+    let first = usize::from(parts.first().is_none_or(|(part, _)| part.title != FRONT_MATTER));
+    first..first + parts.len()
 }
 
 /// Covers the whole text, and numbers titles that repeat, as in a novel of several volumes.

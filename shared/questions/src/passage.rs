@@ -102,6 +102,10 @@ impl Question for Passage {
     const ANALYSIS: &[&str] = &["forms", "lemmas", "regex"];
     const QUOTES_TEXTS: bool = true;
 
+    fn patterns(&self, _: &Syntax) -> Vec<&str> {
+        self.mark.as_deref().into_iter().collect()
+    }
+
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
         self.mark.iter().try_for_each(|mark| syntax.query(mark).map(drop))?;
         check_range("bytes", self.bytes, paragraphs::LOOK_BACK as u64..=limits::PASSAGE_BYTES_MAX)

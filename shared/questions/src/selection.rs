@@ -87,8 +87,3 @@ impl Selection {
         pieces
     }
 }
-
-/// Whether `end` is a suffix of `path` in whole components. The folders of a name are optional.
-pub fn is_end(end: &str, path: &str) -> bool {
-    path.strip_suffix(end).is_some_and(|before| before.is_empty() || before.ends_with('/'))
-}

@@ -16,6 +16,7 @@ pub trait Subject: Serialize + DeserializeOwned {
 pub struct Signature {
     pub(crate) input: Input,
     pub(crate) hides_words: bool,
+    pub(crate) samples: bool,
     /// Whether it takes [`Ask::limit`](crate::Ask::limit).
     pub has_limit: bool,
     /// Its options of [`Analysis`](crate::Analysis).
@@ -33,11 +34,16 @@ pub(crate) enum Input {
 
 impl Signature {
     /// Of a function that only reads texts.
-    pub const READING: Signature =
-        Signature { input: Input::GivenTexts, hides_words: false, has_limit: false, analysis: &[] };
+    pub const READING: Signature = Signature {
+        input: Input::GivenTexts,
+        hides_words: false,
+        samples: false,
+        has_limit: false,
+        analysis: &[],
+    };
 
     const fn word_list(input: Input) -> Signature {
-        Signature { input, hides_words: true, has_limit: true, analysis: Compare::ANALYSIS }
+        Signature { input, hides_words: true, samples: false, has_limit: true, analysis: Compare::ANALYSIS }
     }
 }
 
@@ -45,6 +51,7 @@ impl<Q: Question> Subject for Q {
     const SIGNATURE: Signature = Signature {
         input: Input::Selection,
         hides_words: Q::HIDES_WORDS,
+        samples: Q::SAMPLES,
         has_limit: Q::PAGING.is_some(),
         analysis: Q::ANALYSIS,
     };

@@ -20,7 +20,7 @@ use std::ops::{ControlFlow, Range};
 use words::{Extract, Mode};
 
 /// Of probes and findings. A holder with another version fails, and the asker scans.
-const VERSION: u8 = 1;
+const VERSION: u8 = 2;
 
 /// What [`Corpus::survey`](crate::Corpus::survey) is to do.
 #[derive(Clone, Debug)]

@@ -3,11 +3,16 @@
 //! As in CQP and AntConc, an expression matches one whole word, so hits agree with word lists. The `regex` crate has no
 //! backtracking that an expression could make exponential.
 
+mod expression;
+mod operators;
+mod signs;
+
 use crate::forms::Groups;
 use crate::{Error, ErrorKind, list};
 use base::limits;
+use operators::{Near, expand, split_near};
 use regex::bytes::{Regex, RegexBuilder};
-use search::{Query, QueryError, WordTest};
+use search::{Query, QueryError, Sampling, WordTest};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -21,6 +26,7 @@ pub struct Syntax {
     pub(crate) regex: bool,
     pub(crate) names: bool,
     pub(crate) groups: Option<Arc<Groups>>,
+    pub(crate) sampling: Option<Sampling>,
 }
 
 /// The words that a search for a word finds, if they are others than itself.
@@ -32,19 +38,21 @@ pub(crate) struct PortableQuery {
     pattern: String,
     regex: bool,
     forms: BTreeMap<Vec<u8>, Vec<String>>,
+    /// See [`Query::with_variants`].
+    pub variants: Vec<Vec<Vec<u8>>>,
 }
 
 impl PortableQuery {
     pub fn parse(&self, mode: Mode) -> Result<Query, Error> {
-        Syntax { regex: self.regex, ..Syntax::plain(mode) }
-            .parse(&self.pattern, &|word| self.forms.get(word).cloned())
+        let syntax = Syntax { regex: self.regex, ..Syntax::plain(mode) };
+        Ok(syntax.parse(&self.pattern, &|word| self.forms.get(word).cloned())?.with_variants(&self.variants))
     }
 }
 
 impl Syntax {
     /// Wildcards, and each form by itself.
     pub fn plain(mode: Mode) -> Syntax {
-        Syntax { mode, regex: false, names: false, groups: None }
+        Syntax { mode, regex: false, names: false, groups: None, sampling: None }
     }
 
     /// Parses a search pattern.
@@ -60,16 +68,65 @@ impl Syntax {
             used.borrow_mut().insert(word.to_vec(), forms.clone());
             Some(forms)
         })?;
-        Ok(PortableQuery { pattern: pattern.to_owned(), regex: self.regex, forms: used.into_inner() })
+        Ok(PortableQuery {
+            pattern: pattern.to_owned(),
+            regex: self.regex,
+            forms: used.into_inner(),
+            variants: Vec::new(),
+        })
     }
 
     fn parse(&self, pattern: &str, forms: Forms<'_>) -> Result<Query, Error> {
-        // Plain words keep their prefilter, their word rules and their forms.
-        if self.regex && pattern.contains(|sign| r"\.+*?()[]{}^$".contains(sign)) {
+        if pattern.len() > limits::PHRASE_BYTES_MAX {
+            return Err(QueryError::TooLong { max: limits::PHRASE_BYTES_MAX }.into());
+        }
+        let (own, near) = split_near(pattern)?;
+        let query = self.alternatives(own, forms)?;
+        let Some(Near { pattern, distance, is_wanted }) = near else { return Ok(query) };
+        Ok(query.near(self.alternatives(pattern, forms)?, distance, is_wanted))
+    }
+
+    /// Plain words keep their prefilter, their word rules and their forms.
+    fn is_expression(&self, pattern: &str) -> bool {
+        self.regex && pattern.contains(|sign| r"\.+*?()[]{}^$".contains(sign))
+    }
+
+    fn alternatives(&self, pattern: &str, forms: Forms<'_>) -> Result<Query, Error> {
+        if self.is_expression(pattern) {
             return self.expression(pattern, forms);
         }
-        let query = Query::new(self.mode, pattern)?;
-        Ok(query.with_forms(forms))
+        let each =
+            expand(pattern)?.iter().map(|one| Query::new(self.mode, one)).collect::<Result<Vec<_>, _>>()?;
+        Ok(each.into_iter().reduce(Query::or).ok_or(QueryError::NoWord)?.with_forms(forms))
+    }
+
+    /// Says which signs of a valid pattern are dropped, or cannot match.
+    pub(crate) fn doubts(&self, pattern: &str) -> Vec<String> {
+        let Ok((own, near)) = split_near(pattern) else { return Vec::new() };
+        let mut doubts = Vec::new();
+        for side in [own].into_iter().chain(near.map(|near| near.pattern)) {
+            if self.is_expression(side) {
+                let words = split_outside(side, '|').flat_map(|phrase| self.words_of(phrase));
+                doubts.extend(
+                    words.filter_map(|word| expression::doubt(self.mode, word, self.groups.is_some())),
+                );
+            } else {
+                doubts.extend(expand(side).iter().flatten().find_map(|one| signs::doubt(self.mode, one)));
+            }
+        }
+        doubts
+    }
+
+    /// The pattern after `NEAR`, if there is one.
+    pub(crate) fn neighbour(pattern: &str) -> Option<&str> {
+        Some(split_near(pattern).ok()?.1?.pattern)
+    }
+
+    /// Adds words or phrases to a pattern, unless it would become too long.
+    pub(crate) fn widened(&self, pattern: &str, more: &[&str]) -> Option<String> {
+        let (own, _) = split_near(pattern).ok()?;
+        let wider = format!("{own}|{}{}", more.join("|"), &pattern[own.len()..]);
+        (wider.len() <= limits::PHRASE_BYTES_MAX).then_some(wider)
     }
 
     /// The name and the pattern of a table's row.
@@ -87,27 +144,30 @@ impl Syntax {
                     "an expression matches one word. Put spaces outside of brackets, as in (old|new) ships?";
                 return Err(ErrorKind::Invalid.error("a word has no spaces", hint));
             }
-            // Phones type curly apostrophes, which these word rules make straight.
-            let word = if self.mode.is_words() { word.replace('’', "'") } else { word.to_owned() };
-            let is_plain = word.chars().all(char::is_alphabetic);
-            let forms = if is_plain { forms(&as_counted(self.mode, &word)) } else { None };
-            let word = forms.map_or(word, |forms| {
-                forms.iter().map(|form| regex::escape(form)).collect::<Vec<_>>().join("|")
-            });
+            let word = match expression::plain_words(word) {
+                Some(plain) => {
+                    let counted = plain.iter().map(|word| as_counted(self.mode, word));
+                    let all = counted.flat_map(|word| {
+                        forms(&word).unwrap_or_else(|| vec![String::from_utf8_lossy(&word).into()])
+                    });
+                    all.map(|form| regex::escape(&form)).collect::<Vec<_>>().join("|")
+                }
+                None => expression::respelled(self.mode, word),
+            };
             let regex = compile(&format!("^(?:{word})$"), keeps_case)?;
             Ok(WordTest::new(move |word| regex.is_match(word)))
         };
-        // As in other searches, `well-known` is two words, unless the word rules keep hyphens.
-        let hyphen =
-            if Query::new(self.mode, "a-b")?.words() > 1 && !pattern.contains("-?") { '-' } else { ' ' };
-        let words = |phrase| {
-            split_outside(phrase, ' ')
-                .flat_map(|word| split_outside(word, hyphen))
-                .filter(|word| !word.is_empty())
-                .map(test)
-                .collect()
-        };
+        let words = |phrase| self.words_of(phrase).map(test).collect();
         Ok(Query::of_tests(self.mode, split_outside(pattern, '|').map(words).collect::<Result<_, Error>>()?)?)
+    }
+
+    /// As in other searches, `well-known` is two words, unless the word rules keep hyphens.
+    fn words_of<'a>(&self, phrase: &'a str) -> impl Iterator<Item = &'a str> + use<'a> {
+        let splits_compounds = as_counted(self.mode, "a-b").contains(&b' ') && !phrase.contains("-?");
+        let hyphen = if splits_compounds { '-' } else { ' ' };
+        split_outside(phrase, ' ')
+            .flat_map(move |word| split_outside(word, hyphen))
+            .filter(|word| !word.is_empty())
     }
 }
 

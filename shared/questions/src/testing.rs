@@ -1,7 +1,7 @@
 //! A corpus in memory, for tests of questions.
 
 use crate::forms::WithForms;
-use crate::{Analysed, Analysis, Corpus, Error, Options, Question, Scan, Text};
+use crate::{Analysed, Analysis, Answered, Ask, Common, Corpus, Error, Options, Question, Scan, Text};
 use proptest::test_runner::{Config, RngSeed};
 use search::{Segment, Segmenter};
 use words::{Mode, Table};
@@ -15,6 +15,14 @@ impl Corpus for Strings<'_> {
 
     fn mode(&self) -> Mode {
         self.0
+    }
+
+    /// What precedes a tab in each text is its field `key`.
+    fn field(&self, name: &str) -> Result<Vec<Option<String>>, Error> {
+        if name != "key" {
+            return Err(crate::ErrorKind::NotFound.error("no such field", ""));
+        }
+        Ok(self.1.iter().map(|text| Some(text.split_once('\t')?.0.to_owned())).collect())
     }
 
     fn scan<S, T>(
@@ -46,6 +54,19 @@ pub fn ask<Q: Question>(
     let question = Analysed { question, analysis };
     question.check(Mode::Words)?;
     question.ask(&Strings(Mode::Words, texts), &Options { limit: 10_000, ..Options::default() })
+}
+
+/// The same for a whole request. A name such as `the` stands for a stop list with that word.
+pub fn answer<Q: Question>(
+    question: Q,
+    analysis: Analysis,
+    common: Common,
+    texts: &[&str],
+) -> Result<Answered<Q::Answer>, Error> {
+    let mut ask = Ask::new(question, common, analysis, |word| Ok(word.to_owned().leak()))?;
+    ask.limit = Some(10_000);
+    ask.check()?;
+    ask.answer(&Strings(ask.common.mode, texts))
 }
 
 /// The same cases in every run.

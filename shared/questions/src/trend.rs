@@ -1,11 +1,13 @@
 //! Trends: the frequencies of words along one field, with a series for each value of another, and what they show.
 
 mod headline;
+mod permutation;
 #[cfg(test)]
 mod tests;
 
+use crate::budget::Budget;
 use crate::corpus::check_field;
-use crate::fields::{group, number_of};
+use crate::fields::{Field, FieldName};
 use crate::frequencies::{Matcher, RowHits, join, single, split};
 use crate::report::{Block, row};
 use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, is_revealing, list, parts};
@@ -26,7 +28,7 @@ pub struct Trend {
     #[cfg_attr(feature = "describe", param(value_type = String, example = "sea,ship*"))]
     #[serde(serialize_with = "join", deserialize_with = "single")]
     pub words: Vec<String>,
-    /// Show one point for each value of this field, instead of each text
+    /// Show one point for each value of this field, instead of each text. Dates take a period, as in date:month
     #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "year"))]
     pub by: Option<String>,
     /// Show one series for each value of this field
@@ -70,7 +72,7 @@ pub struct TrendPoint {
     pub group: usize,
     /// The ids of its texts. That of a part is `TEXT#START-END`, in bytes.
     pub documents: Vec<String>,
-    /// The number of words.
+    /// The number of words. It is 0 for a period without texts.
     pub total: u64,
 }
 
@@ -95,6 +97,13 @@ impl Question for Trend {
     const ANALYSIS: &[&str] = &["forms", "lemmas", "regex", "parts", "headings"];
     const QUOTES_TEXTS: bool = false;
 
+    fn patterns(&self, syntax: &Syntax) -> Vec<&str> {
+        split(&self.words, syntax.regex)
+            .into_iter()
+            .map(|row| list::named(row).map_or(row, |it| it.1))
+            .collect()
+    }
+
     fn check_with(&self, syntax: &Syntax) -> Result<(), Error> {
         Matcher::new(&Syntax { names: true, ..syntax.clone() }, &split(&self.words, syntax.regex)).map(drop)
     }
@@ -107,96 +116,168 @@ impl Question for Trend {
     }
 
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<TrendTable, C::Error> {
-        let fields = [self.by.as_deref(), self.group.as_deref()];
-        fields.iter().try_for_each(|field| check_field(corpus, *field))?;
-        let words = split(&self.words, corpus.syntax().regex);
-        let texts = Matcher::new(&Syntax { names: true, ..corpus.syntax() }, &words)?.search(corpus)?;
-        let [by, group] = fields.map(|field| field.map(|field| corpus.field(field)).transpose());
-        Ok(self.table(corpus.mode(), &words, &texts, [by?, group?]))
+        self.tabulate(corpus, &self.search(corpus)?)
     }
 
     fn report<'a>(&self, table: &'a TrendTable) -> Result<Vec<Block<'a>>, Error> {
-        let sheet = table.long_form(false);
-        let decimals: Vec<usize> =
-            (1..=sheet.head.len()).map(|at| usize::from(at == sheet.head.len())).collect();
-        let mut report: Vec<_> = table.rows.iter().map(|row| Block::Heading(row.headline.clone())).collect();
-        report.extend([Block::Gap, Block::table(sheet, &decimals, "these texts have no words")]);
-        report.extend((table.left_out > 0).then(|| {
-            Block::Note(format!("left out: {} without words or without the field", table.left_out))
-        }));
+        let mut report = table.report(table.long_form(false));
+        let texts: usize = table.points.iter().map(|point| point.documents.len()).sum();
+        if table.by.is_some() && are_short(texts, table.points.iter().map(|point| point.total).sum()) {
+            report.push(Block::Note(
+                "these texts are short; `mentions` shows the share of them that have a word".to_owned(),
+            ));
+        }
         Ok(report)
     }
 }
 
-/// The value of a field for each text, if the question has that field.
-type Values = Option<Vec<Option<String>>>;
+/// Whether these are many texts such as reviews or posts, of which the share that [mention](crate::mentions) a word says most.
+pub fn are_short(texts: usize, words: u64) -> bool {
+    texts >= 100 && words < 300 * texts as u64
+}
 
-impl Trend {
-    fn table(&self, mode: Mode, words: &[&str], all: &[RowHits], fields: [Values; 2]) -> TrendTable {
+/// A step or a group, with the indexes of its texts.
+type Named = (String, Vec<usize>);
+
+/// Where the texts are in a table.
+struct Layout {
+    steps: Vec<Named>,
+    groups: Vec<Named>,
+    /// The texts of each step and group.
+    cells: BTreeMap<(usize, usize), Vec<usize>>,
+}
+
+impl Layout {
+    fn new(all: &[RowHits], fields: &[Option<Field>; 2]) -> Layout {
         let is_kept =
-            |at: &usize| all[*at].1.words > 0 && fields.iter().flatten().all(|values| values[*at].is_some());
-        let kept: Vec<usize> = (0..all.len()).filter(is_kept).collect();
-        let [steps, groups] = fields.each_ref().map(|values| {
-            let values = values.as_ref()?;
-            let groups = group(&kept, kept.iter().map(|at| values[*at].clone()).collect());
-            Some(
-                groups.into_iter().map(|(name, texts)| (name.unwrap_or_default(), texts)).collect::<Vec<_>>(),
-            )
-        });
-        let steps =
-            steps.unwrap_or_else(|| kept.iter().map(|at| (all[*at].0.name.clone(), vec![at])).collect());
-        let groups = groups.unwrap_or_default();
-        let mut cells = BTreeMap::<_, Vec<&RowHits>>::new();
+            |at: &usize| all[*at].1.words > 0 && fields.iter().flatten().all(|field| field.places(*at));
+        let named = |field: &Field| -> Vec<Named> {
+            let groups = field
+                .indexes()
+                .into_iter()
+                .filter_map(|(name, texts)| Some((name?, texts.into_iter().filter(is_kept).collect())));
+            groups.filter(|(_, texts): &Named| field.has_periods() || !texts.is_empty()).collect()
+        };
+        let each_text =
+            || (0..all.len()).filter(is_kept).map(|at| (all[at].0.name.clone(), vec![at])).collect();
+        let steps = fields[0].as_ref().map_or_else(each_text, named);
+        let mut groups = fields[1].as_ref().map(named).unwrap_or_default();
+        groups.retain(|(_, texts)| !texts.is_empty());
+
         let mut group_of = vec![0; all.len()];
         for (index, (_, texts)) in groups.iter().enumerate() {
-            texts.iter().for_each(|at| group_of[**at] = index);
+            for at in texts {
+                group_of[*at] = index;
+            }
         }
+        let mut cells = BTreeMap::<_, Vec<usize>>::new();
         for (step, (_, texts)) in steps.iter().enumerate() {
-            texts.iter().for_each(|at| cells.entry((step, group_of[**at])).or_default().push(&all[**at]));
+            if texts.is_empty() {
+                cells.insert((step, 0), Vec::new());
+            }
+            for at in texts {
+                cells.entry((step, group_of[*at])).or_default().push(*at);
+            }
         }
+        Layout { steps, groups, cells }
+    }
+}
+
+/// The figures of one row in each text of these steps or groups. The chapters of a novel are not independent, so they count as one.
+fn samples<'a>(compared: &'a [Named], all: &[RowHits], row: usize) -> Vec<Sample<'a>> {
+    let whole = |at: &usize| parts::locate(&all[*at].0.id).map(|(text, _)| text);
+    let figures = |parts: &[usize]| Part {
+        words: parts.iter().map(|at| all[*at].1.words).sum(),
+        hits: parts.iter().map(|at| all[*at].1.hits[row]).sum(),
+    };
+
+    let mut samples = Vec::new();
+    for (name, texts) in compared.iter().filter(|(_, texts)| !texts.is_empty()) {
+        let wholes = texts.chunk_by(|one, next| whole(one).is_some() && whole(one) == whole(next));
+        samples.push(Sample { name, texts: wholes.map(figures).collect() });
+    }
+    samples
+}
+
+impl Trend {
+    fn fields(&self) -> [Option<&str>; 2] {
+        [self.by.as_deref(), self.group.as_deref()]
+    }
+
+    pub(crate) fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
+        for field in self.fields() {
+            check_field(corpus, field)?;
+        }
+        let syntax = Syntax { names: true, ..corpus.syntax() };
+        Matcher::new(&syntax, &split(&self.words, syntax.regex))?.search(corpus)
+    }
+
+    pub(crate) fn tabulate<C: Corpus>(&self, corpus: &C, texts: &[RowHits]) -> Result<TrendTable, C::Error> {
+        let [by, group] = self.fields().map(|name| name.map(|name| Field::read(corpus, name)).transpose());
+        Ok(self.table(&corpus.syntax(), texts, &[by?, group?], corpus.budget())?)
+    }
+
+    fn table(
+        &self,
+        syntax: &Syntax,
+        all: &[RowHits],
+        fields: &[Option<Field>; 2],
+        budget: &dyn Budget,
+    ) -> Result<TrendTable, Error> {
+        let Layout { steps, groups, cells } = Layout::new(all, fields);
+        let kept: usize = cells.values().map(Vec::len).sum();
         let wholes: Option<BTreeSet<_>> =
             all.iter().map(|(text, _)| Some(parts::locate(&text.id)?.0)).collect();
-        let ordered = match self.by {
-            Some(_) => steps.iter().all(|(name, _)| number_of(name).is_some()),
+        let ordered = match &fields[0] {
+            Some(field) => steps.iter().all(|(name, _)| field.is_ordered(name)),
             None => wholes.as_ref().is_some_and(|texts| texts.len() == 1),
         };
-        let (compared, field) = if groups.len() > 1 { (&groups, &self.group) } else { (&steps, &self.by) };
+
+        // With groups, the headline compares those.
+        let compared = usize::from(groups.len() > 1);
         let axis = headline::Axis {
-            field: field.as_deref(),
-            is_partial: all.iter().filter(|(_, text)| text.words > 0).count() > kept.len(),
+            field: self.fields()[compared].map(|name| FieldName::parse(name, &|_| false).name),
+            has_dates: fields[compared].as_ref().is_some_and(Field::has_dates),
+            is_partial: all.iter().filter(|(_, text)| text.words > 0).count() > kept,
             has_parts: wholes.is_some(),
             is_ordered: ordered && groups.len() < 2,
         };
+
         let mut rows = Vec::new();
         let mut findings = Vec::new();
-        for (index, &given) in words.iter().enumerate() {
+        for (index, given) in split(&self.words, syntax.regex).into_iter().enumerate() {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
-            let part = |(_, text): &RowHits| Part { words: text.words, hits: text.hits[index] };
-            let samples = compared.iter().map(|(name, texts)| Sample {
-                name,
-                texts: texts.iter().map(|at| part(&all[**at])).collect(),
-            });
-            findings.push((word, axis.find(&samples.collect::<Vec<_>>())));
-            let hits = cells.values().map(|texts| texts.iter().map(|text| part(text).hits).sum()).collect();
+            findings.push((word, axis.find(samples([&steps, &groups][compared], all, index), budget)?));
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
-                hits,
+                hits: cells
+                    .values()
+                    .map(|texts| texts.iter().map(|at| all[*at].1.hits[index]).sum())
+                    .collect(),
                 headline: headline::sentence(&findings[index..]),
             });
         }
+
         let points = cells.into_iter().map(|((step, group), texts)| TrendPoint {
             step,
             group,
-            documents: texts.iter().map(|(text, _)| text.id.clone()).collect(),
-            total: texts.iter().map(|(_, text)| text.words).sum(),
+            documents: texts.iter().map(|at| all[*at].0.id.clone()).collect(),
+            total: texts.iter().map(|at| all[*at].1.words).sum(),
         });
         let [steps, groups] = [steps, groups].map(|named| named.into_iter().map(|(name, _)| name).collect());
-        let Trend { by, group, .. } = self.clone();
-        let left_out = (all.len() - kept.len()) as u64;
-        let points = points.collect();
-        let headline = headline::sentence(&findings);
-        TrendTable { mode, by, group, ordered, steps, groups, left_out, points, rows, headline }
+        Ok(TrendTable {
+            mode: syntax.mode,
+            by: self.by.clone(),
+            group: self.group.clone(),
+            ordered,
+            steps,
+            groups,
+            left_out: (all.len() - kept) as u64,
+            points: points.collect(),
+            rows,
+            headline: headline::sentence(&findings),
+        })
     }
 }
 
@@ -207,9 +288,30 @@ impl Answer for TrendTable {
 }
 
 impl TrendTable {
+    pub(crate) fn report<'a>(&self, sheet: Sheet<'a>) -> Vec<Block<'a>> {
+        let decimals: Vec<usize> =
+            (1..=sheet.head.len()).map(|at| usize::from(at == sheet.head.len())).collect();
+        let mut report: Vec<_> = self.rows.iter().map(|row| Block::Heading(row.headline.clone())).collect();
+        report.extend([Block::Gap, Block::table(sheet, &decimals, "these texts have no words")]);
+        if self.left_out > 0 {
+            report
+                .push(Block::Note(format!("left out: {} without words or without the field", self.left_out)));
+        }
+        report
+    }
+
     /// One row for each word and point, as plotting libraries and pivot tables expect. Spreadsheets need years as numbers, but
     /// on a screen those would get commas.
     pub fn long_form(&self, has_numbers: bool) -> Sheet<'_> {
+        self.long_form_in(["words", "hits", "per million"], per_million, has_numbers)
+    }
+
+    pub(crate) fn long_form_in(
+        &self,
+        columns: [&'static str; 3],
+        rate: fn(u64, u64) -> f64,
+        has_numbers: bool,
+    ) -> Sheet<'_> {
         let rows = self.rows.iter().flat_map(|word| {
             self.points.iter().zip(&word.hits).map(|(point, &hits)| {
                 let step = &*self.steps[point.step];
@@ -219,15 +321,11 @@ impl TrendTable {
                     year.filter(|_| has_numbers).map_or(step.into(), |year| u64::from(year).into()),
                 ];
                 row.extend(self.groups.get(point.group).map(|group| group.as_str().into()));
-                row.extend(row![point.total, hits, per_million(hits, point.total)]);
+                row.extend(row![point.total, hits, (point.total > 0).then(|| rate(hits, point.total))]);
                 row
             })
         });
         let head = ["search", self.by.as_deref().unwrap_or("text")].into_iter().chain(self.group.as_deref());
-        Sheet {
-            name: "trend",
-            head: head.chain(["words", "hits", "per million"]).collect(),
-            rows: rows.collect(),
-        }
+        Sheet { name: "trend", head: head.chain(columns).collect(), rows: rows.collect() }
     }
 }

@@ -209,7 +209,7 @@ impl WordList {
         }
         let mut rows = WordMap::default();
         for (name, row) in page.words.iter().zip(1..) {
-            groups.members(name).iter().for_each(|(form, _)| rows.add(form, row));
+            groups.members(name).for_each(|(form, _)| rows.add(form, row));
         }
         if page.spread.look_up(corpus, table.mode(), Some(&rows))? {
             return Ok(page.finish());

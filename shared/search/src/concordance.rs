@@ -52,6 +52,17 @@ pub struct SortKey {
     pub at: u64,
 }
 
+impl SortKey {
+    pub(crate) fn of(hit: &Hit<'_>, text: usize, sort: Sort, last: Option<&SortKey>) -> SortKey {
+        let words = match sort {
+            Sort::Text => Vec::new(),
+            Sort::Left => sorted_by(hit.left(), last),
+            Sort::Right => sorted_by(hit.right(), last),
+        };
+        SortKey { words, text, at: hit.position() }
+    }
+}
+
 /// The maximum length of the context in a sort key. Ties are ordered by position.
 const SORTED_BYTES_MAX: usize = 128;
 
@@ -84,7 +95,7 @@ pub struct ConcordanceRequest {
 pub struct Concordance {
     /// The number of hits in the searched segments, including those on other pages.
     pub hits: u64,
-    lines: BTreeMap<SortKey, ConcordanceLine>,
+    pub(crate) lines: BTreeMap<SortKey, ConcordanceLine>,
 }
 
 impl Concordance {
@@ -96,12 +107,7 @@ impl Concordance {
             found.hits += 1;
             let is_full = found.len() >= request.limit;
             let last = found.lines.last_key_value().filter(|_| is_full).map(|(last, _)| last);
-            let words = match request.sort {
-                Sort::Text => Vec::new(),
-                Sort::Left => sorted_by(hit.left(), last),
-                Sort::Right => sorted_by(hit.right(), last),
-            };
-            let key = SortKey { words, text, at: hit.position() };
+            let key = SortKey::of(&hit, text, request.sort, last);
             let fits = !is_full || last.is_some_and(|last| key <= *last);
             if fits && request.after.as_ref().is_none_or(|after| *after < key) {
                 found.lines.insert(key, ConcordanceLine::of(&hit));
@@ -140,7 +146,7 @@ impl Concordance {
         self.lines.into_iter()
     }
 
-    fn cut(&mut self, limit: usize) {
+    pub(crate) fn cut(&mut self, limit: usize) {
         while self.lines.len() > limit {
             self.lines.pop_last();
         }
@@ -161,10 +167,10 @@ fn sorted_by<'a>(words: impl Iterator<Item = &'a [u8]>, last: Option<&SortKey>) 
 }
 
 impl ConcordanceLine {
-    fn of(hit: &Hit<'_>) -> ConcordanceLine {
+    pub(crate) fn of(hit: &Hit<'_>) -> ConcordanceLine {
         let max = limits::CONTEXT_BYTES_MAX;
         let [left, hit, right] = hit.texts();
-        let shown = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        let shown = |bytes: &[u8]| base::headings::unmarked(&String::from_utf8_lossy(bytes));
         ConcordanceLine {
             left: shown(&left[letter_at(left, left.len().saturating_sub(max))..]),
             hit: shown(&hit[..letter_at(hit, max)]),

@@ -44,6 +44,7 @@ mod pattern;
 mod positions;
 mod query;
 mod reader;
+mod sample;
 mod segment;
 mod tokens;
 
@@ -55,6 +56,7 @@ pub use pattern::WordTest;
 pub use positions::HitPositions;
 pub use query::{Query, QueryError};
 pub use reader::Reader;
+pub use sample::{Candidates, Sampling};
 pub use segment::{Margin, PieceSegmenter, Segment, Segmenter, Span};
 
 #[doc(hidden)] // The released names.

@@ -17,6 +17,16 @@ pub struct Query {
     pub(crate) phrases: Vec<Phrase>,
     /// The index of the word that the needles come from, and one needle per phrase. `None` if there is no prefilter.
     pub(crate) needles: Option<(usize, Vec<Needle>)>,
+    pub(crate) neighbour: Option<Neighbour>,
+}
+
+/// What must, or must not, be near a hit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Neighbour {
+    pub phrases: Vec<Phrase>,
+    /// 1 is the next word on either side.
+    pub distance: usize,
+    pub is_wanted: bool,
 }
 
 type Phrase = Vec<Pattern>;
@@ -69,7 +79,53 @@ impl Query {
                 *word = Pattern::one_of(found);
             }
         }
-        Query::of(self.mode, self.phrases)
+        Query { neighbour: self.neighbour, ..Query::of(self.mode, self.phrases) }
+    }
+
+    /// Also finds the alternatives of another query.
+    pub fn or(self, other: Query) -> Query {
+        Query { neighbour: self.neighbour, ..Query::of(self.mode, [self.phrases, other.phrases].concat()) }
+    }
+
+    /// Keeps only the hits that have one of `other` within so many words, or only those that have none.
+    pub fn near(self, other: Query, distance: usize, is_wanted: bool) -> Query {
+        Query { neighbour: Some(Neighbour { phrases: other.phrases, distance, is_wanted }), ..self }
+    }
+
+    /// The number of words on each side that decide whether something is a hit.
+    pub fn reach(&self) -> usize {
+        self.neighbour.as_ref().map_or(0, |neighbour| neighbour.distance + neighbour.phrases[0].len() - 1)
+    }
+
+    /// Whether a word list tells its hits.
+    pub fn is_one_word(&self) -> bool {
+        self.words() == 1 && self.neighbour.is_none()
+    }
+
+    /// A query for each word of each alternative.
+    pub fn each_word(&self) -> Vec<Query> {
+        self.phrases.iter().flatten().map(|word| Query::of(self.mode, vec![vec![word.clone()]])).collect()
+    }
+
+    /// Lets [each word](Query::each_word) match a sorted list of further words.
+    pub fn with_variants(mut self, variants: &[Vec<Vec<u8>>]) -> Query {
+        for (word, more) in
+            self.phrases.iter_mut().flatten().zip(variants).filter(|(_, more)| !more.is_empty())
+        {
+            let own = word.clone();
+            let more = more.clone();
+            let test =
+                move |word: &[u8]| own.matches(word) || more.binary_search_by(|it| it[..].cmp(word)).is_ok();
+            *word = Pattern(vec![Part::AnyLetters], Some(WordTest::new(test)));
+        }
+        Query { neighbour: self.neighbour, ..Query::of(self.mode, self.phrases) }
+    }
+
+    /// Whether an alternative matches these words, which have single spaces between them.
+    pub fn matches_phrase(&self, entry: &[u8]) -> bool {
+        let words = || entry.split(|byte| *byte == b' ');
+        let mut alternatives = self.phrases.iter().filter(|phrase| phrase.len() == words().count());
+        alternatives.any(|phrase| phrase.iter().zip(words()).all(|(pattern, word)| pattern.matches(word)))
     }
 
     fn of(mode: Mode, mut phrases: Vec<Phrase>) -> Query {
@@ -87,12 +143,17 @@ impl Query {
                 needles.collect::<Option<_>>().map(|needles| (0, needles))
             }
         };
-        Query { mode, phrases, needles }
+        Query { mode, phrases, needles, neighbour: None }
     }
 
     /// Finds every word, as `*` alone does.
     pub fn any_word(mode: Mode) -> Query {
-        Query { mode, phrases: vec![vec![Pattern(vec![Part::AnyLetters], None)]], needles: None }
+        Query {
+            mode,
+            phrases: vec![vec![Pattern(vec![Part::AnyLetters], None)]],
+            needles: None,
+            neighbour: None,
+        }
     }
 
     /// Whether a table's entry, with single spaces between its words, begins or ends with a hit.

@@ -84,8 +84,8 @@ impl Segmenter {
     pub fn from_position(query: &Query, span: Span, position: u64) -> Segmenter {
         Segmenter {
             mode: query.mode(),
-            left: span.left,
-            right: query.words() - 1 + span.right,
+            left: span.left.max(query.reach()),
+            right: query.words() - 1 + span.right.max(query.reach()),
             text: Vec::new(),
             done: 0,
             cut: 0,

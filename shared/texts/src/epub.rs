@@ -3,9 +3,11 @@
 use crate::html;
 use crate::kind::has_extension;
 use crate::package::{Package, path};
+use crate::records::Layout as _;
 use crate::refusal::Refusal;
 use crate::writer::TextWriter;
 use crate::xml;
+use base::headings::Heading;
 use std::collections::{BTreeMap, BTreeSet};
 
 const WHAT: &str = "e-book";
@@ -25,6 +27,7 @@ pub fn read(package: &mut Package, out: &mut TextWriter<'_>) -> Result<(), Refus
         let Some(part) = package.open(&name)? else {
             return Err(Refusal::damaged(WHAT, format!("the chapter {name} is missing")));
         };
+        out.heading(Heading::FILE);
         html::read(&mut xml::decoded(part)?, out)?;
     }
     Ok(())
@@ -98,7 +101,7 @@ mod tests {
 
     #[test]
     fn a_chapter_in_another_format_is_replaced_by_its_fallback() {
-        assert_eq!(book("").unwrap(), "bread\n");
+        assert_eq!(base::headings::unmarked(&book("").unwrap()), "bread\n");
     }
 
     #[test]

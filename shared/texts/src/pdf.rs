@@ -15,6 +15,7 @@ mod glyph;
 mod hyphens;
 mod lines;
 mod margins;
+mod outline;
 mod repair;
 mod scripts;
 #[cfg(test)]
@@ -22,6 +23,7 @@ mod tests;
 mod unknown;
 
 use crate::Note;
+use crate::records::Layout as _;
 use crate::refusal::Refusal;
 use crate::unpack::Budget;
 use crate::writer::TextWriter;
@@ -50,8 +52,12 @@ pub fn read(file: Vec<u8>, budget: &Budget, out: &mut TextWriter<'_>) -> Result<
     notes.extend(unknown::note(pages.iter().flatten().map(|line| line.text.as_str())));
     margins::remove(&mut pages);
     hyphens::join(&mut pages.iter_mut().flatten().collect::<Vec<_>>());
-    for (lines, values) in pages.iter().zip(&fields) {
-        for line in lines {
+    let headings = outline::headings(&pdf, &pages);
+    for (page, (lines, values)) in pages.iter().zip(&fields).enumerate() {
+        for (at, line) in lines.iter().enumerate() {
+            if let Some(heading) = headings.get(&(page, at)) {
+                out.heading(*heading);
+            }
             out.push(&line.text)?;
             out.end_line()?;
         }

@@ -1,5 +1,6 @@
 //! What is understood of a file, to be seen before anything is counted.
 
+use crate::field_type::{FieldType, TypeTally};
 use crate::records::{Output, Record, field_value};
 use crate::translations::{SOURCE, TARGET};
 use crate::{Kind, Metadata, Refusal, TextSink};
@@ -132,6 +133,13 @@ pub struct Column {
     pub filled: usize,
     /// Its first distinct values.
     pub examples: Vec<String>,
+    /// What most of its values are: `date`, `number`, `category` or `text`.
+    #[cfg_attr(feature = "schema", schema(value_type = String))]
+    #[serde(default, rename = "type")]
+    pub field_type: FieldType,
+    /// Whether its dates can be read in two ways, such as `03/04/2024`.
+    #[serde(default)]
+    pub is_ambiguous: bool,
 }
 
 /// The beginning of a text, on one line.
@@ -149,11 +157,13 @@ struct Seen {
     header: String,
     values: BTreeSet<u64>,
     score: usize,
+    types: TypeTally,
 }
 
 impl Seen {
     /// Returns whether the value is new. Answers differ from each other and have several words, unlike categories, ids and addresses.
     fn add(&mut self, value: &str) -> bool {
+        self.types.add(value);
         let hash = value
             .bytes()
             .take(1000)
@@ -200,6 +210,11 @@ impl Tables {
             let best = (0..seen.len()).rev().max_by_key(|at| score(&seen[*at]));
             table.text_column = best.filter(|at| seen[*at].score > 0);
             table.rows.iter_mut().for_each(|row| row.resize(seen.len(), String::new()));
+            for (column, seen) in table.columns.iter_mut().zip(&seen) {
+                column.field_type = seen.types.field_type(seen.values.len());
+                column.is_ambiguous =
+                    seen.types.dates.are_dates() && seen.types.dates.spelling().rival().is_some();
+            }
             let is_hidden = sheets.iter().any(|sheet| sheet.is_hidden && sheet.name == table.name);
             scored.push(((is_hidden, std::cmp::Reverse(best.map_or(0, |at| score(&seen[at])))), table));
         }

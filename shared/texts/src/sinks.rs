@@ -29,7 +29,7 @@ pub fn read_all(name: &str, file: impl Read) -> Result<String, Refusal> {
         }
         refusal.is_none()
     });
-    refusal.map_or_else(|| Ok(String::from_utf8_lossy(&text).into_owned()), Err)
+    refusal.map_or_else(|| Ok(base::headings::unmarked(&String::from_utf8_lossy(&text))), Err)
 }
 
 /// Returns a file's first text. Meant for small files such as word lists.

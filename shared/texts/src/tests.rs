@@ -2,6 +2,7 @@
 
 use crate::testing::Collected;
 use crate::{Kind, Options, Refusal, read};
+use base::headings::{Heading, unmarked};
 use std::io::{Cursor, Write as _};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
@@ -22,7 +23,7 @@ pub fn read_all(name: &str, file: &[u8]) -> Result<Collected, Refusal> {
 
 pub fn check(name: &str, file: &[u8], kind: Kind, expected: &str) {
     let texts = read_all(name, file).unwrap_or_else(|refusal| panic!("{name}: {refusal}"));
-    assert_eq!((texts.texts[0].1, texts.all().as_str()), (Some(kind), expected), "{name}");
+    assert_eq!((texts.texts[0].1, unmarked(&texts.all()).as_str()), (Some(kind), expected), "{name}");
 }
 
 const WORD: &str = r#"<?xml version="1.0"?><w:document xmlns:w="w" xmlns:mc="mc"><w:body>
@@ -30,6 +31,30 @@ const WORD: &str = r#"<?xml version="1.0"?><w:document xmlns:w="w" xmlns:mc="mc"
     <w:r><w:rPr><w:vanish/></w:rPr><w:t>hidden</w:t></w:r><w:del><w:r><w:delText>gone</w:delText></w:r></w:del><w:r><w:t>&amp; tea</w:t></w:r></w:p>
     <mc:AlternateContent><mc:Choice><w:p><w:r><w:t>box</w:t></w:r></w:p></mc:Choice><mc:Fallback><w:p><w:r><w:t>box</w:t></w:r></w:p></mc:Fallback></mc:AlternateContent>
     </w:body></w:document>"#;
+
+#[test]
+fn headings_are_marked_with_their_levels() {
+    let styles = br#"<w:styles xmlns:w="w"><w:style w:styleId="Titel1"><w:name w:val="heading 1"/></w:style></w:styles>"#;
+    let word = br#"<w:document xmlns:w="w"><w:p><w:pPr><w:pStyle w:val="Titel1"/></w:pPr><w:r><w:t>Tales</w:t></w:r></w:p>
+        <w:p><w:pPr><w:outlineLvl w:val="1"/></w:pPr><w:r><w:t>F</w:t><w:t>og</w:t></w:r></w:p><w:p><w:r><w:t>It came.</w:t></w:r></w:p></w:document>"#;
+    let word = zipped(&[("word/document.xml", word), ("word/styles.xml", styles)]);
+    let flat = br#"<?xml version="1.0"?><office:document xmlns:office="o" xmlns:text="t"><office:body><office:text><text:h>Tales</text:h>
+        <text:h text:outline-level="2">Fog</text:h><text:p>It came.</text:p></office:text></office:body></office:document>"#;
+    let tei = b"<TEI><text><body><div><head>Tales</head><div><head>Fog</head><p>It came.</p></div></div></body></text></TEI>";
+
+    for (name, file) in [
+        ("a.docx", &word[..]),
+        ("a.fodt", flat),
+        ("a.xml", tei),
+        ("a.html", b"<h1>Tales</h1><h3 hidden>No</h3><h2><b>Fog</b></h2><p>It came."),
+        ("a.md", b"# Tales\n\nFog\n---\n\nIt came."),
+    ] {
+        let text = read_all(name, file).unwrap().all();
+        let headings =
+            text.lines().filter_map(|line| Some((Heading::read(line.as_bytes())?.level, line.trim())));
+        assert_eq!(headings.collect::<Vec<_>>(), [(1, "Tales"), (2, "Fog")], "{name}");
+    }
+}
 
 #[test]
 fn documents_give_the_words_that_a_reader_sees() {

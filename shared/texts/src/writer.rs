@@ -5,6 +5,7 @@
 
 use crate::records::{Break, Cells, Layout, Records};
 use crate::{Refusal, TextSink, kind};
+use base::headings::{Heading, unmarked};
 use base::limits;
 use std::io;
 
@@ -31,6 +32,8 @@ pub struct TextWriter<'a> {
     line_bytes: usize,
     /// Whether there is text since the last record boundary.
     has_record: bool,
+    /// Its mark waits for the next text, since a heading may be empty or be given twice.
+    heading: Option<Heading>,
     scratch: Vec<u8>,
 }
 
@@ -62,6 +65,7 @@ impl<'a> TextWriter<'a> {
             piece: String::new(),
             line_bytes: 0,
             has_record: false,
+            heading: None,
             scratch: Vec::new(),
         }
     }
@@ -73,15 +77,25 @@ impl<'a> TextWriter<'a> {
     ) -> Result<Option<String>, Refusal> {
         self.is_holding = true;
         read(self)?;
-        if !std::mem::take(&mut self.is_holding) || !kind::is_word_transcript(&self.piece) {
+        if !std::mem::take(&mut self.is_holding) {
             return Ok(None);
         }
+        let text = unmarked(&self.piece);
+        if !kind::is_word_transcript(&text) {
+            return Ok(None);
+        }
+
         (self.line_bytes, self.has_record) = (0, false);
-        Ok(Some(std::mem::take(&mut self.piece)))
+        self.piece.clear();
+        Ok(Some(text))
     }
 
     /// Appends text without a separator, so it may continue the previous word.
     pub fn push(&mut self, text: &str) -> io::Result<()> {
+        if let Some(heading) = self.heading.take_if(|_| !text.trim().is_empty()) {
+            self.end_line()?;
+            heading.write(&mut self.piece);
+        }
         if !text.is_empty() {
             self.line_bytes = self.line_bytes.saturating_add(text.len());
             self.has_record = true;
@@ -195,6 +209,13 @@ impl Layout for TextWriter<'_> {
             self.table_break(what)?;
         }
         Ok(self.end_line()?)
+    }
+
+    fn heading(&mut self, mut heading: Heading) {
+        heading.is_chapter |= self.heading.is_some_and(|outer| outer.is_chapter);
+        if matches!(self.target, Target::Texts(_)) {
+            self.heading = Some(heading);
+        }
     }
 
     fn skip(&mut self, count: usize) {

@@ -25,15 +25,22 @@ pub enum Mode {
 }
 
 /// Marks the byte of the mode `words`, whose low bits are options.
-const WORDS_BYTE: u8 = 0x40;
+const WORDS_BYTE: u8 = 0xC0;
+/// The same with `social`. There is one bit less, so that of `turkish` is left out.
+const SOCIAL_BYTE: u8 = 0x20;
+/// The same two for the former rules.
+const FORMER_BYTE: u8 = 0x40;
+const FORMER_SOCIAL_BYTE: u8 = 0x80;
 /// The same for the legacy rules with options.
 const LEGACY_BYTE: u8 = 0x10;
 
 const LEGACY_RECIPE: &str = "words by UAX #29 of Unicode 17, lower-cased and composed (NFC); apostrophes and ligatures alike, nothing \
     invisible, cut words joined if they stand elsewhere; where no spaces part words, by the dictionaries of ICU4X 2.3";
-/// What the current rules add to the legacy ones.
+/// What the former rules add to the legacy ones.
 pub(super) const ADDED_RULES: &str =
     "; formulas such as H₂O are one word; note marks and outer underscores are ignored";
+/// What the current rules add to those.
+pub(super) const WHOLE_CHARACTERS: &str = "; no character is divided";
 
 /// The name and recipe of `words` with each set of options, indexed by the option bits.
 static WITH: LazyLock<Vec<[String; 2]>> = LazyLock::new(|| {
@@ -87,8 +94,9 @@ impl Mode {
             true => rules.replace("lower-cased", "case-sensitive"),
             false => rules.to_owned(),
         };
-        let added = if self.is_current_words() { ADDED_RULES } else { "" };
-        options.fold(rules + added, |text, option| text + "; " + option)
+        let added = if self.has_added_rules() { ADDED_RULES } else { "" };
+        let latest = if self.keeps_characters_whole() { WHOLE_CHARACTERS } else { "" };
+        options.fold(rules + added + latest, |text, option| text + "; " + option)
     }
 
     /// Identifies the rules in one line. Programs read it, and it is hashed into the keys of tasks: do not reword it.
@@ -140,22 +148,44 @@ impl Mode {
     /// boundaries. They have the same name, and are used by stored counts and by clusters with members of that release.
     pub fn legacy(self) -> Option<Mode> {
         match self.is_words() {
-            true => WordOptions::from_bits(self.bits() | WordOptions::LEGACY.bits()).map(Mode::WordsWith),
+            true => WordOptions::from_bits(self.current().bits() | WordOptions::LEGACY.bits())
+                .map(Mode::WordsWith),
             false => Some(self),
         }
     }
 
-    /// The inverse of [`Self::legacy`].
+    /// Returns this mode as wordraft 0.3.0 defines it. A legacy mode stays as it is.
+    ///
+    /// The former rules of `words` can divide a character of Thai, Lao, Khmer or Burmese. They are otherwise the current ones, so their
+    /// tables can be merged and compared with current tables.
+    pub fn former(self) -> Mode {
+        if self.keeps_characters_whole() {
+            Mode::words_with(self.bits() | WordOptions::FORMER.bits())
+        } else {
+            self
+        }
+    }
+
+    pub(super) const fn keeps_characters_whole(self) -> bool {
+        match self {
+            Mode::WordsWith(options) => {
+                options.bits() & WordOptions::REVISIONS == 0 && !options.has_only_former_rules()
+            }
+            _ => self.is_words(),
+        }
+    }
+
+    /// The inverse of [`Self::legacy`] and [`Self::former`].
     pub fn current(self) -> Mode {
-        if self.is_words() { Mode::words_with(self.bits() & !WordOptions::LEGACY.bits()) } else { self }
+        if self.is_words() { Mode::words_with(self.bits() & !WordOptions::REVISIONS) } else { self }
     }
 
     /// Whether phrases end at a [record boundary](base::RECORD_BOUNDARY). The other modes are fixed, and take it for a space.
     pub const fn has_records(self) -> bool {
-        self.is_current_words()
+        self.has_added_rules()
     }
 
-    pub(super) const fn is_current_words(self) -> bool {
+    pub(super) const fn has_added_rules(self) -> bool {
         self.is_words() && self.bits() & WordOptions::LEGACY.bits() == 0
     }
 
@@ -165,36 +195,43 @@ impl Mode {
     }
 
     pub(super) fn without_options(self) -> Mode {
-        if self.is_words() { Mode::words_with(self.bits() & WordOptions::LEGACY.bits()) } else { self }
+        match self {
+            Mode::WordsWith(options) if options.has_only_former_rules() => Mode::Words.former(),
+            Mode::WordsWith(options) => Mode::words_with(options.bits() & WordOptions::REVISIONS),
+            _ => self,
+        }
     }
 
     pub(super) fn options(self) -> Option<WordOptions> {
-        WordOptions::from_bits(self.bits() & !WordOptions::LEGACY.bits())
+        WordOptions::from_bits(self.bits() & !WordOptions::REVISIONS)
     }
 
-    const fn bits(self) -> u8 {
+    const fn bits(self) -> u16 {
         match self {
             Mode::WordsWith(options) => options.bits(),
             _ => 0,
         }
     }
 
-    fn words_with(bits: u8) -> Mode {
+    fn words_with(bits: u16) -> Mode {
         WordOptions::from_bits(bits).map_or(Mode::Words, Mode::WordsWith)
     }
 
     /// The binary encoding, as used in table headers. `words` also depends on its dictionaries: changing them
     /// requires a new byte and a new [recipe](Mode::recipe), so that members never merge incompatible counts.
     pub(super) const fn to_byte(self) -> u8 {
+        let low = (self.bits() & WordOptions::LOW) as u8;
+        let is_social = self.bits() & WordOptions::SOCIAL.bits() != 0;
         match self {
             Mode::Unicode => 0,
             Mode::Whitespace => 1,
             Mode::Ascii => 2,
-            // Its own bit takes the place of the mark.
-            _ if self.bits() & WordOptions::SOCIAL.bits() != 0 => self.bits(),
-            _ if self.is_current_words() => WORDS_BYTE | self.bits(),
+            _ if self.keeps_characters_whole() && is_social => SOCIAL_BYTE | (low >> 1) | (low & 1),
+            _ if self.keeps_characters_whole() => WORDS_BYTE | low,
+            _ if is_social => FORMER_SOCIAL_BYTE | low,
+            _ if self.has_added_rules() => FORMER_BYTE | low,
             Mode::WordsWith(WordOptions::LEGACY) => 3,
-            _ => LEGACY_BYTE | self.bits() & WordOptions::ALL.bits(),
+            _ => LEGACY_BYTE | low,
         }
     }
 

@@ -33,12 +33,11 @@ pub(super) fn for_each_normalised_at(
     scratch: &mut Vec<u8>,
     mut word: impl FnMut(&[u8], Range<usize>),
 ) {
-    let keeps_case = mode.has(WordOptions::CASE);
     let mut word = |raw: &[u8], at| word(trimmed(mode, raw), at);
     // These are the lead bytes of all superscript and subscript digits.
-    let may_have_formula = mode.is_current_words() && segment.bytes().any(|byte| matches!(byte, 0xc2 | 0xe2));
+    let may_have_formula = mode.has_added_rules() && segment.bytes().any(|byte| matches!(byte, 0xc2 | 0xe2));
     let mut formulas = (may_have_formula && segment.contains(is_script_digit)).then(Formulas::default);
-    for_each_part(segment, keeps_case, scratch, |part, at| match &mut formulas {
+    for_each_part(segment, mode, scratch, |part, at| match &mut formulas {
         Some(formulas) => {
             formulas.push(&String::from_utf8_lossy(part), at.clone(), &segment[at.end..], &mut word)
         }
@@ -51,7 +50,7 @@ pub(super) fn for_each_normalised_at(
 #[inline(always)]
 pub(super) fn trimmed(mode: Mode, mut word: &[u8]) -> &[u8] {
     while let [b'_', rest @ ..] | [rest @ .., b'_'] = word
-        && mode.is_current_words()
+        && mode.has_added_rules()
     {
         word = rest;
     }
@@ -60,7 +59,7 @@ pub(super) fn trimmed(mode: Mode, mut word: &[u8]) -> &[u8] {
 
 fn for_each_part(
     segment: &str,
-    keeps_case: bool,
+    mode: Mode,
     scratch: &mut Vec<u8>,
     mut word: impl FnMut(&[u8], Range<usize>),
 ) {
@@ -77,6 +76,7 @@ fn for_each_part(
         may_be_several |= letter == Letter::Alone;
     }
     // Some capitals are not in NFC although their lower case is, such as the kelvin sign.
+    let keeps_case = mode.has(WordOptions::CASE);
     if are_themselves && !(keeps_case && has_uppercase(segment.as_bytes())) {
         let raw = segment.as_bytes();
         let is_cased = has_uppercase(raw) || raw.iter().any(u8::is_ascii_uppercase);
@@ -85,12 +85,12 @@ fn for_each_part(
     if may_be_several {
         return runs(segment, |run| {
             let start = within(segment, run).start;
-            for_each_in_run(run, keeps_case, scratch, &mut |normalised, at| {
+            for_each_in_run(run, mode, scratch, &mut |normalised, at| {
                 word(normalised, start + at.start..start + at.end)
             });
         });
     }
-    for_each_in_run(segment, keeps_case, scratch, &mut word);
+    for_each_in_run(segment, mode, scratch, &mut word);
 }
 
 /// A quick check that a segment, with its ASCII letters already lower-cased, needs only to be [`trimmed`]. It does not
@@ -169,7 +169,8 @@ impl Letter {
     }
 }
 
-fn for_each_in_run(run: &str, keeps_case: bool, scratch: &mut Vec<u8>, word: Visitor<'_>) {
+fn for_each_in_run(run: &str, mode: Mode, scratch: &mut Vec<u8>, word: Visitor<'_>) {
+    let keeps_case = mode.has(WordOptions::CASE);
     let mut spelled = |part: &str, at: Range<usize>| {
         scratch.clear();
         match keeps_case {
@@ -183,12 +184,12 @@ fn for_each_in_run(run: &str, keeps_case: bool, scratch: &mut Vec<u8>, word: Vis
         }
     };
     match plain(run) {
-        None => split_run(run, |part| spelled(part, within(run, part))),
+        None => split_run(mode, run, |part| spelled(part, within(run, part))),
         // Segment again: a substituted apostrophe or space may split where the original character joined.
         Some(Plain { text, origins }) => {
             let origin = |at: usize| origins.get(at).copied().unwrap_or(run.len());
             runs(&text, |run| {
-                split_run(run, |part| {
+                split_run(mode, run, |part| {
                     let Range { start, end } = within(&text, part);
                     spelled(part, origin(start)..origin(end));
                 });
@@ -344,7 +345,7 @@ mod tests {
     fn most_letters_are_themselves() {
         let slow = |segment: &str| {
             let mut words = Vec::new();
-            for_each_in_run(segment, false, &mut Vec::new(), &mut |word, _| {
+            for_each_in_run(segment, Mode::Words, &mut Vec::new(), &mut |word, _| {
                 words.push(String::from_utf8(trimmed(Mode::Words, word).to_vec()).unwrap());
             });
             words

@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization;
 
 /// A non-empty set of options for the mode `words`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct WordOptions(u8);
+pub struct WordOptions(u16);
 
 /// An option with its name and description.
 struct Choice {
@@ -70,17 +70,30 @@ impl WordOptions {
     pub const ALL: WordOptions = WordOptions(15);
     /// Marks the [legacy rules](super::Mode::legacy). It has no name, and combines only with [`Self::ALL`].
     pub(super) const LEGACY: WordOptions = WordOptions(64);
+    /// Marks the [former rules](super::Mode::former). It has no name either.
+    pub(super) const FORMER: WordOptions = WordOptions(256);
+    /// The bits of these two marks.
+    pub(super) const REVISIONS: u16 = WordOptions::LEGACY.0 | WordOptions::FORMER.0;
     /// The named options of the low bits.
-    pub(super) const LOW: u8 = WordOptions::LEGACY.0 - 1;
-    pub(super) const BITS_MAX: u8 = WordOptions::SOCIAL.0 | WordOptions::LOW;
+    pub(super) const LOW: u16 = WordOptions::LEGACY.0 - 1;
+    pub(super) const BITS_MAX: u16 = WordOptions::FORMER.0 | WordOptions::SOCIAL.0 | WordOptions::LOW;
 
-    pub(super) fn from_bits(bits: u8) -> Option<WordOptions> {
-        let is_legacy = bits & WordOptions::LEGACY.0 != 0;
-        (bits > 0 && (!is_legacy || bits <= WordOptions::LEGACY.0 | WordOptions::ALL.0))
-            .then_some(WordOptions(bits))
+    pub(super) fn from_bits(bits: u16) -> Option<WordOptions> {
+        let options = WordOptions(bits);
+        let is_valid = if options.has(WordOptions::LEGACY) {
+            bits <= WordOptions::LEGACY.0 | WordOptions::ALL.0
+        } else {
+            bits > 0 && !(options.has(WordOptions::FORMER) && options.has_only_former_rules())
+        };
+        is_valid.then_some(options)
     }
 
-    pub(super) const fn bits(self) -> u8 {
+    /// No mode bytes are left for a revision of `social` with `turkish`.
+    pub(super) const fn has_only_former_rules(self) -> bool {
+        self.has(WordOptions::SOCIAL) && self.has(WordOptions::TURKISH)
+    }
+
+    pub(super) const fn bits(self) -> u16 {
         self.0
     }
 

@@ -66,7 +66,7 @@ impl Partial {
         let mut edges = Edges::Open(Vec::new());
         let mut tables = Vec::new();
         for piece in pieces {
-            if piece.mode() != mode {
+            if piece.mode().former() != mode.former() {
                 return Err(CountError::Modes(mode, piece.mode()));
             }
             edges = edges.join(mode, piece.edges, |closed| joints.count(closed))?;

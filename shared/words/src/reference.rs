@@ -133,7 +133,7 @@ fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
             continue;
         };
         let mut is_alone = before.len() == 1;
-        if mode.is_current_words() {
+        if mode.has_added_rules() {
             let [near, next] = [near, next].map(Option::unwrap_or_default);
             (last, first) = (
                 words(mode, near).pop().unwrap_or(last),
@@ -216,7 +216,7 @@ fn in_runs(mode: Mode, segments: Vec<&str>) -> Vec<String> {
     let mut runs: Vec<String> = Vec::new();
     for segment in segments {
         let may_be_formula = |parts: [&str; 2]| {
-            mode.is_current_words()
+            mode.has_added_rules()
                 && parts.iter().all(|part| part.contains(is_alphanumeric))
                 && parts.iter().any(|part| part.contains(is_script_digit))
         };

@@ -2,7 +2,7 @@
 
 use super::engine::CharacterCounts;
 use super::letters::Letters;
-use super::mode::{ADDED_RULES, Mode};
+use super::mode::{ADDED_RULES, Mode, WHOLE_CHARACTERS};
 use super::overview::Overview;
 use super::summary::{Summary, SummaryWord};
 use super::table::Totals;
@@ -105,9 +105,12 @@ impl CountReport {
         CountReport { sequence: words, recipe, ..self }
     }
 
-    /// Returns the exact mode. In JSON, only the recipe shows the [legacy rules](Mode::legacy).
+    /// Returns the exact mode. In JSON, only the recipe shows the [legacy](Mode::legacy) or [former](Mode::former) rules.
     pub fn rules(&self) -> Mode {
-        self.mode.legacy().filter(|_| !self.recipe.contains(ADDED_RULES)).unwrap_or(self.mode)
+        if self.recipe.contains(WHOLE_CHARACTERS) {
+            return self.mode;
+        }
+        self.mode.legacy().filter(|_| !self.recipe.contains(ADDED_RULES)).unwrap_or(self.mode.former())
     }
 
     /// Describes the rules for people.

@@ -156,7 +156,7 @@ impl Table {
         crate::hyphens::settle(self)
     }
 
-    /// Merges tables by adding their counts.
+    /// Merges tables by adding their counts. If some have the [former rules](Mode::former), the sum has those of the first.
     ///
     /// # Panics
     ///
@@ -164,7 +164,11 @@ impl Table {
     pub fn merge(mode: Mode, tables: &[Table]) -> Table {
         let Some(first) = tables.first() else { return Table::empty(mode) };
         for Table { rules, .. } in tables {
-            assert!(rules.mode == mode, "a table of the mode {} is merged with others of {mode}", rules.mode);
+            assert!(
+                rules.mode.former() == mode.former(),
+                "a table of the mode {} is merged with others of {mode}",
+                rules.mode
+            );
             let (one, other) = (first.unicode(), rules.unicode);
             assert!(one == other, "a table counted by Unicode {other} is merged with one by Unicode {one}");
         }

@@ -4,11 +4,13 @@
 //! Like the Unicode version, their version is part of the definition of the mode `words`.
 
 use super::ideographs::{Bigrams, Ideographs};
+use super::mode::Mode;
 use super::segment::segments;
 use super::unicode::is_alphanumeric;
 use icu_segmenter::options::WordBreakInvariantOptions;
 use icu_segmenter::{WordSegmenter, WordSegmenterBorrowed};
 use std::sync::OnceLock;
+use unicode_normalization::char::is_combining_mark;
 
 static DICTIONARIES: OnceLock<Dictionaries> = OnceLock::new();
 
@@ -52,7 +54,7 @@ pub(super) const fn is_plain_ideograph(letter: char) -> bool {
 }
 
 /// Calls `word` with every word of one of the [`runs`].
-pub(super) fn split_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
+pub(super) fn split_run<'a>(mode: Mode, run: &'a str, mut word: impl FnMut(&'a str)) {
     if !is_unspaced(run) || run.chars().nth(1).is_none() {
         return word(run);
     }
@@ -62,11 +64,26 @@ pub(super) fn split_run<'a>(run: &'a str, mut word: impl FnMut(&'a str)) {
     }
     let mut from = 0;
     for to in others.segment_str(run) {
+        // The dictionary cuts a word that it does not know anywhere.
+        if mode.keeps_characters_whole() && is_within_character(run, to) {
+            continue;
+        }
         if run[from..to].contains(is_alphanumeric) {
             word(&run[from..to]);
         }
         from = to;
     }
+}
+
+/// Whether a cut would part a sign from the consonant that it belongs to.
+fn is_within_character(run: &str, at: usize) -> bool {
+    // The vowels of Thai and Lao that are letters to Unicode, and the signs that stack consonants in Burmese and Khmer.
+    let needs_next =
+        |sign| matches!(sign, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}' | '\u{1039}' | '\u{17d2}');
+    let needs_previous = |sign| {
+        is_combining_mark(sign) || matches!(sign, '\u{e30}'..='\u{e33}' | '\u{e45}' | '\u{eb0}'..='\u{eb3}')
+    };
+    at < run.len() && (run[..at].ends_with(needs_next) || run[at..].starts_with(needs_previous))
 }
 
 /// Like [`split_run`], for a text of plain ideographs only.
@@ -150,7 +167,7 @@ mod tests {
 
     fn words(text: &str) -> Vec<&str> {
         let mut words = Vec::new();
-        runs(text, |run| split_run(run, |word| words.push(word)));
+        runs(text, |run| split_run(Mode::Words, run, |word| words.push(word)));
         words
     }
 

@@ -6,7 +6,8 @@ use api::{
     MissingChunks, ProgressView, RefusedFile, Stage, StateView, Ttl, ValueView, WhyDeleted, WorkerView,
 };
 use node::api::{IncompleteView, KeyView};
-use node::state_machine::{Deletion, Document, Job, JobState, KeyEvent, KeyHappened};
+use node::sources;
+use node::state_machine::{Deletion, Document, Job, JobState, KeyEvent, KeyHappened, TextFields};
 use node::wire::peer::{self, JobProgress, WorkerProgress};
 use words::Totals;
 
@@ -26,7 +27,14 @@ pub fn document(document: &Document) -> DocumentView {
         fields: Default::default(),
         incomplete: None,
         word_list: document.word_list().map(str::to_owned),
+        table: None,
+        replaced_by: None,
     }
+}
+
+pub fn described(text: &Document, fields: Option<&TextFields>) -> DocumentView {
+    let table = fields.and_then(|fields| fields.get(sources::TABLE)).cloned();
+    DocumentView { fields: sources::own_fields(fields), table, ..document(text) }
 }
 
 pub fn missing_chunks(text: &IncompleteView) -> MissingChunks {
@@ -42,7 +50,7 @@ pub fn added_text(text: &Document) -> AddedFile {
 /// `None` if no text was stored.
 pub fn added_file(file: &StoredFile) -> Option<AddedFile> {
     let added = |StoredText { document: text, notes, fields }: &StoredText| AddedDocument {
-        document: DocumentView { fields: fields.iter().cloned().collect(), ..document(text) },
+        document: described(text, Some(&fields.iter().cloned().collect())),
         notes: notes.clone(),
     };
     let mut documents: Vec<AddedDocument> = file.texts.iter().map(added).collect();

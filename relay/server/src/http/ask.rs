@@ -12,8 +12,9 @@ use base::limits;
 use futures_util::FutureExt as _;
 use node::wire::invitation::Permission;
 use questions::forms::Form;
+use questions::matches::Matches;
 use questions::selection::Selection;
-use questions::{Analysis, Answered, Ask, Paging, Question, Registry, check_range};
+use questions::{Analysis, Answered, Ask, Paging, Question, Registry, Subject as _, check_range};
 use serde::Deserialize;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder, Parameter, Paths};
 use utoipa::openapi::{ArrayBuilder, Content, ObjectBuilder, Ref, RefOr, ResponseBuilder, Schema, Type};
@@ -215,6 +216,13 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         let warnings = ArrayBuilder::new().description(Some(about)).items(String::schema());
         answer.properties.insert("warnings".into(), warnings.into());
 
+        if Q::SIGNATURE.takes("matches") {
+            let about =
+                "What each search pattern matched, and what it nearly did. See the parameter `matches`.";
+            let searches =
+                ArrayBuilder::new().description(Some(about)).items(Ref::from_schema_name(Matches::name()));
+            answer.properties.insert("searches".into(), searches.into());
+        }
         if Q::ANALYSIS.contains(&"forms") {
             let members = ArrayBuilder::new().items(Ref::from_schema_name(Form::name()));
             let about = "With `forms` or `lemmas`: the forms that each word stands for, most frequent first.";
@@ -223,7 +231,11 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         }
     }
 
-    let mut schemas = vec![(Q::Answer::name().into(), schema), (Form::name().into(), Form::schema())];
+    let mut schemas = vec![
+        (Q::Answer::name().into(), schema),
+        (Form::name().into(), Form::schema()),
+        (Matches::name().into(), Matches::schema()),
+    ];
     Q::Answer::schemas(&mut schemas);
     schemas
 }

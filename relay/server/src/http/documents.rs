@@ -87,14 +87,16 @@ pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> A
         Some(false) => Stored::Once,
         Some(true) => Stored::WithCopies,
     };
-    let (documents, fields) = access.node.chosen_texts(&parameters.documents, stored).await?;
+    let catalogue = access.node.catalogue().await?;
+    let chosen = catalogue.choose(&parameters.documents, stored)?;
+    let replaced = catalogue.sources().replaced();
     let cluster = access.node.cluster().await?;
     let view = |document: &Document| DocumentView {
-        fields: fields.get(&document.id).cloned().unwrap_or_default(),
+        replaced_by: replaced.get(&document.id).copied(),
         incomplete: missing_chunks(&cluster, document.id),
-        ..view::document(document)
+        ..view::described(document, catalogue.fields.get(&document.id))
     };
-    Ok(Json(DocumentList { documents: documents.iter().map(view).collect() }))
+    Ok(Json(DocumentList { documents: chosen.texts.iter().map(view).collect(), warnings: chosen.warnings }))
 }
 
 /// Set fields of texts
@@ -253,7 +255,11 @@ pub async fn show(
     let known = access.node.document(document).await?;
     let fields = access.node.fields_of(document).await?;
     let incomplete = missing_chunks(&access.node.cluster().await?, document);
-    Ok(Json(DocumentView { fields, incomplete, ..view::document(&known) }))
+    let mut replaced_by = None;
+    if fields.contains_key(node::sources::REPLACED_BY) {
+        replaced_by = access.node.catalogue().await?.sources().replaced().remove(&document);
+    }
+    Ok(Json(DocumentView { incomplete, replaced_by, ..view::described(&known, Some(&fields)) }))
 }
 
 /// Rename a text

@@ -47,6 +47,7 @@ mod stop_words;
 mod tests;
 pub(crate) mod tls_onboarding;
 mod uploads;
+mod versions;
 mod words;
 
 use crate::driver::NodeHandle;
@@ -130,6 +131,7 @@ fn described(state: &AppState) -> Described {
         .of_room_with_lists(View, routes!(documents::list))
         .of_room(Contribute, routes!(documents::add))
         .of_room_with_lists(Contribute, routes!(documents::describe))
+        .of_room_with_lists(Contribute, routes!(versions::make_current))
         .of_room(View, routes!(documents::show))
         .of_room(Contribute, routes!(documents::rename, documents::remove))
         .of_room(Read, routes!(documents::content))

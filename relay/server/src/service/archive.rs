@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures_util::{Stream, stream};
 use node::api::ErrorCode;
 use node::block::BlockRef;
+use node::sources::{Sources, is_own_field};
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
 use tables::{Cell, Sheet};
@@ -28,7 +29,9 @@ impl NodeHandle {
         };
         let permit = DOWNLOADS.try_acquire().map_err(busy)?;
         let (mut texts, mut fields) = (self.documents().await?, self.fields().await?);
-        texts.retain(|text| text.expires_at.is_none());
+        // Restored texts get new ids, so earlier versions would count again.
+        let replaced = Sources::new(&texts, &fields).replaced();
+        texts.retain(|text| text.expires_at.is_none() && !replaced.contains_key(&text.id));
         if texts.len() > TEXTS_MAX {
             let message = format!("an archive has at most {TEXTS_MAX} texts");
             return Err(request_error(ErrorCode::TooLarge, message, "use `wordraft backup`"));
@@ -67,8 +70,12 @@ impl NodeHandle {
 }
 
 fn table(index: &[Entry]) -> io::Result<Vec<u8>> {
-    let names: BTreeSet<&str> =
-        index.iter().flat_map(|entry| entry.fields.keys()).map(String::as_str).collect();
+    let names: BTreeSet<&str> = index
+        .iter()
+        .flat_map(|entry| entry.fields.keys())
+        .map(String::as_str)
+        .filter(|name| is_own_field(name))
+        .collect();
     let row = |entry: &Entry| {
         let values = [Some(&entry.file)].into_iter().chain(names.iter().map(|name| entry.fields.get(*name)));
         values.map(|value| value.cloned().map_or(Cell::Empty, Cell::Text)).collect()

@@ -5,6 +5,7 @@ use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use futures_util::future::try_join;
 use node::api::{Reply, Request};
+use node::sources::Sources;
 use node::state_machine::Document;
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -19,6 +20,12 @@ pub struct Catalogue {
     version: u64,
     pub texts: Vec<Document>,
     pub fields: Arc<AllFields>,
+}
+
+impl Catalogue {
+    pub fn sources(&self) -> Sources<'_> {
+        Sources::new(&self.texts, &self.fields)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -47,7 +54,7 @@ impl CatalogueCache {
 
 impl NodeHandle {
     /// Has every change that was acknowledged before the call.
-    pub(super) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
+    pub(crate) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
         // The version is read first. If the lists turn out newer, it will never be current again.
         let version = self.texts_version().await?;
         if let Some(catalogue) = self.catalogue_cache.get(version) {

@@ -1,12 +1,14 @@
 //! Selects stored texts by id, by name, or by conditions on their fields.
 
-use super::names::{Names, some_of, with_copies, without_copies};
-use super::{ServiceResult, request_error, sort_key, unpack};
+use super::names::{Names, some_of};
+use super::{CorpusError, ServiceResult, request_error, sort_key, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
 use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::sources::{Sources, is_own_field};
 use node::state_machine::{Document, TextFields};
 use questions::fields::value_of;
+use questions::report::counted;
 use questions::selection::{Condition, Selection};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -53,7 +55,7 @@ impl NodeHandle {
         stored: Stored,
     ) -> ServiceResult<(Vec<Document>, Arc<AllFields>)> {
         let catalogue = self.catalogue().await?;
-        let texts = list(&catalogue.texts, &catalogue.fields, which, stored)?;
+        let texts = catalogue.choose(which, stored)?.texts;
         Ok((texts, catalogue.fields.clone()))
     }
 }
@@ -63,12 +65,14 @@ pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
 
 pub struct Chosen {
     pub texts: Vec<Document>,
-    /// The number of texts that were left out as copies of these.
-    pub copies: usize,
+    /// The copies and earlier versions that were left out.
+    pub warnings: Vec<String>,
 }
 
-fn list(all: &[Document], fields: &AllFields, which: &str, stored: Stored) -> ServiceResult<Vec<Document>> {
-    Ok(choose_within(all, fields, which, stored, &|| Ok(()))?.texts)
+impl super::catalogue::Catalogue {
+    pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
+        choose_within(&self.texts, &self.fields, which, stored, &|| Ok(()))
+    }
 }
 
 pub fn choose_within(
@@ -80,7 +84,7 @@ pub fn choose_within(
 ) -> ServiceResult<Chosen> {
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
-        return Ok(Chosen { texts: all.to_vec(), copies: 0 });
+        return Ok(Chosen { texts: all.to_vec(), warnings: Vec::new() });
     }
 
     let mut texts: Vec<&Document> = all.iter().collect();
@@ -92,13 +96,40 @@ pub fn choose_within(
         texts = kept(texts);
     }
 
-    let mut texts: Vec<Document> = texts.into_iter().cloned().collect();
-    let with_copies = texts.len();
+    let mut warnings = Vec::new();
     if stored == Stored::Once {
-        texts = without_copies(texts, &choice.by_id, fields);
+        warnings = keep_each_once(&mut texts, &Sources::new(all, fields), &choice.by_id);
+        if texts.is_empty() && !warnings.is_empty() {
+            return Err(refusal(ErrorCode::NotFound, format!("only earlier versions of texts have {which}")));
+        }
     }
     texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
-    Ok(Chosen { copies: with_copies - texts.len(), texts })
+    Ok(Chosen { texts: texts.into_iter().cloned().collect(), warnings })
+}
+
+/// Leaves out earlier versions and copies, except `named` ones, and says so.
+fn keep_each_once(
+    texts: &mut Vec<&Document>,
+    sources: &Sources<'_>,
+    named: &BTreeSet<DocumentId>,
+) -> Vec<String> {
+    let replaced = sources.replaced();
+    let versions =
+        texts.extract_if(.., |text| replaced.contains_key(&text.id) && !named.contains(&text.id)).count();
+    let copies = sources.redundant(texts, named);
+    texts.retain(|text| !copies.contains(&text.id));
+
+    let mut warnings = Vec::new();
+    if versions > 0 {
+        warnings.push(format!("left out: {}", counted(versions as u64, "earlier version")));
+    }
+    if !copies.is_empty() {
+        warnings.push(format!(
+            "left out: {} with the same name and content as another",
+            counted(copies.len() as u64, "text")
+        ));
+    }
+    warnings
 }
 
 #[derive(Default)]
@@ -148,7 +179,7 @@ impl Choice {
             return Err(refusal(ErrorCode::NotFound, format!("no text has {which}")));
         }
         if stored == Stored::WithCopies {
-            with_copies(all, &mut choice.texts);
+            choice.texts.extend(Sources::new(all, fields).copies_of(&choice.texts).into_keys());
         }
         Ok(choice)
     }
@@ -161,16 +192,19 @@ fn matching<'a>(
     checkpoint: Checkpoint<'_>,
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
+    let all: Vec<&TextFields> = fields.values().collect();
     let mut matching: Vec<&Document> = texts.iter().collect();
     for condition in conditions {
         checkpoint()?;
 
         // A field that no text has is probably misspelt.
-        let name = condition.field();
+        let name = condition.field(&all).name;
         if fields.values().all(|fields| value_of(fields, name).is_none()) {
             return Err(no_field(fields.values(), &format!("no text has the field \"{name}\"")));
         }
-        matching.retain(|text| condition.holds(fields.get(&text.id).unwrap_or(&nothing)));
+        let own: Vec<_> = matching.iter().map(|text| fields.get(&text.id).unwrap_or(&nothing)).collect();
+        let mut met = condition.test(&own, &all).map_err(|error| CorpusError::from(error).0)?.into_iter();
+        matching.retain(|_| met.next() == Some(true));
     }
     Ok(matching)
 }
@@ -187,7 +221,7 @@ fn kept(mut texts: Vec<&Document>) -> Vec<&Document> {
 
 /// An error whose hint lists the existing fields.
 pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str) -> RequestError {
-    let names = fields.flat_map(BTreeMap::keys);
+    let names = fields.flat_map(BTreeMap::keys).filter(|name| is_own_field(name));
     let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     let hint = match known.is_empty() {
         true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),
@@ -219,6 +253,15 @@ pub(super) mod tests {
     use base::ids::Hash;
     use base::time::Time;
     use node::state_machine::BlockRef;
+
+    fn list(
+        all: &[Document],
+        fields: &AllFields,
+        which: &str,
+        stored: Stored,
+    ) -> ServiceResult<Vec<Document>> {
+        Ok(choose_within(all, fields, which, stored, &|| Ok(()))?.texts)
+    }
 
     pub fn document(id: u8, name: &str, text: &str) -> Document {
         let block = BlockRef { hash: Hash::of(text.as_bytes()), bytes: text.len() as u32 };
@@ -321,7 +364,7 @@ pub(super) mod tests {
         assert_eq!(find("GPL-2.txt", Stored::AsChosen), Ok(vec![5]), "this is its whole name");
         assert_eq!(find("GPL-2.txt", Stored::WithCopies), Ok(vec![5, 3]));
         assert_eq!(find("", Stored::Once), Ok(vec![7, 9, 5, 1]), "copies in other folders are one text");
-        let described = AllFields::from([(texts[1].id, TextFields::new())]);
+        let described = AllFields::from([(texts[1].id, TextFields::from([("year".into(), "1991".into())]))]);
         let first = &list(&texts, &described, "", Stored::Once).unwrap()[2];
         assert_eq!(first.name, "licences/GPL-2.txt", "the copy that somebody described");
         let several = find("notes.txt", Stored::Once).unwrap_err();

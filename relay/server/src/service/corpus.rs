@@ -15,10 +15,10 @@ use futures_util::future::{OptionFuture, join_all};
 use futures_util::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use node::api::{ErrorCode, RequestError};
 use node::authorship;
+use node::sources::own_fields;
 use node::state_machine::{BlockRef, Document, Job, JobKind};
 use parking_lot::Mutex;
 use questions::fields::value_of;
-use questions::report::counted;
 use questions::survey::{Order, Take};
 use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
 use search::{Segment, Segmenter};
@@ -170,15 +170,8 @@ impl Blocking {
         let mode = self.wait(self.node.mode_in_use(mode))??;
 
         let fields = catalogue.fields.clone();
-        let Chosen { texts, copies } =
+        let Chosen { texts, warnings } =
             choose_within(&catalogue.texts, &fields, &which, Stored::Once, &|| self.checkpoint())?;
-        let mut warnings = Vec::new();
-        if copies > 0 {
-            warnings.push(format!(
-                "left out: {} with the same name and content as another",
-                counted(copies as u64, "text")
-            ));
-        }
         Ok(Selected { mode, documents: texts, fields, job: None, warnings })
     }
 }
@@ -239,7 +232,7 @@ pub struct StoredCorpus {
 impl StoredCorpus {
     pub fn new(cluster: Blocking, selected: Selected) -> StoredCorpus {
         let texts = selected.documents.iter().map(|Document { id, name, .. }| {
-            let fields = Arc::new(selected.fields.get(id).cloned().unwrap_or_default());
+            let fields = Arc::new(own_fields(selected.fields.get(id)));
             Text { id: id.to_string(), name: name.clone(), fields }
         });
         // One of the threads is usually waiting for a block.
@@ -394,6 +387,14 @@ impl Corpus for StoredCorpus {
             return Err(no_field(self.selected.fields.values(), &message).into());
         }
         Ok(values)
+    }
+
+    fn values_everywhere(&self, name: &str) -> Vec<String> {
+        self.selected.fields.values().filter_map(|fields| value_of(fields, name).cloned()).collect()
+    }
+
+    fn bytes(&self) -> Option<u64> {
+        Some(self.selected.documents.iter().map(|text| text.bytes).sum())
     }
 
     fn finished_count(&self) -> Result<Option<StoredCount>> {

@@ -2,12 +2,14 @@
 
 use super::ServiceResult;
 use super::chosen::{AllFields, refusal, unknown};
-use super::names::{Copies, Names, without_copies};
+use super::names::Names;
 use crate::driver::NodeHandle;
+use api::OtherVersions;
 use base::ids::DocumentId;
 use node::api::{ErrorCode, Request, RequestError};
-use node::state_machine::{Document, TextFields, check_fields};
-use questions::fields::normalised;
+use node::sources::{Sources, TABLE};
+use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
+use questions::fields::{normalised, value_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl NodeHandle {
@@ -17,12 +19,35 @@ impl NodeHandle {
         changes: Vec<(String, TextFields)>,
         may_describe: impl Fn(&Document) -> Result<(), E>,
     ) -> Result<usize, E> {
-        let mut texts = self.documents().await?;
-        let fields = resolve(&texts, changes)?;
-        texts.retain(|text| fields.contains_key(&text.id));
-        texts.iter().try_for_each(may_describe)?;
+        let catalogue = self.catalogue().await?;
+        let mut fields = resolve(&catalogue.texts, &catalogue.fields, changes)?;
+        for (text, changes) in &mut fields {
+            make_space(catalogue.fields.get(text), changes);
+        }
+        let texts: Vec<&Document> =
+            catalogue.texts.iter().filter(|text| fields.contains_key(&text.id)).collect();
+        texts.iter().copied().try_for_each(may_describe)?;
         self.set_fields(fields).await?;
-        Ok(without_copies(texts, &BTreeSet::new(), &AllFields::new()).len())
+        Ok(texts.len() - catalogue.sources().redundant(&texts, &BTreeSet::new()).len())
+    }
+
+    /// See [`Sources::make_current`].
+    pub async fn make_current<E: From<RequestError>>(
+        &self,
+        chosen: BTreeSet<DocumentId>,
+        may_change: impl Fn(&Document) -> Result<(), E>,
+    ) -> Result<OtherVersions, E> {
+        let catalogue = self.catalogue().await?;
+        for id in &chosen {
+            let at = catalogue.texts.binary_search_by_key(id, |text| text.id);
+            let at =
+                at.map_err(|_| refusal(ErrorCode::NotFound, format!("there is no text with the id {id}")))?;
+            may_change(&catalogue.texts[at])?;
+        }
+
+        let plan = catalogue.sources().make_current(&chosen, &|text| may_change(text).is_ok());
+        self.set_fields(plan.changes).await?;
+        Ok(OtherVersions { replaced: plan.replaced, kept: plan.kept })
     }
 
     /// Field names keep their existing spelling: `Year` becomes `year` if other texts have that.
@@ -57,11 +82,24 @@ impl NodeHandle {
 /// The target size of one command, well below the limit.
 const BATCH_BYTES: usize = 128 << 10;
 
+/// The user may have all of a text's fields, so the one with its table gives way.
+fn make_space(known: Option<&TextFields>, changes: &mut TextFields) {
+    let Some(known) = known.filter(|known| known.contains_key(TABLE)) else { return };
+    let added = changes.iter().filter(|(name, value)| !value.is_empty() && value_of(known, name).is_none());
+    if known.len() + added.count() > FIELDS_MAX {
+        changes.insert(TABLE.to_owned(), String::new());
+    }
+}
+
 /// Matches each name exactly, then as an id, then as a path. Copies that are not named get their original's fields.
-fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceResult<AllFields> {
+fn resolve(
+    texts: &[Document],
+    known: &AllFields,
+    changes: Vec<(String, TextFields)>,
+) -> ServiceResult<AllFields> {
     let (names, mut resolved, mut others) = (Names::of(texts), AllFields::new(), Vec::new());
     let by_id: BTreeMap<DocumentId, &Document> = texts.iter().map(|text| (text.id, text)).collect();
-    let mut copies = Copies::default();
+    let mut originals = BTreeSet::new();
     let mut describe = |text: &Document, fields: &TextFields| {
         resolved.entry(text.id).or_default().extend(fields.clone());
     };
@@ -73,7 +111,7 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
             None if named.is_empty() => others.push((name, fields)),
             None => named.into_iter().for_each(|text| {
                 describe(text, fields);
-                copies.add(text);
+                originals.insert(text.id);
             }),
         }
     }
@@ -87,18 +125,15 @@ fn resolve(texts: &[Document], changes: Vec<(String, TextFields)>) -> ServiceRes
         }
         for text in found {
             resolved.insert(text.id, fields.clone());
-            copies.add(text);
+            originals.insert(text.id);
         }
     }
     if !missing.is_empty() {
         return Err(unknown(&names, &missing));
     }
-    for text in texts {
-        if !resolved.contains_key(&text.id)
-            && let Some(fields) = copies.original(text).and_then(|original| resolved.get(&original.id))
-        {
-            resolved.insert(text.id, fields.clone());
-        }
+    for (copy, original) in Sources::new(texts, known).copies_of(&originals) {
+        let fields = resolved[&original].clone();
+        resolved.entry(copy).or_insert(fields);
     }
     Ok(resolved)
 }
@@ -113,13 +148,24 @@ mod tests {
         let texts = [document(1, "novel", "a"), document(2, "novel", "b"), document(3, "essay", "c")];
         let field =
             |name: &str, key: &str| (name.to_owned(), TextFields::from([(key.to_owned(), "x".to_owned())]));
-        let resolved =
-            resolve(&texts, vec![field("novel", "a"), field(&texts[1].id.to_string(), "b")]).unwrap();
+        let resolved = resolve(
+            &texts,
+            &AllFields::new(),
+            vec![field("novel", "a"), field(&texts[1].id.to_string(), "b")],
+        )
+        .unwrap();
         let fields: Vec<usize> = resolved.values().map(TextFields::len).collect();
         assert_eq!(fields, [1, 2]);
-        let unknown = resolve(&texts, vec![field("novel", "a"), field("play", "b"), field("poem", "b")]);
+        let unknown = resolve(
+            &texts,
+            &AllFields::new(),
+            vec![field("novel", "a"), field("play", "b"), field("poem", "b")],
+        );
         assert_eq!(unknown.unwrap_err().message, "2 texts were not found: \"play\", \"poem\"");
-        assert_eq!(resolve(&texts, vec![field("novel", "a=b")]).unwrap_err().code, ErrorCode::BadRequest);
+        assert_eq!(
+            resolve(&texts, &AllFields::new(), vec![field("novel", "a=b")]).unwrap_err().code,
+            ErrorCode::BadRequest
+        );
     }
 
     #[test]
@@ -130,7 +176,7 @@ mod tests {
                 let fields = TextFields::from([("group".to_owned(), (*group).to_owned())]);
                 ((*name).to_owned(), fields)
             };
-            let described = resolve(&texts, rows.iter().map(row).collect())?;
+            let described = resolve(&texts, &AllFields::new(), rows.iter().map(row).collect())?;
             let group = |(id, fields): (DocumentId, TextFields)| (id.as_bytes()[0], fields["group"].clone());
             ServiceResult::Ok(described.into_iter().map(group).collect::<Vec<_>>())
         };

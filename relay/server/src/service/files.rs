@@ -12,6 +12,8 @@ use bytes::Bytes;
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
+use node::program::Level;
+use node::sources::{self, TableNames};
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
 use std::collections::BTreeMap;
 use std::pin::{Pin, pin};
@@ -53,7 +55,7 @@ impl StoredText {
 
 impl StoredFile {
     /// Returns the fields that fit the limits. Dropped columns are noted on the first text.
-    fn fit_fields(&mut self) -> AllFields {
+    fn fit_fields(&mut self, mut tables: Option<TableNames>) -> AllFields {
         let (mut columns, mut unfit) = (Vec::new(), BTreeMap::new());
         for (name, value) in self.texts.iter().flat_map(|text| &text.fields) {
             if let Err(why) = check_fields(&TextFields::from([(name.clone(), value.clone())])) {
@@ -78,8 +80,17 @@ impl StoredFile {
                 ));
             }
         }
-        let described = self.texts.iter().filter(|text| !text.fields.is_empty());
-        described.map(|text| (text.document.id, text.fields.iter().cloned().collect())).collect()
+
+        let mut all = AllFields::new();
+        for text in &self.texts {
+            let source =
+                tables.as_mut().map(|tables| (sources::TABLE.to_owned(), tables.of(&text.document.name)));
+            let fields: TextFields = text.fields.iter().cloned().chain(source).take(FIELDS_MAX).collect();
+            if !fields.is_empty() {
+                all.insert(text.document.id, fields);
+            }
+        }
+        all
     }
 }
 
@@ -97,6 +108,8 @@ impl NodeHandle {
         file: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
+        let column = extraction.options.column.as_ref();
+        let tables = column.map(|column| TableNames::new(&name, extraction.sheet.as_deref(), &column.name));
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let events = intake::extract(name, source, Task { extraction, preview: None });
         let (flight, taken) = (FuturesOrdered::new(), StoredFile::default());
@@ -118,9 +131,7 @@ impl NodeHandle {
                 }
                 (false, refused) => {
                     taken.refused.extend(refused);
-                    long_work::run_async(async { self.set_fields(taken.fit_fields()).await })
-                        .await
-                        .map_err(E::from)
+                    long_work::run_async(self.describe_file(&mut taken, tables)).await.map_err(E::from)
                 }
             };
         }
@@ -135,6 +146,18 @@ impl NodeHandle {
                 .await;
         }
         stored.map(|()| taken)
+    }
+
+    async fn describe_file(
+        &self,
+        file: &mut StoredFile,
+        mut tables: Option<TableNames>,
+    ) -> ServiceResult<()> {
+        // Earlier releases would show the table as one of the user's fields.
+        if tables.is_some() && self.cluster().await?.level < Level::LOCALITY {
+            tables = None;
+        }
+        self.set_fields(file.fit_fields(tables)).await
     }
 
     /// Describes a file, and stores nothing.

@@ -1,11 +1,9 @@
-//! Looks up texts by name or path suffix, and detects duplicates.
+//! Looks up texts by name or path suffix.
 
-use super::chosen::AllFields;
 use super::{ServiceResult, request_error};
-use api::copies::{self, are_alike, is_end, last_part};
-use base::ids::DocumentId;
+use base::paths::{are_alike, is_end, last_part};
 use node::api::ErrorCode;
-use node::state_machine::{BlockRef, Document};
+use node::state_machine::Document;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most names listed in one message.
@@ -81,47 +79,4 @@ pub fn some_of<'a>(names: impl ExactSizeIterator<Item = &'a str>) -> String {
     let more = names.len().saturating_sub(NAMED_MAX);
     let named = names.take(NAMED_MAX).map(|name| format!("\"{name}\"")).collect::<Vec<_>>().join(", ");
     if more == 0 { named } else { format!("{named} and {more} more") }
-}
-
-/// An index for finding [copies].
-#[derive(Default)]
-pub struct Copies<'a>(BTreeMap<(&'a str, &'a [BlockRef]), Vec<&'a Document>>);
-
-impl<'a> Copies<'a> {
-    pub fn add(&mut self, text: &'a Document) {
-        self.0.entry((last_part(&text.name), &text.blocks)).or_default().push(text);
-    }
-
-    /// The text that this one is a copy of.
-    pub fn original(&self, text: &'a Document) -> Option<&'a Document> {
-        let candidates = self.0.get(&(last_part(&text.name), &text.blocks[..]))?;
-        candidates.iter().copied().find(|other| are_alike(&text.name, &other.name))
-    }
-}
-
-/// Removes copies, except `named` ones.
-pub fn without_copies(
-    mut texts: Vec<Document>,
-    named: &BTreeSet<DocumentId>,
-    fields: &AllFields,
-) -> Vec<Document> {
-    let candidates = texts.iter().map(|text| copies::Text {
-        id: text.id,
-        name: &text.name,
-        blocks: &text.blocks[..],
-        added_at: text.added_at,
-        expires: text.expires_at.is_some(),
-        has_fields: fields.contains_key(&text.id),
-        is_named: named.contains(&text.id),
-    });
-    let redundant = copies::redundant(candidates.collect());
-    texts.retain(|text| !redundant.contains(&text.id));
-    texts
-}
-
-/// Adds all copies of the `chosen` texts.
-pub fn with_copies(texts: &[Document], chosen: &mut BTreeSet<DocumentId>) {
-    let mut copies = Copies::default();
-    texts.iter().filter(|text| chosen.contains(&text.id)).for_each(|text| copies.add(text));
-    chosen.extend(texts.iter().filter(|text| copies.original(text).is_some()).map(|text| text.id));
 }

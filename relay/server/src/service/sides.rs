@@ -2,7 +2,6 @@
 
 use super::catalogue::Catalogue;
 use super::chosen::{Stored, choose_within};
-use super::names::with_copies;
 use super::table::result_of;
 use super::{Blocking, ServiceResult, request_error};
 use crate::budget::Queue;
@@ -65,14 +64,16 @@ impl NodeHandle {
         let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
-        if a.options.mode != b.options.mode && a.options.mode.current() == b.options.mode.current() {
+        if a.options.mode.former() != b.options.mode.former()
+            && a.options.mode.current() == b.options.mode.current()
+        {
             let message = "only one count has the earlier word rules of protocol level 3";
             return Err(refusal(message, "count the texts of the older one again"));
         }
         Ok([(name_a, a), (name_b, b)])
     }
 
-    /// The mode with its legacy rules, as long as the cluster counts with those. Searches then agree with word lists.
+    /// The mode with its earlier rules, as long as the cluster counts with those. Searches then agree with word lists.
     pub(super) async fn mode_in_use(&self, wanted: Mode) -> ServiceResult<Mode> {
         let counted = mode_at(self.cluster().await?.level, wanted);
         Ok(if counted.is_words() { counted } else { wanted })
@@ -102,12 +103,14 @@ impl NodeHandle {
         };
         let set = documents.iter().copied().collect();
         // A view-only link cannot count again, so it keeps the counts from before an upgrade.
-        let legacy = rules.0.legacy().filter(|_| !may_count).map(|mode| (mode, rules.1));
+        let mut modes = vec![rules.0];
+        if !may_count {
+            modes.push(rules.0.former());
+            modes.extend(rules.0.legacy());
+        }
         let newest = |is_so: fn(&JobState) -> bool| {
             let known = jobs.iter().filter(|job| is_so(&job.state));
-            let known = known.filter(|job| {
-                is_count_of(job, &set, rules) || legacy.is_some_and(|rules| is_count_of(job, &set, rules))
-            });
+            let known = known.filter(|job| modes.iter().any(|mode| is_count_of(job, &set, (*mode, rules.1))));
             known.max_by_key(|job| (job.submitted_at, job.id))
         };
         if let Some(done) = newest(|state| matches!(state, JobState::Done(_))) {
@@ -168,7 +171,7 @@ fn sides(
         Counted::Job(job) => job.documents.iter().copied().collect(),
         Counted::Texts(documents) => documents.iter().copied().collect(),
     };
-    with_copies(&catalogue.texts, &mut named);
+    named.extend(catalogue.sources().copies_of(&named).into_keys());
     let others = choose(cluster, catalogue, "")?;
     let others: Vec<&Document> = others.iter().filter(|document| !named.contains(&document.id)).collect();
     let name = match others.as_slice() {

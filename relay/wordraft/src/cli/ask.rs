@@ -125,6 +125,8 @@ async fn run<Q: Question + Args>(
         texts.describe(file);
     }
     if let Some(Paging { shown, max, .. }) = Q::PAGING {
+        // The beginning of a sample would favour the first texts.
+        let shown = ask.common.sample.map_or(shown, |size| size as u64);
         let limit = matches.get_one("limit").copied().unwrap_or(if file.is_some() { max } else { shown });
         ask.limit = Some(limit).filter(|limit| *limit < u64::MAX);
     }
@@ -254,12 +256,13 @@ impl Destination<'_> {
             file.note("warning", &answer.warnings);
             file.write_sheet(&sheet, &answer)?;
         } else if !self.output.is_json() {
-            answer::write(ask.analysed.report(&answer.found)?, self.output)?;
+            answer::write(ask.report(&answer)?, self.output)?;
         }
 
         if self.output.is_json() {
-            let json = ask.analysed.json(&answer.found)?;
-            self.output.json(&Answered::plain(json, answer.warnings))?;
+            let mut json = Answered::plain(ask.analysed.json(&answer.found)?, answer.warnings);
+            json.searches = answer.searches;
+            self.output.json(&json)?;
         }
         Ok(())
     }

@@ -133,8 +133,9 @@ async fn run_on_cluster(
     let (documents, refused) = match &ask.common.documents {
         Some(selection) => {
             arguments.reading.check_unused()?;
-            let stored = documents::chosen_once(client, selection.as_str()).await?;
-            (stored.into_iter().map(|text| text.id).collect(), Vec::new())
+            let stored = documents::listed(client, selection.as_str(), Some(false)).await?;
+            super::shared_options::print_warnings(&stored.warnings);
+            (stored.documents.into_iter().map(|text| text.id).collect(), Vec::new())
         }
         None => upload_files(client, arguments, cleanup).await?,
     };
@@ -192,7 +193,7 @@ fn warn_of_other_rules(view: &JobView, wanted: words::Mode) {
             "wordraft: counted in the mode {mode}: not all members are known to support {wanted}\n  \
              `wordraft status` shows the program of each; in a new cluster, wait some seconds"
         );
-    } else if view.result.as_ref().is_some_and(|report| report.rules() != report.mode) {
+    } else if view.result.as_ref().is_some_and(|report| report.rules().former() != report.mode.former()) {
         print_message!(
             "wordraft: counted with the earlier word rules, since the cluster is below level 4\n  \
              `wordraft status` shows the program of each member"

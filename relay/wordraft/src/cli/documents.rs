@@ -7,7 +7,7 @@ use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
 use super::text_table::{self, left, right};
-use super::{Global, fields, input, time, upload};
+use super::{Global, fields, input, time, upload, versions};
 use api::client::{Method, Request};
 use api::{AddedDocument, DescribedText, DocumentList, DocumentView, MissingChunks, Renaming};
 use base::ids::DocumentId;
@@ -40,6 +40,9 @@ enum Command {
         /// Name of the text [default: the file's name]
         #[arg(long)]
         name: Option<String>,
+        /// Let each text take the place and the fields of its earlier version
+        #[arg(long)]
+        replace: bool,
         #[command(flatten)]
         storing: Storing,
     },
@@ -68,7 +71,12 @@ enum Command {
         /// The new name
         name: String,
     },
-    /// Delete texts, and the results of their counts
+    /// Let an earlier version of a text count again, instead of the current one
+    Restore {
+        /// Its id, as `documents ls` shows it
+        id: DocumentId,
+    },
+    /// Delete texts with their earlier versions, and the results of their counts
     #[command(aliases = ["remove", "delete"])]
     Rm {
         /// Ids, names, or conditions such as 'group=novels'
@@ -118,7 +126,10 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let client = client::of(&global.relay)?;
     match arguments.command {
         Command::Ls { which } => list(&client, which.as_deref(), output).await,
-        Command::Add { files, name, storing } => add(&client, files, name, &storing, output).await,
+        Command::Add { files, name, replace, storing } => {
+            add(&client, files, name, replace, &storing, output).await
+        }
+        Command::Restore { id } => versions::restore(&client, id, output).await,
         Command::Describe { table: Some(table), .. } => fields::take_table(&client, &table, output).await,
         Command::Describe { which, fields, .. } => {
             describe(&client, which.as_deref().unwrap_or_default(), &fields, output).await
@@ -135,10 +146,15 @@ pub async fn chosen(
     which: &str,
     copies: Option<bool>,
 ) -> Result<Vec<DocumentView>, Failure> {
+    Ok(listed(client, which, copies).await?.documents)
+}
+
+/// The same, with the warnings about what was left out.
+pub async fn listed(client: &Client, which: &str, copies: Option<bool>) -> Result<DocumentList, Failure> {
     let copies = copies.map(|copies| ("copies", copies));
     let request = Request::get("documents").query(copies.as_slice());
     let request = if which.is_empty() { request } else { request.query(&[("documents", which)]) };
-    Ok(client.fetch::<DocumentList>(request).await?.documents)
+    Ok(client.fetch(request).await?)
 }
 
 /// The selected texts, without duplicates.
@@ -149,7 +165,7 @@ pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentVie
 async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Result<(), Failure> {
     let mut documents = chosen(client, which.unwrap_or_default(), None).await?;
     if output.is_json() {
-        return output.json(&DocumentList { documents });
+        return output.json(&DocumentList { documents, warnings: Vec::new() });
     }
 
     documents.sort_by_cached_key(|document| sort_key(&document.name));
@@ -163,6 +179,7 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
             Some(MissingChunks { lost, .. }) => format!(", {} lost", thousands(lost.into())),
         };
         let kept = expires_at.map_or_else(|| "for good".to_owned(), |at| format!("for {}", time::until(at)));
+        let kept = if document.replaced_by.is_some() { "as an earlier version".to_owned() } else { kept };
         let fields: Vec<_> = document.fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
         [
             left("id", id),
@@ -182,6 +199,7 @@ async fn add(
     client: &Client,
     files: Vec<PathBuf>,
     name: Option<String>,
+    replaces: bool,
     storing: &Storing,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -208,6 +226,9 @@ async fn add(
 
     // A script learns which texts were stored, even if a later one failed.
     output.json_if_wanted(serde_json::json!({"documents": documents}))?;
+    if replaces {
+        return end.and(versions::replace(client, &documents).await.map_err(Failure::from));
+    }
     end
 }
 
@@ -327,6 +348,13 @@ async fn remove(
         };
         documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
     }
+
+    // Earlier versions would count again. They go first, in case the command is interrupted.
+    let all = chosen(client, "", None).await?;
+    let earlier = all
+        .iter()
+        .filter(|text| text.replaced_by.is_some_and(|id| seen.contains(&id)) && !seen.contains(&text.id));
+    documents.splice(..0, earlier.map(|text| text.id));
 
     delete_all(client, &documents, keep_results).await?;
     match (output.is_json(), documents.len()) {

@@ -58,6 +58,7 @@ mod text_table;
 mod time;
 mod tls;
 mod upload;
+mod versions;
 #[cfg(windows)]
 mod windows;
 

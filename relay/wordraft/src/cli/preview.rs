@@ -97,15 +97,18 @@ fn write_text(text: &PreviewedText, output: &mut Output) -> Result<(), Failure> 
 fn write_table(table: &Table, output: &mut Output) -> Result<(), Failure> {
     let name = if table.name.is_empty() { String::new() } else { format!(" in {}", printable(&table.name)) };
     output.line(format_args!("\n{}{name}", counted(table.records as u64, "record")))?;
-    let columns = table.columns.iter().map(|Column { name, label, filled, examples, .. }| {
-        let name = if label.is_empty() { name.clone() } else { format!("{name} ({label})") };
-        let examples = first_columns(&printable(&examples.join(" | ")), EXAMPLES_COLUMNS);
-        [
-            left("column", first_columns(&printable(&name), EXAMPLES_COLUMNS)),
-            right("filled", thousands(*filled as u64)),
-            left("examples", examples),
-        ]
-    });
+    let columns = table.columns.iter().map(
+        |Column { name, label, filled, examples, field_type, is_ambiguous, .. }| {
+            let name = if label.is_empty() { name.clone() } else { format!("{name} ({label})") };
+            let examples = first_columns(&printable(&examples.join(" | ")), EXAMPLES_COLUMNS);
+            [
+                left("column", first_columns(&printable(&name), EXAMPLES_COLUMNS)),
+                left("type", if *is_ambiguous { "date (ambiguous)" } else { field_type.as_str() }),
+                right("filled", thousands(*filled as u64)),
+                left("examples", examples),
+            ]
+        },
+    );
     text_table::write(columns, "It has no columns.", output)?;
     // As many columns as fit, the likeliest among them.
     let width = |at: &usize| {

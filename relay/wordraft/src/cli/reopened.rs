@@ -1,25 +1,35 @@
 //! People open the same folder every day, and edit its files in between.
 
 use super::client::Client;
-use super::documents;
 use super::failure::Failure;
 use super::output::printable;
-use api::copies::{are_alike, last_part};
+use super::{documents, versions};
+use api::client::StatusCode;
 use api::{AddedDocument, DocumentView};
+use base::paths::{are_alike, last_part};
 use std::collections::{HashMap, HashSet};
 
-/// Takes back the `added` texts that were already stored, and returns their number. Earlier versions are only reported, because
-/// the name may also belong to a file from another folder.
+/// Lets the `added` texts replace their earlier versions. Takes back those that were already stored, and returns their number.
 pub async fn tidy(client: &Client, added: &mut Vec<AddedDocument>) -> Result<usize, Failure> {
     if added.is_empty() {
         return Ok(0);
     }
 
+    // A relay of version 0.3.0 lacks the route, so its earlier versions are only reported.
+    let has_versions = match versions::replace(client, added).await {
+        Err(error)
+            if matches!(error.status(), Some(StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED)) =>
+        {
+            false
+        }
+        replaced => replaced.map(|()| true)?,
+    };
+
     let new_ids: HashSet<_> = added.iter().map(|added| added.document.id).collect();
     let distinct: HashSet<_> = documents::chosen_once(client, "").await?.iter().map(|text| text.id).collect();
     let all = documents::chosen(client, "", Some(true)).await?;
     let mut by_name = HashMap::<_, Vec<&DocumentView>>::new();
-    for text in all.iter().filter(|text| text.expires_at.is_none()) {
+    for text in all.iter().filter(|text| text.expires_at.is_none() && text.replaced_by.is_none()) {
         by_name.entry(last_part(&text.name)).or_default().push(text);
     }
 
@@ -31,7 +41,7 @@ pub async fn tidy(client: &Client, added: &mut Vec<AddedDocument>) -> Result<usi
             namesakes.iter().filter(|text| !new_ids.contains(&text.id) && are_alike(&text.name, &new.name));
 
         let was_edited = versions.iter().filter(|text| text.name == new.name).count() > 1;
-        if was_edited {
+        if was_edited && !has_versions {
             let same_name = earlier.filter(|text| text.name == new.name);
             report_versions(&new.name, same_name.map(|text| text.id.to_string()).collect());
             continue;

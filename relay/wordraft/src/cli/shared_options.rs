@@ -31,6 +31,8 @@ impl<Q> SharedOptions<Q> {
         let mut common = serde_json::json!(self.common);
         common["mode"].take();
         file.note("word rules", &mode);
+        common["matches"].take();
+        file.note("stemmer", &self.analysis.forms.as_ref().map(|_| questions::forms::STEMMER));
         file.note("filter", &common["documents"].take());
         file.note("options", &(&self.analysis, common));
     }
@@ -106,16 +108,12 @@ fn for_terminal(argument: Arg) -> Arg {
 
     match argument.get_id().as_str() {
         "mode" => argument.value_parser(ModeParser),
-        "stop_words" => {
-            let languages = local::stop_lists().map(|(language, _)| language);
-            let extended = questions::EXTENDED_STOP_WORDS.map(|(name, _)| name);
-            argument
-                .action(ArgAction::Append)
-                .value_delimiter(',')
-                .value_parser(PossibleValuesParser::new(languages.chain(extended)))
-                .ignore_case(true)
-                .hide_possible_values(true)
-        }
+        "stop_words" => argument
+            .action(ArgAction::Append)
+            .value_delimiter(',')
+            .value_parser(PossibleValuesParser::new(local::stop_list_names()))
+            .ignore_case(true)
+            .hide_possible_values(true),
         "keep_negations" => argument.requires("stop_words"),
         "without" => argument
             .value_name("FILE")

@@ -29,6 +29,7 @@ mod lab;
 mod leaving;
 mod links;
 mod manual;
+mod meaning;
 mod names;
 mod outdated;
 mod questions;

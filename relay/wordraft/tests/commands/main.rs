@@ -21,5 +21,6 @@ mod released_answers;
 mod sample;
 mod shared_options;
 mod signals;
+mod sources;
 mod tables;
 mod wine;

@@ -58,9 +58,10 @@ async fn the_first_call_starts_a_relay_and_later_ones_use_it() {
     // The same length, with other content.
     std::fs::write(user.home.path().join("1902 Birch.txt"), "edited version").unwrap();
     let (_, printed) = user.run(&["open", "--no-browser", "*.txt"]).await;
-    let advice = printed.lines().find_map(|line| line.strip_prefix("  wordraft ")).expect(&printed);
-    assert_eq!(user.run(&advice.split(' ').collect::<Vec<_>>()).await.1, "1 text is deleted\n");
     assert_eq!(user.run(&["documents", "get", "1902 Birch.txt"]).await.1, "edited version");
+    let undo = printed.lines().find_map(|line| line.split_once("run: wordraft ")).expect(&printed).1;
+    assert_eq!(user.run(&undo.split(' ').collect::<Vec<_>>()).await.0, Some(0));
+    assert_eq!(user.run(&["documents", "get", "1902 Birch.txt"]).await.1, "1902 Birch.txt");
 
     assert_eq!(relay.stop().await.code(), Some(1), "a file was refused");
     let relay = user.start(&["open", "--no-browser"], "Ctrl-C").await;

@@ -310,12 +310,20 @@ async fn answers_leave_as_tables() {
 #[tokio::test]
 async fn a_search_without_hits_says_so() {
     for (question, text, said) in [
-        (&["find", "ocean"][..], "a sea", "\"ocean\" does not occur in these texts\n"),
-        (&["collocates", "ocean"], "a sea", "\"ocean\" does not occur in these texts\n"),
-        (&["dispersion", "ocean"], "a sea", "\"ocean\" does not occur in these texts\n"),
+        (&["find", "ocean", "--matches=never"][..], "a sea", "\"ocean\" does not occur in these texts\n"),
+        (&["collocates", "ocean", "--matches=never"], "a sea", "\"ocean\" does not occur in these texts\n"),
+        (
+            &["dispersion", "ocean"],
+            "a sea",
+            "\"ocean\" does not occur in these texts\nother spellings were not looked for; see --matches\n",
+        ),
         (&["words"], "", "these texts have no words\n"),
         (&["variety"], "", "these texts have no words\n"),
-        (&["find", "sea", "--top", "1"], "sea sea", "sea sea\nthe first of 2 hits; --limit N shows more\n"),
+        (
+            &["find", "sea", "--top=1", "--matches=never"],
+            "sea sea",
+            "sea sea\nthe first of 2 hits; --limit N shows more\n",
+        ),
     ] {
         let answer = wordraft(&[question, &["--local", "-"]].concat(), text.as_bytes()).await;
         assert_eq!(String::from_utf8(answer.stdout).unwrap(), said, "{question:?}: {}", answer.stderr);

@@ -53,7 +53,7 @@ async fn an_observer_answers_like_a_local_run_without_fetching_the_texts() {
     let files = folder.path().to_str().unwrap();
     wordraft(&["documents", "add", files, "--relay", &link], b"").await.output();
 
-    let questions: [&[&str]; 7] = [
+    let questions: [&[&str]; 8] = [
         &["collocates", "sea"],
         &["words"],
         &["keywords"],
@@ -61,6 +61,7 @@ async fn an_observer_answers_like_a_local_run_without_fetching_the_texts() {
         &["find", "sea", "--sort=left"],
         &["find", "ship", "--width=0", "--limit=5000"],
         &["frequencies", "ship*,tant,sea * ship"],
+        &["frequencies", "sea NEAR/4 ships,the NOT NEAR/6 sea * ship"],
     ];
     for question in questions {
         let before = forwarded_bytes(&relay).await;

@@ -20,6 +20,7 @@ mod retry;
 mod tests;
 mod transport;
 mod upload;
+mod versions;
 
 pub use ask::Sides;
 pub use events::{Event, Events};

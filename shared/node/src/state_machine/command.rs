@@ -296,19 +296,25 @@ impl Command {
 fn level_of(mode: Mode) -> Level {
     match mode.current() {
         Mode::Unicode | Mode::Whitespace | Mode::Ascii => Level::FIRST,
+        _ if mode != mode.former() => Level::LOCALITY,
         current if current.has(words::WordOptions::SOCIAL) => Level::KEPT_RESULTS,
-        current if current == mode => Level::RETENTION,
+        current if current.former() == mode => Level::RETENTION,
         Mode::Words => Level::PROGRAMS,
         Mode::WordsWith(_) => Level::SEQUENCES,
     }
 }
 
-/// Returns the mode in which a cluster at this level counts: the wanted one, its [legacy rules](Mode::legacy), or `unicode` instead of the
+/// Returns the mode in which a cluster at this level counts: the wanted one, its [former](Mode::former) or [legacy](Mode::legacy) rules, or `unicode` instead of the
 /// default. If none of them is possible, the job is refused for its level.
 pub fn mode_at(level: Level, wanted: Mode) -> Mode {
-    match wanted.legacy().filter(|_| level_of(wanted) > level) {
-        Some(legacy) if wanted == Mode::default() && level_of(legacy) > level => Mode::Unicode,
-        legacy => legacy.unwrap_or(wanted),
+    if level_of(wanted) <= level {
+        return wanted;
+    }
+
+    let former = wanted.former();
+    match wanted.legacy().filter(|_| level_of(former) > level) {
+        Some(legacy) if former == Mode::default().former() && level_of(legacy) > level => Mode::Unicode,
+        legacy => legacy.unwrap_or(former),
     }
 }
 

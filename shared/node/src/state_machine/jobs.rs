@@ -56,8 +56,14 @@ impl Job {
     /// Derives the id of a count that a question needs, so that identical requests share one job.
     pub fn common_id(documents: &BTreeSet<DocumentId>, mode: Mode, kind: JobKind) -> JobId {
         let ids: Vec<String> = documents.iter().map(ToString::to_string).collect();
-        // The legacy rules have the same name.
-        let revision = if mode.legacy() == Some(mode) { "" } else { " 2" };
+        // All revisions of the rules have the same name.
+        let revision = if mode.legacy() == Some(mode) {
+            ""
+        } else if mode.former() == mode {
+            " 2"
+        } else {
+            " 3"
+        };
         let hash = Hash::of(format!("compared {mode}{revision} {kind:?} {}", ids.join(" ")).as_bytes());
         JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
     }

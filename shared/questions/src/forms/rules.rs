@@ -1,10 +1,11 @@
 //! Decides which words are forms of each other.
 
 use super::irregular;
+use super::lemma_list::{self, invalid_list};
 use crate::budget::{Budget, Pace, build_once, cache_key};
 use crate::{Analysis, Error, ErrorKind};
 use base::ids::Hash;
-use rust_stemmers::{Algorithm, Stemmer};
+use frostem::{Algorithm, Stemmer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use words::{Mode, as_counted};
@@ -17,11 +18,14 @@ macro_rules! stemmers {
 }
 
 stemmers! {
-    "arabic" Arabic, "danish" Danish, "dutch" Dutch, "english" English, "finnish" Finnish, "french" French,
+    "arabic" Arabic, "danish" Danish, "dutch" DutchPorter, "english" English, "finnish" Finnish, "french" French,
     "german" German, "greek" Greek, "hungarian" Hungarian, "italian" Italian, "norwegian" Norwegian,
     "portuguese" Portuguese, "romanian" Romanian, "russian" Russian, "spanish" Spanish, "swedish" Swedish,
     "tamil" Tamil, "turkish" Turkish
 }
+
+/// The stemmer and its version, for citations.
+pub const STEMMER: &str = "Snowball, frostem 3.20261223.1";
 
 /// The stemmers copy a word at each step, and nothing longer is inflected.
 const STEMMED_BYTES_MAX: usize = 128;
@@ -31,8 +35,6 @@ const FORMS_MAX: usize = 2_000_000;
 /// A list takes about this many times its size once it is parsed.
 const PARSED_SIZE: usize = 10;
 
-const CELL_ENDS: [char; 4] = ['\t', '\x0B', ',', ';'];
-
 /// The languages that have a stemmer.
 pub fn languages() -> impl Iterator<Item = &'static str> {
     STEMMERS.iter().map(|(name, _)| *name)
@@ -41,6 +43,8 @@ pub fn languages() -> impl Iterator<Item = &'static str> {
 pub struct Rules {
     /// Equal for equal rules.
     pub(super) id: Hash,
+    /// Those of the user's list that have forms.
+    pub(super) own_lemmas: BTreeSet<Vec<u8>>,
     stemmer: Option<Stemmer>,
     algorithm: Option<Algorithm>,
     unstemmed: BTreeSet<Vec<u8>>,
@@ -74,12 +78,17 @@ impl Rules {
             }
             let mut rules = Rules {
                 id,
-                stemmer: algorithm.map(Stemmer::create),
+                own_lemmas: BTreeSet::new(),
+                stemmer: algorithm.map(Stemmer::new),
                 algorithm,
                 unstemmed: unstemmed.iter().map(|word| as_counted(mode, word)).collect(),
                 lemmas: BTreeMap::new(),
             };
-            for list in &lists {
+            if let Some(list) = list {
+                rules.read(mode, list, &Pace::new(budget))?;
+                rules.own_lemmas = rules.lemmas.values().cloned().collect();
+            }
+            if let Some(list) = &built_in {
                 rules.read(mode, list, &Pace::new(budget))?;
             }
             Ok(rules)
@@ -87,32 +96,30 @@ impl Rules {
         build_once(budget, id, bytes, build).map(Some)
     }
 
-    /// Reads AntConc's `lemma -> form, form`, or rows whose first cell is the lemma.
+    pub(super) fn lists(&self, form: &[u8]) -> bool {
+        self.lemmas.contains_key(form)
+    }
+
+    /// The other lemma, if a word is a lemma but also a form of that, as `found` is.
+    pub(super) fn rival_of(&self, word: &[u8]) -> Option<&Vec<u8>> {
+        self.lemmas.get(word).filter(|_| self.own_lemmas.contains(word))
+    }
+
     fn read(&mut self, mode: Mode, list: &str, pace: &Pace<'_>) -> Result<(), Error> {
-        let has_arrows = list.contains("->") || list.contains('→');
         let mut has_forms = false;
-        for line in list.split(['\n', '\r']).map(|line| line.trim_start_matches('\u{FEFF}').trim()) {
+        lemma_list::for_each(list, &mut |written, forms| {
             pace.step()?;
-            let is_comment = line.starts_with([';', '#', '[']) || line.starts_with("sep=");
-            if is_comment || !line.contains(char::is_alphanumeric) {
-                continue;
-            }
-
-            let (lemma, forms) = split_line(line, has_arrows)?;
-            let lemma = as_counted(mode, lemma.trim().trim_matches(CELL_ENDS));
+            let lemma = as_counted(mode, written);
             if lemma.len() > STEMMED_BYTES_MAX {
-                return Err(invalid_list(format!("a lemma is too long: {line:.40}")));
+                return Err(invalid_list(format!("a lemma is too long: {written:.40}")));
             }
-            if lemma.is_empty() {
-                continue;
-            }
-
-            for form in forms.split(CELL_ENDS).flat_map(str::split_whitespace) {
+            for form in forms.filter(|_| !lemma.is_empty()) {
                 pace.step()?;
                 has_forms |= form.contains(char::is_alphabetic);
                 self.add_form(mode, form, &lemma)?;
             }
-        }
+            Ok(())
+        })?;
 
         if !has_forms {
             return Err(invalid_list("the list of lemmas has no word forms".into()));
@@ -181,22 +188,4 @@ fn algorithm_of(language: &str) -> Result<Algorithm, Error> {
         Some((_, algorithm)) => Ok(*algorithm),
         None => Err(ErrorKind::Invalid.error(format!("there is no stemmer for \"{language:.40}\""), CHOICES)),
     }
-}
-
-/// Returns the lemma and its forms. A single word is a lemma without any.
-fn split_line(line: &str, has_arrows: bool) -> Result<(&str, &str), Error> {
-    let sides = if has_arrows {
-        line.split_once("->").or_else(|| line.split_once('→'))
-    } else {
-        line.split_once(CELL_ENDS)
-    };
-    match sides {
-        Some(sides) => Ok(sides),
-        None if !line.contains([' ', ',']) => Ok((line, "")),
-        None => Err(invalid_list(format!("a line in the list of lemmas has no \"->\": {line:.40}"))),
-    }
-}
-
-fn invalid_list(message: String) -> Error {
-    ErrorKind::Invalid.error(message, "write one lemma per line, as in: go -> goes, went, gone")
 }

@@ -1,5 +1,6 @@
 //! Finds the headings of a plain text. The most reliable kind of heading in the text is used.
 
+use super::series::{self, Numbered};
 use crate::budget::Pace;
 use base::{RECORD_BOUNDARY, limits};
 use std::collections::BTreeMap;
@@ -10,14 +11,18 @@ const CHAPTERS: &str = "chapter chapitre kapitel capitel kapittel kapitola capí
 /// These are common words too, so they need a numeral.
 const DIVISIONS: &str = "act acte acto adventure akt article articolo artículo artikel book brief buch canto carta chant document gesang \
     lecture lesson letter lettre libro livre part parte partie psalm section sonnet stave story teil volume § статья часть";
+/// These have chapters in them.
+const VOLUMES: &str =
+    "band book buch libro livre livro part parte partie teil theil tome tomo vol volume книга том часть";
 const UNNUMBERED: &str = "afterword appendix conclusion epilog epilogue epílogo épilogue foreword introduction nachwort preface préface \
     prolog prologue prólogo vorwort";
 const NUMBERS: &str = "one two three four five six seven eight nine ten eleven twelve";
 
+const UNNUMBERED_MAX: usize = 100;
 const LINE_BYTES_MAX: usize = 240;
 const TITLE_CHARS_MAX: usize = 60;
 /// A heading with less text before the next one is in a table of contents, or names a volume.
-const BODY_BYTES_MIN: usize = 200;
+pub const BODY_BYTES_MIN: usize = 200;
 const SENTENCE_BYTES_MIN: usize = 20;
 /// Short lines that are closer on average are speakers, captions or verses.
 const TITLED_BYTES_MIN: usize = 1000;
@@ -66,35 +71,85 @@ pub fn title(line: &[u8]) -> String {
 
 /// The offset and title of each heading, if the text has several.
 pub fn find(text: &[u8], pace: &Pace<'_>) -> Option<Vec<(usize, String)>> {
-    let candidates = candidates(text, pace)?;
-    let levels =
-        [(Kind::Unnumbered, Kind::Chapter), (Kind::Numeral, Kind::Numeral), (Kind::Title, Kind::Title)];
-    levels.into_iter().find_map(|(weakest, needed)| {
-        let mut all: Vec<_> = candidates.iter().filter(|it| it.kind <= weakest).collect();
-        // Among many titled headings, a few bare numerals only number the sections of one story.
-        let is_bare = |it: &&Heading<'_>| it.kind == Kind::Numeral && !it.line.contains(&b' ');
-        if 3 * all.iter().copied().filter(is_bare).count() < all.len() {
-            all.retain(|it| !is_bare(it));
-        }
-        // Among chapters, `Book I` before running text is only mentioned.
-        if 2 * all.iter().filter(|it| it.kind == Kind::Chapter).count() > all.len() {
-            all.retain(|it| it.kind != Kind::Division || it.is_alone || it.line.len() < TITLE_CHARS_MAX / 2);
-        }
-        let found = with_bodies(&all);
-        let sure = found.iter().filter(|it| it.kind <= needed && it.kind != Kind::Unnumbered).count();
-        let ends = found.iter().map(|it| it.at).chain([text.len()]);
-        let longest = ends.scan(0, |start, end| Some(end - std::mem::replace(start, end))).max()?;
-        let is_plausible = match weakest {
-            Kind::Title => (3..=text.len() / TITLED_BYTES_MIN).contains(&sure) && longest < text.len() / 2,
-            _ => sure >= 2 && longest < text.len() / 5 * 4,
-        };
-        (is_plausible && found.len() < limits::TEXT_PARTS_MAX)
-            .then(|| found.iter().map(|it| (it.at, title(it.line))).collect())
-    })
+    let Candidates { headings, numbered } = candidates(text, pace)?;
+    of_kinds(text, &headings, Kind::Unnumbered, Kind::Chapter)
+        .or_else(|| of_series(text, &headings, series::best(&numbered, text.len())?))
+        .or_else(|| of_kinds(text, &headings, Kind::Numeral, Kind::Numeral))
+        .or_else(|| of_kinds(text, &headings, Kind::Title, Kind::Title))
+}
+
+pub fn names_a_chapter(title: &str) -> bool {
+    classify(title).is_some_and(|(kind, _)| kind == Kind::Chapter)
+}
+
+/// Whether it is like `Part Two` or `Zweites Buch`.
+pub fn is_volume(title: &str) -> bool {
+    title.split([' ', '.', ':']).take(2).any(|word| is_in(VOLUMES, word))
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    let word = word.to_lowercase();
+    list.split(' ').any(|known| known == word)
+}
+
+/// The lines of a series, with a preface, an epilogue, and a `Chapitre premier` before `II`.
+fn of_series(
+    text: &[u8],
+    candidates: &[Heading<'_>],
+    mut starts: Vec<usize>,
+) -> Option<Vec<(usize, String)>> {
+    let unnumbered = candidates.iter().filter(|it| [Kind::Unnumbered, Kind::Chapter].contains(&it.kind));
+    let is_apart = |at: &usize| {
+        candidates.iter().all(|other| {
+            other.kind == Kind::Title || other.at == *at || other.at.abs_diff(*at) > BODY_BYTES_MIN
+        })
+    };
+    starts.extend(unnumbered.map(|it| it.at).take(UNNUMBERED_MAX).filter(is_apart));
+    starts.sort_unstable();
+    starts.dedup();
+
+    let titled =
+        lines(text).filter(|(at, _)| starts.binary_search(at).is_ok()).map(|(at, line)| (at, title(line)));
+    (starts.len() < limits::TEXT_PARTS_MAX).then(|| titled.collect())
+}
+
+/// The headings down to the `weakest` kind, if enough are of the `needed` kind or a stronger one.
+fn of_kinds(
+    text: &[u8],
+    candidates: &[Heading<'_>],
+    weakest: Kind,
+    needed: Kind,
+) -> Option<Vec<(usize, String)>> {
+    let mut all: Vec<_> = candidates.iter().filter(|it| it.kind <= weakest).collect();
+    // Among many titled headings, a few bare numerals only number the sections of one story.
+    let is_bare = |it: &&Heading<'_>| it.kind == Kind::Numeral && !it.line.contains(&b' ');
+    if 3 * all.iter().copied().filter(is_bare).count() < all.len() {
+        all.retain(|it| !is_bare(it));
+    }
+    // Among chapters, `Book I` before running text is only mentioned.
+    if 2 * all.iter().filter(|it| it.kind == Kind::Chapter).count() > all.len() {
+        all.retain(|it| it.kind != Kind::Division || it.is_alone || it.line.len() < TITLE_CHARS_MAX / 2);
+    }
+    let found = with_bodies(&all);
+    let sure = found.iter().filter(|it| it.kind <= needed && it.kind != Kind::Unnumbered).count();
+    let ends = found.iter().map(|it| it.at).chain([text.len()]);
+    let longest = ends.scan(0, |start, end| Some(end - std::mem::replace(start, end))).max()?;
+    let is_plausible = match weakest {
+        Kind::Title => (3..=text.len() / TITLED_BYTES_MIN).contains(&sure) && longest < text.len() / 2,
+        _ => sure >= 2 && longest < text.len() / 5 * 4,
+    };
+    (is_plausible && found.len() < limits::TEXT_PARTS_MAX)
+        .then(|| found.iter().map(|it| (it.at, title(it.line))).collect())
+}
+
+struct Candidates<'a> {
+    headings: Vec<Heading<'a>>,
+    numbered: Vec<Numbered>,
 }
 
 /// `None` for a text that has far too many, such as a dictionary, or if the question has ended.
-fn candidates<'a>(text: &'a [u8], pace: &Pace<'_>) -> Option<Vec<Heading<'a>>> {
+fn candidates<'a>(text: &'a [u8], pace: &Pace<'_>) -> Option<Candidates<'a>> {
+    let mut numbered = Vec::new();
     let mut found = Vec::<Heading<'_>>::new();
     let mut lines = lines(text).peekable();
     let mut before = &b""[..];
@@ -119,12 +174,15 @@ fn candidates<'a>(text: &'a [u8], pace: &Pace<'_>) -> Option<Vec<Heading<'a>>> {
                 label,
             }),
         );
+        if may_begin && !is_border(line) && numbered.len() < 10 * limits::TEXT_PARTS_MAX {
+            numbered.extend(Numbered::read(at, &String::from_utf8_lossy(line)));
+        }
         if found.len() > 10 * limits::TEXT_PARTS_MAX {
             return None;
         }
         before = line;
     }
-    Some(found)
+    Some(Candidates { headings: found, numbered })
 }
 
 fn classify(line: &str) -> Option<(Kind, String)> {
@@ -134,14 +192,10 @@ fn classify(line: &str) -> Option<(Kind, String)> {
     }
     let (start, rest) =
         line.split_once(['.', ':', '—', '–']).or_else(|| line.split_once(" - ")).unwrap_or((line, ""));
-    let is_in = |list: &str, word: &str| {
-        list.split(' ').any({
-            let word = word.to_lowercase();
-            move |known| known == word
-        })
+    let is_numeral = |word: &str| {
+        word.len() <= 4 && word.bytes().all(|it| it.is_ascii_digit())
+            || !word.contains(char::is_lowercase) && series::roman(word).is_some()
     };
-    let is_numeral =
-        |word: &str| word.len() <= 4 && word.bytes().all(|it| it.is_ascii_digit()) || is_roman(word);
     let is_number = |word: &str| is_numeral(word) || is_in(NUMBERS, word);
     let words: Vec<&str> = start.split_whitespace().take(4).collect();
     // `Chapter 3 shows that` begins a sentence.
@@ -163,16 +217,6 @@ fn classify(line: &str) -> Option<(Kind, String)> {
         _ => return None,
     };
     Some((kind, words[..words.len().min(2)].join(" ").to_lowercase()))
-}
-
-/// Up to 399, so that `M.` and `DID` are not numerals.
-fn is_roman(word: &str) -> bool {
-    let strip = |word: &str, digits: [&str; 9]| {
-        digits.iter().filter(|digit| word.starts_with(**digit)).map(|digit| digit.len()).max().unwrap_or(0)
-    };
-    let tens = word.trim_start_matches('C');
-    let ones = &tens[strip(tens, ["X", "XX", "XXX", "XL", "L", "LX", "LXX", "LXXX", "XC"])..];
-    strip(ones, ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX"]) == ones.len()
 }
 
 /// Leaves out tables of contents. Their last entry may have a preface below it, but is repeated later.

@@ -1,7 +1,7 @@
 use super::*;
 use crate::Analysis;
 use crate::frequencies::Frequencies;
-use crate::testing::{ask, seeded};
+use crate::testing::{answer, ask, seeded};
 use proptest::prelude::*;
 
 /// `@` stands for a chapter's text.
@@ -27,12 +27,57 @@ fn headings_are_found_in_the_styles_that_books_have() {
         ("Erstes Kapitel@Zweites Kapitel@3. Kapitel@", "Erstes Kapitel|Zweites Kapitel|3. Kapitel"),
         ("I.@II.@M. Homais@I.@", "I|II|I (2)"),
         ("第一章 雾@第二章 海@", "第一章 雾|第二章 海"),
+        (
+            "CHAP. I.\nCHAP. II.\nCHAP. III.@CHAP. I.@CHAP. II.@CHAP. III.@",
+            "Front matter|CHAP. I|CHAP. II|CHAP. III",
+        ),
+        ("- I -@- II -@I went home.@- III -@", "- I -|- II -|- III -"),
+        ("1. Fog.@2. Who goes there?@3. Home, at last.@", "1. Fog|2. Who goes there?|3. Home, at last"),
+        ("Chapitre premier@II\n\nL'ATTENTE@III\n\nL'ADIEU@IV@", "Chapitre premier|II|III|IV"),
+        ("I@II@III@II@V@VI@VII@VIII@", "I|II|III|II (2)|V|VI|VII|VIII"),
+        ("Tale I@Tale II@Tale III@IV. A@V. B@VI. C@", "Tale I|Tale II|Tale III|IV. A|V. B|VI. C"),
         ("The fog@A calm day@Home again@", "The fog|A calm day|Home again"),
     ] {
         assert_eq!(titles(text, None).unwrap(), expected);
         assert_eq!(titles(&text.replace('\n', "\r\n").replace('@', "\r@"), None).unwrap(), expected);
     }
     assert!(titles("A title@@", None).unwrap().ends_with("Part 9|Part 10"));
+}
+
+#[test]
+fn marked_headings_are_taken_at_the_level_of_chapters() {
+    for (page, expected) in [
+        ("<h1>Tales</h1><h2>Fog</h2>@<h3>1</h3>@<h2>Sun</h2>@", "Fog|Sun"),
+        ("<h2>I</h2><h2>Fog</h2>@<h2>II</h2><h2>Sun</h2>@", "I. Fog|II. Sun"),
+        (
+            "<h1>Part 1</h1><h2>I</h2>@<h2>II</h2>@<h1>Part 2</h1><h2>I</h2>@<h2>II</h2>@",
+            "Part 1, I|Part 1, II|Part 2, I|Part 2, II",
+        ),
+        (
+            "<h2>Imprint</h2>@<div role=doc-chapter><h2>A</h2>@<h3>a</h3>@</div><div role=doc-chapter><h2>B</h2>@</div>",
+            "Front matter|A|B",
+        ),
+    ] {
+        let mut text = Vec::new();
+        texts::read_events("book.html", page.as_bytes(), texts::Options::default(), &mut |event| {
+            if let texts::ReadEvent::Text(piece) = event {
+                text.extend_from_slice(&piece);
+            }
+            true
+        });
+        assert_eq!(titles(str::from_utf8(&text).unwrap(), None).unwrap(), expected);
+    }
+}
+
+#[test]
+fn equal_parts_and_missing_numbers_are_reported() {
+    let body = "The sea was calm.\n".repeat(80);
+    let book = format!("Chapter 1\n\n{body}\nChapter 3\n\n{body}");
+    let warnings = answer(Outline::default(), Analysis::default(), Default::default(), &[&body, &book])
+        .unwrap()
+        .warnings;
+    assert!(warnings[0].starts_with("no chapters were found in 0, so 10 equal parts"), "{warnings:?}");
+    assert!(warnings[1].ends_with("in 1: “Chapter 3” follows “Chapter 1”"), "{warnings:?}");
 }
 
 #[test]

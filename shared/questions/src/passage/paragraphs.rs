@@ -2,6 +2,7 @@
 
 use super::{Paragraph, TextRun};
 use base::RECORD_BOUNDARY;
+use base::headings::Heading;
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
@@ -43,7 +44,8 @@ pub fn of(text: &[u8], offset: u64, marks: &BTreeMap<u64, u64>) -> Vec<Paragraph
         end += line.len();
         let next = lines.get(index + 1).map_or(&b""[..], |next| next.trim_ascii());
         let next_word = next.split(|byte| *byte == b' ').next().map_or(0, width);
-        if next.is_empty() || usual > *WRAPPED.end() || text[end] == RECORD_BOUNDARY {
+        let is_at_heading = lines[index..].iter().take(2).any(|line| Heading::read(line).is_some());
+        if next.is_empty() || is_at_heading || usual > *WRAPPED.end() || text[end] == RECORD_BOUNDARY {
             let first = end - flowed[start..end].trim_ascii_start().len();
             let bytes = first..first + flowed[first..end].trim_ascii_end().len();
             paragraphs.extend((!bytes.is_empty()).then(|| paragraph(&flowed, bytes, offset, marks)));

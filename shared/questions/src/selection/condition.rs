@@ -1,9 +1,13 @@
 //! Parses and evaluates conditions on fields, such as `author=Jane Austen & year<1815`.
 
-use crate::fields::{normalised, number_of, value_of};
+use crate::fields::{FieldName, normalised, number_of, spelling_of, value_of};
+use crate::{Error, ErrorKind};
 use search::collation::compare_names;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use texts::dates::{DateOrder, DateTally, Interval, Spelling};
+
+type Fields = BTreeMap<String, String>;
 
 /// The first characters of the operators.
 const SIGNS: [char; 4] = ['=', '!', '<', '>'];
@@ -63,14 +67,94 @@ impl Condition {
         })
     }
 
-    /// The name of the field.
-    pub fn field(&self) -> &str {
-        &self.name
+    /// The field that it compares, given the fields of all texts.
+    pub fn field(&self, all: &[&Fields]) -> FieldName<'_> {
+        FieldName::parse(&self.name, &|name| all.iter().any(|fields| value_of(fields, name).is_some()))
+    }
+
+    /// Says for each of some texts whether it meets the condition. Fails if that depends on a guess about dates.
+    pub fn test(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
+        let FieldName { name, order, period } = self.field(all);
+        let tally = |texts: &[&Fields]| {
+            DateTally::of(&mut texts.iter().filter_map(|it| Some(value_of(it, name)?.as_str())))
+        };
+        let outcome = |dates: Option<(Spelling, Interval)>| -> Vec<bool> {
+            let holds = |value: &String| match dates
+                .and_then(|(spelling, bound)| Some((spelling.read(value)?, bound)))
+            {
+                Some((date, bound)) => self.holds_for_date(date, bound),
+                // A word or an amount is neither before nor after a date.
+                None if dates.is_some() && number_of(value).is_none_or(|year| year < 100.0) => {
+                    self.sign == "!="
+                }
+                None => self.holds(value),
+            };
+            texts.iter().map(|fields| value_of(fields, name).map_or(self.sign == "!=", holds)).collect()
+        };
+
+        let own = tally(texts);
+        let bound = DateTally::of(&mut [self.value.as_str()].into_iter());
+        let is_range = self.sign.starts_with(['<', '>']);
+        let names_a_date = is_range && bound.are_dates() && self.value.parse::<f64>().is_err();
+        let is_dated = own.are_dates() || own.may_be_dates() && self.compares_a_date_with_a_year();
+        if (!is_dated && !names_a_date || bound.has_versions()) && order.is_none() && period.is_none() {
+            return Ok(outcome(None));
+        }
+
+        // The bound is spelt like the field, unless the field says nothing about the order, as ISO dates do.
+        let mut spelling = order.map_or_else(|| spelling_of(&own, &|| tally(all)), Spelling::from);
+        let has_order = |value: &String| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
+        if order.is_none()
+            && spelling == DateTally::default().spelling()
+            && !texts.iter().filter_map(|it| value_of(it, name)).any(has_order)
+        {
+            spelling = bound.spelling();
+        }
+        let with = |spelling: Spelling| {
+            let bound = spelling.read(&self.value)?;
+            Some(outcome(Some((spelling, period.and_then(|period| period.around(bound)).unwrap_or(bound)))))
+        };
+
+        let Some(met) = with(spelling) else {
+            if is_range && self.value.parse::<f64>().is_err() {
+                return Err(ErrorKind::Invalid.error(
+                    format!("\"{:.40}\" is not a date", self.value),
+                    "write 2024, 2024-03 or 2024-03-15",
+                ));
+            }
+            return Ok(outcome(None));
+        };
+        if let Some(rival) = spelling.rival().filter(|rival| with(*rival).is_some_and(|other| other != met)) {
+            let [one, other] = [spelling, rival].map(|it| it.order.as_str());
+            let message =
+                format!("the dates are ambiguous: write {name}:{one} or {name}:{other} instead of {name}");
+            return Err(
+                ErrorKind::Invalid.error(message, "the letters give the order of day, month and year")
+            );
+        }
+        Ok(met)
+    }
+
+    /// Only a field's name tells Unix times, or a spreadsheet's serial days, from amounts.
+    fn compares_a_date_with_a_year(&self) -> bool {
+        let name = self.name.to_lowercase();
+        let is_year = self.value.len() == 4 && self.value.parse::<u16>().is_ok();
+        is_year && ["date", "datum", "created", "timestamp"].iter().any(|word| name.contains(word))
+    }
+
+    /// `>2023` begins after that year, and `<=2023` includes all of it.
+    fn holds_for_date(&self, date: Interval, bound: Interval) -> bool {
+        match self.sign {
+            ">" => date.start >= bound.end,
+            ">=" => date.start >= bound.start,
+            "<" => date.end <= bound.start,
+            "<=" => date.end <= bound.end,
+            sign => bound.contains(date) == (sign == "="),
+        }
     }
 
     /// Ignores case. In a range of numbers, `c. 1790` counts as 1790, and a name is neither above nor below.
-    pub fn holds(&self, fields: &BTreeMap<String, String>) -> bool {
-        let Some(value) = value_of(fields, &self.name) else { return self.sign == "!=" };
+    fn holds(&self, value: &str) -> bool {
         let value = normalised(value);
         let is_range = self.sign.starts_with(['<', '>']);
         let number = if is_range { number_of(&value) } else { value.parse().ok() };
@@ -84,5 +168,56 @@ impl Condition {
             _ => text.cmp(&than),
         };
         (self.accepts)(order)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn selected(condition: &str, values: &str) -> Result<String, String> {
+        let texts: Vec<Fields> =
+            values.split('|').map(|value| [("date".into(), value.into())].into()).collect();
+        let texts: Vec<&Fields> = texts.iter().collect();
+        let met = Condition::read(condition).unwrap().test(&texts, &texts).map_err(|error| error.message)?;
+        Ok(met.into_iter().map(|is_met| if is_met { 'x' } else { '-' }).collect())
+    }
+
+    #[test]
+    fn a_date_is_an_interval() {
+        for values in
+            ["2023-12-30|2024-01-02 18:00|2024-02-01|none", "30.12.2023|2.1.2024 6:00 pm|01.02.2024|none"]
+        {
+            for (condition, expected) in [
+                ("date>2023", "-xx-"),
+                ("date<=2024", "xxx-"),
+                ("date<=2024-01-02", "xx--"),
+                ("date=Jan 2024", "-x--"),
+                ("date!=2024-Q1", "x--x"),
+                ("date>=15.01.2024", "--x-"),
+                ("date=none", "---x"),
+            ] {
+                assert_eq!(selected(condition, values).unwrap(), expected, "{condition} among {values}");
+            }
+        }
+    }
+
+    #[test]
+    fn serial_numbers_in_a_field_called_date_are_dates() {
+        for values in ["1697535000|1717535000", "45216|45400", "202310|202404"] {
+            assert_eq!(selected("date>2023", values).unwrap(), "-x", "{values}");
+            assert_eq!(selected("date>2023-10-31", values).unwrap(), "-x", "{values}");
+        }
+        assert_eq!(selected("date=>2023", "2023-01-01|2024-01-01").unwrap(), "--");
+    }
+
+    #[test]
+    fn a_selection_never_rests_on_a_guess() {
+        let values = "01/02/2024|03/01/2024";
+        assert!(selected("date>=2024-02", values).unwrap_err().contains("date:mdy or date:dmy"));
+        assert!(selected("date>=01/02/2024", "2024-01-15").unwrap_err().contains("ambiguous"));
+        assert!(selected("date>soon", values).unwrap_err().contains("not a date"));
+        assert_eq!(selected("date:dmy>=2024-02", values).unwrap(), "x-");
+        assert_eq!(selected("date>2023", values).unwrap(), "xx");
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Holder, Probe, Run, decode, invalid};
 use crate::corpus::WORD_BYTES;
+use crate::matches::PhraseCounts;
 use crate::syntax::PortableQuery;
 use crate::{Budget, Corpus, Error};
 use search::{
@@ -32,6 +33,7 @@ pub(crate) enum Aim {
     Collocates(Span),
     Positions,
     Hits,
+    Phrases,
 }
 
 /// Only the field of the search's [`Aim`] is filled.
@@ -43,6 +45,7 @@ pub(crate) struct Found {
     pub positions: BTreeMap<usize, HitPositions>,
     /// By text and query.
     pub hits: BTreeMap<(usize, usize), u64>,
+    pub phrases: PhraseCounts,
     /// What is still to be searched, with the index of its text.
     margins: Vec<(usize, Margin)>,
 }
@@ -93,10 +96,11 @@ impl Search {
         let queries = self.parse(mode)?;
         let longest = queries.iter().max_by_key(|query| query.words()).ok_or_else(invalid)?;
         let needed = NeededWords::of(&queries);
+        let reach = queries.iter().map(Query::reach).max().unwrap_or(0);
         let span = match &self.aim {
             Aim::Lines(request) => Span { left: request.width, right: request.width },
             Aim::Collocates(span) => *span,
-            Aim::Positions | Aim::Hits => Span { left: 0, right: 0 },
+            Aim::Positions | Aim::Hits | Aim::Phrases => Span { left: reach, right: reach },
         };
 
         let mut found = Found::default();
@@ -148,6 +152,7 @@ impl Search {
                 Aim::Positions => {
                     found.positions.entry(text).or_default().join(HitPositions::of(query, segment))
                 }
+                Aim::Phrases => found.phrases.search(query, segment),
                 Aim::Hits => *found.hits.entry((text, number)).or_default() += count_hits(query, segment),
             }
         }
@@ -163,10 +168,11 @@ impl Search {
         budget: &dyn Budget,
     ) -> Option<()> {
         for bytes in findings {
-            let Found { lines, collocates, positions, hits, mut margins } = decode(bytes)?;
+            let Found { lines, collocates, positions, hits, phrases, mut margins } = decode(bytes)?;
             if let Aim::Lines(request) = &self.aim {
                 all.lines.join(lines, request);
             }
+            all.phrases.join(phrases);
             all.collocates.join(collocates);
             budget.reserve(all.collocates.entries() * WORD_BYTES).ok()?;
             for (text, more) in positions {

@@ -12,6 +12,7 @@ use crate::records::{Break, Layout, Name};
 use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::{Note, Refusal};
+use base::headings::Heading;
 use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -150,6 +151,15 @@ impl Prose<'_> {
             }
         }
         self.separate(role)?;
+        if self.is_division(name) {
+            self.separate(Role::Line)?;
+            let level = self.open.iter().filter(|outer| self.is_division(&outer.name)).count() + 1;
+            let kind = element.attribute("type");
+            self.out.heading(Heading::new(
+                level,
+                kind.as_deref().unwrap_or(name).eq_ignore_ascii_case("chapter"),
+            ));
+        }
         if let Some(value) = self.attribute.and_then(|attribute| annotation(&element, attribute)) {
             self.gap = Gap::Space;
             self.text(&value)?;
@@ -188,6 +198,15 @@ impl Prose<'_> {
         };
         self.open.push(OpenElement::new(element.name, role, script));
         Ok(())
+    }
+
+    /// A division's first line stands for its heading, which it may lack.
+    fn is_division(&self, name: &str) -> bool {
+        match self.dialect {
+            Dialect::Tei => matches!(name, "div" | "div1" | "div2" | "div3" | "back"),
+            Dialect::FictionBook => name == "section",
+            _ => matches!(name, "chapter" | "sec"),
+        }
     }
 
     fn end(&mut self) -> Result<(), Refusal> {

@@ -69,6 +69,7 @@ fn role(element: &Element<'_>, styles: &mut Styles) -> Role {
         name @ ("p" | "h" | "span") => match styles.get(&style(name == "span", "style-name")) {
             formatting if formatting.is_hidden() => Role::Hidden,
             formatting if name == "span" => formatting.script.map_or(Role::Inline, Role::Text),
+            _ if name == "h" => Role::Heading(own("outline-level").parse().unwrap_or(1)),
             _ => Role::Paragraph,
         },
         "table-cell" | "covered-table-cell" => Role::Cell,

@@ -1,4 +1,4 @@
-//! The character formatting that affects words, and its inheritance through styles.
+//! The formatting that affects words and headings, and its inheritance through styles.
 
 use crate::refusal::Refusal;
 use crate::script::Script;
@@ -15,6 +15,8 @@ pub struct Formatting {
     pub is_toggled: bool,
     pub script: Option<Script>,
     pub rise_half_points: Option<i16>,
+    /// From 0. Word uses 9 for body text.
+    pub outline_level: Option<u8>,
 }
 
 impl Formatting {
@@ -25,6 +27,7 @@ impl Formatting {
             is_toggled: self.is_toggled ^ (self.hidden.is_none() && base.is_toggled),
             script: self.script.or(base.script),
             rise_half_points: self.rise_half_points.or(base.rise_half_points),
+            outline_level: self.outline_level.or(base.outline_level),
         }
     }
 

@@ -9,6 +9,7 @@ use crate::refusal::Refusal;
 use crate::script::Script;
 use crate::writer::TextWriter;
 use crate::xml::{self, Element, XmlEvent};
+use base::headings::Heading;
 
 const WHAT: &str = "Word document";
 /// An alias for the style of paragraphs that name none.
@@ -51,8 +52,8 @@ fn styles(package: &mut Package) -> Result<Styles, Refusal> {
                 styles.define(&own("styleId"));
             }
             "basedOn" => styles.set_parent(&own("val")),
-            "vanish" | "vertAlign" | "position" => styles.set(formatting(element)),
-            "rPrChange" | "pPr" => return false,
+            "vanish" | "vertAlign" | "position" | "outlineLvl" | "name" => styles.set(formatting(element)),
+            "rPrChange" | "pPrChange" => return false,
             _ => {}
         }
         true
@@ -60,17 +61,24 @@ fn styles(package: &mut Package) -> Result<Styles, Refusal> {
     styles.check().map(|()| styles)
 }
 
-/// Parses a `vanish`, `position` or `vertAlign` element.
+/// Parses a `vanish`, `position`, `vertAlign` or `outlineLvl` element, or a style's `name`.
 fn formatting(element: &Element<'_>) -> Formatting {
     let mut formatting = Formatting::default();
     match (element.name(), element.attribute("val").as_deref()) {
         ("vanish", value) => formatting.hidden = Some(!matches!(value, Some("0" | "false" | "off"))),
         ("position", value) => formatting.rise_half_points = value.and_then(|value| value.parse().ok()),
+        ("outlineLvl", value) => formatting.outline_level = value.and_then(|value| value.parse().ok()),
+        ("name", value) => formatting.outline_level = value.and_then(level_of_style),
         (_, Some("superscript")) => formatting.script = Some(Script::Super),
         (_, Some("subscript")) => formatting.script = Some(Script::Sub),
         _ => formatting.script = Some(Script::Baseline),
     }
     formatting
+}
+
+/// Word's own styles have English names in every language, and need not state their level.
+fn level_of_style(name: &str) -> Option<u8> {
+    name.to_lowercase().strip_prefix("heading ")?.parse::<u8>().ok()?.checked_sub(1)
 }
 
 #[derive(Clone, Copy, Default)]
@@ -120,6 +128,7 @@ impl Part<'_, '_> {
             (Some(OpenElement::Properties), name) => match name {
                 "rPr" => return Ok(Some(OpenElement::Properties)),
                 "pStyle" => paragraph.style = self.styles.get(&own("val")),
+                "outlineLvl" => paragraph.style = formatting(element).over(paragraph.style),
                 "del" | "moveFrom" => paragraph.joins_next = true,
                 "framePr" => paragraph.joins_next |= matches!(&*own("dropCap"), "drop" | "margin"),
                 _ => {}
@@ -189,7 +198,14 @@ impl Part<'_, '_> {
 
     fn text(&mut self, text: &str) -> Result<(), Refusal> {
         match self.open.last() {
-            Some(OpenElement::Text) => self.out.push(&self.paragraph.run.apply(text))?,
+            Some(OpenElement::Text) => {
+                if let Some(level @ 0..9) =
+                    self.paragraph.style.outline_level.take_if(|_| !text.trim().is_empty())
+                {
+                    self.out.heading(Heading::new(usize::from(level) + 1, false));
+                }
+                self.out.push(&self.paragraph.run.apply(text))?;
+            }
             Some(OpenElement::Instructions) => self.field.push(text),
             _ => {}
         }

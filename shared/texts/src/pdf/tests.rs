@@ -9,7 +9,7 @@ fn stream(entries: &str, content: &str) -> String {
     format!("<<{entries}/Length {}>>\nstream\n{content}\nendstream", content.len())
 }
 
-/// Reads a document with one font, `/F`. Each page has these annotations, and `extra` is object 4.
+/// Reads a document with one font, `/F`. Each page has these annotations, and `extra` is object 4, which may be the outline.
 fn extract(
     font: &str,
     annotations: &str,
@@ -18,7 +18,7 @@ fn extract(
 ) -> Result<(String, Vec<Note>), Refusal> {
     let kids: Vec<String> = (0..pages.len()).map(|page| format!("{} 0 R", 5 + 2 * page)).collect();
     let mut objects = vec![
-        "<</Type/Catalog/Pages 2 0 R/AcroForm<</NeedAppearances true>>>>".to_owned(),
+        "<</Type/Catalog/Pages 2 0 R/AcroForm<</NeedAppearances true>>/Outlines 4 0 R>>".to_owned(),
         format!("<</Type/Pages/Kids[{}]/Count {}>>", kids.join(" "), pages.len()),
         format!("<</Type/Font{font}>>"),
         extra.to_owned(),
@@ -62,6 +62,18 @@ fn a_document_that_cannot_be_read_for_its_password_says_so() {
     let file = b"%PDF-1.4\ntrailer\n<</Encrypt 9 0 R>>\n".to_vec();
     let refused = text_of(|out| read(file, &Budget::default(), out).map(drop));
     assert!(matches!(refused, Err(Refusal::Locked)), "{refused:?}");
+}
+
+#[test]
+fn the_lines_that_an_outline_points_to_are_headings() {
+    let section = "<</Title(Rain)/A<</S/GoTo/D[7 0 R/Fit]>>>>";
+    let outline = format!("<</First<</Title(1 The Fog)/Dest[5 0 R/Fit]/First{section}>>>>");
+    let pages = [block(12, 400, "The Fog\nIt came."), block(12, 400, "It left.\nRain\nIt fell.")];
+    let (text, _) = extract(HELVETICA, "", &outline, &pages).unwrap();
+
+    let level = |line: &str| base::headings::Heading::read(line.as_bytes()).map(|heading| heading.level);
+    let headings: Vec<_> = text.lines().filter_map(|line| Some((level(line)?, line.trim()))).collect();
+    assert_eq!(headings, [(1, "The Fog"), (2, "Rain")]);
 }
 
 #[test]

@@ -82,6 +82,8 @@ pub enum Break {
 pub trait Layout {
     fn text(&mut self, text: &str) -> Result<(), Refusal>;
     fn end(&mut self, what: Break) -> Result<(), Refusal>;
+    /// Makes the next line a heading.
+    fn heading(&mut self, _heading: base::headings::Heading) {}
     /// Skips empty or merged cells.
     fn skip(&mut self, _cells: usize) {}
 }

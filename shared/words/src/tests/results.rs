@@ -139,7 +139,11 @@ fn csv_quotes_where_needed_and_keeps_bytes() {
 #[test]
 fn modes_round_trip_through_text() {
     let modes = (0..=u8::MAX).filter_map(Mode::from_byte);
-    assert_eq!(modes.clone().count(), Mode::ALL.len() + 127 + 16, "with options, and with the legacy rules");
+    assert_eq!(
+        modes.clone().count(),
+        Mode::ALL.len() + 127 + 96 + 16,
+        "with options, and with the former and legacy rules"
+    );
     for mode in modes {
         assert_eq!(mode.to_string().parse(), Ok(mode.current()));
         assert_eq!(serde_json::to_string(&mode).unwrap(), format!("\"{mode}\""));

@@ -81,7 +81,24 @@ fn the_legacy_rules_keep_their_words_name_and_encoding() {
     assert_eq!((legacy.as_str(), legacy.to_byte(), legacy.current()), ("words", 3, Mode::Words));
     assert_eq!(mode("words,no-numbers").legacy().map(Mode::to_byte), Some(0x18));
     assert_eq!([mode("words,case").legacy(), mode("words,social").legacy()], [None; 2]);
-    assert_eq!([mode("words,case").to_byte(), mode("words,case,social").to_byte()], [0x60, 0xA0]);
+}
+
+#[test]
+fn only_the_former_rules_divide_a_thai_character() {
+    let name = "ทรัมป์";
+    let letters = |mode| String::from_utf8(as_counted(mode, name)).unwrap().replace(' ', "");
+    assert_eq!(letters(Mode::Words), name);
+    assert_ne!(letters(Mode::Words.former()), name);
+
+    let modes = ["words", "words,case", "words,case,social", "words,turkish,social"].map(mode);
+    assert_eq!(modes.map(|mode| mode.former().to_byte()), [0x40, 0x60, 0xA0, 0x82]);
+    assert_eq!(modes.map(Mode::to_byte), [0xC0, 0xE0, 0x30, 0x82]);
+}
+
+#[test]
+fn a_table_of_the_former_rules_can_be_added_to() {
+    let tables = [table_of(Mode::Words, b"sea "), table_of(Mode::Words.former(), b"the sea")];
+    assert_eq!(crate::Table::merge(Mode::Words, &tables), table_of(Mode::Words, b"sea the sea"));
 }
 
 proptest! {

@@ -6,6 +6,7 @@ use crate::page::browser::address;
 use crate::page::browser::format::capitalised;
 use crate::page::state::request::Options;
 use crate::page::state::top_words::WordCount;
+use crate::page::state::word_rules::has_usual_totals;
 use crate::page::state::word_uses::use_uses;
 use crate::page::widgets::export;
 use node::state_machine::Job;
@@ -124,11 +125,12 @@ pub fn CloudFigure(FigureProps { title, bars, job, on_word }: &FigureProps) -> H
     let job = job
         .as_ref()
         .filter(is_small)
-        .filter(|job| job.options.mode == Mode::Words && !address::hides_texts());
+        .filter(|job| has_usual_totals(job.options.mode) && !address::hides_texts());
     let plain = bars.iter().filter(|bar| job.is_some() && bar.label.chars().all(char::is_lowercase));
     let spellings: Vec<_> = plain.flat_map(|bar| [bar.label.clone(), capitalised(&bar.label)]).collect();
     let mut options = Options::default().among(&job.map(|job| job.id.to_string()).unwrap_or_default());
-    options.common.mode = Mode::Words.toggled(WordOptions::CASE);
+    options.common.mode =
+        job.map_or(Mode::Words, |job| job.options.mode.current()).toggled(WordOptions::CASE);
     let uses = use_uses(spellings, &options);
 
     let count = |word: &str| uses.iter().find(|(other, _)| other == word).map_or(0, |(_, count)| *count);

@@ -1,9 +1,11 @@
 //! Groups texts by the values of their metadata fields, for selecting and comparing them.
 
+use super::dates::Dates;
 use crate::page::browser::collation::sort_by_name;
 use api::naming::NameIndex;
 use base::ids::DocumentId;
 use js_sys::JsString;
+use node::sources::is_own_field;
 use node::state_machine::{Document, TextFields};
 use questions::fields::{ValueKey, number_of};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,18 +18,25 @@ pub type AllFields = BTreeMap<DocumentId, TextFields>;
 const NUMBERS_MAX: usize = 12;
 
 /// Fields with more distinct values, such as titles, are useless for grouping.
-const VALUES_MAX: usize = 200;
+pub const VALUES_MAX: usize = 200;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Field {
     pub name: String,
     /// Numbers in numeric order, then text.
     pub values: Vec<Value>,
-    /// Decades or centuries, where there are many years.
+    /// Decades or centuries, where there are many years. Years and months, where there are many dates.
     pub spans: Vec<Value>,
+    pub dates: Option<Dates>,
 }
 
 impl Field {
+    /// The ways to group texts by it: each as a parameter, and as the entry of a menu.
+    pub fn groupings(&self) -> Vec<[String; 2]> {
+        let periods = self.dates.iter().flat_map(|dates| dates.groupings(&self.name));
+        periods.chain([[self.name.clone(), self.name.clone()]]).collect()
+    }
+
     pub fn choices(&self) -> impl Iterator<Item = &Value> {
         self.spans.iter().chain(&self.values)
     }
@@ -111,6 +120,9 @@ pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
     let mut fields: BTreeMap<String, (&str, BTreeMap<ValueKey, Value>)> = BTreeMap::new();
     let pairs = texts.iter().filter_map(|text| Some((text.id, said.get(&text.id)?)));
     for (id, (name, value)) in pairs.flat_map(|(id, pairs)| pairs.iter().map(move |pair| (id, pair))) {
+        if !is_own_field(name) {
+            continue;
+        }
         let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, BTreeMap::new()));
         let new = || Value { label: value.clone(), condition: None, texts: BTreeSet::new() };
         values.entry(ValueKey::of(value)).or_insert_with(new).texts.insert(id);
@@ -118,16 +130,24 @@ pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
     let texts: BTreeSet<&str> = texts.iter().map(|text| &*text.name).collect();
     let field = |(name, values): (&str, BTreeMap<ValueKey, Value>)| {
         let mut values: Vec<Value> = values.into_values().collect();
-        let spans = spans(name, &values);
+        let dates = Dates::of(&values);
+        let spans = match &dates {
+            Some(dates) if values.len() > NUMBERS_MAX => dates.spans(name, &std::mem::take(&mut values)),
+            _ => spans(name, &values),
+        };
         if values.len() > VALUES_MAX {
             values.clear();
         }
+
         let numbers = values.partition_point(|value| number_of(&value.label).is_some());
         sort_by_name(&mut values[numbers..], |value| &value.label);
+        if let Some(dates) = &dates {
+            values.sort_by_key(|value| dates.read(value));
+        }
         for value in values.iter_mut().filter(|value| is_plain(&value.label, &texts)) {
             value.condition = Some(format!("{name}={}", value.label));
         }
-        Field { name: name.to_owned(), values, spans }
+        Field { name: name.to_owned(), values, spans, dates }
     };
     fields.into_values().map(field).filter(|field| field.choices().next().is_some()).collect()
 }

@@ -3,6 +3,7 @@
 pub mod analysis;
 pub mod controller;
 pub mod count_export;
+pub mod dates;
 pub mod deletion;
 pub mod fields;
 pub mod folder;

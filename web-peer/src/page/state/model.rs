@@ -10,10 +10,10 @@ use crate::files::TextsOfJob;
 use crate::page::browser::address;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::reading::InputFile;
-use api::copies;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
 use node::program::Level;
+use node::sources::Sources;
 use node::state_machine::{Document, Job, JobKind, JobState, mode_at};
 use node::wire::invitation::Permission;
 use node::wire::peer::JobProgress;
@@ -326,21 +326,23 @@ impl Model {
         self.corpus.0.get_or_init(|| self.distinct_texts()).clone()
     }
 
+    pub fn sources(&self) -> Sources<'_> {
+        Sources::new(self.documents.values().map(Rc::as_ref), &self.fields)
+    }
+
+    /// All texts but the earlier versions.
+    fn current_texts(&self) -> Vec<Rc<Document>> {
+        let replaced = self.sources().replaced();
+        self.documents.values().filter(|text| !replaced.contains_key(&text.id)).cloned().collect()
+    }
+
     fn distinct_texts(&self) -> Vec<Rc<Document>> {
-        let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
+        let mut texts = self.current_texts();
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
         }
-        let candidates = texts.iter().map(|text| copies::Text {
-            id: text.id,
-            name: &text.name,
-            blocks: &text.blocks[..],
-            added_at: text.added_at,
-            expires: text.expires_at.is_some(),
-            has_fields: self.fields.contains_key(&text.id),
-            is_named: false,
-        });
-        let redundant = copies::redundant(candidates.collect());
+        let redundant =
+            self.sources().redundant(&texts.iter().map(Rc::as_ref).collect::<Vec<_>>(), &BTreeSet::new());
         texts.retain(|text| !redundant.contains(&text.id));
         for text in &mut texts {
             self.labels().get(&text.id).inspect(|label| Rc::make_mut(text).name.clone_from(label));
@@ -352,57 +354,69 @@ impl Model {
 
     /// The rows of the list of texts. A text that someone has added again has one row, for the copy that questions use.
     pub fn listed(&self) -> Vec<Rc<Document>> {
-        let mut texts: Vec<Rc<Document>> = self.documents.values().cloned().collect();
+        let sources = self.sources();
+        let mut texts = self.current_texts();
         texts.sort_by_cached_key(|text| {
             let by = text.by.as_ref().map(|by| by.id);
             let is_bare = !self.fields.contains_key(&text.id);
             let preference = (text.expires_at.is_some(), is_bare, Reverse(text.added_at), text.id);
             (text.name.clone(), text.blocks.clone(), by, preference)
         });
-        texts.dedup_by(|one, other| is_repeated(one, other));
+        texts.dedup_by(|one, other| is_repeated(&sources, one, other));
         texts.sort_by_key(|text| self.labels().get(&text.id));
         sort_by_name(&mut texts, |text| &text.name);
         texts
     }
 
-    /// The texts that share a row of the list with this one, which comes last.
-    pub fn row_of(&self, text: &Document) -> Vec<DocumentId> {
-        let others = self.documents.values().filter(|other| other.id != text.id && is_repeated(text, other));
-        others.map(|other| other.id).chain([text.id]).collect()
+    /// All that these rows of the list stand for: their earlier versions, and then their texts.
+    pub fn texts_of_rows(&self, rows: &BTreeSet<DocumentId>) -> Vec<DocumentId> {
+        let sources = self.sources();
+        let mut shared = sources.copies_of(rows);
+        shared.retain(|copy, row| {
+            rows.contains(copy) || is_repeated(&sources, &self.documents[copy], &self.documents[row])
+        });
+
+        let versions = sources
+            .replaced()
+            .into_iter()
+            .filter(|(text, current)| shared.contains_key(current) && !shared.contains_key(text));
+        let others = shared.keys().filter(|id| !rows.contains(id));
+        versions.map(|(text, _)| text).chain(others.chain(rows).copied()).collect()
     }
 
     /// Includes the texts themselves.
     pub fn copies_of(&self, texts: &[Rc<Document>]) -> Vec<DocumentId> {
-        let mut by_name: BTreeMap<&str, Vec<&Document>> = BTreeMap::new();
-        let texts = texts.iter().filter_map(|text| self.documents.get(&text.id));
-        texts.for_each(|text| by_name.entry(copies::last_part(&text.name)).or_default().push(text));
-        let is_one = |other: &&Rc<Document>| {
-            by_name
-                .get(copies::last_part(&other.name))
-                .is_some_and(|texts| texts.iter().any(|text| is_copy(text, other)))
-        };
-        self.documents.values().filter(is_one).map(|copy| copy.id).collect()
+        self.sources().copies_of(&texts.iter().map(|text| text.id).collect()).into_keys().collect()
     }
 
     /// Returns the word count of each text that has been counted in the default mode.
     pub fn words(&self) -> BTreeMap<DocumentId, u64> {
-        let is_usual =
-            |job: &&Rc<Job>| (job.options.mode.current(), job.kind) == (Mode::default(), JobKind::Words);
+        let is_usual = |job: &&Rc<Job>| {
+            job.kind == JobKind::Words && super::word_rules::has_usual_totals(job.options.mode)
+        };
         let jobs = self.jobs.values().filter(is_usual);
         jobs.flat_map(|job| job.totals()).map(|(text, totals)| (text, totals.total)).collect()
     }
 
     /// Returns the mode in which the cluster counts when asked for this one.
     pub fn mode_in_use(&self, wanted: Mode) -> Mode {
-        let level = self.cluster.as_ref().map_or(Level::FIRST, |view| view.level);
-        mode_at(level.max(self.loaded_level), wanted)
+        mode_at(self.level(), wanted)
+    }
+
+    pub fn level(&self) -> Level {
+        self.cluster.as_ref().map_or(Level::FIRST, |view| view.level).max(self.loaded_level)
+    }
+
+    /// A link that cannot count again keeps the counts from before an upgrade.
+    pub fn has_rules(&self, job: &Job, (mode, kind): (Mode, JobKind)) -> bool {
+        let is_former = job.options.mode == mode.former() && address::only_watches();
+        job.kind == kind && (job.options.mode == self.mode_in_use(mode) || is_former)
     }
 
     /// Returns the newest count of exactly these texts with these rules, preferring a finished one.
     pub fn count_of(&self, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> Option<&Rc<Job>> {
-        let rules = (self.mode_in_use(rules.0), rules.1);
         let is_same = |job: &&Rc<Job>| {
-            (job.options.mode, job.kind) == rules
+            self.has_rules(job, rules)
                 && job.documents.len() == documents.len()
                 && job.documents.iter().all(|document| documents.contains(document))
         };
@@ -575,14 +589,9 @@ impl Model {
 }
 
 /// Whether one person has added the same text twice.
-fn is_repeated(one: &Document, other: &Document) -> bool {
+fn is_repeated(sources: &Sources<'_>, one: &Document, other: &Document) -> bool {
     let author = |text: &Document| text.by.as_ref().map(|by| by.id);
-    one.name == other.name && is_copy(one, other) && author(one) == author(other)
-}
-
-/// Whether two texts differ only in the leading folders of their names.
-fn is_copy(one: &Document, other: &Document) -> bool {
-    one.blocks == other.blocks && copies::are_alike(&one.name, &other.name)
+    one.name == other.name && sources.are_copies(one, other) && author(one) == author(other)
 }
 
 impl Reducible for Model {

@@ -17,6 +17,7 @@ const NAMES: [&str; 10] =
     ["word", "by", "phrases", "variety", "texts", "typical", "beside", "frequent", "trend", "show"];
 const TABLE: &str = "table";
 const GROUP: &str = "group";
+const SHARE: &str = "share";
 const KEYWORDS: &str = "keywords";
 const READING: [&str; 3] = ["read", "at", "mark"];
 
@@ -45,6 +46,8 @@ pub enum Question {
         words: String,
         by: String,
         group: String,
+        /// Whether it shows the share of texts that mention a word. `None` lets the page choose.
+        is_share: Option<bool>,
         texts: String,
     },
     /// The reader, at a byte of one text, with the hits of `phrase` marked.
@@ -128,6 +131,7 @@ impl Question {
             words: words.to_owned(),
             by: String::new(),
             group: String::new(),
+            is_share: None,
             texts: texts.to_owned(),
         }
     }
@@ -159,6 +163,7 @@ impl Question {
                 words: trend.unwrap_or_default(),
                 by: by.unwrap_or_default(),
                 group: get(GROUP).unwrap_or_default(),
+                is_share: get(SHARE).and_then(|share| share.parse().ok()),
                 texts,
             });
         }
@@ -181,9 +186,10 @@ impl Question {
                 (by, field),
                 (texts, of),
             ]),
-            Question::Trend { words, by: field, group, texts: of } => parameters(&[
+            Question::Trend { words, by: field, group, is_share, texts: of } => parameters(&[
                 if words.is_empty() { (show, TREND) } else { (trend, words) },
                 (GROUP, group),
+                (SHARE, &is_share.map(|share| share.to_string()).unwrap_or_default()),
                 (by, field),
                 (texts, of),
             ]),
@@ -247,6 +253,30 @@ impl Question {
             | Question::WordList { texts } => Some(texts),
             Question::Comparison { .. } | Question::Read { .. } => None,
         }
+    }
+
+    /// The same with a wider search in the place of one of its patterns. A row keeps its name.
+    pub fn widened(&self, pattern: &str, wider: &str) -> Question {
+        let rows = |list: &str| {
+            let widened = |row: &str| match questions::named_row(row).unwrap_or((row, row)) {
+                (name, own) if own == pattern => format!("{} = {wider}", name.replace(['\\', '[', '?'], "")),
+                _ => row.to_owned(),
+            };
+            questions::list_patterns([list].into_iter(), true)
+                .into_iter()
+                .map(widened)
+                .collect::<Vec<_>>()
+                .join(", ")
+        };
+
+        let mut question = self.clone();
+        match &mut question {
+            Question::Word { phrase, .. } | Question::Read { phrase, .. } => wider.clone_into(phrase),
+            Question::Trend { words, .. } => *words = rows(words),
+            Question::Table { values, .. } => values[0] = rows(&values[0]),
+            _ => {}
+        }
+        question
     }
 
     /// The same about other texts, if they are others.

@@ -4,13 +4,17 @@ use super::analysis::use_analysis;
 use super::hidden_words::use_hidden;
 use super::warnings::use_warnings_of;
 use super::word_rules::use_mode;
+use crate::page::browser::address;
 use crate::page::browser::http::{Answer, Fetched, use_fetched};
 use api::client::Request;
 use measures::ComparisonReport;
 use questions::forms::WithForms;
 use questions::keywords::Compare;
+use questions::matches::Listed;
+use questions::mentions::MentionTable;
 use questions::parts::CHAPTERS;
 use questions::selection::Selection;
+use questions::trend::TrendTable;
 use questions::{Analysis, Common, Question, Signature, Subject};
 use serde::de::DeserializeOwned;
 use std::marker::PhantomData;
@@ -24,6 +28,10 @@ pub struct Options {
     pub analysis: Analysis,
 }
 
+/// Whether the relays know the option `matches`, which those of version 0.3.0 refuse.
+#[derive(Clone, PartialEq)]
+pub struct HasMatches(pub bool);
+
 /// The user's settings, for these texts as wholes.
 #[hook]
 pub fn use_options(texts: &str) -> Options {
@@ -35,6 +43,10 @@ pub fn use_options(texts: &str) -> Options {
 pub fn use_options_by_part(texts: &str, is_divided: bool) -> Options {
     let mut common = use_hidden().options();
     common.mode = *use_mode();
+    // A view asks several questions about one search, and one of them is enough to list its matches.
+    if use_context::<HasMatches>().is_some_and(|it| it.0) {
+        common.matches = Listed::Never;
+    }
 
     let mut analysis = (*use_analysis()).clone();
     for setting in [&mut analysis.forms, &mut analysis.lemmas, &mut analysis.parts, &mut analysis.headings] {
@@ -59,6 +71,14 @@ impl Options {
     /// Selects texts. An empty string selects all.
     pub fn among(mut self, texts: &str) -> Options {
         self.common.documents = Some(Selection::from(texts)).filter(|texts| !texts.is_empty());
+        self
+    }
+
+    /// Has the answer say what its searches matched, however large the texts are.
+    pub fn with_matches(mut self) -> Options {
+        if self.common.matches == Listed::Never && !address::hides_texts() {
+            self.common.matches = Listed::Always;
+        }
         self
     }
 
@@ -98,6 +118,13 @@ impl<A> Query<A> {
 
     pub fn into_path(self) -> String {
         self.request.into_path()
+    }
+}
+
+/// Both have the same JSON.
+impl From<Query<MentionTable>> for Query<TrendTable> {
+    fn from(query: Query<MentionTable>) -> Query<TrendTable> {
+        Query { request: query.request, answer: PhantomData }
     }
 }
 

@@ -116,7 +116,12 @@ mod tests {
             condition: Some(format!("{name}={label}")),
             texts: texts.iter().map(|id| DocumentId::from_bytes([*id; 10])).collect(),
         };
-        Field { name: name.to_owned(), values: values.iter().map(value).collect(), spans: Vec::new() }
+        Field {
+            name: name.to_owned(),
+            values: values.iter().map(value).collect(),
+            dates: None,
+            spans: Vec::new(),
+        }
     }
 
     #[wasm_bindgen_test]

@@ -196,8 +196,8 @@ pub fn storage(storage: &StorageView) -> String {
 }
 
 pub fn mode(mode: Mode) -> &'static str {
-    match mode {
-        _ if mode != mode.current() => "the earlier word rules",
+    match mode.current() {
+        current if mode.former() != current.former() => "the earlier word rules",
         Mode::Words => "standard word rules",
         Mode::WordsWith(_) => "word rules with options",
         Mode::Unicode => "words by Unicode’s rules",

@@ -83,7 +83,7 @@ async fn every_route_requires_its_documented_permission() {
         [
             "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, \
              get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
-             post count, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
+             patch versions, post count, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
             "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
              delete cluster/relays/{relay}, delete code, delete kv/{key}, get backup, get cluster/faults, get code, get download, post cluster/faults, post cluster/transfer, \
              post lab/faults, post lab/voters, put cluster/members/{node}/policy, put code, put kv/{key}",
@@ -92,7 +92,7 @@ async fn every_route_requires_its_documented_permission() {
             "secret: get /api/v1/rooms, post /api/v1/rooms",
             "view: get /api/v1/rooms/{room}, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
              get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
-             get keywords, get stop-words, get trend, get variety, get words",
+             get keywords, get mentions, get stop-words, get trend, get variety, get words",
         ]
     );
 }

@@ -46,7 +46,8 @@ fn line(marks: &[&Mark], smoothing: Option<f64>) -> Vec<(f64, f64)> {
                 / marks.iter().map(weight).sum::<f64>(),
         )
     };
-    (0..=STEPS).map(average).collect()
+    // Far from any mark, all weights are 0.
+    (0..=STEPS).map(average).filter(|(_, value)| value.is_finite()).collect()
 }
 
 /// Places labels in order of importance, and leaves out those that would touch an earlier one.

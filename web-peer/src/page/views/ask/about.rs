@@ -55,9 +55,10 @@ fn describe(question: &Question) -> String {
     };
     match question {
         Question::Word { phrase, .. } | Question::Read { phrase, .. } => format!("uses of “{phrase}”"),
-        Question::Trend { words, by: axis, group, .. } => {
+        Question::Trend { words, by: axis, group, is_share, .. } => {
             format!(
-                "trend of “{words}”{}{}{}",
+                "{} “{words}”{}{}{}",
+                if *is_share == Some(true) { "share of texts with" } else { "trend of" },
                 by(axis),
                 if group.is_empty() { "" } else { ", split" },
                 by(group)
@@ -115,9 +116,9 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         .into_iter()
         .find_map(|side| beside.and(model.jobs.get(&side?.parse().ok()?)))
         .map_or(mode, |job| job.options.mode);
-    if let Question::Trend { by, group, .. } = &mut question {
-        [*by, *group] =
-            trend::axes(model, &fields_of(&stored, &model.fields), [by, group], texts).map(String::from);
+    if let Question::Trend { by, group, is_share, .. } = &mut question {
+        [*by, *group] = trend::axes(model, &fields_of(&stored, &model.fields), [by, group], texts);
+        *is_share = Some(trend::shows_share(model, by, *is_share));
     }
 
     let described = describe(&question);
@@ -144,6 +145,7 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
             "word forms",
             grouping(&analysis, model).filter(|_| is_analysed).map(|by| format!("grouped by {by}")),
         ),
+        ("stemmer", (is_analysed && analysis.forms.is_some()).then(|| questions::forms::STEMMER.to_owned())),
         (
             if matches!(question, Question::Word { .. }) { "hidden among collocates" } else { "hidden" },
             hidden.description().filter(|_| hides),

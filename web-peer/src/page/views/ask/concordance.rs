@@ -21,11 +21,15 @@ const NEAR_THE_END: i32 = 300;
 
 const PAGE_LINES: u64 = 50;
 
+const SAMPLE: &str = "sample";
+const SAMPLE_LINES: usize = 100;
+
 /// Each with its value and label in the menu.
-const ORDERS: [(HitOrder, &str, &str); 3] = [
+const ORDERS: [(HitOrder, &str, &str); 4] = [
     (HitOrder::Text, "text", "as in the texts"),
     (HitOrder::Left, "left", "by the word before"),
     (HitOrder::Right, "right", "by the word after"),
+    (HitOrder::Text, SAMPLE, "a random sample"),
 ];
 
 #[derive(PartialEq, Properties)]
@@ -85,11 +89,17 @@ fn cursor_before(text: &str, at: u64) -> String {
 
 /// The pages loaded so far, and a callback that loads the next.
 #[hook]
-fn use_lines(phrase: &str, texts: &str, sort: HitOrder) -> (UseStateHandle<Pages>, Callback<()>) {
+fn use_lines(
+    phrase: &str,
+    texts: &str,
+    sort: HitOrder,
+    is_sample: bool,
+) -> (UseStateHandle<Pages>, Callback<()>) {
     let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
     let (texts, bytes) = locate(texts).unwrap_or((texts, 0..u64::MAX));
-    let options = use_options(texts);
+    let mut options = use_options(texts);
+    options.common.sample = is_sample.then_some(SAMPLE_LINES);
     let question = Find { phrase: phrase.to_owned(), sort, ..Find::default() };
     let path = options.ask(&question).into_path();
 
@@ -141,7 +151,7 @@ pub fn Concordance(props: &Props) -> Html {
     let order = use_state(|| ORDERS[0].1.to_owned());
     let sort =
         ORDERS.iter().find(|(_, value, _)| *value == *order).map_or(HitOrder::Text, |(sort, ..)| *sort);
-    let (lines, more) = use_lines(phrase, texts, sort);
+    let (lines, more) = use_lines(phrase, texts, sort, *order == SAMPLE);
     let opened = use_state(|| None::<usize>);
     use_effect_with((phrase.clone(), texts.clone(), (*order).clone()), {
         let opened = opened.clone();
@@ -207,7 +217,7 @@ pub fn Concordance(props: &Props) -> Html {
                     </select>
                 </span>
                 if let Some(list) = &lines.list {
-                    <span class="quiet" role="status">{ sentences::lines(list.hits.or(list.cursor.is_none().then_some(shown.len() as u64)), shown.len()) }</span>
+                    <span class="quiet" role="status">{ sentences::lines(list.hits.or(list.cursor.is_none().then_some(shown.len() as u64)), shown.len()) }{ (*order == SAMPLE).then_some(", drawn with the seed 1") }</span>
                 }
             </div>
             <div class="scroll" tabindex="0" role="region" aria-label="Lines" onscroll={on_scroll}>

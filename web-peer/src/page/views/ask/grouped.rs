@@ -69,8 +69,8 @@ pub fn Grouped(props: &Props) -> Html {
                         <label for="by">{ "by" }</label>
                         <select id="by" onchange={choose} autocomplete="off">
                             <option value="" selected={by.is_empty()}>{ "text" }</option>
-                            { for fields.iter().map(|Field { name, .. }| html! {
-                                <option value={name.clone()} selected={name == by}>{ name.clone() }</option>
+                            { for fields.iter().flat_map(Field::groupings).map(|[name, label]| html! {
+                                <option selected={name == *by} value={name.clone()}>{ label }</option>
                             }) }
                         </select>
                     </span>

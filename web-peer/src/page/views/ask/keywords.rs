@@ -20,7 +20,7 @@ use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use questions::Answer as _;
 use questions::concordance::LineList;
-use questions::distinctive::{Distinctive, KeywordView};
+use questions::distinctive::{Distinctive, RangedKeyword, WithRanges};
 use questions::forms::WithForms;
 use questions::parts::{FRONT_MATTER, locate};
 use yew::prelude::*;
@@ -76,15 +76,15 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
     }
 
     let options = use_options_by_part(texts, by == BY_PART);
-    let answer = use_ask(Some(options.ask(&question)));
+    let answer = use_ask(Some(options.ask(&WithRanges::new(question.clone()))));
 
     let folder = use_folder();
-    let name = |first: &KeywordView| {
+    let name = |first: &RangedKeyword| {
         first.name.as_ref().map_or_else(|| sentences::unsaid(field), |name| folder.shorten(name))
     };
     let read_hit = use_first_hit(on_ask.clone());
     let selected = Chosen::read(texts, fields).texts();
-    let card = |keywords: &&[KeywordView]| {
+    let card = |keywords: &&[RangedKeyword]| {
         let first = &keywords[0];
         let name = name(&keywords[0]);
         let values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
@@ -112,6 +112,7 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
                 <h3 translate="no">if field.is_empty() { <button class="link" onclick={on_ask.reform(move |_| read.clone())}>{ name }</button> } else { { name } }</h3>
                 if !question.exclusive {
                     { bar_table("Keywords", &bars, Some(&on_word)) }
+                    { (!field.is_empty()).then(|| ranges(keywords)) }
                 } else {
                     <p class="choices">{ for bars.into_iter().map(|bar| own_word(bar, &on_word)) }</p>
                 }
@@ -138,8 +139,11 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
                     meaning.to_owned()
                 }
             };
-            let mark =
-                |it: &KeywordView| Mark { label: it.word.clone(), value: it.count as f64, ..Mark::default() };
+            let mark = |it: &RangedKeyword| Mark {
+                label: it.word.clone(),
+                value: it.count as f64,
+                ..Mark::default()
+            };
             let panels = all.iter().take(PICTURED_MAX).map(|keywords| Panel {
                 title: name(&keywords[0]),
                 marks: keywords.iter().map(mark).collect(),
@@ -165,6 +169,11 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
             <Hiding />
         </div>
     }
+}
+
+fn ranges(keywords: &[RangedKeyword]) -> Html {
+    let each = keywords.iter().filter_map(|it| Some(format!("{} {}", it.word, it.texts?)));
+    html! { <p class="quiet">{ "Texts with each: " }<bdi>{ each.collect::<Vec<_>>().join(", ") }</bdi></p> }
 }
 
 /// In a page or two, hardly any difference is significant.

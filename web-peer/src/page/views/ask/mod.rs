@@ -13,6 +13,7 @@ mod keywords;
 mod passage;
 mod phrases;
 mod reader;
+mod remarks;
 mod search;
 mod share;
 mod sides;
@@ -26,14 +27,14 @@ mod word_list;
 pub use tabular::TABLES;
 
 use super::texts::Jobs;
-use crate::page::browser::format::capitalised;
 use crate::page::browser::{address, lifecycle};
 use crate::page::state::analysis::{self, use_analysis};
 use crate::page::state::controller::use_controller;
-use crate::page::state::fields::{fields_of, written};
+use crate::page::state::fields::{Field, fields_of, written};
 use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::question::{Question, mode_of_address};
+use crate::page::state::request::HasMatches;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::warnings::{Reporter, Warnings};
@@ -42,10 +43,10 @@ use crate::page::widgets::analysis_form::Controls;
 use crate::page::widgets::copyable::Copyable;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
-use crate::page::widgets::markup::quoting;
 use crate::page::widgets::rules_form::Rules;
 use about::{use_about, use_selection};
 use base::ids::{DocumentId, JobId};
+use node::program::Level;
 use node::state_machine::Job;
 use questions::Analysis;
 use search::Search;
@@ -145,17 +146,17 @@ pub fn Ask(props: &ModelProps) -> Html {
                     </div>
                 </div>
                 <div class="answers">
+                    <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} on_ask={&on_ask} />
                     <ContextProvider<Reporter> context={warnings.dispatcher()}>
-                        if let Some(question) = model.shown_question() {
-                            <Answers key={model.repeats.to_string()} model={model.clone()} {question} {on_ask} />
-                        } else {
-                            <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
-                                on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
-                        }
+                        <ContextProvider<HasMatches> context={HasMatches(model.level() >= Level::LOCALITY)}>
+                            if let Some(question) = model.shown_question() {
+                                <Answers key={model.repeats.to_string()} model={model.clone()} {question} {on_ask} />
+                            } else {
+                                <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                                    on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
+                            }
+                        </ContextProvider<HasMatches>>
                     </ContextProvider<Reporter>>
-                    <div id="warnings" aria-live="polite">
-                        { for warnings.distinct().map(|warning| html! { <p class="quiet">{ quoting(&capitalised(warning)) }{ "." }</p> }) }
-                    </div>
                 </div>
                 <details id="method">
                     <summary>{ format!("Counted with {}. Change the rules, or cite this", sentences::mode(counted_in)) }</summary>
@@ -239,8 +240,8 @@ fn Answers(props: &AnswersProps) -> Html {
         Question::Word { phrase, .. } if phrase.is_empty() => {
             html! { <p class="hint">{ sentences::WILDCARDS }</p> }
         }
-        Question::Trend { words, by, group, .. } => {
-            html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {texts} {fields} {among} {on_ask} /> }
+        Question::Trend { words, by, group, is_share, .. } => {
+            html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {is_share} {texts} {fields} {among} {on_ask} /> }
         }
         Question::Word { phrase, by, .. } => {
             let on_by = on_ask.reform({
@@ -265,7 +266,7 @@ fn Answers(props: &AnswersProps) -> Html {
             html! { <variety::Variety {window} {texts} {among} {on_window} /> }
         }
         Question::Table { index, values, .. } => {
-            let fields: Vec<_> = fields.into_iter().map(|field| field.name).collect();
+            let fields: Vec<_> = fields.iter().flat_map(Field::groupings).collect();
             html! { <tabular::TableAnswer {index} {values} {texts} {fields} {among} {on_ask} /> }
         }
         Question::WordList { .. } => {

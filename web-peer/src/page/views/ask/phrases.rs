@@ -59,7 +59,7 @@ pub fn Phrases(props: &Props) -> Html {
     // A read-only link cannot count again when texts are added, so it shows the count of the earlier ones.
     let earlier = documents.as_ref().filter(|_| job.is_none() && address::only_watches()).and_then(|all| {
         let fits = |job: &&Rc<Job>| {
-            (job.options.mode, job.kind) == (*mode, kind) && job.documents.iter().all(|id| all.contains(id))
+            model.has_rules(job, (*mode, kind)) && job.documents.iter().all(|id| all.contains(id))
         };
         model.jobs.values().filter(fits).max_by_key(|job| job.documents.len()).cloned()
     });

@@ -48,6 +48,10 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
 
     // Word forms would cost a pass over the text.
     let options = if phrase.is_empty() { plain } else { options };
+    // What the search misses is the same on every page.
+    use_ask(document.and(given(phrase)).map(|mark| {
+        options.clone().with_matches().ask(&Passage { at: 0, bytes: PAGE_BYTES, mark: Some(mark) })
+    }));
     let path = options.ask(&Passage { at: *at, bytes: PAGE_BYTES, mark: given(phrase) }).into_path();
     let page = use_latest::<WithForms<TextPage>>(document.map(|_| path.clone()).unwrap_or_default());
     use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));

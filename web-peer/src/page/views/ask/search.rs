@@ -114,9 +114,13 @@ pub fn Search(props: &Props) -> Html {
             let words = typed();
             let texts = (*texts).clone();
             match &asked {
-                Some(Question::Trend { by, group, .. }) => {
-                    Question::Trend { words, by: by.clone(), group: group.clone(), texts }
-                }
+                Some(Question::Trend { by, group, is_share, .. }) => Question::Trend {
+                    words,
+                    by: by.clone(),
+                    group: group.clone(),
+                    is_share: *is_share,
+                    texts,
+                },
                 Some(Question::Table { index, values, .. }) if TABLES[*index].has_list() => {
                     Question::Table { index: *index, values: [&[words], &values[1..]].concat(), texts }
                 }

@@ -102,7 +102,7 @@ pub struct AnswerProps {
     pub index: usize,
     pub values: Vec<String>,
     pub texts: String,
-    pub fields: Vec<String>,
+    pub fields: Vec<[String; 2]>,
     pub among: Html,
     pub on_ask: Callback<Question>,
 }
@@ -112,7 +112,7 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
     let AnswerProps { index, values, texts, fields, among, on_ask } = props;
     let table = &TABLES[*index];
     let is_divided = values.iter().any(|value| value == BY_PART);
-    let mut options = use_options_by_part(texts, is_divided);
+    let mut options = use_options_by_part(texts, is_divided).with_matches();
     options.analysis.names = true;
 
     let own: Vec<_> =
@@ -142,8 +142,7 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
                         2
                     },
                 );
-                let options =
-                    usual.chain(fields.iter().map(|name| [&**name; 2])).map(|it| it.map(String::from));
+                let options = usual.map(|it| it.map(String::from)).chain(fields.iter().cloned());
                 html! { <>{ menu("table-by", "By", options.collect(), &values[at], set) } if is_divided { <Division /> }</> }
             }
             Input::Flag(label) => html! {

@@ -18,11 +18,13 @@ use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, quoting};
 use measures::per_million;
+use node::program::Level;
+use questions::Analysis;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
+use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
 use questions::trend::{self, TrendTable};
-use questions::{Analysis, Answer as _};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -30,6 +32,9 @@ use yew::prelude::*;
 const LINES_MAX: usize = 4;
 const GROUPS_MAX: usize = 12;
 const BARS_MAX: usize = 30;
+
+/// Of an average word with its space.
+const WORD_BYTES: u64 = 6;
 
 /// With fewer years or parts, lines join the points instead of averaging them.
 const AVERAGED_YEARS_MIN: usize = 12;
@@ -41,6 +46,7 @@ pub struct Props {
     pub words: String,
     pub by: String,
     pub group: String,
+    pub is_share: Option<bool>,
     pub texts: String,
     pub fields: Vec<Field>,
     /// The number of selected texts.
@@ -51,38 +57,49 @@ pub struct Props {
 }
 
 /// The axis and the groups that are drawn for so many selected texts.
-pub fn axes<'a>(
-    model: &Model,
-    fields: &'a [Field],
-    [by, group]: [&'a str; 2],
-    selected: usize,
-) -> [&'a str; 2] {
+pub fn axes(model: &Model, fields: &[Field], [by, group]: [&str; 2], selected: usize) -> [String; 2] {
     if selected == 1 && !address::hides_texts() {
-        return [BY_PART, ""];
+        return [BY_PART, ""].map(String::from);
     }
-    let by = if by.is_empty() { timeline(fields, model.texts().len()).unwrap_or(BY_TEXT) } else { by };
-    [by, if group == by { "" } else { group }]
+    let by =
+        given(by).or_else(|| timeline(fields, model.texts().len())).unwrap_or_else(|| BY_TEXT.to_owned());
+    [by.as_str(), if group == by { "" } else { group }].map(String::from)
+}
+
+/// Whether the share of texts is drawn. Unless the user has chosen, it is for short texts that are grouped by a field.
+pub fn shows_share(model: &Model, by: &str, chosen: Option<bool>) -> bool {
+    let are_short = || {
+        let texts = model.texts();
+        trend::are_short(texts.len(), texts.iter().map(|text| text.bytes / WORD_BYTES).sum())
+    };
+    let has_route = model.level() >= Level::LOCALITY;
+    ![BY_PART, BY_TEXT].contains(&by) && chosen.unwrap_or_else(|| has_route && are_short())
 }
 
 #[component]
 pub fn Trend(props: &Props) -> Html {
     let Props { model, words, by, group, texts, fields, selected, among, .. } = props;
-    let [by, group] = axes(model, fields, [by, group], *selected);
+    let axes = axes(model, fields, [by, group], *selected);
+    let [by, group] = axes.each_ref().map(String::as_str);
+    let is_share = shows_share(model, by, props.is_share);
     let is_divided = by == BY_PART;
     let by = if [BY_PART, BY_TEXT].contains(&by) { "" } else { by };
     let folder = use_folder();
 
-    let options = use_options_by_part(texts, is_divided);
+    let options = use_options_by_part(texts, is_divided).with_matches();
     let question = trend::Trend { words: vec![words.clone()], by: given(by), group: given(group) };
-    let path = options.ask(&question).into_path();
-    let answer = use_ask(given(words).map(|_| options.ask(&question)));
+    let query = || {
+        if is_share { options.ask(&Mentions::new(question.clone())).into() } else { options.ask(&question) }
+    };
+    let path = query().into_path();
+    let answer = use_ask(given(words).map(|_| query()));
     let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts);
 
     let clicked = use_state_eq(|| (String::new(), None));
     use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
     let is_smooth = use_state(|| true);
     let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
-        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, &folder)))
+        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, is_share, &folder)))
     });
 
     // The heading keeps its space while the next answer loads, or the menus would jump under the pointer.
@@ -92,9 +109,10 @@ pub fn Trend(props: &Props) -> Html {
     let analysis = use_analysis();
     let on_words = props.on_ask.reform({
         let [by, group, texts] = [&props.by, &props.group, texts].map(String::clone);
+        let is_share = props.is_share;
         move |words| {
             analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
-            Question::Trend { words, by: by.clone(), group: group.clone(), texts: texts.clone() }
+            Question::Trend { words, by: by.clone(), group: group.clone(), is_share, texts: texts.clone() }
         }
     });
 
@@ -112,6 +130,9 @@ pub fn Trend(props: &Props) -> Html {
             }
             <div class="choices">
                 { menus(props, by, group, is_divided) }
+                if !by.is_empty() {
+                    { unit_menu(props, is_share) }
+                }
                 if !*is_smooth || (*chart).as_ref().and_then(|chart| chart.multiples()).is_some_and(|lines| matches!(lines.kind, Kind::Lines { smoothing: Some(_), .. })) {
                     <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
                 }
@@ -128,7 +149,7 @@ pub fn Trend(props: &Props) -> Html {
                     <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
                 }
                 { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
-                <Figures answer={answer.clone()} counted={counted.sentence()} />
+                <Figures answer={answer.clone()} counted={counted.sentence()} {is_share} />
             } else {
                 { without(answer.as_deref()) }
             }
@@ -139,6 +160,7 @@ pub fn Trend(props: &Props) -> Html {
 #[derive(PartialEq, Properties)]
 struct FiguresProps {
     counted: String,
+    is_share: bool,
     answer: Option<Found<TrendTable>>,
 }
 
@@ -146,7 +168,19 @@ struct FiguresProps {
 #[component]
 fn Figures(props: &FiguresProps) -> Html {
     let Some(Ok(WithForms { answer, .. })) = props.answer.as_deref() else { return Html::default() };
-    html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&answer.long_form(false)) }{ export::noted_table("trend table", &props.counted, answer.sheet()) }</details> }
+    let long_form = if props.is_share { mentions::long_form } else { TrendTable::long_form };
+    html! { <details><summary>{ "As a table" }</summary>{ tabular::view(&long_form(answer, false)) }{ export::noted_table("trend table", &props.counted, long_form(answer, true)) }</details> }
+}
+
+fn unit_menu(props: &Props, is_share: bool) -> Html {
+    let asked = [&props.words, &props.by, &props.group, &props.texts].map(String::clone);
+    let choose = props.on_ask.reform(move |value: String| {
+        let [words, by, group, texts] = asked.clone();
+        Question::Trend { words, by, group, is_share: value.parse().ok(), texts }
+    });
+    let units =
+        [["false", "uses per million"], ["true", "share of texts"]].map(|unit| unit.map(String::from));
+    menu("trend-unit", "As", units.into(), &is_share.to_string(), choose)
 }
 
 fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
@@ -155,6 +189,7 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
         props.fields.iter().any(|field| field.name == group && field.values_in(&props.texts).is_some());
     let ask = |changed: usize| {
         let words = props.words.clone();
+        let is_share = props.is_share;
         let values = [&props.by, &props.group, &props.texts].map(String::clone);
         props.on_ask.reform(move |value| {
             let mut values = values.clone();
@@ -164,14 +199,15 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
                 words: words.clone(),
                 by,
                 group,
+                is_share,
                 texts: if is_ticked && changed == 1 { String::new() } else { texts },
             }
         })
     };
 
     let options = |first: [&str; 2], is_offered: &dyn Fn(&&Field) -> bool| -> Vec<_> {
-        let fields = props.fields.iter().filter(is_offered).map(|field| [&*field.name; 2]);
-        [first].into_iter().chain(fields).map(|option| option.map(String::from)).collect()
+        let fields = props.fields.iter().filter(is_offered).flat_map(Field::groupings);
+        [first.map(String::from)].into_iter().chain(fields).collect()
     };
     let groups =
         options(["", "nothing"], &|field| field.name != by && (2..=GROUPS_MAX).contains(&field.values.len()));
@@ -225,12 +261,18 @@ fn passages(
     }
 }
 
-/// The field that orders texts in time: `year`, or else any field of numbers, if most texts have it.
-fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
+/// The field that orders texts in time: one of dates, `year`, or else any field of numbers, if most texts have it.
+fn timeline(fields: &[Field], stored: usize) -> Option<String> {
     let is_usual = |field: &&Field| {
         let values = if field.values.is_empty() { &field.spans } else { &field.values };
         2 * values.iter().map(|value| value.texts.len()).sum::<usize>() >= stored
     };
+    if let Some(by) =
+        fields.iter().filter(is_usual).find_map(|field| Some(field.dates.as_ref()?.timeline(&field.name)))
+    {
+        return Some(by);
+    }
+
     let is_year = |field: &Field| field.name.eq_ignore_ascii_case("year");
     let numeric = fields.iter().filter(is_usual).filter(|field| {
         let mut values = field.values.iter().map(|value| value.label.as_str());
@@ -240,10 +282,10 @@ fn timeline(fields: &[Field], stored: usize) -> Option<&str> {
             positions(values).is_some()
         }
     });
-    numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.as_str())
+    numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.clone())
 }
 
-fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
+fn chart(table: &TrendTable, is_smooth: bool, is_share: bool, folder: &Folder) -> Chart {
     let TrendTable { by, steps, groups, points, rows, ordered, .. } = table;
     let axis = by.as_ref().and_then(|_| positions(steps.iter().map(String::as_str)));
     let smoothing = match &axis {
@@ -261,7 +303,21 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
     let panels = rows.iter().enumerate().map(|(index, row)| {
         let marks = points.iter().zip(&row.hits).zip(index * points.len()..).map(|((point, hits), id)| {
             let label = folder.shorten(&steps[point.step]);
-            let value = per_million(*hits, point.total);
+            let (value, figures) = if is_share {
+                let value = mentions::percent(*hits, point.total);
+                (
+                    value,
+                    format!(
+                        "{} of {}, {} %",
+                        count(*hits),
+                        plural(point.total, "text", "texts"),
+                        rate(value)
+                    ),
+                )
+            } else {
+                let value = per_million(*hits, point.total);
+                (value, format!("{}, {} per million", plural(*hits, "use", "uses"), rate(value)))
+            };
             let group = groups.get(point.group).map(|group| format!(", {group}")).unwrap_or_default();
             Mark {
                 id,
@@ -269,17 +325,14 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
                 at: axis.as_ref().map_or(point.step as f64, |axis| axis[point.step]),
                 weight: point.total as f64,
                 value,
-                detail: format!(
-                    "{} in {label}{group}: {}, {} per million",
-                    row.word,
-                    plural(*hits, "use", "uses"),
-                    rate(value)
-                ),
+                detail: format!("{} in {label}{group}: {figures}", row.word),
                 label,
                 is_doubtful: false,
             }
         });
-        let mut marks: Vec<Mark> = marks.skip(usize::from(has_title_page(table))).collect();
+        // A period without texts keeps its place on the axis, but has no rate.
+        let mut marks: Vec<Mark> =
+            marks.skip(usize::from(has_title_page(table))).filter(|mark| mark.weight > 0.0).collect();
         if !ordered {
             marks.sort_by(|one, other| other.value.total_cmp(&one.value));
             marks.truncate(BARS_MAX);
@@ -305,7 +358,7 @@ fn chart(table: &TrendTable, is_smooth: bool, folder: &Folder) -> Chart {
     };
     Chart {
         title: sentence(title),
-        caption: caption(table, kind, &panels),
+        caption: caption(table, kind, is_share, &panels),
         content: Content::Multiples(Multiples { kind, legend, panels }),
     }
 }
@@ -316,12 +369,16 @@ fn has_title_page(TrendTable { steps, points, .. }: &TrendTable) -> bool {
         && 50 * points[0].total < points.iter().map(|point| point.total).sum()
 }
 
-fn caption(table: &TrendTable, kind: Kind, panels: &[Panel]) -> String {
+fn caption(table: &TrendTable, kind: Kind, is_share: bool, panels: &[Panel]) -> String {
     let TrendTable { by, points, ordered, .. } = table;
     let remarks = [
         Some(format!(
-            "Uses per million words, by {}.",
-            by.as_deref().unwrap_or(if *ordered { "part of the text" } else { "text" }).to_lowercase()
+            "{}, by {}.",
+            if is_share { "Percentage of the texts that mention it" } else { "Uses per million words" },
+            by.as_deref()
+                .and_then(|by| by.rsplit(':').next())
+                .unwrap_or(if *ordered { "part of the text" } else { "text" })
+                .to_lowercase()
         )),
         match kind {
             Kind::Lines { smoothing: Some(width), .. } => {

@@ -39,7 +39,7 @@ pub struct Props {
 #[component]
 pub fn Word(props: &Props) -> Html {
     let Props { model, phrase, by, texts, among, on_by, on_word } = props;
-    let options = use_options(texts);
+    let options = use_options(texts).with_matches();
     let answer = use_ask(Some(options.ask(&dispersion::Dispersion { phrase: phrase.clone(), by: None })));
 
     let found = answer.as_deref().and_then(|answer| answer.as_ref().ok());

@@ -125,6 +125,7 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                     <bdi>{ name }</bdi>
                 } else {
                     <label><input type="checkbox" value={at.to_string()} checked={is_ticked} disabled={!is_possible} onchange={&toggle} /><bdi>{ name }</bdi></label>
+                    <small class="type">{ table.columns[*at].field_type.as_str() }{ table.columns[*at].is_ambiguous.then_some(", ambiguous") }</small>
                 }
             </th>
         }

@@ -5,6 +5,7 @@ use super::describe::Describe;
 use super::rename::Rename;
 use super::selection::use_selection;
 use super::undo::Deleting;
+use super::versions::Versions;
 use crate::page::browser::address;
 use crate::page::browser::format::{bytes, count, plural};
 use crate::page::browser::person::as_typed;
@@ -17,8 +18,10 @@ use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::naming;
 use crate::page::widgets::typing::use_typed;
 use base::ids::DocumentId;
+use node::sources::{is_own_field, own_fields};
 use node::state_machine::{Document, TextFields};
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -63,6 +66,9 @@ pub fn Documents(props: &ModelProps) -> Html {
     let more = shown.clone().count().saturating_sub(ROWS_MAX);
     let columns = Rc::new(columns(model));
     let words = model.words();
+    let latest = Latest(use_mut_ref(|| model.clone()));
+    latest.0.replace(model.clone());
+    let versioned: BTreeSet<DocumentId> = model.sources().replaced().into_values().collect();
     let read = if let Some(Question::Read { text, .. }) = &model.asked { Some(text) } else { None };
     let row = |text: &Rc<Document>| {
         let key = text.id.to_string();
@@ -77,15 +83,21 @@ pub fn Documents(props: &ModelProps) -> Html {
             .chain(model.notes.get(&text.id).cloned().unwrap_or_default());
         html! {
             <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
-                columns={columns.clone()} fields={model.fields.get(&text.id).cloned().unwrap_or_default()}
-                may_change={may_change(model, text, permission)} copies={model.row_of(text)} tick={selection.tick(text.id)}
+                columns={columns.clone()} fields={own_fields(model.fields.get(&text.id))}
+                may_change={may_change(model, text, permission)} model={latest.clone()} versions={versioned.contains(&text.id).then(|| model.clone())} tick={selection.tick(text.id)}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
     };
     let typed =
         Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
     let bar = selection.bar(&typed.controller, model, &texts);
-    let mut values = model.fields.values().take(ROWS_MAX).flat_map(TextFields::values);
+    let mut values = model
+        .fields
+        .values()
+        .take(ROWS_MAX)
+        .flatten()
+        .filter(|(name, _)| is_own_field(name))
+        .map(|(_, value)| value);
     let pasted = typed.clone();
     let is_wide = columns.len() > 2 || values.any(|value| value.chars().count() > CELL_CHARS_MAX);
     html! {
@@ -120,13 +132,23 @@ pub fn Documents(props: &ModelProps) -> Html {
 
 /// The names of all fields, which are not case-sensitive.
 fn columns(model: &Model) -> Vec<String> {
-    let names = model.fields.values().flat_map(TextFields::keys);
+    let names = model.fields.values().flat_map(TextFields::keys).filter(|name| is_own_field(name));
     let mut names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     // Empty columns would push a table's own out of sight.
     if !address::only_watches() && names.keys().all(|name| USUAL.contains(&&**name) || name == "group") {
         USUAL.into_iter().for_each(|name| _ = names.entry(name.to_owned()).or_insert(name));
     }
     names.into_values().map(str::to_owned).collect()
+}
+
+/// The model for a row's actions. It never counts as changed, so that an event does not draw all rows again.
+#[derive(Clone)]
+struct Latest(Rc<RefCell<UseReducerHandle<Model>>>);
+
+impl PartialEq for Latest {
+    fn eq(&self, other: &Latest) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
 }
 
 #[derive(PartialEq, Properties)]
@@ -141,8 +163,9 @@ struct RowProps {
     is_own: bool,
     /// While the reader is open: whether it shows this text.
     is_read: Option<bool>,
-    /// All texts that this row stands for.
-    copies: Vec<DocumentId>,
+    model: Latest,
+    /// Set if it has earlier versions.
+    versions: Option<UseReducerHandle<Model>>,
     /// While texts are being selected: whether this one is, and what changes that.
     tick: Option<(bool, Callback<DocumentId>)>,
 }
@@ -192,7 +215,10 @@ fn Row(props: &RowProps) -> Html {
                 <td class="about" colspan={span}>
                     { naming(&about(document, *words, *is_own), document.by.as_ref().map(|by| &*by.name).as_slice()) }
                     if !address::only_watches() {
-                        <Actions document={document.clone()} copies={props.copies.clone()} may_change={*may_change} />
+                        <Actions document={document.clone()} model={props.model.clone()} may_change={*may_change} />
+                        if let Some(model) = props.versions.clone().filter(|_| open) {
+                            <Versions {model} current={id} />
+                        }
                         if !*may_change {
                             <small>{ "To change or delete it, ask the person who invited you." }</small>
                         }
@@ -206,23 +232,24 @@ fn Row(props: &RowProps) -> Html {
 #[derive(PartialEq, Properties)]
 struct ActionsProps {
     document: Rc<Document>,
-    copies: Vec<DocumentId>,
+    model: Latest,
     may_change: bool,
 }
 
 #[component]
-fn Actions(ActionsProps { document, copies, may_change }: &ActionsProps) -> Html {
+fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html {
     let controller = use_controller();
     let mode = *use_mode();
     let is_renaming = use_state(|| false);
     let id = document.id;
-    let copies = copies.clone();
+    let model = model.clone();
+    let texts = move || model.0.borrow().texts_of_rows(&[id].into());
     if *is_renaming {
         let on_close = move |()| {
             is_renaming.set(false);
             _ = address::focus(&format!("text-{id}"));
         };
-        return html! { <Rename name={document.name.clone()} {copies} {on_close} /> };
+        return html! { <Rename name={document.name.clone()} copies={texts()} {on_close} /> };
     }
     let action = |label: &str, onclick: Callback<MouseEvent>| {
         html! { <button class="link" {onclick} aria-label={format!("{label} {}", document.name)}>{ label }</button> }
@@ -232,7 +259,7 @@ fn Actions(ActionsProps { document, copies, may_change }: &ActionsProps) -> Html
             { action("Count", controller.on_click(move |it| it.count_again(id, mode))) }
             if *may_change {
                 { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
-                { action("Delete", controller.on_click(move |it| it.delete(id, copies.clone()))) }
+                { action("Delete", controller.on_click(move |it| it.delete(id, texts()))) }
             }
         </span>
     }

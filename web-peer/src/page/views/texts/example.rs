@@ -39,6 +39,7 @@ pub fn Example() -> Html {
     let [texts, by] = [String::new(), String::new()];
     let word = Question::Word { phrase: "light".to_owned(), by, texts: texts.clone() };
     let trend = Question::Trend {
+        is_share: None,
         words: "sail, steam, herring".to_owned(),
         by: "year".to_owned(),
         group: String::new(),

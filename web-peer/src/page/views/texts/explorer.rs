@@ -1,6 +1,6 @@
 //! A room that has texts: their list next to the questions about them.
 
-use super::{arrival, documents, intake, names};
+use super::{arrival, documents, intake, names, versions};
 use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::state::model::ModelProps;
@@ -13,7 +13,7 @@ use yew::prelude::*;
 pub fn Explorer(props: &ModelProps) -> Html {
     let model = &props.model;
     let is_listed = use_state(|| false);
-    let listed = use_memo(model.documents.clone(), |_| model.listed().len());
+    let listed = use_memo((model.documents.clone(), model.texts().len()), |_| model.listed().len());
     let texts = plural(*listed as u64, "text", "texts");
     let expanded = *is_listed;
     let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
@@ -40,6 +40,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
                 if !address::only_watches() {
                     <button class="skip" onclick={|_| _ = address::focus("to-texts")}>{ "Skip back to the header" }</button>
                     <arrival::Arrival model={model.clone()} />
+                    <versions::Replacing model={model.clone()} />
                     <names::Suggestion model={model.clone()} />
                 }
                 <hidden_words::Provider model={model.clone()}>

@@ -15,6 +15,7 @@ mod rename;
 mod result;
 mod selection;
 mod undo;
+mod versions;
 
 pub use explorer::Explorer;
 pub use job::Jobs;

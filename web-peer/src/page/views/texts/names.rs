@@ -68,7 +68,9 @@ pub fn Suggestion(props: &ModelProps) -> Html {
     let model = &props.model;
     let is_dismissed = use_state(|| false);
 
-    let is_bare = |id| model.fields.get(id).is_none_or(TextFields::is_empty);
+    let is_bare = |id| {
+        model.fields.get(id).is_none_or(|fields| !fields.keys().any(|name| node::sources::is_own_field(name)))
+    };
     let bare: Vec<_> = model.documents.values().filter(|text| is_bare(&text.id)).cloned().collect();
     let suggested = use_memo(bare, |bare| {
         let fields = suggest(&bare.iter().map(|text| text.name.as_str()).collect::<Vec<_>>());

@@ -113,16 +113,8 @@ impl Selection {
             controller.on_click(move |controller| {
                 let rows: Vec<&Rc<Document>> = rows.iter().filter_map(|id| model.documents.get(id)).collect();
                 let Some(first) = rows.first().map(|text| text.id) else { return };
-                let row = |text: &Document| {
-                    (text.name.clone(), text.blocks.clone(), text.by.as_ref().map(|by| by.id))
-                };
-                let chosen: BTreeSet<_> = rows.iter().map(|text| row(text)).collect();
-                let all: Texts = model
-                    .documents
-                    .values()
-                    .filter(|text| chosen.contains(&row(text)))
-                    .map(|text| text.id)
-                    .collect();
+                let all: Texts =
+                    model.texts_of_rows(&rows.iter().map(|text| text.id).collect()).into_iter().collect();
                 // The first goes last, so that its row shows the deletion until it is complete.
                 controller
                     .delete(first, all.iter().copied().filter(|id| *id != first).chain([first]).collect());

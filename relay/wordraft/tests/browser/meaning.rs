@@ -1,0 +1,80 @@
+//! The page knows the dates, the versions and the language of its texts.
+
+use super::lab::shows;
+use testkit::cluster::TIMEOUT;
+use testkit::{Browser, TestRelay};
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_trend_of_reviews_shows_the_share_that_mention_a_word_by_month() {
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see_final_level().await;
+    let review = |at: usize| {
+        let month = at / 10 + 1;
+        let text = if at % 10 + 2 < month { "I want a refund" } else { "A calm flight" };
+        format!("{}.{month}.2024,{text}\n", at % 28 + 1)
+    };
+    let table = "date,text\n".to_owned() + &(0..120).map(review).collect::<String>();
+    relay.room().post("documents?name=reviews.csv&column=text&rows=true", table).await.unwrap().ok();
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&format!("{}?trend=refund", relay.link())).await;
+    shows(&tab, "#trend .asked", "“refund” rises from 2024-01 to 2024-12").await;
+    shows(&tab, "#trend", "Percentage of the texts that mention it, by month").await;
+    tab.has_no_barriers("mentions").await;
+
+    tab.choose("#trend-by", "date:quarter").await;
+    shows(&tab, "#trend .asked", "from 2024-Q1 to 2024-Q4").await;
+    tab.choose("#trend-unit", "false").await;
+    shows(&tab, "#trend", "Uses per million words, by quarter").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see_final_level().await;
+    let text = "Elle a pris de l'arsenic dans la nuit, et il ne le sait pas. Mais nous qui sommes avec Léon sur les quais du port? ";
+    relay.room().post("documents?name=roman.txt", text.repeat(3)).await.unwrap().ok();
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.click("#all-words").await;
+    shows(&tab, "#language-rules", "French rules").await;
+    tab.type_into("#phrase", "arsenic|leon\u{e007}").await;
+    shows(&tab, "#headline", "Times\n3\n").await;
+    shows(&tab, "#warnings .missed", "3 more in léon").await;
+    tab.has_no_barriers("near-misses").await;
+
+    tab.click("#warnings .missed button").await;
+    shows(&tab, "#headline", "Times\n6\n").await;
+    tab.click("#language-rules button").await;
+    shows(&tab, "#warnings .missed", "3 more in l'arsenic").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn an_edited_file_replaces_its_earlier_version_which_can_be_restored() {
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see_final_level().await;
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+
+    let folder = tempfile::tempdir().unwrap();
+    let essay = folder.path().join("essay.txt");
+    for word in ["draft", "corrected"] {
+        std::fs::write(&essay, word).unwrap();
+        tab.drop_files("#drop", &[&essay]).await;
+        shows(&tab, ".answers", word).await;
+    }
+    shows(&tab, "#replaced", "Replaced 1 earlier version").await;
+    shows(&tab, ".side h2", "1 text").await;
+
+    tab.click("#documents .name").await;
+    tab.element("#documents .restore").await;
+    tab.has_no_barriers("versions").await;
+    tab.click("#documents .restore").await;
+    let words = "document.querySelector('#frequent tbody')?.innerText";
+    tab.until(&format!("{words}?.includes('draft') && !{words}.includes('corrected')"), TIMEOUT).await;
+}

@@ -1,0 +1,88 @@
+//! Copies, versions and dates of stored texts.
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use testkit::{Finished, TestRelay, wordraft};
+
+struct Room {
+    relay: TestRelay,
+    folder: TempDir,
+}
+
+impl Room {
+    async fn start() -> Room {
+        let relay = TestRelay::start(1).await;
+        relay.cluster().see_final_level().await;
+        Room { relay, folder: tempfile::tempdir().unwrap() }
+    }
+
+    async fn run(&self, arguments: &[&str]) -> Finished {
+        wordraft(&[arguments, &["--json", "--relay", &self.relay.link()]].concat(), b"").await
+    }
+
+    /// Returns the id of the file's first text.
+    async fn add(&self, name: &str, content: &str, options: &[&str]) -> String {
+        let path = self.folder.path().join(name);
+        std::fs::write(&path, content).unwrap();
+        let added = self.run(&[&["documents", "add", path.to_str().unwrap()], options].concat()).await.json();
+        added["documents"][0]["id"].as_str().unwrap().to_owned()
+    }
+
+    /// The hits of a word for each year, and the warnings.
+    async fn by_year(&self, word: &str) -> [Value; 2] {
+        let answer = self.run(&["frequencies", word, "--by=year"]).await.json();
+        [answer["rows"][0]["hits"].clone(), answer["warnings"].clone()]
+    }
+}
+
+const ROWS: [&str; 2] = ["--column=text", "--rows"];
+
+#[tokio::test]
+async fn equal_rows_of_two_tables_both_count_but_a_table_counts_once() {
+    let room = Room::start().await;
+    for name in ["spring.csv", "autumn.csv", "spring.csv"] {
+        room.add(name, "id,year,text\n1,2024,Good\n", &ROWS).await;
+    }
+
+    let left_out = "left out: 1 text with the same name and content as another";
+    assert_eq!(room.by_year("good").await, [json!([2]), json!([left_out])]);
+}
+
+#[tokio::test]
+async fn a_version_replaces_another_only_on_request_and_can_be_restored() {
+    let room = Room::start().await;
+    let draft = room.add("essay.txt", "fog", &["--field=year=2024"]).await;
+    room.add("essay.txt", "fog fog", &["--field=year=2024"]).await;
+    assert_eq!(room.by_year("fog").await, [json!([3]), Value::Null]);
+
+    room.add("essay.txt", "fog fog fog fog", &["--replace"]).await;
+    assert_eq!(room.by_year("fog").await, [json!([4]), json!(["left out: 2 earlier versions"])]);
+    assert_eq!(room.run(&["count", "--documents=essay.txt"]).await.json()["total"], 4);
+
+    room.run(&["documents", "restore", &draft]).await.output();
+    assert_eq!(room.by_year("fog").await[0], json!([1]));
+    assert_ne!(room.run(&["documents", "restore", &draft]).await.code, Some(0), "it is current already");
+
+    room.run(&["documents", "rm", &draft]).await.output();
+    assert_eq!(room.run(&["documents", "ls"]).await.json()["documents"], json!([]));
+}
+
+#[tokio::test]
+async fn dates_group_and_select_stored_texts_like_files() {
+    let room = Room::start().await;
+    let table = "date,text\n05.02.2025,late\n25.12.2024,late again\n05.12.2024,on time\n";
+    room.add("reviews.csv", table, &ROWS).await;
+    let files = format!("--files={}", room.folder.path().display());
+
+    for (selection, steps, hits) in [
+        ("--documents=*", json!(["2024-12", "2025-01", "2025-02"]), json!([1, 0, 1])),
+        ("--documents=date>2024", json!(["2025-02"]), json!([1])),
+    ] {
+        let question = ["mentions", "late", "--by=date:month", selection];
+        let local = wordraft(&[&question[..], &ROWS, &["--json", "--local", &files]].concat(), b"").await;
+        for answer in [local.json(), room.run(&question).await.json()] {
+            assert_eq!([&answer["steps"], &answer["rows"][0]["hits"]], [&steps, &hits], "{selection}");
+            assert_eq!(answer["warnings"], Value::Null, "{selection}");
+        }
+    }
+}

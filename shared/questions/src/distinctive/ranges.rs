@@ -1,0 +1,187 @@
+//! In how many texts of its group a keyword occurs. G2 is as high for the hero of one novel as for a word that all of them use.
+//!
+//! The released types cannot gain fields, so interfaces offer these in their place.
+
+use super::{Distinctive, KeywordList, KeywordView, report};
+use crate::report::{Block, counted};
+use crate::{Answer, Budget, Corpus, Error, Options, Question, Text};
+use measures::Keyword;
+use serde::{Deserialize, Serialize};
+use tables::{Cell, Sheet};
+use words::{Mode, Table, WordMap};
+
+/// One text makes a keyword if the rest of its group has less than this share of the group's excess over the other groups.
+const EXCESS_SHARE_MIN: f64 = 0.25;
+
+const NAMED_MAX: usize = 5;
+
+/// Find the words that set each text, chapter or group apart from the others
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(clap::Args))]
+#[serde(transparent)]
+pub struct WithRanges {
+    #[cfg_attr(feature = "describe", command(flatten))]
+    question: Distinctive,
+}
+
+same_parameters!(WithRanges, Distinctive);
+
+impl WithRanges {
+    /// It has the same parameters.
+    pub fn new(question: Distinctive) -> WithRanges {
+        WithRanges { question }
+    }
+}
+
+/// The keywords of each text, part or group.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema), schema(as = KeywordList))]
+#[non_exhaustive]
+pub struct RangedKeywords {
+    /// The word rules.
+    pub mode: Mode,
+    /// The field that the texts are grouped by.
+    pub by: Option<String>,
+    /// Text by text, the strongest evidence first.
+    pub keywords: Vec<RangedKeyword>,
+}
+
+/// A word that is more frequent in one text, part or group than in the others (G2 above 3.84), or that only it has.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema), schema(as = KeywordView))]
+#[non_exhaustive]
+pub struct RangedKeyword {
+    /// The name of the text or part, or the value. `null` for the texts without the field.
+    pub name: Option<String>,
+    /// The id of that text or part, or of the group's first.
+    pub document: String,
+    /// The word, as it is counted.
+    pub word: String,
+    /// Its frequency there.
+    pub count: u64,
+    /// Its frequency in the others.
+    pub elsewhere: u64,
+    /// The evidence: log-likelihood.
+    pub g2: f64,
+    /// The effect size: 1 is twice as frequent.
+    pub log_ratio: f64,
+    /// The number of the group's texts that have it. Version 0.3.0 does not say.
+    pub texts: Option<u64>,
+    /// The name of a text without which it would hardly set its group apart.
+    pub due_to: Option<String>,
+}
+
+impl From<RangedKeywords> for KeywordList {
+    fn from(RangedKeywords { mode, by, keywords }: RangedKeywords) -> KeywordList {
+        let plain = |RangedKeyword { name, document, word, count, elsewhere, g2, log_ratio, .. }| {
+            KeywordView { name, document, word, count, elsewhere, g2, log_ratio }
+        };
+        KeywordList { mode, by, keywords: keywords.into_iter().map(plain).collect() }
+    }
+}
+
+impl Question for WithRanges {
+    type Answer = RangedKeywords;
+    const NAME: &str = Distinctive::NAME;
+    const OPERATION: &str = Distinctive::OPERATION;
+    const ANALYSIS: &[&str] = Distinctive::ANALYSIS;
+    const QUOTES_TEXTS: bool = Distinctive::QUOTES_TEXTS;
+    const HIDES_WORDS: bool = Distinctive::HIDES_WORDS;
+
+    fn check(&self, mode: Mode) -> Result<(), Error> {
+        self.question.check(mode)
+    }
+
+    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<RangedKeywords, C::Error> {
+        self.question.with_ranges(corpus, options)
+    }
+
+    fn report<'a>(&self, list: &'a RangedKeywords) -> Result<Vec<Block<'a>>, Error> {
+        Ok(report(list.sheet()))
+    }
+}
+
+impl Answer for RangedKeywords {
+    fn sheet(&self) -> Sheet<'_> {
+        let mut sheet = KeywordList::from(self.clone()).to_sheet();
+        if self.by.is_some() {
+            sheet.head.push("texts");
+            for (row, keyword) in sheet.rows.iter_mut().zip(&self.keywords) {
+                row.push(keyword.texts.map_or(Cell::Empty, Cell::from));
+            }
+        }
+        sheet
+    }
+}
+
+#[derive(Clone, Default)]
+pub struct TextRange {
+    pub texts: u64,
+    pub due_to: Option<String>,
+}
+
+/// The range of each keyword among the texts of its group.
+pub fn of(
+    keywords: &[Keyword<String>],
+    texts: &[&(Text, Table)],
+    budget: &dyn Budget,
+) -> Result<Vec<TextRange>, Error> {
+    if texts.len() == 1 {
+        return Ok(vec![TextRange { texts: 1, due_to: None }; keywords.len()]);
+    }
+    let mut numbers = WordMap::default();
+    for (keyword, number) in keywords.iter().zip(1..) {
+        numbers.add(keyword.word.as_bytes(), number);
+    }
+
+    let rate = |count: u64, words: u64| count as f64 / words.max(1) as f64;
+    let mut ranges = vec![TextRange::default(); keywords.len()];
+    for (text, table) in texts {
+        budget.checkpoint()?;
+        let mut entries = table.entries();
+        while let Some(entry) = entries.next_entry() {
+            let Some(at) = (numbers.count(entry.word) as usize).checked_sub(1) else { continue };
+            ranges[at].texts += 1;
+
+            let all = &keywords[at].comparison;
+            let elsewhere = rate(all.there, all.words_there);
+            let in_the_rest = rate(all.here - entry.count, all.words_here - table.totals().total);
+            if in_the_rest - elsewhere < EXCESS_SHARE_MIN * (rate(all.here, all.words_here) - elsewhere) {
+                ranges[at].due_to = Some(text.name.clone());
+            }
+        }
+    }
+    Ok(ranges)
+}
+
+pub fn warning(keywords: &[RangedKeyword]) -> Option<String> {
+    let lone: Vec<String> =
+        keywords.iter().filter_map(|it| Some(format!("“{}” ({})", it.word, it.due_to.as_ref()?))).collect();
+    let named = lone[..lone.len().min(NAMED_MAX)].join(", ");
+    let others = if lone.len() > NAMED_MAX { " and others" } else { "" };
+    (!lone.is_empty()).then(|| {
+        format!("single texts account for {}: {named}{others}", counted(lone.len() as u64, "keyword"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::answer;
+    use crate::{Analysis, Common};
+
+    #[test]
+    fn a_keyword_from_one_text_is_reported() {
+        let texts = [("a", "sea ahab "), ("a", "sea the "), ("b", "the road "), ("b", "the road ")];
+        let texts = texts.map(|(key, words)| format!("{key}\t{}", words.repeat(20)));
+        let question = WithRanges::new(Distinctive { by: Some("key".into()), ..Distinctive::default() });
+        let found =
+            answer(question, Analysis::default(), Common::default(), &texts.each_ref().map(String::as_str))
+                .unwrap();
+
+        let ranges: Vec<_> =
+            found.found.answer.keywords.iter().map(|it| (&*it.word, it.texts.unwrap())).collect();
+        assert_eq!(ranges[..2], [("sea", 2), ("ahab", 1)]);
+        assert_eq!(found.warnings, ["single texts account for 1 keyword: “ahab” (0)"]);
+    }
+}

@@ -1,0 +1,273 @@
+//! A field as a question uses it. Its type is decided anew from its values, so nothing about it is stored.
+
+use super::{group, number_of};
+use crate::report::counted;
+use crate::{Corpus, Error, ErrorKind};
+use std::collections::BTreeMap;
+use texts::dates::{DateOrder, DateTally, Interval, Period, Spelling};
+
+/// More would be mostly empty, as after a mistyped year.
+const PERIODS_MAX: usize = 20_000;
+
+/// Forty years.
+const STRAY_GAP_SECONDS: i64 = 40 * 365 * 24 * 60 * 60;
+/// At most one date in this many is rare.
+const STRAY_RATIO: usize = 20;
+const FUTURE_YEAR: &str = "2040";
+
+/// A field's name with its options, as in `date:dmy:month`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct FieldName<'a> {
+    /// Without the options.
+    pub name: &'a str,
+    /// The order of day and month, if the user has given it.
+    pub order: Option<DateOrder>,
+    /// What its dates are grouped by.
+    pub period: Option<Period>,
+}
+
+impl<'a> FieldName<'a> {
+    /// A field that is really called `sent:year` has no option. `exists` says which fields there are.
+    pub fn parse(written: &'a str, exists: &dyn Fn(&str) -> bool) -> FieldName<'a> {
+        let mut parsed = FieldName { name: written, order: None, period: None };
+        while let Some((name, option)) = parsed.name.rsplit_once(':').filter(|_| !exists(parsed.name)) {
+            let is_it = |known: &str| known.eq_ignore_ascii_case(option.trim());
+            if let Some((_, order)) =
+                DateOrder::ALL.iter().find(|(known, _)| parsed.order.is_none() && is_it(known))
+            {
+                parsed.order = Some(*order);
+            } else if let Some((_, period)) =
+                Period::ALL.iter().find(|(known, _)| parsed.period.is_none() && is_it(known))
+            {
+                parsed.period = Some(*period);
+            } else {
+                break;
+            }
+            parsed.name = name;
+        }
+        parsed
+    }
+}
+
+/// The selected texts decide. If they cannot, the others may.
+pub fn spelling_of(selected: &DateTally, all: &dyn Fn() -> DateTally) -> Spelling {
+    let own = selected.spelling();
+    if own.rival().is_none() {
+        return own;
+    }
+    let all = all();
+    if all.are_dates() && all.spelling().rival().is_none() { all.spelling() } else { own }
+}
+
+pub struct Field {
+    /// Of each text. With a period, it is the name of that.
+    values: Vec<Option<String>>,
+    /// Of each text, if it is a field of dates.
+    dates: Option<Vec<Option<Interval>>>,
+    period: Option<Period>,
+    /// From the first date to the last.
+    periods: Vec<Interval>,
+}
+
+impl Field {
+    pub fn read<C: Corpus>(corpus: &C, written: &str) -> Result<Field, C::Error> {
+        let exists = |name: &str| corpus.field(name).is_ok();
+        let name = FieldName::parse(written, &exists);
+        if let Some((known, option)) = name.name.split_once(':')
+            && exists(known)
+            && !exists(name.name)
+        {
+            let hint =
+                "dates can be grouped by day, week, month, quarter or year, and be read as dmy, mdy or ymd";
+            return Err(ErrorKind::Invalid
+                .error(format!("a field has no option \"{option:.40}\""), hint)
+                .into());
+        }
+
+        let everywhere =
+            || DateTally::of(&mut corpus.values_everywhere(name.name).iter().map(String::as_str));
+        Ok(Field::new(name, corpus.field(name.name)?, &everywhere, &|warning| corpus.warn(warning))?)
+    }
+
+    pub fn plain(values: Vec<Option<String>>) -> Field {
+        Field { values, dates: None, period: None, periods: Vec::new() }
+    }
+
+    fn new(
+        FieldName { name, order, period }: FieldName<'_>,
+        values: Vec<Option<String>>,
+        everywhere: &dyn Fn() -> DateTally,
+        warn: &dyn Fn(String),
+    ) -> Result<Field, Error> {
+        let given = || values.iter().flatten().map(String::as_str);
+        let tally = DateTally::of(&mut given());
+        if !tally.are_dates() && order.is_none() && period.is_none() {
+            return Ok(Field::plain(values));
+        }
+
+        let spelling = order.map_or_else(|| spelling_of(&tally, everywhere), Spelling::from);
+        if let Some(warning) = given().find_map(|value| ambiguity(name, value, spelling)) {
+            warn(warning);
+        }
+        let read = |value: &str| {
+            let date = if order.is_some() { spelling.order.read(value) } else { spelling.read(value) }?;
+            period.map_or(Some(date), |period| period.around(date))
+        };
+        let dates: Vec<_> = values.iter().map(|value| read(value.as_ref()?)).collect();
+
+        let unread: Vec<&String> = values
+            .iter()
+            .zip(&dates)
+            .filter_map(|(value, date)| value.as_ref().filter(|_| date.is_none()))
+            .collect();
+        if let Some(example) = unread.first() {
+            let fault = format!(
+                "{} of {name} could not be placed in time, such as “{example}”",
+                counted(unread.len() as u64, "value")
+            );
+            if dates.iter().all(Option::is_none) {
+                return Err(ErrorKind::Invalid.error(
+                    fault,
+                    "write dates such as 2024-03-15, or choose a longer period or another field",
+                ));
+            }
+            warn(fault);
+        }
+
+        if let Some(warning) = stray(name, &values, &dates) {
+            warn(warning);
+        }
+
+        let Some(period) = period else { return Ok(Field { dates: Some(dates), ..Field::plain(values) }) };
+        let mut periods = all_periods(period, &dates);
+        if periods.len() > PERIODS_MAX {
+            warn("periods without texts are left out, because there are too many".to_owned());
+            periods.clear();
+        }
+        let values = dates.iter().map(|date| date.map(|date| period.label(date))).collect();
+        Ok(Field { values, dates: Some(dates), period: Some(period), periods })
+    }
+
+    /// Whether a text has a value. Among dates, nothing else has a place on an axis.
+    pub fn places(&self, text: usize) -> bool {
+        self.dates.as_ref().map_or(self.values[text].is_some(), |dates| dates[text].is_some())
+    }
+
+    /// Whether this is a value that others follow or precede.
+    pub fn is_ordered(&self, value: &str) -> bool {
+        self.has_dates() || number_of(value).is_some()
+    }
+
+    pub fn has_dates(&self) -> bool {
+        self.dates.is_some()
+    }
+
+    pub fn has_periods(&self) -> bool {
+        self.period.is_some()
+    }
+
+    /// Groups all texts by their values, in order. A period may have no texts, and texts without a value come last.
+    pub fn group<'a, T>(&self, texts: &'a [T]) -> Vec<(Option<String>, Vec<&'a T>)> {
+        let groups = self.indexes().into_iter();
+        groups.map(|(name, indexes)| (name, indexes.into_iter().map(|at| &texts[at]).collect())).collect()
+    }
+
+    /// The same, with the indexes of the texts.
+    pub fn indexes(&self) -> Vec<(Option<String>, Vec<usize>)> {
+        let empty = |date: &Interval| (*date, (self.period.map(|period| period.label(*date)), Vec::new()));
+        let mut dated: BTreeMap<_, _> = self.periods.iter().map(empty).collect();
+        let mut others = Vec::new();
+        for (at, value) in self.values.iter().enumerate() {
+            match self.dates.as_ref().and_then(|dates| dates[at]) {
+                Some(date) => dated.entry(date).or_insert_with(|| (value.clone(), Vec::new())).1.push(at),
+                None => others.push(at),
+            }
+        }
+
+        let others = group(&others, others.iter().map(|at| self.values[*at].clone()).collect());
+        dated
+            .into_values()
+            .chain(others.into_iter().map(|(name, texts)| (name, texts.into_iter().copied().collect())))
+            .collect()
+    }
+}
+
+/// Stops after one more than [`PERIODS_MAX`].
+fn all_periods(period: Period, dates: &[Option<Interval>]) -> Vec<Interval> {
+    let last = dates.iter().flatten().max();
+    let all = std::iter::successors(dates.iter().flatten().min().copied(), |before| period.at(before.end));
+    all.take_while(|date| Some(date) <= last).take(PERIODS_MAX + 1).collect()
+}
+
+/// Finds a mistyped year, or one of two digits in the wrong century. It lies beyond a long gap, and is rare or in the future.
+fn stray(name: &str, values: &[Option<String>], dates: &[Option<Interval>]) -> Option<String> {
+    let mut dated: Vec<_> =
+        dates.iter().zip(values).filter_map(|(date, value)| date.zip(value.as_ref())).collect();
+    dated.sort_unstable();
+
+    let gap = |at: &usize| dated[*at].0.start - dated[at - 1].0.start;
+    let at = (1..dated.len()).max_by_key(gap).filter(|at| gap(at) > STRAY_GAP_SECONDS)?;
+    let is_rare = STRAY_RATIO * at.min(dated.len() - at) <= dated.len();
+    let is_future = Period::Year.label(dated[at].0).as_str() >= FUTURE_YEAR;
+
+    let (date, value) = if is_future || 2 * at > dated.len() { dated[at] } else { dated[at - 1] };
+    let year = Period::Year.label(date);
+    (is_rare || is_future).then(|| format!("the {name} “{value}” is taken for {year}, far from the others"))
+}
+
+fn ambiguity(name: &str, value: &str, spelling: Spelling) -> Option<String> {
+    let rival = spelling.rival()?;
+    let taken = Period::Day.label(spelling.read(value)?);
+    let other = Period::Day.label(rival.read(value)?);
+    (taken != other).then(|| {
+        format!("the dates are ambiguous: {value} is taken for {taken}. For {other}, write {name}:{} instead of {name}", rival.order.as_str())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::mentions::Mentions;
+    use crate::testing::answer;
+    use crate::trend::Trend;
+    use crate::{Analysis, Common};
+
+    /// Each step with its mentions and texts, and the warnings.
+    fn steps(by: &str, texts: &[&str]) -> Result<(String, String), String> {
+        let question = Mentions::new(Trend { words: vec!["fog".into()], by: Some(by.into()), group: None });
+        let found =
+            answer(question, Analysis::default(), Common::default(), texts).map_err(|error| error.message)?;
+        let table = found.found.answer.table;
+        let points = table.points.iter().zip(&table.rows[0].hits);
+        let points: Vec<_> = points
+            .map(|(point, hits)| format!("{} {hits}/{}", table.steps[point.step], point.total))
+            .collect();
+        Ok((points.join(", "), found.warnings.concat()))
+    }
+
+    #[test]
+    fn dates_are_ordered_and_grouped_with_empty_periods_in_place() {
+        let texts = ["05.03.2025\tfog", "25.01.2025\tfog fog", "05.01.2025\tsun", "soon\tfog"];
+        assert_eq!(steps("key", &texts).unwrap().0, "05.01.2025 0/1, 25.01.2025 1/1, 05.03.2025 1/1");
+
+        let (months, warning) = steps("key:month", &texts).unwrap();
+        assert_eq!(months, "2025-01 1/2, 2025-02 0/0, 2025-03 1/1");
+        assert!(warning.contains("“soon”"), "{warning}");
+        assert!(steps("key:mnth", &texts).unwrap_err().contains("no option"));
+        assert!(steps("key:month", &["2025\tfog"]).unwrap_err().contains("could not be placed"));
+    }
+
+    #[test]
+    fn a_date_far_from_the_others_is_reported() {
+        let (_, warning) = steps("key", &["17-Oct-72\tfog", "17-Oct-70\tfog", "17-Oct-65\tfog"]).unwrap();
+        assert!(warning.contains("“17-Oct-65” is taken for 2065"), "{warning}");
+    }
+
+    #[test]
+    fn an_ambiguous_order_is_reported_and_can_be_given() {
+        let texts = ["03/04/2024\tfog"];
+        let (guessed, warning) = steps("key:month", &texts).unwrap();
+        assert!(guessed == "2024-03 1/1" && warning.contains("For 2024-04-03, write key:dmy"), "{warning}");
+        assert_eq!(steps("key:dmy:month", &texts), Ok(("2024-04 1/1".into(), String::new())));
+    }
+}

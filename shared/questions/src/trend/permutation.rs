@@ -1,0 +1,170 @@
+//! A permutation test over texts: would the labels, dealt out at random, show as strong an effect?
+//!
+//! Words come in bursts, so tests that take each hit for independent evidence claim too much. This one assumes nothing about the texts. It
+//! compares the strongest peak with the strongest of each permutation (Westfall and Young), so trying many needs no correction.
+
+use super::headline::{Sample, has_higher_rate, sum};
+use crate::{Budget, Error};
+use base::rng::Rng;
+use measures::Part;
+use std::ops::Range;
+
+pub const SIGNIFICANCE: f64 = 0.05;
+
+const PERMUTATIONS: usize = 399;
+const SEED: u64 = 1;
+
+/// With fewer steps, a rise says no more than a peak, and a run of steps no more than one.
+const TREND_STEPS_MIN: usize = 3;
+const RUN_STEPS_MIN: usize = 6;
+/// Runs of steps begin and end at this many places.
+const BORDERS_MAX: usize = 16;
+
+/// A peak near one end tilts the whole line. It is a rise or fall only if that is at least this strong, relative to the peak.
+const TREND_SHARE_MIN: f64 = 0.6;
+/// The same for a peak that is over before that end.
+const TREND_SHARE_BESIDE_SPIKE_MIN: f64 = 0.95;
+
+/// One in this many of the texts with hits counts no more than the next highest.
+const OUTLIER_RATIO: usize = 20;
+
+pub enum Effect {
+    Rise,
+    Fall,
+    /// These steps have more than the others.
+    Peak(Range<usize>),
+}
+
+/// Returns the effect, if it is significant.
+pub fn test(samples: &[Sample<'_>], is_ordered: bool, budget: &dyn Budget) -> Result<Option<Effect>, Error> {
+    let design = Design::new(samples, is_ordered);
+    let mut scores = scores(&samples.iter().flat_map(|sample| &sample.texts).copied().collect::<Vec<_>>());
+    let observed = design.measure(&scores);
+
+    // A trend and a peak share the level. The observed labels count as one of the permutations.
+    let claims = if design.has_trend { 2.0 } else { 1.0 };
+    let rivals_max = (SIGNIFICANCE / claims * (PERMUTATIONS + 1) as f64).round() as usize - 1;
+    let is_rival = |shuffled: f64, observed: f64| usize::from(shuffled >= observed - 1e-9);
+
+    // Sorted, the result does not depend on the order of a step's texts.
+    scores.sort_by(f64::total_cmp);
+    let mut rng = Rng::from_u64(SEED);
+    let mut trend_rivals = 0;
+    let mut peak_rivals = 0;
+    for _ in 0..PERMUTATIONS {
+        budget.checkpoint()?;
+        rng.shuffle(&mut scores);
+        let shuffled = design.measure(&scores);
+        trend_rivals += is_rival(shuffled.trend.abs(), observed.trend.abs());
+        peak_rivals += is_rival(shuffled.peak, observed.peak);
+        if trend_rivals.min(peak_rivals) > rivals_max {
+            return Ok(None);
+        }
+    }
+
+    // The table shows pooled rates, which a headline must not contradict.
+    let pooled =
+        |samples: &[Sample<'_>]| sum(&samples.iter().map(|sample| sum(&sample.texts)).collect::<Vec<_>>());
+    let is_above = |steps: Range<usize>| has_higher_rate(pooled(&samples[steps]), pooled(samples));
+    let half = samples.len() / 2;
+    let is_rise = observed.trend > 0.0;
+    let has_trend = trend_rivals <= rivals_max
+        && is_above(if is_rise { samples.len() - half..samples.len() } else { 0..half });
+    let has_peak = peak_rivals <= rivals_max && is_above(observed.steps.clone());
+
+    let reaches_end = if is_rise { observed.steps.end == samples.len() } else { observed.steps.start == 0 };
+    let share_min = if reaches_end { TREND_SHARE_MIN } else { TREND_SHARE_BESIDE_SPIKE_MIN };
+    if has_trend && (!has_peak || observed.trend.abs() >= share_min * observed.peak) {
+        return Ok(Some(if is_rise { Effect::Rise } else { Effect::Fall }));
+    }
+    Ok(has_peak.then_some(Effect::Peak(observed.steps)))
+}
+
+/// How far each text is above the hits that its length predicts. The scores add up to 0.
+///
+/// This is the score of a negative binomial model: a short text counts by its hits, and a long one by its rate.
+fn scores(texts: &[Part]) -> Vec<f64> {
+    let all = sum(texts);
+    let score = |text: &Part| {
+        let expected = all.hits as f64 * text.words as f64 / all.words as f64;
+        (text.hits as f64 - expected) / (1.0 + expected)
+    };
+
+    // One burst would be the peak of every permutation, and hide what the other texts agree on.
+    let mut ranked: Vec<f64> = texts.iter().map(score).collect();
+    ranked.sort_by(|one, other| other.total_cmp(one));
+    let outliers = texts.iter().filter(|text| text.hits > 0).count().div_ceil(OUTLIER_RATIO);
+    let ceiling = ranked[outliers.min(texts.len() - 1)];
+
+    let capped = || texts.iter().map(|text| score(text).min(ceiling));
+    let mean = capped().sum::<f64>() / texts.len() as f64;
+    capped().map(|score| score - mean).collect()
+}
+
+struct Design {
+    /// The number of texts before each step, and at last of all.
+    starts: Vec<usize>,
+    has_trend: bool,
+    /// The weight of each step in the trend.
+    slope: Vec<f64>,
+    /// The steps and runs that may be a peak, each with the factor that standardises its sum.
+    candidates: Vec<(Range<usize>, f64)>,
+}
+
+/// Both have the same standard deviation among permutations.
+struct Statistics {
+    trend: f64,
+    peak: f64,
+    steps: Range<usize>,
+}
+
+impl Design {
+    fn new(samples: &[Sample<'_>], is_ordered: bool) -> Design {
+        let steps = samples.len();
+        let mut starts = vec![0];
+        for sample in samples {
+            starts.push(starts[starts.len() - 1] + sample.texts.len());
+        }
+        let texts = starts[steps] as f64;
+
+        let mut runs: Vec<Range<usize>> = (0..steps).map(|step| step..step + 1).collect();
+        if is_ordered && steps >= RUN_STEPS_MIN {
+            let borders = || (0..steps).step_by(steps.div_ceil(BORDERS_MAX)).chain([steps]);
+            runs.extend(
+                borders().flat_map(|start| borders().map(move |end| start..end)).filter(|run| run.len() > 1),
+            );
+        }
+        // Some text is always the highest, so one alone proves nothing.
+        let candidates = runs.into_iter().filter_map(|run| {
+            let own = (starts[run.end] - starts[run.start]) as f64;
+            (own > 1.0 && own < texts).then(|| (run, (own * (1.0 - own / texts)).sqrt().recip()))
+        });
+
+        let has_trend = is_ordered && steps >= TREND_STEPS_MIN;
+        let sizes =
+            || samples.iter().enumerate().map(|(step, sample)| (step as f64, sample.texts.len() as f64));
+        let middle = sizes().map(|(step, size)| step * size).sum::<f64>() / texts;
+        let spread = sizes().map(|(step, size)| (step - middle).powi(2) * size).sum::<f64>().sqrt();
+        let slope = sizes().map(|(step, _)| if has_trend { (step - middle) / spread } else { 0.0 }).collect();
+        Design { candidates: candidates.collect(), starts, has_trend, slope }
+    }
+
+    fn measure(&self, scores: &[f64]) -> Statistics {
+        let mut found = Statistics { trend: 0.0, peak: 0.0, steps: 0..0 };
+        let mut before = vec![0.0; self.starts.len()];
+        for (step, weight) in self.slope.iter().enumerate() {
+            let own: f64 = scores[self.starts[step]..self.starts[step + 1]].iter().sum();
+            before[step + 1] = before[step] + own;
+            found.trend += own * weight;
+        }
+
+        for (run, factor) in &self.candidates {
+            let peak = (before[run.end] - before[run.start]) * factor;
+            if peak > found.peak {
+                found.peak = peak;
+                found.steps = run.clone();
+            }
+        }
+        found
+    }
+}

@@ -1,0 +1,74 @@
+use super::*;
+use proptest::prelude::*;
+use proptest::test_runner::{Config, RngSeed};
+
+fn tally(values: &str) -> DateTally {
+    DateTally::of(&mut values.split('|'))
+}
+
+#[test]
+fn the_spellings_of_exports_give_the_same_day() {
+    let values = "2023-10-17|17.10.2023|17/10/2023|10/17/23|17-Oct-23|October 17, 2023|17th of October 2023|17. Oktober 2023|20231017|\
+        2023年10月17日|mardi 17 octobre 2023|Tue Oct 17 09:30:00 +0000 2023|2023-10-17T23:30:00.123-05:00|10/17/2023 12:05 AM|\
+        Tue, 17 Oct 2023 09:30:00 GMT|2023/10/17 9:30:00 PM GMT+2|1697535000|1697535000000|45216|45216.4|\
+        10/17/2023 9 AM|17 Ekim 2023|17 października 2023|Reviewed in Canada on October 17, 2023";
+    for value in values.split('|') {
+        let date = tally(value).spelling().read(value);
+        assert_eq!(date.map(|date| Period::Day.label(date)).as_deref(), Some("2023-10-17"), "{value}");
+    }
+}
+
+#[test]
+fn years_prices_versions_and_ids_are_not_dates() {
+    for values in [
+        "1790|1815|1810/11",
+        "1200.10|1999.05",
+        "1.2.10|1.10.10|2.0.1|1.3.11",
+        "1697535000",
+        "May|June",
+        "31/31/2023",
+        "18-24",
+        "45216|202310",
+        "2001-02|2002-03|2012-13",
+        "October 17|May 3",
+    ] {
+        assert!(!tally(values).are_dates(), "{values}");
+    }
+    assert!(tally("n/a|unknown|Oct 2023").are_dates());
+}
+
+#[test]
+fn one_value_can_settle_the_order_for_all() {
+    use DateOrder::*;
+    for (values, order, rival) in [
+        ("03/04/2024|13/04/2024", DayFirst, None),
+        ("03/04/24|04/13/24", MonthFirst, None),
+        ("03/04/2024|05/06/2024", MonthFirst, Some(DayFirst)),
+        ("03.04.2024", DayFirst, Some(MonthFirst)),
+        ("03/04/2024|13/04/2024|14/04/2024|04/13/2024", DayFirst, Some(MonthFirst)),
+        ("24-03-01|24-04-28", YearFirst, Some(DayFirst)),
+        ("05.01.19|05.01.22", DayFirst, Some(MonthFirst)),
+        ("2024-03-04", MonthFirst, None),
+    ] {
+        assert_eq!(tally(values).spelling(), Spelling { order, rival }, "{values}");
+    }
+}
+
+proptest! {
+    #![proptest_config(Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() })]
+
+    #[test]
+    fn periods_have_no_gaps_and_their_labels_read_back(second in 2_300_000 * DAY_SECONDS..2_500_000 * DAY_SECONDS) {
+        for (_, period) in Period::ALL {
+            let own = period.at(second).unwrap();
+            prop_assert!((own.start..own.end).contains(&second));
+            prop_assert_eq!(period.at(own.end).unwrap().start, own.end);
+            prop_assert_eq!(DateOrder::DayFirst.read(&period.label(own)), Some(own));
+        }
+    }
+
+    #[test]
+    fn any_value_is_a_proper_interval_or_no_date(value in "([0-9]{1,4}|[0-9]{8,22}|[-/.: +qw٣é]|may|pm){0,9}") {
+        prop_assert!(tally(&value).spelling().read(&value).is_none_or(|date| date.start < date.end));
+    }
+}

@@ -1,0 +1,91 @@
+//! What an answer has guessed, matched and left out, and the word rules that the page has chosen for it.
+
+use crate::page::browser::address;
+use crate::page::browser::format::{capitalised, count};
+use crate::page::state::languages::Languages;
+use crate::page::state::question::Question;
+use crate::page::state::warnings::{Remark, Warnings};
+use crate::page::state::word_rules::{self, use_mode};
+use crate::page::widgets::markup::quoting;
+use words::Mode;
+use yew::prelude::*;
+
+/// More would push the answer out of sight.
+const SHOWN_MAX: usize = 4;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub warnings: Warnings,
+    pub asked: Option<Question>,
+    pub on_ask: Callback<Question>,
+}
+
+#[component]
+pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
+    let line = |remark: &Remark| match remark {
+        Remark::Plain(text) => html! { <p class="quiet">{ quoting(&capitalised(text)) }{ "." }</p> },
+        Remark::NearMisses(search) => {
+            let wider = asked
+                .as_ref()
+                .zip(search.wider_pattern.as_ref())
+                .map(|(asked, wider)| asked.widened(&search.pattern, wider));
+            let words = search
+                .near_misses
+                .iter()
+                .take(SHOWN_MAX)
+                .enumerate()
+                .map(|(at, form)| html! { <>{ (at > 0).then_some(", ") }<bdi>{ &form.word }</bdi></> });
+            html! {
+                <p class="missed">
+                    { "“" }<bdi>{ &search.pattern }</bdi>{ format!("”: {} more in ", count(search.missed)) }{ for words }
+                    { if search.near_misses.len() > SHOWN_MAX { " and others. " } else { ". " } }
+                    if let Some(wider) = wider {
+                        <button class="link" onclick={on_ask.reform(move |_| wider.clone())}>{ "Include them" }</button>
+                    }
+                </p>
+            }
+        }
+    };
+
+    // What was missed matters most.
+    let (mut all, others): (Vec<_>, Vec<_>) =
+        warnings.distinct().partition(|remark| matches!(remark, Remark::NearMisses(_)));
+    all.extend(others);
+    let more = all.split_off(all.len().min(SHOWN_MAX));
+    html! {
+        <div id="warnings" aria-live="polite">
+            <LanguageRules />
+            { for all.into_iter().map(line) }
+            if !more.is_empty() {
+                <details><summary>{ format!("{} more", more.len()) }</summary>{ for more.into_iter().map(line) }</details>
+            }
+        </div>
+    }
+}
+
+/// Applies the rules of the recognised languages, unless the user or a link has chosen others.
+#[component]
+fn LanguageRules() -> Html {
+    let mode = use_mode();
+    let Languages(languages) = use_context().unwrap_or_default();
+    let (wanted, effects) = word_rules::of_languages(&languages);
+    use_effect_with((wanted, languages.is_empty()), {
+        let mode = mode.clone();
+        move |&(wanted, is_unknown)| {
+            if !is_unknown && *mode != wanted && word_rules::are_automatic() {
+                mode.set(wanted);
+            }
+        }
+    });
+
+    let is_applied = *mode == wanted && !effects.is_empty();
+    let turn_off = move |_| {
+        address::remember_mode(Mode::Words.as_str());
+        mode.set(Mode::Words);
+    };
+    html! {
+        if is_applied {
+            <p id="language-rules" class="quiet">{ effects.join(" ") }{ " " }<button class="link" onclick={turn_off}>{ "Turn off" }</button></p>
+        }
+    }
+}
