@@ -25,6 +25,7 @@ const AUTOMATIC_PATTERNS_MAX: usize = 20;
 const LISTED_MAX: usize = 20;
 /// In a sentence.
 const NAMED_MAX: usize = 8;
+const NAME_CHARS_MAX: usize = 30;
 
 /// When an answer lists the matches of its searches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,6 +88,14 @@ impl Matches {
         }
     }
 
+    /// The pattern, shortened if near misses have made it long.
+    pub fn name(&self) -> String {
+        match self.pattern.char_indices().nth(NAME_CHARS_MAX) {
+            Some((end, _)) => format!("{}…", &self.pattern[..end]),
+            None => self.pattern.clone(),
+        }
+    }
+
     /// Such as `“sea*” matches sea 12, seas 3`. `None` if the pattern matches nothing but itself.
     pub fn summary(&self) -> Option<String> {
         if self.matched.iter().all(|form| form.word == self.pattern.trim().to_lowercase()) {
@@ -97,7 +106,7 @@ impl Matches {
             .iter()
             .take(NAMED_MAX)
             .map(|form| format!("{} {}", form.word, thousands(form.count)));
-        let mut summary = format!("“{}” matches {}", self.pattern, named.collect::<Vec<_>>().join(", "));
+        let mut summary = format!("“{}” matches {}", self.name(), named.collect::<Vec<_>>().join(", "));
         if let more @ 1.. = self.different.saturating_sub(NAMED_MAX as u64) {
             summary += &format!(" and {} more", thousands(more));
         }
@@ -109,7 +118,7 @@ impl Matches {
         let named: Vec<&str> = self.near_misses.iter().take(NAMED_MAX).map(|form| &*form.word).collect();
         let others = if self.near_misses.len() > NAMED_MAX { " and others" } else { "" };
         (self.missed > 0).then(|| {
-            format!("“{}”: {} more in {}{others}", self.pattern, thousands(self.missed), named.join(", "))
+            format!("“{}”: {} more in {}{others}", self.name(), thousands(self.missed), named.join(", "))
         })
     }
 

@@ -39,7 +39,7 @@ async fn the_tutorial_works_as_written() {
 
     tab.type_into("#phrase", &format!("{SELECT_ALL}{}", quoted("sail,steam,herring"))).await;
     click(&tab, "#tab-trend", next_name()).await;
-    shows(&tab, "#trend .asked", "“sail” is more frequent before 1901").await;
+    shows(&tab, "#trend .asked", "“sail” falls from 1870 to 1930").await;
     shows(&tab, "#export summary", next_name()).await;
     assert!(tab.export("PNG: trend chart").await.starts_with(b"\x89PNG"));
 

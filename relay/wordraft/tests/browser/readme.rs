@@ -121,7 +121,7 @@ async fn the_first_five_minutes_work_as_written() {
     check_example(&reader);
 
     let first = browser.open(&(reader.relay.link() + example::ANSWER)).await;
-    shows(&first, "#trend .asked", "“sail” is more frequent before 1901").await;
+    shows(&first, "#trend .asked", "“sail” falls from 1870 to 1930").await;
     shows(&first, ".side h2", "30 texts").await;
     let answer = first.text("#trend .asked").await;
     take_picture(&first, "readme-answer", 790).await;

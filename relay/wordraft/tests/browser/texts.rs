@@ -33,7 +33,7 @@ async fn file_names_become_fields_and_a_trend_becomes_a_picture() {
     tab.until(&format!("{CELLS} == 'Ash,1901,Ash,1902,Elm,1903'"), TIMEOUT).await;
     // U+E007 is the Enter key.
     tab.type_into("#phrase", "sea, ship\u{e007}").await;
-    let heading = "“sea” is most frequent in 1902, “ship” in 1901";
+    let heading = "“sea” and “ship” have no clear peak";
     assert_eq!(tab.text("#trend .asked").await, heading);
 
     tab.set_scheme(testkit::browser::Scheme::Dark).await;
@@ -172,7 +172,7 @@ async fn the_example_answers_questions_without_its_common_words() {
     let tab = open(&browser, &relay).await;
     tab.click("#example-trend").await;
     let heading = tab.text("#trend .asked").await;
-    assert!(heading.starts_with("“sail” is more frequent before 1901"), "{heading}");
+    assert!(heading.starts_with("“sail” falls from 1870 to 1930"), "{heading}");
     assert_eq!(tab.run("return document.querySelectorAll('#trend .mark').length").await, json!(90));
     tab.has_no_barriers("trend").await;
 

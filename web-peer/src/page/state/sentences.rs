@@ -199,7 +199,7 @@ pub fn mode(mode: Mode) -> &'static str {
     match mode.current() {
         current if mode.former() != current.former() => "the earlier word rules",
         Mode::Words => "standard word rules",
-        Mode::WordsWith(_) => "word rules with options",
+        Mode::WordsWith(_) => "adjusted word rules",
         Mode::Unicode => "words by Unicode’s rules",
         Mode::Whitespace => "words between white space",
         Mode::Ascii => "words between ASCII spaces",

@@ -37,7 +37,7 @@ pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
                 .map(|(at, form)| html! { <>{ (at > 0).then_some(", ") }<bdi>{ &form.word }</bdi></> });
             html! {
                 <p class="missed">
-                    { "“" }<bdi>{ &search.pattern }</bdi>{ format!("”: {} more in ", count(search.missed)) }{ for words }
+                    { "“" }<bdi>{ search.name() }</bdi>{ format!("”: {} more in ", count(search.missed)) }{ for words }
                     { if search.near_misses.len() > SHOWN_MAX { " and others. " } else { ". " } }
                     if let Some(wider) = wider {
                         <button class="link" onclick={on_ask.reform(move |_| wider.clone())}>{ "Include them" }</button>
