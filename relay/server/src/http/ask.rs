@@ -219,8 +219,9 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         if Q::SIGNATURE.takes("matches") {
             let about =
                 "What each search pattern matched, and what it nearly did. See the parameter `matches`.";
-            let searches =
-                ArrayBuilder::new().description(Some(about)).items(Ref::from_schema_name(Matches::name()));
+            let searches = ArrayBuilder::new()
+                .description(Some(about))
+                .items(Ref::from_schema_name(<Matches as ToSchema>::name()));
             answer.properties.insert("searches".into(), searches.into());
         }
         if Q::ANALYSIS.contains(&"forms") {
@@ -234,7 +235,7 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
     let mut schemas = vec![
         (Q::Answer::name().into(), schema),
         (Form::name().into(), Form::schema()),
-        (Matches::name().into(), Matches::schema()),
+        (<Matches as ToSchema>::name().into(), Matches::schema()),
     ];
     Q::Answer::schemas(&mut schemas);
     schemas
