@@ -42,12 +42,12 @@ async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
     tab.click("#all-words").await;
     shows(&tab, "#language-rules", "French rules").await;
     tab.type_into("#phrase", "arsenic|leon\u{e007}").await;
-    shows(&tab, "#headline", "Times\n3\n").await;
+    shows(&tab, "#headline", "Times3Per").await;
     shows(&tab, "#warnings .missed", "3 more in léon").await;
     tab.has_no_barriers("near-misses").await;
 
     tab.click("#warnings .missed button").await;
-    shows(&tab, "#headline", "Times\n6\n").await;
+    shows(&tab, "#headline", "Times6Per").await;
     tab.click("#language-rules button").await;
     shows(&tab, "#warnings .missed", "3 more in l'arsenic").await;
 }
