@@ -96,6 +96,8 @@ pub struct Model {
     pub is_pasting: bool,
     /// The texts that the user added last, until their confirmation is dismissed.
     pub arrived: Vec<DocumentId>,
+    /// Those of them that were given fields. The event with the fields can come later than the reply.
+    pub described: Vec<DocumentId>,
     pub end: Option<End>,
 }
 
@@ -211,6 +213,7 @@ pub enum Action {
     Select(Option<JobId>),
     Pasting(bool),
     Arrived(Vec<DocumentId>),
+    Described(Vec<DocumentId>),
     Deleting(DocumentId, Deletion),
     /// The deletion was undone or rejected.
     Kept(DocumentId),
@@ -652,6 +655,7 @@ impl Reducible for Model {
             Action::Select(job) => model.selected = job,
             Action::Pasting(is_open) => model.is_pasting = is_open,
             Action::Arrived(texts) => model.arrived = texts,
+            Action::Described(texts) => model.described = texts,
             Action::Deleting(document, deletion) => {
                 model.deletions.insert(document, deletion);
             }

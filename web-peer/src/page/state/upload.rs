@@ -85,7 +85,9 @@ impl Controller {
             }
             Taken::Refused { .. } | Taken::Table { .. } => None,
         });
-        self.set_fields(described.filter(|(_, fields)| !fields.is_empty()).collect()).await;
+        let described: Vec<_> = described.filter(|(_, fields)| !fields.is_empty()).collect();
+        self.dispatch(Action::Described(described.iter().map(|(text, _)| *text).collect()));
+        self.set_fields(described).await;
         self.count_taken(files, taken, mode).await;
         are_accepted
     }

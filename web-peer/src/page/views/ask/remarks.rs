@@ -23,7 +23,10 @@ pub struct Props {
 #[component]
 pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
     let line = |remark: &Remark| match remark {
-        Remark::Plain(text) => html! { <p class="quiet">{ quoting(&capitalised(text)) }{ "." }</p> },
+        // It has words and names from the texts, and not all of them are in quotation marks.
+        Remark::Plain(text) => {
+            html! { <p class="quiet" translate="no">{ quoting(&capitalised(text)) }{ "." }</p> }
+        }
         Remark::NearMisses(search) => {
             let wider = asked
                 .as_ref()

@@ -33,9 +33,11 @@ fn apply(controller: &Controller, changes: Vec<(DocumentId, TextFields)>) {
 pub fn Replacing(ModelProps { model }: &ModelProps) -> Html {
     let controller = use_controller();
     let done = use_state(Replacement::default);
+    // Only its fields tell whose text it is.
+    let are_known = model.arrived.iter().all(|id| model.documents.contains_key(id))
+        && model.described.iter().all(|id| model.fields.contains_key(id));
     // The relay of an earlier release would go on counting both versions.
-    let is_ready =
-        model.level() >= Level::LOCALITY && model.arrived.iter().all(|id| model.documents.contains_key(id));
+    let is_ready = are_known && model.level() >= Level::LOCALITY;
     let handled = use_mut_ref(Vec::new);
     use_effect_with((model.arrived.clone(), is_ready), {
         let controller = controller.clone();
