@@ -179,3 +179,14 @@ for _ in range(30):
 """
     subprocess.run([sys.executable, "-c", script], check=True, timeout=120)
     assert cluster.get("exit").value == b"reached"
+
+
+def test_a_version_is_replaced_and_restored(cluster):
+    [draft] = cluster.add({"essay": "fog"})
+    cluster.add({"essay": "sun sun"}, replace=True)
+    with pytest.warns(UserWarning, match="1 earlier version"):
+        assert [row["word"] for row in cluster.words()] == ["sun"]
+
+    cluster.restore(draft["id"])
+    with pytest.warns(UserWarning, match="1 earlier version"):
+        assert [row["word"] for row in cluster.words()] == ["fog"]
