@@ -3,7 +3,6 @@
 //! - The JSON types. They are separate from the node's, so that either can change without the other. Names of fields and variants
 //!   are a promise to the programs that read them: fields may be added, but none is renamed or removed.
 //! - [`Error`], which every failure of a request becomes.
-//! - [`copies`] decides which texts count once.
 //! - [`client`] has the rules for failover, retries, uploads, watches and locks. A program supplies only its IO.
 //!
 //! The answers to questions are in the crate `questions`. The cluster's status is in the server, since it shows the node's own types.
