@@ -4,7 +4,7 @@ use super::figures::without;
 use super::{centre, in_context, literally};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, percent, plural};
-use crate::page::browser::http::use_latest;
+use crate::page::browser::http::{use_answer, use_latest};
 use crate::page::browser::lifecycle::Listener;
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
@@ -14,7 +14,7 @@ use crate::page::state::sentences;
 use crate::page::widgets::markup::{menu, value_of};
 use gloo_timers::callback::Timeout;
 use questions::forms::WithForms;
-use questions::parts::Outline;
+use questions::parts::{Outline, PartList};
 use questions::passage::{PAGE_BYTES, Paragraph, Passage, TextPage, TextRun};
 use web_sys::window;
 use yew::prelude::*;
@@ -44,7 +44,9 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let outline =
         Outline { parts: options.analysis.parts.clone(), headings: options.analysis.headings.clone() };
     let outlined = document.filter(|text| text.bytes <= OUTLINED_BYTES_MAX);
-    let outline = use_ask(outlined.map(|_| plain.ask(&outline)));
+    // The parts only make a menu here, so a text without chapters needs no warning.
+    let outline_path = outlined.map(|_| plain.ask(&outline).into_path());
+    let outline = use_answer::<WithForms<PartList>>(outline_path.unwrap_or_default());
 
     // Word forms would cost a pass over the text.
     let options = if phrase.is_empty() { plain } else { options };
