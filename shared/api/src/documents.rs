@@ -71,7 +71,7 @@ pub struct CurrentVersions {
 pub struct OtherVersions {
     /// Those that no longer count.
     pub replaced: Vec<DocumentId>,
-    /// Those that go on counting: they may have another source, this link may not change them, or they have 32 fields.
+    /// Those that still count: they may have another source, this link may not change them, or they have 32 fields.
     pub kept: Vec<DocumentId>,
 }
 

@@ -1,4 +1,4 @@
-//! Where texts come from, and which of them count. See `docs/decisions/0017-sources-and-versions.md`.
+//! The sources of texts, which decide whether a text counts. See `docs/decisions/0017-sources-and-versions.md`.
 //!
 //! A text's *source* is its path, its table and row, or its author and title. Texts from one source are *copies* if they are equal,
 //! and otherwise *versions*. Questions use one copy, and no version that was replaced.
@@ -45,7 +45,7 @@ pub struct Sources<'a> {
     fields: &'a BTreeMap<DocumentId, TextFields>,
 }
 
-/// What copies have in common: the end of their name, and their content.
+/// The end of a name, and the content. Copies agree in both.
 type Content<'a> = (&'a str, &'a [BlockRef]);
 
 fn content(text: &Document) -> Content<'_> {

@@ -14,7 +14,7 @@ pub struct Replacement {
     pub changes: BTreeMap<DocumentId, TextFields>,
     /// The texts that then no longer count.
     pub replaced: Vec<DocumentId>,
-    /// Texts that go on counting, although they may be earlier versions: that is uncertain, or they cannot be changed.
+    /// Texts that still count, although they may be earlier versions: that is uncertain, or they cannot be changed.
     pub kept: Vec<DocumentId>,
 }
 

@@ -99,7 +99,7 @@ impl<'a, C: Corpus> View<'a, C> {
             return Ok(Vec::new());
         }
 
-        // The answer itself is there, and must not fail for its explanation.
+        // The answer is already computed, and must not fail for its explanation.
         let Some(vocabulary) = self.vocabulary.clone().or_else(|| vocabulary(self.corpus).ok()) else {
             self.warn(
                 "the matched words are not listed, because no word list could be made of these texts"

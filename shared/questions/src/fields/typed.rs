@@ -1,4 +1,4 @@
-//! A field as a question uses it. Its type is decided anew from its values, so nothing about it is stored.
+//! A field as a question uses it. Its type is decided from its values each time, so nothing about it is stored.
 
 use super::{group, number_of};
 use crate::report::counted;
@@ -23,7 +23,7 @@ pub struct FieldName<'a> {
     pub name: &'a str,
     /// The order of day and month, if the user has given it.
     pub order: Option<DateOrder>,
-    /// What its dates are grouped by.
+    /// The period by which its dates are grouped.
     pub period: Option<Period>,
 }
 

@@ -6,7 +6,7 @@ use search::Query;
 use std::collections::BTreeSet;
 use words::{Mode, Table, WordOptions, as_counted};
 
-/// Letters that people type in another way, after accents and vowel marks are gone. The Arabic tatweel only stretches a word.
+/// Letters that people type in another way, after accents and vowel marks are removed. The Arabic tatweel only stretches a word.
 const SPELLINGS: [(char, &str); 16] = [
     ('œ', "oe"),
     ('æ', "ae"),

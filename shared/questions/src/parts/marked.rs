@@ -134,7 +134,7 @@ fn starts(text: &[u8], marks: &[Mark]) -> Option<Starts> {
         found.push((joined[0].at, name, outer.iter().rev().nth(1).copied()));
     }
 
-    // If each volume numbers its chapters anew, they need its name.
+    // If each volume restarts its chapter numbers, they need its name.
     let have_namesakes = names.len() + 1 < found.len();
     let named = found.into_iter().map(|(at, name, volume)| match volume {
         Some(volume) if have_namesakes => (at, format!("{}, {name}", volume.title)),

@@ -52,7 +52,7 @@ impl Numbered {
         None
     }
 
-    /// Whether it looks like a heading, whatever its number.
+    /// Whether it looks like a heading, even with a wrong number.
     fn is_distinct(&self) -> bool {
         self.is_bare || self.shape.label.contains(char::is_alphabetic)
     }
@@ -121,7 +121,7 @@ fn rank(series: &[&Numbered], text_bytes: usize) -> Option<impl Ord + Copy + use
         return None;
     }
 
-    // The sections of chapters begin anew too often to count far.
+    // The sections of chapters restart too often to count far.
     let highest = series.iter().map(|line| line.number as usize).max()?.min(series.len());
     Some((longest < text_bytes / 3, highest, series[0].shape.is_roman))
 }
@@ -154,7 +154,7 @@ fn series_among<'a>(lines: &[&'a Numbered], text_bytes: usize) -> Vec<&'a Number
     series
 }
 
-/// The subsequence with the most steps from one number to the next. It may skip numbers, and begin anew with a volume.
+/// The subsequence with the most steps from one number to the next. It may skip numbers, and restart with a volume.
 fn ascending<'a>(lines: &[&'a Numbered]) -> Vec<&'a Numbered> {
     /// A series that ends with the line of this index.
     #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
