@@ -229,6 +229,7 @@ struct PendingText {
     parts: Array,
     waiting: Vec<u8>,
     foreign: Vec<String>,
+    remarks: Vec<String>,
     /// In a word processor's document: the number of cells, and of lines.
     cells_and_lines: [usize; 2],
 }
@@ -242,6 +243,7 @@ impl TextSink for PageSink<'_> {
             parts,
             waiting: Vec::new(),
             foreign: Vec::new(),
+            remarks: Vec::new(),
             cells_and_lines: [0; 2],
         });
         Ok(())
@@ -261,6 +263,13 @@ impl TextSink for PageSink<'_> {
         if text.waiting.len() >= PART_BYTES { text.hand_over() } else { Ok(()) }
     }
 
+    fn remark(&mut self, remark: texts::Remark) -> io::Result<()> {
+        if let Some(text) = &mut self.text {
+            text.remarks.push(remark.to_string());
+        }
+        Ok(())
+    }
+
     fn end(&mut self, about: Metadata) -> io::Result<()> {
         let Some(mut text) = self.text.take() else { return Ok(()) };
         text.hand_over()?;
@@ -275,6 +284,7 @@ impl TextSink for PageSink<'_> {
             .iter()
             .filter(|note| !matches!(note, Note::Annotations | Note::SeveralSheets { .. }))
             .map(ToString::to_string)
+            .chain(text.remarks)
             .collect();
         let origin = Origin {
             kind: text.kind.to_string(),

@@ -6,7 +6,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 pub const MANIFEST: &str = "proofs/fuzz/Cargo.toml";
-const TARGETS: [&str; 19] = [
+const TARGETS: [&str; 21] = [
     "frames",
     "commands",
     "partials",
@@ -26,6 +26,8 @@ const TARGETS: [&str; 19] = [
     "delimited",
     "json",
     "spoken",
+    "tagged",
+    "structured",
 ];
 /// Longer inputs are slower, and find no more bugs.
 const INPUT_BYTES_MAX: u32 = 4096;

@@ -6,6 +6,7 @@
 mod cluster;
 mod frame;
 mod partial;
+mod remote;
 mod task;
 mod transport;
 
@@ -27,7 +28,10 @@ const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 #[pymodule]
 mod _native {
     #[pymodule_export]
-    use super::{Frame, address, cluster::Client, expand, frame_of, on_files, partial::Partial};
+    use super::{
+        Frame, address, cluster::Client, expand, frame_of, on_files, partial::Partial, remote::File,
+        remote::expand_in,
+    };
 
     #[pymodule_export]
     const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -38,6 +42,8 @@ enum PySource {
     Text(String, String),
     Bytes(String, PyBackedBytes),
     Frame(String, Frame),
+    /// It has its own name.
+    File(#[expect(dead_code)] String, remote::File),
     Path(PathBuf),
 }
 
@@ -87,6 +93,7 @@ fn inputs(sources: Vec<PySource>) -> Result<(Vec<Input>, Vec<String>), Error> {
         PySource::Text(name, text) => Source::Memory(Input::text(name, text)),
         PySource::Bytes(name, bytes) => Source::Memory(Input::bytes(name, bytes.to_vec())),
         PySource::Frame(name, Frame(frame)) => Source::Memory(Input::frame(name, frame)),
+        PySource::File(_, remote::File(input)) => Source::Memory(input),
         PySource::Path(path) => Source::Path(path),
     });
     let open = |path| {

@@ -46,6 +46,10 @@ impl Partial {
         py.detach(|| self.0.merge(&others)).map(Partial).map_err(|error| exception(py, error))
     }
 
+    fn completed(&self, py: Python<'_>) -> Partial {
+        Partial(py.detach(|| self.0.completed()))
+    }
+
     fn table<'py>(&self, py: Python<'py>, options: &str) -> PyResult<PyTable<'py>> {
         let table = py.detach(|| Call::new("count", options)?.on_partial_count(&self.0));
         to_python(py, table.map_err(|error| exception(py, error))?)

@@ -27,7 +27,7 @@ class ArrowArray(Protocol):
     def __arrow_c_array__(self, requested_schema: Any = None) -> object: ...
 
 
-Content: TypeAlias = "str | bytes | _native.Frame"
+Content: TypeAlias = "str | bytes | _native.Frame | _native.File"
 
 
 @dataclass(frozen=True)
@@ -112,6 +112,10 @@ def _flattened(source: object, options: Mapping[str, Any]) -> Iterator[str | tup
         yield os.path.expanduser(os.fsdecode(source))
     elif isinstance(source, Text):
         yield _content(source.name, source.text)
+    elif isinstance(source, _native.File):
+        yield None, source
+    elif _library(source) == "datasets" and hasattr(source, "column_names"):
+        yield from _data_set(None, source, options)
     elif isinstance(source, Mapping):
         yield from (_content(str(name), content) for name, content in source.items())
     elif isinstance(source, (bytes, bytearray, memoryview)):
@@ -126,6 +130,21 @@ def _flattened(source: object, options: Mapping[str, Any]) -> Iterator[str | tup
             yield from _flattened(item, options)
     else:
         raise TypeError(f"texts must be paths, wordraft.Text, files or dicts, not {type(source).__name__}")
+
+
+def _data_set(name: str | None, data: Any, options: Mapping[str, Any]) -> Iterator[tuple[str | None, Content]]:
+    """Takes a data set of Hugging Face, or each of its splits, as a table."""
+    if isinstance(data, Mapping):
+        for split, part in data.items():
+            yield from _data_set(str(split), part, options)
+        return
+    if not hasattr(data, "num_rows"):
+        raise TypeError(f"this {type(data).__name__} is not in memory; load it without streaming, or pass its files")
+
+    if options.get("column") in data.column_names and not options.get("rows"):
+        data = data.select_columns([options["column"]])
+    # Unlike its own table, this has only the rows that were selected.
+    yield name, _frame(data.with_format("arrow")[:])
 
 
 def _is_column(value: Any) -> bool:
@@ -158,7 +177,7 @@ def _table(table: Any, options: Mapping[str, Any]) -> _native.Frame:
 def _frame(table: Any, column: str | None = None) -> _native.Frame:
     if _library(table) == "pandas":
         # A named index is a field. Any other would become a column too.
-        table = table.reset_index(drop=True) if column or None in table.index.names else table
+        table = _without_mixed_columns(table.reset_index(drop=True) if column or None in table.index.names else table)
     elif _library(table) == "polars" and hasattr(table, "height"):
         # Polars exports a column of nothing but missing values in a way that Arrow does not allow.
         table = table.cast({name: str for name, kind in table.schema.items() if str(kind) == "Null"})
@@ -167,7 +186,20 @@ def _frame(table: Any, column: str | None = None) -> _native.Frame:
     return _native.frame_of(table, column)
 
 
+def _without_mixed_columns(frame: Any) -> Any:
+    """Arrow has one type for each column, but in a spreadsheet an answer such as 5 is a number among strings."""
+    infer = importlib.import_module("pandas").api.types.infer_dtype
+    for position, (_, cells) in enumerate(frame.items()):
+        is_mixed = cells.dtype == object and infer(cells, skipna=True).startswith("mixed")
+        if is_mixed and any(isinstance(cell, str) for cell in cells):
+            frame = frame.copy(deep=False)
+            frame.isetitem(position, cells.astype("string"))
+    return frame
+
+
 def _content(name: str | None, content: Any) -> tuple[str | None, Content]:
+    if _library(content) == "datasets" and hasattr(content, "column_name"):
+        content = importlib.import_module("pyarrow").array(content[:])
     if _is_column(content):
         if _library(content) == "pyarrow":
             return name, _frame(importlib.import_module("pyarrow").table({"text": content}), "text")

@@ -49,6 +49,14 @@ pub fn inputs(
             Err(error) if error.kind == ErrorKind::NotAllowed || system.is_folder(&path).is_some() => {
                 return Err(file_error(error));
             }
+            Err(_) if local::is_url(&path) => {
+                let shown: String = path.to_string_lossy().chars().take(200).collect();
+                return Err(Error::new(
+                    code::NOT_FOUND,
+                    format!("no file matches {shown:?}, which is a URL"),
+                    local::URL_HINT,
+                ));
+            }
             Err(_) => {
                 let shown: String = path.to_string_lossy().chars().take(200).collect();
                 let hint = format!("check the path. To pass a text instead of a path, write {usage}");

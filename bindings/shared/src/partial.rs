@@ -2,6 +2,7 @@
 
 use crate::files::{all_rows, warnings};
 use crate::{Call, Error, Table, file_error};
+use local::texts::Share;
 use local::{Counted, Files, Input};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -13,7 +14,7 @@ pub struct PartialCount {
     /// The number of words in a phrase, or 1.
     length: u8,
     whole_texts: words::Table,
-    /// Tables in memory are parts of one column. A word that is hyphenated in one may occur whole in another.
+    /// Tables in memory are parts of one column, and shares of one file. A word that is hyphenated in one may occur whole in another.
     column: words::Table,
 }
 
@@ -40,6 +41,16 @@ impl PartialCount {
             whole_texts: merged(|it| &it.whole_texts),
             column: merged(|it| &it.column),
         })
+    }
+
+    /// Ends the text whose parts have been merged, so that its hyphenated words do not depend on other texts.
+    pub fn completed(&self) -> PartialCount {
+        let tables = [self.whole_texts.clone(), self.column.clone().rejoin_hyphenated()];
+        PartialCount {
+            length: self.length,
+            whole_texts: words::Table::merge(self.mode(), &tables),
+            column: words::Table::merge(self.mode(), &[]),
+        }
     }
 
     pub fn encode(&self) -> (u8, &[u8], &[u8]) {
@@ -78,8 +89,9 @@ impl Call {
         let own: Length = self.own()?;
         questions::check_range("length", own.length, 1..=words::NgramLength::MAX).map_err(file_error)?;
         let length = words::NgramLength::new(own.length);
-        let (parts, texts) =
-            inputs.into_iter().partition(|input| input.is_frame() && length.is_none() && !self.options.rows);
+        let (parts, texts) = inputs.into_iter().partition(|input| {
+            (input.is_frame() || input.share() != Share::ALL) && length.is_none() && !self.options.rows
+        });
         let [parts, texts] = [self.files(parts, cancelled)?, self.files(texts, cancelled)?];
         let whole_texts = match length {
             Some(length) => texts.ngrams(length).and_then(|ngrams| ngrams.table()),
@@ -96,14 +108,17 @@ impl Call {
         ))
     }
 
+    /// Whether several tasks can each count a share of this file. Phrases would be cut.
+    pub fn can_divide(&self, input: &Input) -> Result<bool, Error> {
+        let own: Length = self.own()?;
+        Ok(own.length == 1
+            && self.files(Vec::new(), &Arc::default())?.can_divide(input).map_err(file_error)?)
+    }
+
     /// The table that `count` or `ngrams` gives for the same texts.
     pub fn on_partial_count(mut self, count: &PartialCount) -> Result<Table, Error> {
         self.common.mode = count.mode();
-        let tables = [count.whole_texts.clone(), count.column.clone().rejoin_hyphenated()];
         let ask = self.counting(None)?;
-        all_rows(
-            &ask,
-            &Counted::of_table(&ask, words::Table::merge(count.mode(), &tables)).map_err(file_error)?,
-        )
+        all_rows(&ask, &Counted::of_table(&ask, count.completed().whole_texts).map_err(file_error)?)
     }
 }

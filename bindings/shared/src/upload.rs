@@ -44,13 +44,15 @@ impl<T: Transport> Room<'_, T> {
                 .extend(stored.refused.iter().map(|file| left_out(&file.name, &file.message, &file.hint)));
             for AddedDocument { mut document, notes } in stored.into_documents() {
                 warnings.extend(notes.iter().map(|note| format!("{}: {note}", document.name)));
+                let mut fields = input.partition_fields(&document.name);
                 match pattern.as_ref().map(|pattern| pattern.fields(input.path_of(&document.name))) {
-                    Some(Some(fields)) => {
-                        document.fields.extend(fields.clone());
-                        described.push(DescribedText { text: document.id.to_string(), fields });
-                    }
+                    Some(Some(named)) => fields.extend(named),
                     Some(None) => warnings.push(local::Note::NoFields(document.name.clone()).to_string()),
                     None => {}
+                }
+                if !fields.is_empty() {
+                    document.fields.extend(fields.clone());
+                    described.push(DescribedText { text: document.id.to_string(), fields });
                 }
                 documents.push(document);
             }

@@ -47,7 +47,9 @@ fn read_table(name: &str, file: &[u8]) {
     read(name, file);
     let previewed = Extraction::default().preview(name, file, 2);
     assert!(!previewed.is_err_and(|why| why.to_string().contains("cannot be parsed")), "a panic");
-    for (column, by_row) in [("2", false), ("speech", false), ("speech", true), ("message", true)] {
+    for (column, by_row) in
+        [("2", false), ("speech", false), ("speech", true), ("message", true), ("title", true)]
+    {
         read_with(
             name,
             file,
@@ -104,6 +106,24 @@ pub fn json(bytes: &[u8]) {
 pub fn spoken(bytes: &[u8]) {
     let Some((kind, text)) = bytes.split_first() else { return };
     read_table(["a.txt", "a.srt", "a.qmd", "a.po"][usize::from(kind % 4)], text);
+}
+
+/// The first byte selects a bibliographic format, whose first line is put before the rest.
+pub fn tagged(bytes: &[u8]) {
+    const STARTS: [&str; 5] = [
+        "TY  - JOUR\nTI  - a\n",
+        "PMID- 1\nTI  - a\n",
+        "PT J\nTI a\n",
+        "%0 Book\n%T a\n",
+        "@book{a,\ntitle =",
+    ];
+    let Some((kind, text)) = bytes.split_first() else { return };
+    read_table("a.txt", &[STARTS[usize::from(*kind) % STARTS.len()].as_bytes(), text].concat());
+}
+
+/// Plain text that may be a transcript, news articles, a chat or a receipt.
+pub fn structured(bytes: &[u8]) {
+    read_table("a.txt", bytes);
 }
 
 pub fn rich_text(bytes: &[u8]) {
@@ -190,6 +210,28 @@ fn zipped<'a>(parts: impl Iterator<Item = (&'a str, &'a [u8])>) -> Vec<u8> {
 /// Repeats small inputs, so that random mutations hit different places.
 fn some(inputs: &[&[u8]]) -> Vec<Vec<u8>> {
     (0..24).map(|number| inputs[number % inputs.len()].repeat(1 + number / inputs.len())).collect()
+}
+
+pub fn tagged_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        b"\0AB  - a b\nc\nPY  - 2019//\nER  - \n\nTY  - JOUR\nN2  - d\n",
+        b"\x01AB  - a\n      b\nDP  - 2019 Mar\n\nPMID- 2\n",
+        b"\x02AU a\n   b\nAB c\nER\n\nPT J\nEF\n",
+        b"\x03%X a\nb\n%D 2019\n\n%0 Book\n",
+        b"\x04 \"a\" # s, abstract = {{b} \\'e 5% $x$},\n% c\n}\n@string(s = {d})\n@misc{e, text = s}\n",
+    ])
+}
+
+pub fn structured_seeds() -> Vec<Vec<u8>> {
+    some(&[
+        b"Title\nMira: Why?\n00:01:00\nJon:\tSo. #00:01:02-3#\n[00:01:05] Mira: And?\nJon (01:09): No.\nQ. A?\nA. B.\n",
+        b"Mira Holt   0:03\nYes.\n[Jon] 09:12:00\nNo.\n00:00:09 Speaker 1\nWhy?\n",
+        b"A\nPost\nJuly 2, 2019\nLength: 3 words\nBody\nb\nGraphic\nLoad-Date: c\nEnd of Document\n",
+        b"1 of 2 DOCUMENTS\nPost\nJuly 2, 2019\nA\nBYLINE: b\nLENGTH: 3 words\nc\nLANGUAGE: d\nCopyright e\n",
+        b"A\nBy b\n3 words\n2 July 2019\n09:15\nPost\n(c) c\nd\nDocument POST000020190702ef7200001\nHD\nA\nWC\n3 words\nLP\nb\n",
+        b"====================\nGuild: a\n[4/3/2026 9:12 AM] Mira\n<@1> :b: <#C1|c>\n{Embed}\n",
+        b"Name: a\nDate Submitted: b\nSubmission Field:\n<p>c</p>\nComments:\n",
+    ])
 }
 
 pub fn plain_seeds() -> Vec<Vec<u8>> {

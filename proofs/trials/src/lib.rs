@@ -21,7 +21,7 @@ pub struct Trial {
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-pub const TRIALS: [Trial; 19] = [
+pub const TRIALS: [Trial; 21] = [
     Trial { name: "frames", run: frames::run, seeds: frames::seeds },
     Trial { name: "commands", run: commands::run, seeds: commands::seeds },
     Trial { name: "partials", run: partials::run, seeds: partials::seeds },
@@ -41,6 +41,8 @@ pub const TRIALS: [Trial; 19] = [
     Trial { name: "delimited", run: files::delimited, seeds: files::delimited_seeds },
     Trial { name: "json", run: files::json, seeds: files::json_seeds },
     Trial { name: "spoken", run: files::spoken, seeds: files::spoken_seeds },
+    Trial { name: "tagged", run: files::tagged, seeds: files::tagged_seeds },
+    Trial { name: "structured", run: files::structured, seeds: files::structured_seeds },
 ];
 
 fn mode_of(byte: u8) -> Mode {

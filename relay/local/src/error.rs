@@ -107,7 +107,7 @@ pub enum Note {
     /// A path does not match [`Settings::fields`](crate::Settings::fields).
     #[error("{0}: its name does not match the pattern of fields")]
     NoFields(String),
-    /// The scripts and styles of saved web pages were skipped.
+    /// Any other warning, as a sentence: that the parts of saved web pages were skipped, for example, or a [`texts::Remark`].
     #[error("{0}")]
     PageParts(String),
 }

@@ -8,7 +8,7 @@ use crate::{Error, HAS_THREADS, Input};
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::mpsc;
-use texts::{Extraction, Metadata, ReadEvent, Refusal, Task, Workers};
+use texts::{Event, Extraction, Metadata, ReadEvent, Refusal, Remark, Task, Workers};
 
 /// Starting a thread takes longer than reading an input of this size.
 const AT_ONCE_BYTES_MAX: u64 = 256 << 10;
@@ -18,7 +18,7 @@ const BATCH_BYTES: usize = 64 << 10;
 const EVENT_BYTES: usize = 64;
 
 enum Message {
-    Events(Vec<ReadEvent>),
+    Events(Vec<Event>),
     Task(Task),
 }
 
@@ -26,7 +26,16 @@ enum Message {
 #[derive(Default)]
 pub struct Events {
     messages: Option<mpsc::Receiver<Message>>,
-    ready: VecDeque<ReadEvent>,
+    ready: VecDeque<Event>,
+    /// Those of the current text.
+    remarks: Vec<Remark>,
+}
+
+/// What the reader says about a text.
+#[derive(Default)]
+pub struct About {
+    pub metadata: Metadata,
+    pub remarks: Vec<Remark>,
 }
 
 /// The next step within a text.
@@ -37,7 +46,7 @@ pub enum Next {
 }
 
 pub enum End {
-    Whole(Metadata),
+    Whole(About),
     Refused(String, Refusal),
     /// The input itself cannot be read on.
     Failed(Refusal),
@@ -52,7 +61,7 @@ impl Events {
     ) -> Result<Events, Error> {
         let (name, source, mut events) = (input.name().to_owned(), input.source(size)?, Events::default());
         if !HAS_THREADS || size.is_some_and(|bytes| bytes <= AT_ONCE_BYTES_MAX) {
-            extraction.read_source(&name, source, Workers::NONE, &mut |event| {
+            extraction.read_with(&name, source, Workers::NONE, &mut |event| {
                 events.ready.push_back(event);
                 true
             });
@@ -63,7 +72,8 @@ impl Events {
             let spawn = |task| drop(sender.send(Message::Task(task)));
             let (mut batch, mut bytes) = (Vec::new(), 0);
             let mut send = |event| {
-                bytes += EVENT_BYTES + if let ReadEvent::Text(piece) = &event { piece.len() } else { 0 };
+                bytes += EVENT_BYTES
+                    + if let Event::Read(ReadEvent::Text(piece)) = &event { piece.len() } else { 0 };
                 batch.push(event);
                 if bytes < BATCH_BYTES {
                     return true;
@@ -71,15 +81,15 @@ impl Events {
                 bytes = 0;
                 sender.send(Message::Events(std::mem::take(&mut batch))).is_ok()
             };
-            extraction.read_source(
+            extraction.read_with(
                 &name,
                 source,
                 Workers { threads, spawn: &spawn },
                 &mut |event| match event {
                     // Long pieces are cut, so that the queue's length bounds its memory.
-                    ReadEvent::Text(text) => {
-                        text.chunks(PIECE_BYTES_MAX).all(|piece| send(ReadEvent::Text(text.slice_ref(piece))))
-                    }
+                    Event::Read(ReadEvent::Text(text)) => text
+                        .chunks(PIECE_BYTES_MAX)
+                        .all(|piece| send(Event::Read(ReadEvent::Text(text.slice_ref(piece))))),
                     event => send(event),
                 },
             );
@@ -91,17 +101,26 @@ impl Events {
     /// Whether the input has been read, and has a single text at most.
     pub fn is_simple(&self) -> bool {
         self.messages.is_none()
-            && self.ready.iter().filter(|it| matches!(it, ReadEvent::Begin { .. })).count() < 2
+            && self.ready.iter().filter(|it| matches!(it, Event::Read(ReadEvent::Begin { .. }))).count() < 2
     }
 
     fn receive(&mut self) -> Option<Result<ReadEvent, Task>> {
-        while self.ready.is_empty() {
-            match self.messages.as_ref()?.recv().ok()? {
-                Message::Events(events) => self.ready = events.into(),
-                Message::Task(task) => return Some(Err(task)),
+        loop {
+            match self.ready.pop_front() {
+                Some(Event::Read(event)) => {
+                    if matches!(event, ReadEvent::Begin { .. }) {
+                        self.remarks.clear();
+                    }
+                    return Some(Ok(event));
+                }
+                Some(Event::Remark(remark)) => self.remarks.push(remark),
+                Some(_) => {}
+                None => match self.messages.as_ref()?.recv().ok()? {
+                    Message::Events(events) => self.ready = events.into(),
+                    Message::Task(task) => return Some(Err(task)),
+                },
             }
         }
-        self.ready.pop_front().map(Ok)
     }
 
     /// The next event between two texts, or `None` after the last.
@@ -118,7 +137,9 @@ impl Events {
         Next::End(match self.receive() {
             Some(Err(task)) => return Next::Task(task),
             Some(Ok(ReadEvent::Text(piece))) => return Next::Piece(piece),
-            Some(Ok(ReadEvent::End(about))) => End::Whole(about),
+            Some(Ok(ReadEvent::End(about))) => {
+                End::Whole(About { metadata: about, remarks: std::mem::take(&mut self.remarks) })
+            }
             Some(Ok(ReadEvent::Refused { name, why })) => End::Refused(name, why),
             Some(Ok(ReadEvent::Failed(why))) => End::Failed(why),
             Some(Ok(ReadEvent::Begin { .. })) | None => End::Failed(out_of_order()),

@@ -1,11 +1,13 @@
 //! Extracts the texts of the inputs, and hands each to the working threads in pieces.
 
-use crate::events::{End, Events, Next, out_of_order};
+use crate::events::{About, End, Events, Next, out_of_order};
 use crate::pieces::{Buffer, Extracted, Pieces};
-use crate::{Error, Fields, Files, Input, Note, Refused, document_names, on_threads};
+use crate::{Error, ErrorKind, Fields, Files, Input, Note, Refused, document_names, on_threads};
+use base::limits;
 use parking_lot::Mutex;
+use std::io::Read as _;
 use std::sync::atomic::Ordering;
-use texts::{Evidence, Extraction, Metadata, Preview, ReadEvent, Refusal};
+use texts::{Evidence, Extraction, Metadata, Preview, ReadEvent, Refusal, Share};
 
 /// Inputs up to this size get one thread each, in parallel.
 const SMALL_BYTES: u64 = 4 << 20;
@@ -34,13 +36,13 @@ pub(crate) struct Position {
 
 /// The results for the texts of one input.
 struct InputResults<T> {
-    made: Vec<(String, Metadata, T)>,
+    made: Vec<(String, About, T)>,
     refused: Vec<Refused>,
 }
 
 impl<T> InputResults<T> {
     fn one(input: &Input, made: T, notes: Vec<texts::Note>) -> InputResults<T> {
-        let about = Metadata { notes, ..Metadata::default() };
+        let about = About { metadata: Metadata { notes, ..Metadata::default() }, remarks: Vec::new() };
         InputResults { made: vec![(input.name().to_owned(), about, made)], refused: Vec::new() }
     }
 }
@@ -97,7 +99,17 @@ impl Files {
     }
 
     fn extraction(&self) -> Option<Extraction> {
-        Some(Extraction::new(self.settings.reading.clone()?, self.sheet.clone()))
+        let extraction = Extraction::new(self.settings.reading.clone()?, self.sheet.clone());
+        Some(extraction.with_memory_max(limits::LOCAL_MEMORY_BYTES_MAX))
+    }
+
+    /// Whether the [shares](Input::with_share) of an input would each have a part of its text. Otherwise the first has all of it.
+    pub fn can_divide(&self, input: &Input) -> Result<bool, Error> {
+        let Some(extraction) = self.extraction().filter(|_| input.size().is_some()) else { return Ok(false) };
+        let mut head = Vec::new();
+        let read = input.open()?.take(texts::HEAD_BYTES as u64).read_to_end(&mut head);
+        read.map_err(|error| Error::input(input.name(), &error))?;
+        Ok(extraction.can_divide(input.name(), &head))
     }
 
     /// Calls `make` with each text's pieces and the number of threads to use, then `end` on the result once the text has proved readable.
@@ -129,7 +141,12 @@ impl Files {
                 Some(end(position, made))
             };
             let input = &self.inputs[number];
-            let extraction = self.extraction().filter(|_| !input.is_text());
+            let extraction =
+                self.extraction().filter(|_| !input.is_text()).map(|it| it.with_share(input.share()));
+            if extraction.is_none() && input.share() != Share::ALL {
+                let message = format!("{} is counted as it is, so it cannot be divided", input.name());
+                return Err(Error::new(ErrorKind::Invalid, message, "count all of it"));
+            }
             extract(
                 (input, size),
                 extraction,
@@ -147,7 +164,7 @@ impl Files {
             for (path, about, value) in found.made {
                 let Some(value) = value else { continue };
                 let name = path.get(shared_folders..).filter(|_| !is_one).unwrap_or(&name).to_owned();
-                texts.push(Text { fields: self.note_and_describe(&path, about), path, name, value });
+                texts.push(Text { fields: self.note_and_describe(input, &path, about), path, name, value });
             }
             refused.extend(found.refused);
         }
@@ -162,18 +179,27 @@ impl Files {
     }
 
     /// Records the warnings about a text, and returns its fields.
-    fn note_and_describe(&self, path: &str, about: Metadata) -> Fields {
+    fn note_and_describe(
+        &self,
+        input: &Input,
+        path: &str,
+        About { metadata: about, remarks }: About,
+    ) -> Fields {
         let (mut notes, name) = (self.notes.lock(), || path.to_owned());
         let guess = about.encoding.filter(|found| found.by == Evidence::Guess);
         notes.extend(
             guess.map(|found| Note::GuessedEncoding { name: name(), encoding: found.encoding.name() }),
         );
         notes.extend(about.notes.into_iter().map(|note| Note::Reader { name: name(), note }));
+        notes.extend(remarks.iter().map(|remark| Note::PageParts(format!("{path}: {remark}"))));
+
         let named = self.settings.fields.as_ref().map(|pattern| pattern.fields(path));
         if named == Some(None) {
             notes.push(Note::NoFields(name()));
         }
-        about.fields.into_iter().chain(named.flatten().into_iter().flatten()).collect()
+        let mut fields = input.partition_fields(path);
+        fields.extend(about.fields.into_iter().chain(named.flatten().into_iter().flatten()));
+        fields
     }
 }
 
@@ -260,7 +286,7 @@ fn extract<M, T: Send>(
     Ok(texts)
 }
 
-type Outcome<M> = Result<(String, Metadata, M), Refused>;
+type Outcome<M> = Result<(String, About, M), Refused>;
 
 /// Works on the next text, and returns it with its number. A short text is taken from the queue whole, so that other threads can take
 /// the following ones. A long text keeps the queue, and gets all threads.

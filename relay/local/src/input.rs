@@ -1,13 +1,15 @@
-//! One source of bytes: a file, the standard input, or memory.
+//! One source of bytes: a file, the standard input, memory, or the caller's own reader.
 
-use crate::Error;
+use crate::{Error, Fields};
 use bytes::Bytes;
 use std::ffi::OsStr;
+use std::fmt;
 use std::fs::{File, Metadata};
 use std::io::{self, Read};
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use texts::Frame;
+use texts::{Frame, ReadAt, Share};
 
 /// A file to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,6 +18,7 @@ pub struct Input {
     /// `None` if it has no place among folders.
     path: Option<PathBuf>,
     name: String,
+    share: Share,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,33 +28,90 @@ enum Source {
     Bytes(Bytes),
     Text(Bytes),
     Frame(Frame),
+    Reader(Reader),
 }
 
+/// Reads from start to end what can be read at any position.
+#[derive(Clone)]
+struct Reader {
+    file: Arc<dyn ReadAt>,
+    position: u64,
+}
+
+impl Read for Reader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let bytes = (self.file.size() - self.position).min(buffer.len() as u64) as usize;
+        self.file.read_at(&mut buffer[..bytes], self.position)?;
+        self.position += bytes as u64;
+        Ok(bytes)
+    }
+}
+
+impl fmt::Debug for Reader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} bytes", self.file.size())
+    }
+}
+
+impl PartialEq for Reader {
+    fn eq(&self, other: &Reader) -> bool {
+        Arc::ptr_eq(&self.file, &other.file)
+    }
+}
+
+impl Eq for Reader {}
+
+// The released `Input` has these. A panic in the caller's reader leaves nothing of ours half changed.
+impl UnwindSafe for Reader {}
+impl RefUnwindSafe for Reader {}
+
 impl Input {
+    fn new(source: Source, path: Option<PathBuf>, name: String) -> Input {
+        Input { source, path, name, share: Share::ALL }
+    }
+
     /// A file on disk.
     pub fn file(path: PathBuf) -> Input {
-        Input { source: Source::File, name: decoded(&path), path: Some(path) }
+        let name = decoded(&path);
+        Input::new(Source::File, Some(path), name)
     }
 
     /// The standard input of this process, which can be read only once.
     pub fn standard_input() -> Input {
-        Input { source: Source::StandardInput, path: None, name: "standard input".to_owned() }
+        Input::new(Source::StandardInput, None, "standard input".to_owned())
     }
 
     /// The content of a file. Its name helps to detect the format.
     pub fn bytes(name: impl Into<String>, content: impl Into<Bytes>) -> Input {
         let name = name.into();
-        Input { source: Source::Bytes(content.into()), path: Some(name.clone().into()), name }
+        Input::new(Source::Bytes(content.into()), Some(name.clone().into()), name)
     }
 
     /// A plain text. Its format is not detected.
     pub fn text(name: impl Into<String>, text: impl Into<String>) -> Input {
-        Input { source: Source::Text(text.into().into()), path: None, name: name.into() }
+        Input::new(Source::Text(text.into().into()), None, name.into())
     }
 
     /// A table in memory. It is read like an Arrow file.
     pub fn frame(name: impl Into<String>, frame: Frame) -> Input {
-        Input { source: Source::Frame(frame), path: None, name: name.into() }
+        Input::new(Source::Frame(frame), None, name.into())
+    }
+
+    /// A file elsewhere, such as in an object store. Its name helps to detect the format.
+    pub fn reader(name: impl Into<String>, file: Arc<dyn ReadAt>) -> Input {
+        let name = name.into();
+        Input::new(Source::Reader(Reader { file, position: 0 }), Some(name.clone().into()), name)
+    }
+
+    /// Reads only one share of it, as a part for [`Files::count_parts`](crate::Files::count_parts). See
+    /// [`Files::can_divide`](crate::Files::can_divide).
+    pub fn with_share(self, share: Share) -> Input {
+        Input { share, ..self }
+    }
+
+    /// The part of it that is read.
+    pub fn share(&self) -> Share {
+        self.share
     }
 
     /// Whether it was made by [`Input::frame`].
@@ -79,6 +139,7 @@ impl Input {
         Ok(match (self.open_file()?, &self.source) {
             (Some(file), _) => Box::new(file),
             (None, Source::Bytes(bytes) | Source::Text(bytes)) => Box::new(io::Cursor::new(bytes.clone())),
+            (None, Source::Reader(reader)) => Box::new(reader.clone()),
             (None, Source::Frame(_)) => {
                 let message = format!("{} is a table in memory, not a file", self.name);
                 return Err(Error::new(
@@ -94,13 +155,15 @@ impl Input {
     /// Opens it for extraction, given its [size](Input::size).
     pub(crate) fn source(&self, size: Option<u64>) -> Result<texts::Source, Error> {
         // Virtual files, as in /proc, report no length or a wrong one.
-        if let Some(bytes) = size.filter(|bytes| *bytes > base::read_buffer::READ_BYTES as u64)
+        if let Some(bytes) =
+            size.filter(|bytes| *bytes > base::read_buffer::READ_BYTES as u64 || self.share != Share::ALL)
             && let Some(file) = self.open_file()?
         {
             return Ok(texts::Source::File(Arc::new(OnDisk { file, bytes })));
         }
         Ok(match (&self.source, self.in_memory()) {
             (Source::Frame(frame), _) => texts::Source::Frame(frame.clone()),
+            (Source::Reader(reader), _) => texts::Source::File(reader.file.clone()),
             (_, Some(bytes)) => texts::Source::File(Arc::new(bytes.clone())),
             (_, None) => texts::Source::Stream(self.open()?),
         })
@@ -120,6 +183,7 @@ impl Input {
         match &self.source {
             Source::Bytes(bytes) | Source::Text(bytes) => Some(bytes.len() as u64),
             Source::Frame(frame) => Some(frame.bytes()),
+            Source::Reader(reader) => Some(reader.file.size()),
             Source::File | Source::StandardInput => {
                 self.on_disk()?.metadata().ok().filter(Metadata::is_file).map(|file| file.len())
             }
@@ -135,6 +199,12 @@ impl Input {
     /// The fullest name of one of its documents: the input's path, unless the document is inside it.
     pub fn path_of<'a>(&'a self, document: &'a str) -> &'a str {
         if self.name.ends_with(document) { &self.name } else { document }
+    }
+
+    /// The fields in the names of its `key=value` folders, and of those of a `document` inside it.
+    pub fn partition_fields(&self, document: &str) -> Fields {
+        let own = self.path.iter().flat_map(|_| texts::partition_fields(&self.name));
+        own.chain(texts::partition_fields(document)).collect()
     }
 
     /// The name of the folder that it is in.
@@ -153,7 +223,7 @@ pub(crate) struct OnDisk {
     pub bytes: u64,
 }
 
-impl texts::ReadAt for OnDisk {
+impl ReadAt for OnDisk {
     fn size(&self) -> u64 {
         self.bytes
     }

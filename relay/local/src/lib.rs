@@ -30,7 +30,7 @@ pub use input::{Input, document_names};
 pub use list::read_list;
 pub use name_fields::NamePattern;
 pub use ngrams::Ngrams;
-pub use paths::{Disk, FileSystem, FolderEntry, expand};
+pub use paths::{Disk, FileSystem, FolderEntry, URL_HINT, expand, is_url};
 pub use stop_words::{stop_list, stop_list_names, stop_lists, stop_words};
 pub use {questions, texts, words};
 

@@ -5,12 +5,14 @@ use crate::{Error, ErrorKind, Note};
 use glob::{MatchOptions, Pattern};
 use search::collation::name_key;
 use std::ffi::OsString;
-use std::io;
+use std::io::{self, Read as _};
 use std::path::{Component, Path, PathBuf};
-use texts::{is_system_file, remove_page_parts};
+use texts::{is_system_file, remove_clutter};
 
 /// The pattern for a whole folder.
 const ALL: &str = "**/*";
+/// Enough for 100,000 shards.
+const INDEX_BYTES_MAX: u64 = 8 << 20;
 
 /// What [`expand`] needs of a file system.
 pub trait FileSystem {
@@ -18,6 +20,10 @@ pub trait FileSystem {
     fn is_folder(&self, path: &Path) -> Option<bool>;
     /// The folders and regular files in a folder, in any order. Links to files count as files; links to folders are left out.
     fn list(&self, folder: &Path) -> io::Result<Vec<FolderEntry>>;
+    /// The content of a data set's index. Without it, only the names of the files are judged.
+    fn read(&self, _file: &Path) -> Option<Vec<u8>> {
+        None
+    }
 }
 
 /// A file or folder in a folder.
@@ -48,11 +54,18 @@ impl FileSystem for Disk {
         }
         Ok(entries)
     }
+
+    fn read(&self, file: &Path) -> Option<Vec<u8>> {
+        let mut content = Vec::new();
+        std::fs::File::open(file).ok()?.take(INDEX_BYTES_MAX).read_to_end(&mut content).ok()?;
+        Some(content)
+    }
 }
 
 /// Replaces each folder or pattern with its files, sorted by name. Other paths stay as they are, even if they do not exist.
 ///
-/// Wildcards and folders skip hidden files, and those that systems, open programs and saved web pages leave behind.
+/// Wildcards and folders skip hidden files, and those that systems, open programs and saved web pages leave behind. A folder also skips
+/// [what is no text](remove_clutter).
 pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<PathBuf>, Vec<Note>), Error> {
     let (mut files, mut notes) = (Vec::new(), Vec::new());
     // A shell expands `*.docx` to the lock files of open documents, too.
@@ -64,8 +77,14 @@ pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<Path
             (Some(true), _) => {
                 let all = matching(system, &path, ALL)?;
                 let mut named: Vec<_> = all.into_iter().map(|file| (decoded(&file), file)).collect();
-                notes.extend(remove_page_parts(&mut named, |(name, _)| name).map(Note::PageParts));
+                let skipped =
+                    remove_clutter(&mut named, |(name, _)| name, &mut |name| system.read(Path::new(name)));
+                notes.extend(skipped.into_iter().map(Note::PageParts));
                 named.into_iter().map(|(_, file)| file).collect()
+            }
+            (None, _) if is_url(&path) => {
+                let message = format!("{} is a URL, not a file", path.display());
+                return Err(Error::new(ErrorKind::NotFound, message, URL_HINT));
             }
             (None, Some((folder, pattern))) => matching(system, &folder, &pattern)?,
             _ => vec![path.clone()],
@@ -78,6 +97,16 @@ pub fn expand(paths: Vec<PathBuf>, system: &impl FileSystem) -> Result<(Vec<Path
         files.append(&mut found);
     }
     Ok((files, notes))
+}
+
+/// What to do about a URL that was given as a path.
+pub const URL_HINT: &str = "download it first, or count it where it lies with wordraft.dask in Python";
+
+/// Whether a path begins like `s3://`.
+pub fn is_url(path: &Path) -> bool {
+    let is_scheme =
+        |scheme: &str| scheme.len() > 1 && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    path.to_string_lossy().split_once("://").is_some_and(|(scheme, _)| is_scheme(scheme))
 }
 
 /// Splits a path with wildcards into a folder and a relative pattern.

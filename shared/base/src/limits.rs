@@ -256,6 +256,10 @@ pub const WATCH_STALL_MAX: Duration = Duration::from_secs(30);
 /// A document or archive that cannot be streamed and must be loaded whole.
 pub const FILE_BYTES_MAX: u64 = 256 << 20;
 
+/// What a reader may hold at once of a user's own file: a Parquet page, an Arrow batch or a compression window. Writers cut pages and
+/// batches by rows, so their defaults exceed a server's limits.
+pub const LOCAL_MEMORY_BYTES_MAX: u64 = if usize::BITS < 64 { 1 << 30 } else { 8 << 30 };
+
 /// Files of at least this size that are loaded whole count towards [`LARGE_FILES_MAX`].
 pub const SMALL_FILE_BYTES: u64 = 8 << 20;
 
@@ -648,8 +652,14 @@ pub const VARIETY_WINDOW_MAX: u64 = 100_000;
 /// Memory, across all threads, for counting words during a search when no finished count exists.
 pub const SEARCH_COUNT_BYTES_MAX: usize = 256 << 20;
 
-/// A compiled regular expression for one word or heading.
+/// A compiled regular expression, unless it is one of the [`LARGE_REGEXES_MAX`].
 pub const REGEX_BYTES_MAX: usize = 2 << 20;
+
+/// A large compiled regular expression, as in the `regex` crate. `\w` takes 50 kB each time it is repeated.
+pub const LARGE_REGEX_BYTES_MAX: usize = 10 << 20;
+
+/// Large regular expressions in one question.
+pub const LARGE_REGEXES_MAX: usize = 4;
 
 /// Chapters, articles or equal parts of one text.
 pub const TEXT_PARTS_MAX: usize = 10_000;

@@ -15,8 +15,8 @@ use regex::bytes::{Regex, RegexBuilder};
 use search::{Query, QueryError, Sampling, WordTest};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
 use words::{Mode, WordOptions, as_counted};
 
 /// How search patterns are read, and which words count as one.
@@ -27,6 +27,8 @@ pub struct Syntax {
     pub(crate) names: bool,
     pub(crate) groups: Option<Arc<Groups>>,
     pub(crate) sampling: Option<Sampling>,
+    /// The large expressions so far. Clones share them.
+    pub(crate) large: Arc<Mutex<BTreeSet<String>>>,
 }
 
 /// The words that a search for a word finds, if they are others than itself.
@@ -52,7 +54,7 @@ impl PortableQuery {
 impl Syntax {
     /// Wildcards, and each form by itself.
     pub fn plain(mode: Mode) -> Syntax {
-        Syntax { mode, regex: false, names: false, groups: None, sampling: None }
+        Syntax { mode, regex: false, names: false, groups: None, sampling: None, large: Arc::default() }
     }
 
     /// Parses a search pattern.
@@ -137,7 +139,7 @@ impl Syntax {
     fn expression(&self, pattern: &str, forms: Forms<'_>) -> Result<Query, Error> {
         let keeps_case = self.mode.has(WordOptions::CASE);
         // Errors are about what was typed, and the size limit applies to all words together.
-        compile(pattern, keeps_case)?;
+        let bytes_max = self.size_limit(pattern, keeps_case)?;
         let test = |word: &str| {
             if word.contains(' ') || word.contains(r"\s") {
                 let hint =
@@ -154,11 +156,23 @@ impl Syntax {
                 }
                 None => expression::respelled(self.mode, word),
             };
-            let regex = compile(&format!("^(?:{word})$"), keeps_case)?;
+            let regex = compile_within(&format!("^(?:{word})$"), keeps_case, bytes_max)?;
             Ok(WordTest::new(move |word| regex.is_match(word)))
         };
         let words = |phrase| self.words_of(phrase).map(test).collect();
         Ok(Query::of_tests(self.mode, split_outside(pattern, '|').map(words).collect::<Result<_, Error>>()?)?)
+    }
+
+    /// Checks an expression. A table has up to a hundred, so only a few may be large.
+    fn size_limit(&self, pattern: &str, keeps_case: bool) -> Result<usize, Error> {
+        let Err(error) = compile_within(pattern, keeps_case, limits::REGEX_BYTES_MAX) else {
+            return Ok(limits::REGEX_BYTES_MAX);
+        };
+        compile(pattern, keeps_case)?;
+
+        let mut large = self.large.lock().unwrap_or_else(PoisonError::into_inner);
+        large.insert(pattern.to_owned());
+        if large.len() > limits::LARGE_REGEXES_MAX { Err(error) } else { Ok(limits::LARGE_REGEX_BYTES_MAX) }
     }
 
     /// As in other searches, `well-known` is two words, unless the word rules keep hyphens.
@@ -172,12 +186,21 @@ impl Syntax {
 }
 
 pub(crate) fn compile(pattern: &str, keeps_case: bool) -> Result<Regex, Error> {
+    compile_within(pattern, keeps_case, limits::LARGE_REGEX_BYTES_MAX)
+}
+
+fn compile_within(pattern: &str, keeps_case: bool, bytes_max: usize) -> Result<Regex, Error> {
     if pattern.len() > limits::PHRASE_BYTES_MAX {
         return Err(QueryError::TooLong { max: limits::PHRASE_BYTES_MAX }.into());
     }
-    let built =
-        RegexBuilder::new(pattern).case_insensitive(!keeps_case).size_limit(limits::REGEX_BYTES_MAX).build();
+    let built = RegexBuilder::new(pattern).case_insensitive(!keeps_case).size_limit(bytes_max).build();
     built.map_err(|error| {
+        if let regex::Error::CompiledTooBig(_) = error {
+            let message =
+                format!("the regular expression is too large: it would take over {} MB", bytes_max >> 20);
+            return ErrorKind::Invalid
+                .error(message, r"repeat fewer times, or write \w+ or [a-z] instead of \w{100}");
+        }
         let error = error.to_string();
         let cause = error.rsplit("error: ").next().unwrap_or_default();
         let hint = r"write .* for any letters, and put \ before a character that stands for itself";

@@ -2,6 +2,7 @@
 
 use super::{csv_writer, escape_and_count, workbook};
 use measures::{ComparedTexts, ComparedWord, ComparisonReport};
+use rust_xlsxwriter::XlsxError;
 use std::borrow::Cow;
 use std::io;
 
@@ -116,7 +117,12 @@ impl Sheet<'_> {
         about: &[[String; 2]],
         out: impl io::Write + Send,
     ) -> io::Result<()> {
-        workbook::write_sheet(self, self.rows_with(more), about, out).map_err(io::Error::other)
+        workbook::write_sheet(self, self.rows_with(more), about, out).map_err(|error| match error {
+            XlsxError::RowColumnLimitError => {
+                io::Error::new(io::ErrorKind::InvalidInput, "the table has more columns than Excel's 16,384")
+            }
+            error => io::Error::other(error),
+        })
     }
 
     fn rows_with(&self, mut more: impl Iterator<Item = Vec<Cell>>) -> impl Iterator<Item = Cow<'_, [Cell]>> {

@@ -1,7 +1,8 @@
 //! Chats as tables of `date`, `sender` and `message`. Each program's export has an adapter.
 
-mod discord;
+pub mod discord;
 mod facebook;
+pub mod markup;
 pub mod slack;
 mod telegram;
 pub mod whatsapp;
@@ -15,6 +16,36 @@ const EXTRAS: [&str; 7] =
 /// Each adapter needs one of these keys, in the message or in its author.
 pub const MARKS: [&str; 8] =
     ["from", "actor", "ts", "discriminator", "isBot", "Timestamp", "sender_name", "senderName"];
+
+/// The keys that the adapters read.
+#[cfg(feature = "columnar")]
+pub const KEYS: [&str; 20] = [
+    "Contents",
+    "Timestamp",
+    "actor",
+    "author",
+    "call_duration",
+    "content",
+    "date",
+    "date_unixtime",
+    "from",
+    "senderName",
+    "sender_name",
+    "subtype",
+    "text",
+    "timestamp",
+    "timestamp_ms",
+    "ts",
+    "type",
+    "user",
+    "user_profile",
+    "username",
+];
+
+/// Whether a plain text is a chat.
+pub fn is_log(head: &str) -> bool {
+    whatsapp::is_chat(head) || discord::is_log(head)
+}
 
 /// A message in JSON, as an adapter has understood it.
 pub struct Message {
@@ -54,16 +85,7 @@ fn day(seconds: &str) -> String {
     seconds.map_or(String::new(), crate::sheets::unix_day)
 }
 
-/// Replaces each `<…>` by what `replace` makes of its content, or keeps it.
-fn replace_codes(mut rest: &str, replace: impl Fn(&str) -> Option<String>) -> String {
-    let mut text = String::new();
-    while let Some(end) = rest.find('>') {
-        let code = rest[..end].rfind('<').and_then(|start| Some((start, replace(&rest[start + 1..end])?)));
-        match code {
-            Some((start, shown)) => text.extend([&rest[..start], &shown]),
-            None => text.push_str(&rest[..=end]),
-        }
-        rest = &rest[end + 1..];
-    }
-    text + rest
+/// What the readers of a message in Slack or Discord see.
+fn written(message: &str) -> String {
+    crate::records::markup::without_html(message, true).unwrap_or_else(|| message.to_owned())
 }

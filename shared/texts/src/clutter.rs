@@ -1,6 +1,13 @@
 //! Recognises the files in a folder or archive that are not the user's texts.
 
+mod data_sets;
+mod submissions;
+
+pub use data_sets::partition_fields;
+
+use data_sets::DataSets;
 use std::collections::BTreeSet;
+use submissions::Submissions;
 
 /// Files and folders that operating systems create, in lower case. Hidden ones start with a dot.
 const SYSTEM_NAMES: [&str; 12] = [
@@ -91,12 +98,67 @@ impl SavedPages {
 pub fn remove_page_parts<T>(files: &mut Vec<T>, path: fn(&T) -> &str) -> Option<String> {
     let mut pages = SavedPages::default();
     files.iter().for_each(|file| pages.add(path(file)));
-    let parts: Vec<T> = files.extract_if(.., |file| pages.is_part(path(file))).collect();
-    let first = path(parts.first()?);
-    Some(match parts.len() - 1 {
-        0 => format!("{first} was skipped: it is part of a saved web page"),
-        others => format!("{first} and {others} more were skipped: they are parts of saved web pages"),
+    let is_part = files.iter().map(|file| pages.is_part(path(file))).collect();
+    remove(files, path, is_part, ["it is part of a saved web page", "they are parts of saved web pages"])
+}
+
+/// Removes all that is no text from the `files` of a folder: the parts of saved web pages, the metadata and caches of data sets, and the
+/// receipts of learning platforms. Returns notes for the user.
+///
+/// Paths have `/` between folders. `read` returns the content of a small file, if it can.
+pub fn remove_clutter<T>(
+    files: &mut Vec<T>,
+    path: fn(&T) -> &str,
+    read: &mut dyn FnMut(&str) -> Option<Vec<u8>>,
+) -> Vec<String> {
+    let mut notes = Vec::from_iter(remove_page_parts(files, path));
+
+    let paths: Vec<&str> = files.iter().map(path).collect();
+    let sets = DataSets::of(&paths, read);
+    let is_metadata = paths.iter().map(|path| sets.has_as_metadata(path)).collect();
+    notes.extend(remove(
+        files,
+        path,
+        is_metadata,
+        ["it is a data set's metadata or cache", "they are a data set's metadata or caches"],
+    ));
+
+    let paths: Vec<&str> = files.iter().map(path).collect();
+    let submissions = Submissions::of(&paths);
+    let is_receipt = paths.iter().map(|path| submissions.has_as_receipt(path)).collect();
+    notes.extend(remove(
+        files,
+        path,
+        is_receipt,
+        ["it is a learning platform's receipt", "they are a learning platform's receipts"],
+    ));
+    notes
+}
+
+/// Whether a path alone shows that a file is a data set's metadata or cache.
+pub(crate) fn is_marker(path: &str) -> bool {
+    data_sets::is_marker(split(path).1)
+}
+
+/// `is_removed` has a value for each file. The reason is given for one file and for several.
+fn remove<T>(
+    files: &mut Vec<T>,
+    path: fn(&T) -> &str,
+    is_removed: Vec<bool>,
+    [one, several]: [&str; 2],
+) -> Option<String> {
+    let mut is_removed = is_removed.into_iter();
+    let removed: Vec<T> = files.extract_if(.., |_| is_removed.next() == Some(true)).collect();
+    let first = path(removed.first()?);
+    Some(match removed.len() - 1 {
+        0 => format!("{first} was skipped: {one}"),
+        others => format!("{first} and {others} more were skipped: {several}"),
     })
+}
+
+/// The folder, with its slash, and the name.
+fn split(path: &str) -> (&str, &str) {
+    path.split_at(path.rfind('/').map_or(0, |at| at + 1))
 }
 
 #[cfg(test)]
@@ -134,6 +196,67 @@ mod tests {
         {
             assert!(!pages.is_part(path), "{path}");
         }
+    }
+
+    fn kept(paths: &[&'static str]) -> Vec<&'static str> {
+        let mut paths = paths.to_vec();
+        let state = br#"{"_data_files": [{"filename": "data-00000-of-00001.arrow"}]}"#;
+        let before = paths.len();
+        let notes = remove_clutter(&mut paths, |path| path, &mut |path| {
+            (path == "set/train/state.json").then(|| state.to_vec())
+        });
+        assert_eq!(notes.is_empty(), paths.len() == before);
+        paths
+    }
+
+    #[test]
+    fn a_data_set_has_only_the_files_that_its_writer_would_read() {
+        let data = "set/train/data-00000-of-00001.arrow";
+        let others = [
+            "set/dataset_dict.json",
+            "set/train/state.json",
+            "set/train/dataset_info.json",
+            "set/train/data-00001-of-00002.arrow",
+        ];
+        assert_eq!(kept(&[&[data, "set/train/cache-1f.arrow"], &others[..]].concat()), [data]);
+        assert_eq!(kept(&["a-train.arrow", "cache-1f.arrow", "dataset_info.json"]), ["a-train.arrow"]);
+        assert_eq!(
+            kept(&["README.md", "data/train-00000-of-00001.parquet"]),
+            ["data/train-00000-of-00001.parquet"]
+        );
+        assert_eq!(
+            kept(&["t/_SUCCESS", "t/_temporary/0/a.parquet", "t/_y=1/a.parquet"]),
+            ["t/_y=1/a.parquet"]
+        );
+
+        let essays = ["README.md", "_draft.txt", "state.json", "tables/a.parquet"];
+        assert_eq!(kept(&essays), essays);
+    }
+
+    #[test]
+    fn folders_with_a_key_and_a_value_are_fields() {
+        let fields = partition_fields(
+            "a=1/letters/year=1851/note=__HIVE_DEFAULT_PARTITION__/town=St%20Ives/b=2.parquet",
+        );
+        assert_eq!(
+            fields,
+            [("year", "1851"), ("town", "St Ives")].map(|(key, value)| (key.to_owned(), value.to_owned()))
+        );
+    }
+
+    #[test]
+    fn a_receipt_is_skipped_unless_it_has_the_essay() {
+        let essay = "Essay_mholt_attempt_2026-04-03-09-12-00_ferries.docx";
+        let typed = "Essay_jreed_attempt_2026-04-03-09-15-00.txt";
+        assert_eq!(kept(&["Essay_mholt_attempt_2026-04-03-09-12-00.txt", essay, typed]), [essay, typed]);
+        assert_eq!(
+            kept(&["index.html", "12345-67890 - Mira Holt/a.docx"]),
+            ["12345-67890 - Mira Holt/a.docx"]
+        );
+
+        let receipt = "Name: Jon Reed\r\nDate Submitted: today\r\n\r\nSubmission Field:\r\n<p>Piers rot.</p>\r\n\r\nComments:\r\nNone.";
+        let read = crate::testing::collect(typed, receipt.as_bytes(), Default::default()).unwrap();
+        assert_eq!((read.all().trim(), &read.remarks[..]), ("Piers rot.", &[crate::Remark::Receipt][..]));
     }
 
     #[test]

@@ -1,54 +1,53 @@
-//! Readers for Parquet and Arrow. Each row becomes a nested value, so its columns are named like those of JSON.
+//! Reads Parquet, Arrow and data frames. All three arrive as Arrow's record batches, which [`values`] converts.
+//!
+//! Each row becomes a nested value, so its columns are named like those of JSON.
 
 mod arrow;
 mod pages;
 mod parquet;
+mod projection;
+#[cfg(test)]
+mod tests;
+mod values;
 
 use crate::formats::FileTexts;
 use crate::records::{self, Name, Records, Tree, Value};
 use crate::source::Seekable;
-use crate::unpack::{Budget, check_size};
+use crate::unpack::Budget;
 use crate::writer::TextWriter;
 use crate::{Frame, Kind, Reader, Refusal};
 use arrow_array::RecordBatch;
-use base::limits;
+use arrow_schema::{Fields, Schema, SchemaRef};
 use std::cell::Cell;
 use std::io;
+use values::{Converter, Meter, Times};
 
-/// The cost of a value in the decompression budget, and in memory, besides its text.
-const OVERHEAD_BYTES: usize = 1;
-const VALUE_BYTES: usize = 64;
+/// Only a few threads at a time may read tables whose pages or batches are larger than this.
+const SMALL_BATCH_BYTES: u64 = 32 << 20;
 
-type Visit<'a> = &'a mut dyn FnMut(Value) -> Result<(), Refusal>;
+type Take<'a> = &'a mut dyn FnMut(&RecordBatch) -> Result<(), Refusal>;
 
-/// Dictionaries and runs are forms of compression, so every value counts against the budget.
-struct Meter<'a> {
-    budget: &'a Budget,
-    row_bytes: usize,
-}
+/// A table in any of the formats.
+trait Table {
+    fn schema(&self) -> SchemaRef;
 
-impl Meter<'_> {
-    fn text(&mut self, text: impl Into<String>) -> Result<Value, Refusal> {
-        let text = text.into();
-        self.budget.charge(text.len() + OVERHEAD_BYTES)?;
-        self.row_bytes += text.len() + VALUE_BYTES;
-        check_size("row", self.row_bytes, limits::FILE_BYTES_MAX)?;
-        Ok(Value::Text(text))
+    fn is_empty(&self) -> bool;
+
+    /// About how much of these columns is in memory at a time.
+    fn held_bytes(&self, columns: &[usize]) -> u64;
+
+    /// Passes on batches that have only these columns. The others are not read.
+    fn batches(&self, columns: &[usize], budget: &Budget, take: Take<'_>) -> Result<(), Refusal>;
+
+    /// Passes on the cells of a column that is not nested, without building rows.
+    fn cells(&self, column: usize, budget: &Budget, records: &mut Records<'_>) -> Result<(), Refusal> {
+        self.batches(&[column], budget, &mut |batch| {
+            values::for_each_cell(batch.column(0), |cell| {
+                budget.charge(values::cost_of(cell))?;
+                records.text(cell)
+            })
+        })
     }
-
-    fn member(&mut self, name: &str, value: Value) -> Result<(String, Value), Refusal> {
-        self.row_bytes += name.len() + VALUE_BYTES;
-        check_size("row", self.row_bytes, limits::FILE_BYTES_MAX).map(|()| (name.to_owned(), value))
-    }
-}
-
-/// A table in either format.
-trait Columnar {
-    /// If a top-level column is named `only`, the others may be left out.
-    fn rows(&self, only: Option<&Name>, meter: Meter<'_>, visit: Visit<'_>) -> Result<(), Refusal>;
-
-    /// Passes on the cells of a top-level column of strings, without building rows. Returns `false` if `name` is no such column.
-    fn strings(&self, name: &Name, budget: &Budget, records: &mut Records<'_>) -> Result<bool, Refusal>;
 }
 
 impl Frame {
@@ -60,40 +59,109 @@ impl Frame {
     }
 }
 
+impl Table for Frame {
+    fn schema(&self) -> SchemaRef {
+        self.batches.first().map_or_else(|| Schema::empty().into(), RecordBatch::schema)
+    }
+
+    fn is_empty(&self) -> bool {
+        self.batches.iter().all(|batch| batch.num_rows() == 0)
+    }
+
+    fn held_bytes(&self, _: &[usize]) -> u64 {
+        0
+    }
+
+    fn batches(&self, columns: &[usize], _: &Budget, take: Take<'_>) -> Result<(), Refusal> {
+        for batch in &self.batches {
+            take(&batch.project(columns).map_err(|error| Refusal::damaged("table", error))?)?;
+        }
+        Ok(())
+    }
+}
+
 pub fn read_file(output: FileTexts<'_, '_>, file: Seekable) -> Result<(), Refusal> {
-    match output.kind == Kind::Parquet {
-        true => read(output, &parquet::File::open(file)?),
-        false => read(output, &arrow::Batches::File(file)),
+    let share = output.share().range(file.size());
+    let memory_max = output.budget().memory_max();
+    if output.kind == Kind::Parquet {
+        read(output, &parquet::File::open(file, share, memory_max)?)
+    } else {
+        read(output, &arrow::File::open(file, share, memory_max)?)
     }
 }
 
 pub fn read_frame(reader: &mut Reader<'_>, name: &str, frame: &Frame) -> Result<(), Refusal> {
     // It is no file from a stranger.
     reader.budget.credit(u64::MAX);
-    read(FileTexts::new(reader, name, Kind::Arrow, &Cell::new(None)), &arrow::Batches::Memory(&frame.batches))
+    read(FileTexts::new(reader, name, Kind::Arrow, &Cell::new(None)), frame)
 }
 
-fn read(output: FileTexts<'_, '_>, table: &dyn Columnar) -> Result<(), Refusal> {
+fn read(mut output: FileTexts<'_, '_>, table: &dyn Table) -> Result<(), Refusal> {
+    let schema = table.schema();
+    let fields = schema.fields();
     let budget = &output.budget();
-    let (only, meter) = (output.column().filter(|_| !output.needs_fields()), Meter { budget, row_bytes: 0 });
-    if output.wants_records() {
-        return output.records(|records| {
-            if only.map_or(Ok(false), |name| table.strings(name, budget, records))? {
-                return Ok(());
-            }
-            let mut tree = Tree::new(records);
-            table.rows(only, meter, &mut |row| tree.take("", row))
+
+    let with_text = output.column().map(|name| projection::columns_with(name, fields));
+    if let Some(name) = output.column().filter(|_| with_text.as_ref().is_some_and(Vec::is_empty)) {
+        return Err(no_column(name, fields));
+    }
+    // Spark and Dask write a file for each partition, even if it is empty.
+    if table.is_empty() && with_text.is_some() {
+        output.use_column();
+        return output.whole(|_| Ok(Vec::new()));
+    }
+
+    let needs_fields = output.needs_fields();
+    let columns = with_text.filter(|_| !needs_fields).unwrap_or_else(|| (0..fields.len()).collect());
+    if table.held_bytes(&columns) > SMALL_BATCH_BYTES {
+        output.wait_for_permit();
+    }
+
+    if !output.wants_records() {
+        return output.whole(|out| {
+            for_each_row(table, &columns, Times::Omit, budget, |row| Ok(write(&row, out)?))?;
+            let names: Vec<String> = fields.iter().map(|field| field.name().clone()).collect();
+            Ok(records::table_notes(&names))
         });
     }
-    output.whole(|out| {
-        let mut names = None;
-        table.rows(None, meter, &mut |row| {
-            if let (None, Value::Object(members)) = (&names, &row) {
-                names = Some(members.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>());
-            }
-            Ok(write(&row, out)?)
-        })?;
-        Ok(records::table_notes(&names.unwrap_or_default()))
+
+    let name = output.column().filter(|_| !needs_fields);
+    if let ([column], Some(name)) = (&columns[..], name)
+        && projection::is_plain(name, fields, *column)
+    {
+        return output.records(|records| {
+            records.only_column(fields[*column].name());
+            table.cells(*column, budget, records)
+        });
+    }
+
+    let times = if needs_fields { Times::Add } else { Times::Omit };
+    output.records(|records| {
+        let mut tree = Tree::new(records);
+        for_each_row(table, &columns, times, budget, |row| tree.take("", row))
+    })
+}
+
+fn no_column(name: &Name, fields: &Fields) -> Refusal {
+    Refusal::NoColumn { name: name.to_string(), others: records::list(&projection::paths(fields)) }
+}
+
+/// The columns that are not read are empty in each row, so that the others keep their numbers.
+fn for_each_row(
+    table: &dyn Table,
+    columns: &[usize],
+    times: Times,
+    budget: &Budget,
+    mut visit: impl FnMut(Value) -> Result<(), Refusal>,
+) -> Result<(), Refusal> {
+    let schema = table.schema();
+    table.batches(columns, budget, &mut |batch| {
+        let converter = Converter::of_batch(schema.fields(), columns, batch)?;
+        for row in 0..batch.num_rows() {
+            budget.charge(1)?;
+            visit(converter.value(row, &mut Meter::new(budget, times))?)?;
+        }
+        Ok(())
     })
 }
 
@@ -107,15 +175,4 @@ fn write(value: &Value, out: &mut TextWriter<'_>) -> io::Result<()> {
         Value::List(values) => values.iter().try_for_each(|value| write(value, out)),
         Value::Object(members) => members.iter().try_for_each(|(_, value)| write(value, out)),
     }
-}
-
-/// The position of the only column with this name.
-fn position<'a>(name: &Name, names: impl Iterator<Item = &'a str>) -> Option<usize> {
-    let mut found = names.enumerate().filter(|(_, own)| name.is(own));
-    found.next().filter(|_| found.next().is_none()).map(|(at, _)| at)
-}
-
-/// Text without a declared type, unlike a picture, is UTF-8.
-fn bytes_as_text(bytes: &[u8]) -> &str {
-    simdutf8::basic::from_utf8(bytes).unwrap_or_default()
 }

@@ -6,18 +6,15 @@ mod unsupported;
 
 use crate::TextSink as _;
 use crate::chats::{slack, whatsapp};
-use crate::clutter::{SavedPages, is_system_file};
+use crate::clutter::{self, SavedPages, is_system_file};
 use crate::formats::FileTexts;
 use crate::late_notes::LateNotes;
 use crate::package::Package;
 use crate::package::names::NameDecoder;
-use crate::records::Records;
 use crate::sheets::{self, Table, biff, ods, ooxml};
 use crate::source::Seekable;
-use crate::turns::Turns;
 use crate::unpack::ExactLength;
-use crate::writer::{self, TextWriter};
-use crate::{Kind, Note, Reader, Refusal, doc, epub, kind, load, office, subtitles};
+use crate::{Kind, Note, Reader, Refusal, doc, epub, kind, load, office, writer};
 use base::limits;
 use std::cell::Cell;
 use std::io::{Cursor, ErrorKind, Read};
@@ -34,29 +31,33 @@ impl Reader<'_> {
             return self.sheets(name, |table| biff::read(&stream, table));
         }
         let budget = self.budget.clone();
+        // Its reader needs the file for itself, so the text is read once and kept.
+        let text =
+            writer::collect_up_to(limits::FILE_BYTES_MAX as usize, |out| doc::read(file, &budget, out))?;
         FileTexts::new(self, name, Kind::OldWord, &Cell::new(None))
-            .whole(|out| doc::read(file, &budget, out).map(|()| Vec::new()))
+            .document(|out| Ok(out.push_written(&text).map(|()| Vec::new())?))
     }
 
     /// Reads a zip file as a document if it has the parts of a known format, and otherwise as an archive.
     pub(crate) fn zip(&mut self, name: &str, file: Seekable) -> Result<(), Refusal> {
         let mut package = Package::open_all(file, self.budget.clone())?;
         let encoding = &Cell::new(None);
-        type Parts = fn(&mut Package, &mut TextWriter<'_>) -> Result<(), Refusal>;
-        let (kind, parts): (Kind, Parts) = if package.has("word/document.xml") {
-            return word(FileTexts::new(self, name, Kind::Word, encoding), package);
+        if package.has("word/document.xml") {
+            let output = FileTexts::new(self, name, Kind::Word, encoding);
+            output.document(|out| office::word(&mut package, out).map(|()| Vec::new()))
         } else if package.has("ppt/presentation.xml") {
             let (output, mut copy) = (FileTexts::new(self, name, Kind::Slides, encoding), package.clone());
-            return output.either(
+            output.either(
                 |records| office::slide_records(&mut copy, records),
                 |out| office::slides(&mut package, out),
-            );
+            )
         } else if package.has("xl/workbook.xml") {
-            return self.sheets(name, |table| ooxml::read(&mut package, table));
+            self.sheets(name, |table| ooxml::read(&mut package, table))
         } else if package.has("META-INF/container.xml") && !package.has(unsupported::HWPX_INDEX)
             || package.has("mimetype") && package.names().any(|name| crate::kind::has_extension(name, "opf"))
         {
-            (Kind::Book, epub::read)
+            FileTexts::new(self, name, Kind::Book, encoding)
+                .book(|out| epub::read(&mut package, out).map(|()| Vec::new()))
         } else if package.has("content.xml")
             && (package.has("META-INF/manifest.xml") || package.has("mimetype"))
         {
@@ -65,15 +66,14 @@ impl Reader<'_> {
             {
                 return self.sheets(name, |table| ods::read(content, table));
             }
-            (Kind::OpenDocument, office::open_document)
+            let output = FileTexts::new(self, name, Kind::OpenDocument, encoding);
+            output.document(|out| office::open_document(&mut package, out).map(|()| Vec::new()))
         } else if let Some(index) = crate::room_archive::index_of(&mut package)? {
-            return self.room(package, index);
+            self.room(package, index)
         } else {
             unsupported::check_zip(name, &package)?;
-            return self.nested(|reader| reader.archive(name, package));
-        };
-        FileTexts::new(self, name, kind, encoding)
-            .document(|out| parts(&mut package, out).map(|()| Vec::new()))
+            self.nested(|reader| reader.archive(name, package))
+        }
     }
 
     pub(crate) fn sheets(
@@ -86,17 +86,18 @@ impl Reader<'_> {
 
     fn archive(&mut self, name: &str, mut package: Package) -> Result<(), Refusal> {
         let names: Vec<String> = package.names().map(str::to_owned).collect();
-        let mut pages = SavedPages::default();
-        names.iter().for_each(|name| pages.add(name));
+        let mut entries: Vec<(usize, &str)> = names.iter().map(String::as_str).enumerate().collect();
+        // As with hidden files, an archive has no warning about them.
+        clutter::remove_clutter(&mut entries, |(_, name)| name, &mut |name| {
+            package.read(name).ok().flatten()
+        });
         let is_chat = names.iter().any(|name| whatsapp::is_chat_file(name));
         let is_slack =
             self.request.column.is_some() && package.has("channels.json") && package.has("users.json");
-        let is_wanted = |inner: &str| {
-            is_user_file(inner) && !pages.is_part(inner) && !(is_slack && slack::is_index(inner))
-        };
+        let is_wanted = |inner: &str| is_user_file(inner) && !(is_slack && slack::is_index(inner));
         self.with_late_note(name, |reader| {
             let mut attachments = 0;
-            for (at, inner) in names.iter().enumerate().filter(|(_, inner)| is_wanted(inner)) {
+            for (at, inner) in entries.into_iter().filter(|(_, inner)| is_wanted(inner)) {
                 let full = format!("{name}/{inner}");
                 let read = package.open_at(at).and_then(|mut file| {
                     reader.read(&full, &mut file)?;
@@ -135,7 +136,7 @@ impl Reader<'_> {
             names.observe(&entry.path_bytes());
             let path = names.decode(&entry.path_bytes());
             let inner = path.trim_start_matches("./");
-            if !is_user_file(inner) || pages.is_part(inner) {
+            if !is_user_file(inner) || pages.is_part(inner) || clutter::is_marker(inner) {
                 continue;
             }
             let (full, kind) = (format!("{name}/{inner}"), entry.header().entry_type());
@@ -185,21 +186,6 @@ impl Reader<'_> {
             Ok(()) => Ok(()),
         }
     }
-}
-
-/// A Word document can have tables, or be a transcript.
-fn word(output: FileTexts<'_, '_>, mut package: Package) -> Result<(), Refusal> {
-    let mut copy = package.clone();
-    let records = |records: &mut Records<'_>| match writer::collect(|out| office::word(&mut copy, out)) {
-        Ok(text) if kind::is_word_transcript(&text) => {
-            subtitles::read(&text, Turns::as_records(records)).map(drop)
-        }
-        Ok(_) | Err(_) => writer::tables(records, |out| office::word(&mut copy, out)),
-    };
-    output.either(records, |out| match out.except_transcript(|out| office::word(&mut package, out))? {
-        Some(text) => subtitles::read(&text, Turns::as_text(out)).map(|_| vec![Note::Transcript]),
-        None => Ok(Vec::new()),
-    })
 }
 
 /// Whether an archive entry is a user's file, rather than a folder, a hidden file or a system file.

@@ -6,17 +6,20 @@ mod tests;
 
 pub use file_texts::{Destination, FileTexts};
 
-use crate::chats::whatsapp;
+use crate::chats::{discord, whatsapp};
 use crate::decode::Decoded;
 use crate::delimited::{self, CellSeparator};
 use crate::gutenberg::WithoutLicence;
+use crate::kind::Layout;
+use crate::lines::Lines;
 use crate::records::{self, Records};
+use crate::structure::Structure;
 use crate::turns::Turns;
-use crate::{Encoding, Kind, Metadata, Note, Reader, Refusal, TextSink};
+use crate::{Encoding, Kind, Metadata, Note, Reader, Refusal, Remark, TextSink};
 use crate::{
     html, json, kind, latex, mail, manuscript, markdown, markup, normalize_newlines, notebook, office, rtf,
 };
-use crate::{subtitles, tokens, translations};
+use crate::{receipt, subtitles, tagged, tokens, translations};
 use std::cell::Cell;
 use std::io::Read;
 
@@ -77,9 +80,9 @@ impl Reader<'_> {
                 let file = output.load(text.source())?;
                 output.document(|out| office::flat_document(&file[..], out).map(|()| Vec::new()))
             }
-            Kind::OpenDocument => {
-                output.whole(|out| office::flat_document(text.source(), out).map(|()| Vec::new()))
-            }
+            Kind::OpenDocument => output.whole(|out| {
+                out.with_structure(|out| office::flat_document(text.source(), out).map(|()| Vec::new()))
+            }),
             Kind::Pdf => pdf(output, text.source()),
             Kind::Parquet | Kind::Arrow => columnar(output, text.source()),
             // `mail`, `sheets` and the readers of containers take these, and a chat is detected as plain text.
@@ -113,7 +116,9 @@ fn annotated(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) ->
 
 fn web_page(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
     match (output.kind == Kind::WebTable, output.wants_records()) {
-        (false, false) => output.whole(|out| html::read(&mut text, out).map(|()| Vec::new())),
+        (false, false) => {
+            output.whole(|out| out.with_structure(|out| html::read(&mut text, out).map(|()| Vec::new())))
+        }
         (false, true) => {
             let page = output.load(&mut text)?;
             output.document(|out| html::read(&mut Decoded::of_text(&page), out).map(|()| Vec::new()))
@@ -135,7 +140,8 @@ fn web_page(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
 #[cfg(feature = "pdf")]
 fn pdf(mut output: FileTexts<'_, '_>, file: &mut dyn Read) -> Result<(), Refusal> {
     let (file, budget) = (output.load(file)?, output.budget());
-    output.whole(|out| crate::pdf::read(file, &budget, out))
+    let text = crate::pdf::read(file, &budget)?;
+    output.document(|out| text.write(out))
 }
 
 #[cfg(not(feature = "pdf"))]
@@ -179,21 +185,47 @@ fn plain(
     mut text: Decoded<'_, impl Read>,
 ) -> Result<(), Refusal> {
     let is_delimited = records::is_delimited(output.name);
-    if !output.wants_records() && !is_delimited {
-        let notes = Vec::from_iter(crate::plain_note(output.name, head));
-        return unchanged(output, head, text, None, notes);
+    let note = crate::plain_note(output.name, head);
+    let layout = kind::layout(output.name, head, note.is_some()).filter(|_| !is_delimited);
+    match layout {
+        Some(Layout::Tagged(dialect)) => return tagged::read(output, dialect, text),
+        Some(Layout::Receipt) => return with_lines(output, text, submission),
+        None if !output.wants_records() && !is_delimited => {
+            return unchanged(output, head, text, None, Vec::from_iter(note));
+        }
+        Some(Layout::Undecided) | None => {}
     }
+
     let sample = text.peek(delimited::SAMPLE_BYTES)?;
+    let lines = normalize_newlines(&sample.text);
+    let has_own_column =
+        || output.column().is_some() && delimited::is_table(&sample.text, sample.is_whole, output.column());
+    // A column can be read even if the turns begin too late to be noticed otherwise.
+    let structure = (note.is_none() && (layout.is_some() || output.column().is_some()))
+        .then(|| Structure::of(&lines))
+        .flatten();
+    if let Some(structure) = structure.filter(|_| !has_own_column()) {
+        return structured(output, head, text, &structure);
+    }
+    if !output.wants_records() && !is_delimited {
+        return unchanged(output, head, text, None, Vec::new());
+    }
+
     let as_table = |records: &mut Records<'_>| delimited::read(&sample.text[..], records);
     if !output.wants_records() {
         let notes = records::table_notes(&output.probe(as_table).columns);
         return unchanged(output, head, text, Some(CellSeparator::of(&sample.text, sample.is_whole)), notes);
     }
-    let (start, lines) = (json::assignment_bytes(&sample.text), normalize_newlines(&sample.text));
+    let start = json::assignment_bytes(&sample.text);
     let may_be_json = start > 0
         || lines.trim_start().starts_with(['{', '['])
             && (!is_delimited || kind::is_json(lines.trim_start().as_bytes()));
-    if !is_delimited && whatsapp::is_chat(&lines) {
+    if discord::is_log(&lines) {
+        if output.finds(|records| discord::read_log(Lines::Document(&lines), records)) {
+            output.kind = Kind::Chat;
+            return output.records(|records| discord::read_log(Lines::Stream(&mut text), records));
+        }
+    } else if !is_delimited && whatsapp::is_chat(&lines) {
         if output.finds(|records| whatsapp::read(&lines, records)) {
             let chat = output.load(&mut text)?;
             output.kind = Kind::Chat;
@@ -210,11 +242,54 @@ fn plain(
         // For the warning, which lists the columns.
         output.finds(as_table);
     }
-    let notes = Vec::from_iter(crate::plain_note(output.name, head));
-    unchanged(output, head, text, None, notes)
+    unchanged(output, head, text, None, Vec::from_iter(note))
 }
 
-fn unchanged(
+fn submission(output: FileTexts<'_, '_>, receipt: &str) -> Result<(), Refusal> {
+    output.whole(|out| {
+        out.push(&receipt::submitted_text(receipt))?;
+        out.remark(Remark::Receipt)?;
+        Ok(Vec::new())
+    })
+}
+
+/// Reads a plain text that is a transcript or a file of articles. It is streamed, so it can be read only once.
+fn structured(
+    mut output: FileTexts<'_, '_>,
+    head: &[u8],
+    mut text: Decoded<'_, impl Read>,
+    structure: &Structure,
+) -> Result<(), Refusal> {
+    if matches!(structure, Structure::Transcript(speakers) if speakers.has_times) {
+        output.kind = Kind::Subtitles;
+    }
+    let has_column = output.column().is_some_and(|column| structure.has_column(column));
+    if output.is_preview() {
+        let text = output.load(&mut text)?;
+        return output.either(
+            |records| structure.records(Lines::Stream(&mut &text[..]), records),
+            |out| {
+                if !structure.is_play() {
+                    return Ok(vec![structure.text(Lines::Stream(&mut &text[..]), out)?]);
+                }
+                out.push(&crate::lossy(&text))?;
+                Ok(vec![Note::Play])
+            },
+        );
+    }
+
+    if has_column {
+        output.records(|records| structure.records(Lines::Stream(&mut text), records))
+    } else if structure.is_play() {
+        unchanged(output, head, text, None, vec![Note::Play])
+    } else {
+        // For the warning about another column, which lists these.
+        output.finds(|records| structure.records(Lines::Document(""), records));
+        output.whole(|out| Ok(vec![structure.text(Lines::Stream(&mut text), out)?]))
+    }
+}
+
+pub fn unchanged(
     output: FileTexts<'_, '_>,
     head: &[u8],
     mut text: Decoded<'_, impl Read>,

@@ -2,7 +2,7 @@
 //!
 //! Text outside these markers is held back. If it grows longer than a licence, it is some other text and is kept.
 
-use crate::{Kind, Metadata, Note, Refusal, TextSink};
+use crate::{Kind, Metadata, Note, Refusal, Remark, TextSink};
 use memchr::memmem::find;
 use std::io;
 
@@ -133,6 +133,10 @@ impl TextSink for WithoutLicence<'_> {
 
     fn owned_text(&mut self, piece: bytes::Bytes) -> io::Result<()> {
         if self.book.is_some() { self.text(&piece) } else { self.texts.owned_text(piece) }
+    }
+
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.texts.remark(remark)
     }
 
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {

@@ -1,6 +1,6 @@
 //! Holds back the end of each text until the next one begins, so that the last text can get notes about the whole file.
 
-use crate::{Kind, Metadata, Note, Refusal, TextSink};
+use crate::{Kind, Metadata, Note, Refusal, Remark, TextSink};
 use std::io;
 
 pub struct LateNotes<'a> {
@@ -34,6 +34,10 @@ impl TextSink for LateNotes<'_> {
 
     fn text(&mut self, piece: &[u8]) -> io::Result<()> {
         self.texts.text(piece)
+    }
+
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.texts.remark(remark)
     }
 
     fn end(&mut self, metadata: Metadata) -> io::Result<()> {

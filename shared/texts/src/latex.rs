@@ -61,6 +61,27 @@ pub fn read(text: &str, budget: &Budget, out: &mut TextWriter<'_>) -> Result<Vec
     Ok(vec![Note::Latex])
 }
 
+/// The text of a value in BibTeX. Databases escape neither `5%` nor `$5`.
+pub fn value(text: &str) -> String {
+    if !text.contains(['\\', '{', '}', '$', '~']) {
+        return text.to_owned();
+    }
+    let has_price =
+        text.match_indices('$').any(|(at, _)| text[at + 1..].trim_start().starts_with(char::is_numeric));
+    let has_formulas = !has_price && text.matches('$').count().is_multiple_of(2);
+
+    let mut source = Source { rest: text, ..Source::default() };
+    while let Some(next) = source.rest.chars().next() {
+        if next == '%' || next == '$' && !has_formulas {
+            source.text.push(next);
+            source.rest = &source.rest[1..];
+        } else {
+            source.step(&Macros::new());
+        }
+    }
+    source.text
+}
+
 impl<'a> Source<'a> {
     /// Converts one character or command. Returns the name and body of a macro that it defines.
     fn step(&mut self, macros: &Macros<'a>) -> Option<(&'a str, &'a str)> {

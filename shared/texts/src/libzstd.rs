@@ -1,22 +1,35 @@
 //! Decodes Zstandard with the reference library, which is three times as fast as `ruzstd`.
 
-use base::limits;
+use crate::unpack::window_too_large;
 use std::io::{self, BufRead as _, BufReader, Read};
+use zstd::zstd_safe::zstd_sys::ZSTD_ErrorCode;
 use zstd::zstd_safe::{DCtx, DParameter, InBuffer, OutBuffer, get_error_name};
+
+/// The most that the library supports.
+const WINDOW_BYTES_MAX: u64 = if usize::BITS < 64 { 1 << 30 } else { 1 << 31 };
+/// The library returns its error codes negated.
+const WINDOW_TOO_LARGE: usize =
+    (ZSTD_ErrorCode::ZSTD_error_frameParameter_windowTooLarge as usize).wrapping_neg();
 
 /// The crate's own reader does not tell damage from a failure of the source.
 pub struct Frames<R> {
     source: BufReader<R>,
     decoder: DCtx<'static>,
     is_in_frame: bool,
+    window_max: u64,
 }
 
 impl<R: Read> Frames<R> {
-    pub fn new(source: R) -> Frames<R> {
+    pub fn new(source: R, window_max: u64) -> Frames<R> {
         let mut decoder = DCtx::create();
-        let window = DParameter::WindowLogMax(limits::UNPACKING_KIBIBYTES_MAX.ilog2() + 10);
+        let window = DParameter::WindowLogMax(window_max.clamp(1 << 10, WINDOW_BYTES_MAX).ilog2());
         decoder.set_parameter(window).expect("the limit is in the library's range");
-        Frames { source: BufReader::with_capacity(DCtx::in_size(), source), decoder, is_in_frame: false }
+        Frames {
+            source: BufReader::with_capacity(DCtx::in_size(), source),
+            decoder,
+            is_in_frame: false,
+            window_max,
+        }
     }
 }
 
@@ -31,6 +44,9 @@ impl<R: Read> Read for Frames<R> {
                 break;
             }
             let missing = self.decoder.decompress_stream(&mut output, &mut input);
+            if missing == Err(WINDOW_TOO_LARGE) {
+                return Err(window_too_large(self.window_max.min(WINDOW_BYTES_MAX)));
+            }
             self.is_in_frame = missing.map_err(|code| damaged(get_error_name(code)))? > 0;
             let taken = input.pos();
             self.source.consume(taken);

@@ -1,6 +1,6 @@
 //! Adds a warning to every text without a letter or digit, whichever reader produced it.
 
-use crate::{Kind, Metadata, Note, Refusal, TextSink};
+use crate::{Kind, Metadata, Note, Refusal, Remark, TextSink};
 use std::io;
 
 pub fn has_words(text: &[u8]) -> bool {
@@ -11,8 +11,8 @@ pub fn has_words(text: &[u8]) -> bool {
 pub struct WordCheck<'a> {
     pub texts: &'a mut dyn TextSink,
     pub has_words: bool,
-    /// A message may well be an emoji, and a warning for each would bury the others.
-    pub are_rows: bool,
+    /// A message may well be an emoji, and a share of a file may be empty. A warning for each would bury the others.
+    pub are_parts: bool,
 }
 
 impl TextSink for WordCheck<'_> {
@@ -31,8 +31,12 @@ impl TextSink for WordCheck<'_> {
         self.texts.owned_text(piece)
     }
 
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.texts.remark(remark)
+    }
+
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
-        metadata.notes.extend((!self.has_words && !self.are_rows).then_some(Note::NoWords));
+        metadata.notes.extend((!self.has_words && !self.are_parts).then_some(Note::NoWords));
         self.texts.end(metadata)
     }
 

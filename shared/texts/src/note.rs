@@ -109,10 +109,8 @@ pub enum Note {
     /// An encoding was specified for a format that defines its own.
     #[error("its format has its own encoding, so the one that was named does not apply")]
     EncodingNotUsed,
-    /// The file has the same text in several languages or on several tiers, and one was read.
-    #[error(
-        "only its column \"{name}\" is counted; to count a translation or another tier, name its column: {others}"
-    )]
+    /// One column was read of a file of translations, tiers, bibliographic records or news articles.
+    #[error("only its column \"{name}\" is counted; to count another, name it: {others}")]
     OneColumn {
         /// The column that was read.
         name: String,
@@ -172,8 +170,8 @@ pub enum Note {
         /// The first of them, counted from 1 without blank lines.
         first: usize,
     },
-    /// HTML tags and character references were removed from cells.
-    #[error("HTML was converted to text in {}", counted(*count, "cell", "cells"))]
+    /// HTML tags, character references or the codes of a chat were removed from cells.
+    #[error("chat markup or HTML was converted to text in {}", counted(*count, "cell", "cells"))]
     HtmlInCells {
         /// The number of cells.
         count: usize,
@@ -181,7 +179,7 @@ pub enum Note {
     /// JSON had each byte of UTF-8 as a character, as Facebook writes it.
     #[error("its accents and emoji were encoded twice, and have been repaired")]
     Repaired,
-    /// A text file or a Word document was recognised as a transcript.
+    /// A text file or a document was recognised as a transcript.
     #[error("it is a transcript, so its title, times and speakers' names are left out")]
     Transcript,
     /// Quarto or R Markdown was read without running it.

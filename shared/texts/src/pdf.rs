@@ -11,35 +11,60 @@ mod bounds;
 mod device;
 mod fonts;
 mod forms;
+mod garbled;
 mod glyph;
 mod hyphens;
+mod line;
+mod line_numbers;
 mod lines;
 mod margins;
 mod outline;
 mod repair;
 mod scripts;
+mod stamps;
 #[cfg(test)]
 mod tests;
 mod unknown;
 
-use crate::Note;
+use crate::preview::excerpt;
 use crate::records::Layout as _;
 use crate::refusal::Refusal;
 use crate::unpack::Budget;
 use crate::writer::TextWriter;
+use crate::{Note, Remark};
+use base::headings::Heading;
 use base::limits;
 use hayro_interpret::hayro_syntax::{DecryptionError, LoadPdfError, Pdf};
+use line::Line;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 const WHAT: &str = "PDF document";
 
-/// Reads all pages, skipping running heads and page numbers.
-pub fn read(file: Vec<u8>, budget: &Budget, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+/// How much of a stamp a warning quotes.
+const STAMP_CHARACTERS: usize = 50;
+
+/// What a reader of the document would call its text.
+pub struct Text {
+    pages: Vec<Vec<Line>>,
+    /// The values of each page's form fields, unless they are drawn.
+    fields: Vec<Vec<String>>,
+    /// By page and line.
+    headings: BTreeMap<(usize, usize), Heading>,
+    notes: Vec<Note>,
+    remarks: Vec<Remark>,
+}
+
+/// Reads all pages, skipping running heads, stamps, and the numbers of pages and lines.
+pub fn read(file: Vec<u8>, budget: &Budget) -> Result<Text, Refusal> {
     bounds::check_file(&file, budget)?;
     let pdf = open(file)?;
     bounds::check_document(&pdf, budget)?;
     let fields = forms::undrawn_values(&pdf)?;
     let mut pages = device::read_pages(&pdf);
+
+    // A scan may have no other text than its stamp.
+    let stamp = stamps::remove(&mut pages);
     let empty =
         pages.iter().zip(&fields).filter(|(lines, values)| lines.is_empty() && values.is_empty()).count();
     if empty == pages.len() {
@@ -49,26 +74,47 @@ pub fn read(file: Vec<u8>, budget: &Budget, out: &mut TextWriter<'_>) -> Result<
     if empty > 0 {
         notes.push(Note::PagesWithoutText { empty, pages: pages.len() });
     }
-    notes.extend(unknown::note(pages.iter().flatten().map(|line| line.text.as_str())));
+    let lines = || pages.iter().flatten().map(|line| line.text.as_str());
+    notes.extend(unknown::note(lines()));
+    let mut remarks = Vec::from_iter(garbled::remark(lines()));
+
+    if let Some(stamp) = stamp {
+        remarks.push(Remark::Stamp { example: excerpt(&stamp, STAMP_CHARACTERS) });
+    }
+    let count = line_numbers::remove(&mut pages);
+    if count > 0 {
+        remarks.push(Remark::LineNumbers { count });
+    }
     margins::remove(&mut pages);
     hyphens::join(&mut pages.iter_mut().flatten().collect::<Vec<_>>());
+
     let headings = outline::headings(&pdf, &pages);
-    for (page, (lines, values)) in pages.iter().zip(&fields).enumerate() {
-        for (at, line) in lines.iter().enumerate() {
-            if let Some(heading) = headings.get(&(page, at)) {
-                out.heading(*heading);
+    Ok(Text { pages, fields, headings, notes, remarks })
+}
+
+impl Text {
+    pub fn write(&self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+        for (page, (lines, values)) in self.pages.iter().zip(&self.fields).enumerate() {
+            for (at, line) in lines.iter().enumerate() {
+                if let Some(heading) = self.headings.get(&(page, at)) {
+                    out.heading(*heading);
+                }
+                out.push(&line.text)?;
+                out.end_line()?;
             }
-            out.push(&line.text)?;
-            out.end_line()?;
+            for value in values {
+                out.end_record();
+                out.push(value)?;
+                out.end_record();
+                out.end_line()?;
+            }
         }
-        for value in values {
-            out.end_record();
-            out.push(value)?;
-            out.end_record();
-            out.end_line()?;
+
+        for remark in &self.remarks {
+            out.remark(remark.clone())?;
         }
+        Ok(self.notes.clone())
     }
-    Ok(notes)
 }
 
 fn open(file: Vec<u8>) -> Result<Pdf, Refusal> {

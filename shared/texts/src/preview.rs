@@ -3,7 +3,7 @@
 use crate::field_type::{FieldType, TypeTally};
 use crate::records::{Output, Record, field_value};
 use crate::translations::{SOURCE, TARGET};
-use crate::{Kind, Metadata, Refusal, TextSink};
+use crate::{Kind, Metadata, Refusal, Remark, TextSink};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -200,10 +200,11 @@ impl Tables {
     pub fn finish(self, sheets: &[Sheet]) -> Vec<Table> {
         let mut scored = Vec::new();
         for (mut table, seen) in self.tables.into_iter().filter(|(table, _)| table.records > 0) {
-            // A chat's messages can be shorter than its senders' names, and an original shorter than its translation.
+            // A chat's messages can be shorter than its senders' names, an original than its translation, and an abstract than its
+            // references.
             let has_target = seen.iter().any(|seen| seen.header == TARGET);
             let score = |seen: &Seen| match &*seen.header.to_lowercase() {
-                "text" | "message" => seen.score * 8,
+                "text" | "message" | "ab" | "abstract" => seen.score * 8,
                 SOURCE if has_target => seen.score * 8,
                 _ => seen.score,
             };
@@ -295,12 +296,17 @@ impl TextSink for Previewer<'_> {
         Ok(())
     }
 
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.found.borrow_mut().notes.push(remark.to_string());
+        Ok(())
+    }
+
     fn end(&mut self, Metadata { encoding, mut notes, .. }: Metadata) -> io::Result<()> {
         let mut text = self.found.take();
         text.start = excerpt(&String::from_utf8_lossy(&self.start), CELL_CHARACTERS * 2);
         text.encoding = encoding.map(|found| found.encoding.name().to_owned());
         notes.retain(|note| !(text.is_table && *note == crate::Note::NoWords));
-        text.notes = notes.iter().map(ToString::to_string).collect();
+        text.notes.splice(..0, notes.iter().map(ToString::to_string));
         if self.preview.texts.len() < TEXTS_MAX {
             self.preview.texts.push(text);
         } else {

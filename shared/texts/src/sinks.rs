@@ -1,6 +1,6 @@
 //! Ways to read a file without implementing [`TextSink`]. They also turn a parser's panic into a refusal of that file.
 
-use crate::{Extraction, Kind, Metadata, Options, Refusal, TextSink};
+use crate::{Extraction, Kind, Metadata, Options, Refusal, Remark, TextSink};
 use bytes::Bytes;
 use std::io::{self, Read};
 use std::panic::AssertUnwindSafe;
@@ -73,6 +73,23 @@ pub enum ReadEvent {
     Failed(Refusal),
 }
 
+/// What [`Extraction::read_with`] reports. [`ReadEvent`] is a released enum, so it cannot gain variants.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Event {
+    /// The progress of reading.
+    Read(ReadEvent),
+    /// See [`TextSink::remark`].
+    Remark(Remark),
+}
+
+pub(crate) fn without_remarks(receive: &mut dyn FnMut(ReadEvent) -> bool) -> impl FnMut(Event) -> bool {
+    move |event| match event {
+        Event::Read(event) => receive(event),
+        Event::Remark(_) => true,
+    }
+}
+
 /// Reads a file, and passes its events to `receive` until that returns `false`.
 pub fn read_events(
     name: &str,
@@ -84,7 +101,7 @@ pub fn read_events(
 }
 
 pub(crate) fn send_events(
-    receive: &mut dyn FnMut(ReadEvent) -> bool,
+    receive: &mut dyn FnMut(Event) -> bool,
     read: impl FnOnce(&mut dyn TextSink) -> Result<(), Refusal>,
 ) {
     let mut events = Events { receive, is_wanted: true };
@@ -100,12 +117,16 @@ pub(crate) fn contain_panic(read: impl FnOnce() -> Result<(), Refusal>) -> Resul
 }
 
 struct Events<'a> {
-    receive: &'a mut dyn FnMut(ReadEvent) -> bool,
+    receive: &'a mut dyn FnMut(Event) -> bool,
     is_wanted: bool,
 }
 
 impl Events<'_> {
     fn send(&mut self, event: ReadEvent) -> io::Result<()> {
+        self.send_any(Event::Read(event))
+    }
+
+    fn send_any(&mut self, event: Event) -> io::Result<()> {
         self.is_wanted = self.is_wanted && (self.receive)(event);
         if self.is_wanted { Ok(()) } else { Err(io::ErrorKind::BrokenPipe.into()) }
     }
@@ -122,6 +143,10 @@ impl TextSink for Events<'_> {
 
     fn owned_text(&mut self, piece: Bytes) -> io::Result<()> {
         self.send(ReadEvent::Text(piece))
+    }
+
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.send_any(Event::Remark(remark))
     }
 
     fn end(&mut self, about: Metadata) -> io::Result<()> {

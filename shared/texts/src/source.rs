@@ -79,20 +79,28 @@ impl Seekable {
         self.file.size()
     }
 
-    #[cfg(feature = "columnar")]
     pub fn at(&self, position: u64) -> Seekable {
         Seekable { position, ..Seekable::new(self.file.clone()) }
     }
 
     /// Checks the range before it allocates, since it comes from the file.
-    #[cfg(feature = "columnar")]
     pub fn range(&self, start: u64, bytes: usize) -> io::Result<Vec<u8>> {
-        let is_inside = self.size().checked_sub(start).is_some_and(|left| bytes as u64 <= left);
-        if !is_inside || bytes as u64 > base::limits::FILE_BYTES_MAX {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "a part of it is truncated or too large"));
-        }
+        self.check(start, bytes)?;
         let mut range = vec![0; bytes];
         self.file.read_at(&mut range, start).map(|()| range)
+    }
+
+    #[cfg(feature = "columnar")]
+    pub fn fill(&self, buffer: &mut [u8], start: u64) -> io::Result<()> {
+        self.check(start, buffer.len())?;
+        self.file.read_at(buffer, start)
+    }
+
+    fn check(&self, start: u64, bytes: usize) -> io::Result<()> {
+        if self.size().checked_sub(start).is_some_and(|left| bytes as u64 <= left) {
+            return Ok(());
+        }
+        Err(io::Error::new(io::ErrorKind::InvalidData, "it is truncated"))
     }
 }
 

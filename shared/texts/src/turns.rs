@@ -4,13 +4,15 @@
 //! if the one before it ended a sentence.
 
 use crate::Refusal;
-use crate::records::Records;
+use crate::records::{Layout as _, Name, Records};
 use crate::writer::TextWriter;
+use base::headings::Heading;
 use base::limits;
 use std::collections::BTreeSet;
 
 const COLUMNS: [&str; 3] = ["start", "speaker", "text"];
-const LABEL_BYTES_MAX: usize = 60;
+const LABELS: [&str; 3] = ["time", "sender", "speech"];
+pub const LABEL_BYTES_MAX: usize = 60;
 
 enum Target<'a, 'b> {
     Text(&'a mut TextWriter<'b>),
@@ -35,7 +37,12 @@ pub fn label(line: &str) -> Option<(&str, &str)> {
     let (name, said) = match line.strip_prefix("[SPEAKER").and(line.split_once(']')) {
         Some((name, said)) => (name, said.trim_start_matches(':')),
         None => {
-            line.split_once(": ").or(line.split_once('：')).or_else(|| Some((line.strip_suffix(':')?, "")))?
+            let head = &line[..line.floor_char_boundary(LABEL_BYTES_MAX + '：'.len_utf8())];
+            let is_end = |(at, colon): &(usize, &str)| {
+                *colon != ":" || line[at + 1..].chars().next().is_none_or(char::is_whitespace)
+            };
+            let (at, colon) = head.match_indices([':', '：']).find(is_end)?;
+            (&line[..at], &line[at + colon.len()..])
         }
     };
     let is_name =
@@ -55,13 +62,22 @@ pub fn is_name(name: &str) -> bool {
     name.split_whitespace().count() <= 5 && name.split_whitespace().all(is_part)
 }
 
+pub fn ends_sentence(line: &str) -> bool {
+    let end = line.trim_end_matches(['"', '\'', '”', '“', '’', '»', '」', ' ']);
+    end.ends_with(['.', '!', '?', '。', '！', '？', '؟', '।', ']'])
+}
+
 impl<'a, 'b> Turns<'a, 'b> {
+    pub fn has_column(name: &Name) -> bool {
+        !name.select(&COLUMNS.map(String::from), &LABELS.map(String::from)).is_empty()
+    }
+
     pub fn as_text(out: &'a mut TextWriter<'b>) -> Self {
         Turns::new(Target::Text(out))
     }
 
     pub fn as_records(records: &'a mut Records<'b>) -> Self {
-        records.columns(&COLUMNS, &["time", "sender", "speech"].map(String::from));
+        records.columns(&COLUMNS, &LABELS.map(String::from));
         Turns::new(Target::Records(records))
     }
 
@@ -86,7 +102,7 @@ impl<'a, 'b> Turns<'a, 'b> {
         if line.is_empty() {
             return Ok(());
         }
-        let start = self.new_caption.take();
+        let start = self.new_caption.as_ref();
         let named = label(line).filter(|_| speaker.is_none());
         // Subtitles for the deaf name a speaker in capitals. Elsewhere, `Look: a ferry` is all said.
         let is_capitals = |name: &str| {
@@ -106,12 +122,28 @@ impl<'a, 'b> Turns<'a, 'b> {
             speaker.unwrap_or_default().clone_into(&mut self.turn[1]);
         }
         let said = stripped.map_or(line, |(_, said)| said);
-        let end = said.trim_end_matches(['"', '\'', '”', '“', '»', '」', ' ']);
-        self.is_after_sentence =
-            end.ends_with(['.', '!', '?', '。', '！', '？', '؟', '।', ']']) && !end.ends_with("..");
+        self.is_after_sentence = ends_sentence(said) && !said.ends_with("..");
+        self.say(said, None)
+    }
+
+    /// Changes the speaker. Whoever has spoken last continues their turn.
+    pub fn begin_turn(&mut self, speaker: &str) -> Result<(), Refusal> {
+        if speaker != self.turn[1] {
+            self.end_turn()?;
+            speaker.clone_into(&mut self.turn[1]);
+        }
+        Ok(())
+    }
+
+    /// Adds a line to the current turn as it is.
+    pub fn say(&mut self, said: &str, heading: Option<Heading>) -> Result<(), Refusal> {
+        let start = self.new_caption.take();
         match &mut self.to {
             Target::Text(out) => {
                 out.end_line()?;
+                if let Some(heading) = heading {
+                    out.heading(heading);
+                }
                 out.push(said)?;
             }
             Target::Records(_) => {

@@ -3,16 +3,19 @@
 //! Markup can split a word into several runs and nest many blocks around one paragraph. The writer joins the runs and
 //! collapses consecutive paragraph breaks, so that the readers need not track either.
 
+use crate::lines::Lines;
 use crate::records::{Break, Cells, Layout, Records};
-use crate::{Refusal, TextSink, kind};
-use base::headings::{Heading, unmarked};
+use crate::structure::Structure;
+use crate::unpack::check_size;
+use crate::{Note, Refusal, Remark, TextSink, kind};
+use base::headings::Heading;
 use base::limits;
 use std::io;
 
 /// The buffer is flushed when it reaches this size.
 const PIECE_BYTES: usize = 64 << 10;
-/// A transcript of a whole day is shorter.
-const HELD_BYTES_MAX: usize = 2 << 20;
+/// A document is held beyond this size only if it has shown a [`Structure`]. Nexis begins with a list of up to 1,000 articles.
+const SAMPLE_BYTES: usize = 1 << 20;
 /// A longer line of collapsed text ends at its next space.
 const LINE_BYTES: usize = 16 << 10;
 
@@ -20,13 +23,15 @@ enum Target<'a> {
     Texts(&'a mut dyn TextSink),
     /// Only the cells of tables are wanted.
     Tables(&'a mut dyn Layout),
-    Memory,
+    Memory {
+        bytes_max: usize,
+    },
 }
 
 pub struct TextWriter<'a> {
     target: Target<'a>,
-    /// Whether the text is held back in case it is a transcript.
-    is_holding: bool,
+    /// The text is held back up to this size, in case it has a [`Structure`].
+    held_bytes_max: usize,
     piece: String,
     /// The text since the last call to `end_line`, without the spaces of collapsed text.
     line_bytes: usize,
@@ -49,7 +54,14 @@ pub fn tables(
 
 /// Returns what `read` writes, up to the size of a record.
 pub fn collect(read: impl FnOnce(&mut TextWriter<'_>) -> Result<(), Refusal>) -> Result<String, Refusal> {
-    let mut out = TextWriter::to(Target::Memory);
+    collect_up_to(limits::TEXT_RECORD_BYTES_MAX, read)
+}
+
+pub fn collect_up_to(
+    bytes_max: usize,
+    read: impl FnOnce(&mut TextWriter<'_>) -> Result<(), Refusal>,
+) -> Result<String, Refusal> {
+    let mut out = TextWriter::to(Target::Memory { bytes_max });
     read(&mut out).map(|()| out.piece)
 }
 
@@ -61,7 +73,7 @@ impl<'a> TextWriter<'a> {
     fn to(target: Target<'a>) -> TextWriter<'a> {
         TextWriter {
             target,
-            is_holding: false,
+            held_bytes_max: 0,
             piece: String::new(),
             line_bytes: 0,
             has_record: false,
@@ -70,24 +82,28 @@ impl<'a> TextWriter<'a> {
         }
     }
 
-    /// Passes on what `read` writes, but returns a transcript instead, which still has its names and times.
-    pub fn except_transcript(
+    /// Passes on what `read` writes, but of a transcript or a file of articles only the speech or the bodies. Returns the warnings.
+    pub fn with_structure(
         &mut self,
-        read: impl FnOnce(&mut Self) -> Result<(), Refusal>,
-    ) -> Result<Option<String>, Refusal> {
-        self.is_holding = true;
-        read(self)?;
-        if !std::mem::take(&mut self.is_holding) {
-            return Ok(None);
-        }
-        let text = unmarked(&self.piece);
-        if !kind::is_word_transcript(&text) {
-            return Ok(None);
+        read: impl FnOnce(&mut Self) -> Result<Vec<Note>, Refusal>,
+    ) -> Result<Vec<Note>, Refusal> {
+        self.held_bytes_max = SAMPLE_BYTES;
+        let mut notes = read(self)?;
+        let is_held = std::mem::take(&mut self.held_bytes_max) > 0;
+        let Some(structure) = is_held.then(|| Structure::of_document(&self.piece)).flatten() else {
+            return Ok(notes);
+        };
+        if structure.is_play() {
+            notes.push(Note::Play);
+            return Ok(notes);
         }
 
-        (self.line_bytes, self.has_record) = (0, false);
-        self.piece.clear();
-        Ok(Some(text))
+        let text = std::mem::take(&mut self.piece);
+        self.line_bytes = 0;
+        self.has_record = false;
+        self.heading = None;
+        notes.push(structure.text(Lines::Document(&text), self)?);
+        Ok(notes)
     }
 
     /// Appends text without a separator, so it may continue the previous word.
@@ -106,11 +122,31 @@ impl<'a> TextWriter<'a> {
         } else {
             self.piece.push_str(text);
         }
-        if self.piece.len() < if self.is_holding { HELD_BYTES_MAX } else { PIECE_BYTES } {
+        if self.piece.len() < self.held_bytes_max.max(PIECE_BYTES) {
             return Ok(());
         }
-        self.is_holding = false;
+        if self.held_bytes_max == SAMPLE_BYTES && Structure::of_document(&self.piece).is_some() {
+            self.held_bytes_max = limits::TEXT_RECORD_BYTES_MAX;
+            return Ok(());
+        }
+        self.held_bytes_max = 0;
         self.flush()
+    }
+
+    /// Appends what [`collect`] has returned, with its record boundaries.
+    pub fn push_written(&mut self, text: &str) -> io::Result<()> {
+        for (number, record) in text.split(char::from(base::RECORD_BOUNDARY)).enumerate() {
+            if number > 0 {
+                self.end_record();
+            }
+            self.push(record)?;
+        }
+        Ok(())
+    }
+
+    /// Has no effect unless the text is passed on.
+    pub fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        if let Target::Texts(texts) = &mut self.target { texts.remark(remark) } else { Ok(()) }
     }
 
     /// Appends text, collapsing whitespace as HTML does.
@@ -173,8 +209,9 @@ impl<'a> TextWriter<'a> {
             _ if self.piece.is_empty() => {}
             Target::Texts(texts) => texts.text(self.piece.as_bytes())?,
             Target::Tables(cells) => cells.text(&self.piece).map_err(io::Error::other)?,
-            Target::Memory if self.piece.len() <= limits::TEXT_RECORD_BYTES_MAX => return Ok(()),
-            Target::Memory => return Err(io::Error::other(crate::record_too_large("record"))),
+            Target::Memory { bytes_max } => {
+                return check_size("record", self.piece.len(), *bytes_max as u64).map_err(io::Error::other);
+            }
         }
         self.piece.clear();
         Ok(())

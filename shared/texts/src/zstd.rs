@@ -1,6 +1,6 @@
 //! Decodes concatenated Zstandard frames, which parallel compressors write.
 
-use base::limits;
+use crate::unpack::window_too_large;
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 use std::io::{self, Read};
@@ -8,13 +8,14 @@ use std::io::{self, Read};
 pub struct Frames<R> {
     source: R,
     decoder: FrameDecoder,
+    window_max: u64,
 }
 
 impl<R: Read> Frames<R> {
-    pub fn new(source: R) -> Frames<R> {
+    pub fn new(source: R, window_max: u64) -> Frames<R> {
         let mut decoder = FrameDecoder::new();
-        decoder.set_max_window_size(u64::from(limits::UNPACKING_KIBIBYTES_MAX) << 10);
-        Frames { source, decoder }
+        decoder.set_max_window_size(window_max);
+        Frames { source, decoder, window_max }
     }
 
     /// ruzstd leaves this to its caller. The calculated checksum is complete once the frame's last byte has been read.
@@ -39,6 +40,7 @@ impl<R: Read> Frames<R> {
             Err(FrameDecoderError::ReadFrameHeaderError(ReadFrameHeaderError::SkipFrame {
                 length, ..
             })) => drop(io::copy(&mut (&mut self.source).take(length.into()), &mut io::sink())?),
+            Err(FrameDecoderError::WindowSizeTooBig { .. }) => return Err(window_too_large(self.window_max)),
             Err(error) => return Err(damaged(error)),
         }
         Ok(true)

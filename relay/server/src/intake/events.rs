@@ -90,16 +90,26 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
         return;
     }
     let mut current = Kind::Plain;
-    task.extraction.read_events(name, file, &mut |event| {
+    let mut remarks = Vec::new();
+    task.extraction.read_stream_with(name, file, &mut |event| {
+        let event = match event {
+            texts::Event::Read(event) => event,
+            texts::Event::Remark(remark) => {
+                remarks.push(remark.to_string());
+                return true;
+            }
+            _ => return true,
+        };
         receive(match event {
             ReadEvent::Begin { name, kind } => {
                 current = kind;
+                remarks.clear();
                 Event::Begin { name }
             }
             ReadEvent::Text(piece) => Event::Text(piece),
             ReadEvent::End(about) => Event::End(Extracted {
                 origin: origin(current, &about),
-                notes: about.notes.iter().map(ToString::to_string).collect(),
+                notes: about.notes.iter().map(ToString::to_string).chain(remarks.drain(..)).collect(),
                 fields: about.fields,
             }),
             ReadEvent::Refused { name, why } => Event::Refused { name, why: why.into() },

@@ -82,8 +82,11 @@ impl CorpusArguments {
         let refused = upload::all(client, &inputs, names, &self.reading, false, |input, uploaded| {
             let id = uploaded.document.id;
             let path = input.path_of(&uploaded.document.name);
-            let fields = self.fields.iter().map(|pattern| name_fields::fields(pattern, path));
-            described.extend(fields.map(|fields| DescribedText { text: id.to_string(), fields }));
+            let mut fields = input.partition_fields(&uploaded.document.name);
+            fields.extend(self.fields.iter().flat_map(|pattern| name_fields::fields(pattern, path)));
+            if !fields.is_empty() {
+                described.push(DescribedText { text: id.to_string(), fields });
+            }
             sent.push(id);
             Ok(())
         })

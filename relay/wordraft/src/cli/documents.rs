@@ -242,8 +242,9 @@ pub async fn store(
 ) -> Result<(), Failure> {
     let mut described = Vec::new();
     let sent = upload::all(client, inputs, names, &storing.reading, true, |input, document| {
-        let fields =
-            storing.fields.with_path(input.path_of(&document.document.name), storing.fields_of(input));
+        let name = &document.document.name;
+        let mut fields = input.partition_fields(name);
+        fields.extend(storing.fields.with_path(input.path_of(name), storing.fields_of(input)));
         if !fields.is_empty() {
             described.push(DescribedText { text: document.document.id.to_string(), fields });
         }

@@ -196,7 +196,12 @@ impl TableFile {
         let (rows, formulas) = match target {
             Target::StandardOutput => written.map_err(Failure::output)?,
             Target::File(file, wanted) => {
-                let written = written.map_err(|error| Failure::unwritable(&wanted, &error))?;
+                let written = written.map_err(|error| match Failure::unwritable(&wanted, &error) {
+                    failure if error.kind() == io::ErrorKind::InvalidInput => {
+                        failure.hint("save it as .csv, or group the texts with --by")
+                    }
+                    failure => failure,
+                })?;
                 file.persist(&wanted).map_err(|error| Failure::unwritable(&wanted, &error.error))?;
                 path = Some(wanted);
                 written

@@ -1,176 +1,229 @@
 //! Reads Parquet page by page, so a file can have any size.
 
-use super::pages::CheckedGroup;
-use super::{Columnar, Meter, OVERHEAD_BYTES, Visit, bytes_as_text, position};
-use crate::records::{Name, Records, Value};
-use crate::sheets::unix_day;
+mod schema;
+
+use super::pages::{CheckedFile, CheckedGroup};
+use super::{Table, Take, values};
+use crate::Refusal;
+use crate::records::Records;
 use crate::source::Seekable;
-use crate::unpack::Budget;
+use crate::unpack::{Budget, check_size};
 use crate::workers::Pending;
-use crate::{Refusal, lossy};
+use arrow_schema::SchemaRef;
 use base::limits;
-use parquet::basic::{ConvertedType, Type as PhysicalType};
-use parquet::column::reader::get_typed_column_reader;
-use parquet::data_type::ByteArrayType;
-use parquet::file::reader::{FileReader as _, RowGroupReader as _, SerializedFileReader};
-use parquet::record::{Field, Row};
-use parquet::schema::types::Type;
+use parquet::arrow::arrow_reader::ParquetRecordBatchReader;
+use parquet::arrow::{FieldLevels, ProjectionMask, parquet_to_arrow_field_levels};
+use parquet::basic::Compression;
+use parquet::file::metadata::{ColumnChunkMetaData, ParquetMetaData, ParquetMetaDataReader};
+use parquet::schema::types::SchemaDescriptor;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// The text of a row group that another thread reads waits in memory. Larger groups are read as a stream.
 const PART_BYTES_MAX: usize = 16 << 20;
-/// The values keep their pages in memory.
-const ROWS_AT_ONCE: usize = 64;
+/// The rows of a batch keep their pages in memory.
+const BATCH_BYTES: u64 = 1 << 20;
+const BATCH_ROWS_MAX: u64 = 256;
+/// What a value takes in a batch besides its page: a view and its levels.
+const VALUE_BYTES: u64 = 24;
+/// pyarrow ends a page only after this many rows, however long they are.
+const PAGE_ROWS: u64 = 1024;
 
-fn damaged(error: impl ToString) -> Refusal {
-    Refusal::damaged("Parquet file", error)
+pub struct File {
+    contents: Arc<Contents>,
+    /// The row groups of this share that have rows.
+    groups: Vec<usize>,
 }
 
-#[derive(Clone)]
-pub struct File(Arc<SerializedFileReader<Seekable>>);
+/// What all threads share.
+struct Contents {
+    file: CheckedFile,
+    metadata: ParquetMetaData,
+    /// The file's schema, as [`schema`] has changed it.
+    stored: SchemaDescriptor,
+    schema: SchemaRef,
+}
+
+/// Some columns of a row group.
+struct Size {
+    rows: u64,
+    bytes: u64,
+    values: u64,
+}
+
+impl Size {
+    fn row_bytes(&self) -> u64 {
+        self.values.saturating_mul(VALUE_BYTES).saturating_add(self.bytes).div_ceil(self.rows.max(1))
+    }
+}
 
 impl File {
-    pub fn open(file: Seekable) -> Result<File, Refusal> {
-        let unpacked_max =
-            file.size().saturating_mul(limits::UNPACKED_RATIO_MAX).max(limits::UNPACKED_BYTES_MIN);
-        let reader = SerializedFileReader::new(file).map_err(damaged)?;
+    /// Takes the row groups that begin within `share`.
+    pub fn open(file: Seekable, share: Range<u64>, memory_max: u64) -> Result<File, Refusal> {
+        let last = file.size().saturating_sub(1);
+        let file = CheckedFile::new(file, memory_max);
+        let metadata =
+            ParquetMetaDataReader::new().parse_and_finish(&file).map_err(|why| file.refusal(why))?;
+        let (stored, schema) = schema::of(metadata.file_metadata()).map_err(|why| file.refusal(why))?;
+
+        let mut groups = Vec::new();
+        for (at, group) in metadata.row_groups().iter().enumerate() {
+            let start = group.columns().first().map_or(0, |chunk| chunk.data_page_offset().unsigned_abs());
+            if group.num_rows() > 0 && share.contains(&start.min(last)) {
+                groups.push(at);
+            }
+        }
+        Ok(File { contents: Arc::new(Contents { file, metadata, stored, schema }), groups })
+    }
+
+    /// Checks that these columns can be read, and tells the library how.
+    fn prepare(&self, columns: &[usize]) -> Result<FieldLevels, Refusal> {
+        let Contents { file, stored, schema, .. } = &*self.contents;
+        let mut unpacked: u64 = 0;
+        for group in &self.groups {
+            if self.contents.chunks(*group, columns).any(|chunk| chunk.compression() == Compression::LZO) {
+                return Err(Refusal::Unread {
+                    what: "compressed with LZO",
+                    hint: "save it with another codec",
+                });
+            }
+            let size = self.contents.size(*group, columns);
+            unpacked = unpacked.saturating_add(size.bytes.max(size.values));
+            check_size(
+                "row",
+                usize::try_from(size.row_bytes()).unwrap_or(usize::MAX),
+                limits::FILE_BYTES_MAX,
+            )?;
+        }
+
         // The library unpacks a page, and assembles a row's lists, before we see them.
-        let chunks = reader.metadata().row_groups().iter().flat_map(|group| group.columns());
-        let sizes = chunks
-            .map(|chunk| chunk.uncompressed_size().unsigned_abs().max(chunk.num_values().unsigned_abs()));
-        if sizes.fold(0, u64::saturating_add) > unpacked_max {
+        if unpacked > file.size().saturating_mul(limits::UNPACKED_RATIO_MAX).max(limits::UNPACKED_BYTES_MIN) {
             let max = format!("{} times its size when unpacked", limits::UNPACKED_RATIO_MAX);
             return Err(Refusal::TooLarge { what: "Parquet file", max });
         }
-        Ok(File(Arc::new(reader)))
-    }
 
-    fn group(&self, at: usize) -> Result<CheckedGroup<'_>, Refusal> {
-        self.0.get_row_group(at).map(CheckedGroup).map_err(damaged)
-    }
-
-    fn for_each_string(
-        &self,
-        (group, column): (usize, usize),
-        mut take: impl FnMut(&str) -> Result<(), Refusal>,
-    ) -> Result<(), Refusal> {
-        let reader = self.group(group)?.get_column_reader(column);
-        let mut reader = get_typed_column_reader::<ByteArrayType>(reader.map_err(damaged)?);
-        let (mut levels, mut values) = (Vec::new(), Vec::new());
-        loop {
-            levels.clear();
-            let (rows, ..) =
-                reader.read_records(ROWS_AT_ONCE, Some(&mut levels), None, &mut values).map_err(damaged)?;
-            if rows == 0 {
-                return Ok(());
-            }
-            // Missing values cost time too.
-            (values.len()..rows).try_for_each(|_| take(""))?;
-            values.drain(..).try_for_each(|value| take(&lossy(value.data())))?;
-        }
+        let mask = ProjectionMask::roots(stored, columns.iter().copied());
+        parquet_to_arrow_field_levels(stored, mask, Some(schema.fields())).map_err(|why| file.refusal(why))
     }
 }
 
-impl Columnar for File {
-    fn rows(&self, only: Option<&Name>, mut meter: Meter<'_>, visit: Visit<'_>) -> Result<(), Refusal> {
-        let schema = self.0.metadata().file_metadata().schema();
-        let fields =
-            schema.get_fields().iter().filter(|field| only.is_some_and(|only| only.is(field.name())));
-        let fields: Vec<_> = fields.cloned().collect();
-        let projection =
-            (!fields.is_empty()).then(|| Type::group_type_builder(schema.name()).with_fields(fields).build());
-        let projection = projection.transpose().map_err(damaged)?;
-        for group in 0..self.0.num_row_groups() {
-            for row in self.group(group)?.get_row_iter(projection.clone()).map_err(damaged)? {
-                meter.row_bytes = 0;
-                meter.budget.charge(1)?;
-                visit(object(row.map_err(damaged)?, &mut meter)?)?;
-            }
+impl Contents {
+    /// A nested column has a chunk for each of its leaves.
+    fn chunks(&self, group: usize, columns: &[usize]) -> impl Iterator<Item = &ColumnChunkMetaData> {
+        let chunks = self.metadata.row_group(group).columns().iter().enumerate();
+        chunks
+            .filter(|(leaf, _)| columns.binary_search(&self.stored.get_column_root_idx(*leaf)).is_ok())
+            .map(|(_, chunk)| chunk)
+    }
+
+    fn size(&self, group: usize, columns: &[usize]) -> Size {
+        let mut size =
+            Size { rows: self.metadata.row_group(group).num_rows().unsigned_abs(), bytes: 0, values: 0 };
+        for chunk in self.chunks(group, columns) {
+            size.bytes = size.bytes.saturating_add(chunk.uncompressed_size().unsigned_abs());
+            size.values = size.values.saturating_add(chunk.num_values().unsigned_abs());
+        }
+        size
+    }
+
+    fn batches(
+        &self,
+        group: usize,
+        columns: &[usize],
+        levels: &FieldLevels,
+        take: Take<'_>,
+    ) -> Result<(), Refusal> {
+        let rows = (BATCH_BYTES / self.size(group, columns).row_bytes().max(1)).clamp(1, BATCH_ROWS_MAX);
+        let group = CheckedGroup { file: &self.file, metadata: &self.metadata, at: group };
+        let reader = ParquetRecordBatchReader::try_new_with_row_groups(levels, &group, rows as usize, None);
+        for batch in reader.map_err(|why| self.file.refusal(why))? {
+            take(&batch.map_err(|why| self.file.refusal(why))?)?;
         }
         Ok(())
     }
 
-    fn strings(&self, name: &Name, budget: &Budget, records: &mut Records<'_>) -> Result<bool, Refusal> {
-        let (metadata, groups) = (self.0.metadata(), self.0.num_row_groups());
-        let schema = metadata.file_metadata().schema_descr();
-        let roots = (0..schema.num_columns()).map(|at| schema.get_column_root(at).name());
-        let is_strings = |at: &usize| {
-            let column = schema.column(*at);
-            (column.physical_type(), column.converted_type())
-                == (PhysicalType::BYTE_ARRAY, ConvertedType::UTF8)
-                && (column.path().parts().len(), column.max_rep_level()) == (1, 0)
-        };
-        let Some(column) = position(name, roots).filter(is_strings) else { return Ok(false) };
-        records.columns(&[schema.column(column).name()], &[]);
-        let Some(columns) = records.for_parts().map(Arc::new) else { return Ok(false) };
-        let (mut pending, mut waiting) = (Pending::new(records.workers), 0..groups);
-        for group in 0..groups {
-            while pending.has_room()
-                && let Some(group) = waiting.next()
-            {
-                let bytes = usize::try_from(metadata.row_group(group).column(column).uncompressed_size());
-                let (file, columns) = (self.clone(), columns.clone());
-                pending.start(move || {
-                    columns.read(bytes.ok().filter(|bytes| *bytes <= PART_BYTES_MAX)?, |records| {
-                        let mut cost = 0;
-                        let read = file.for_each_string((group, column), |text| {
-                            cost += text.len() + OVERHEAD_BYTES;
-                            if cost <= PART_BYTES_MAX {
-                                records.text(text)
-                            } else {
-                                Err(Refusal::EmptyColumn)
-                            }
-                        });
-                        read.ok().map(|()| cost)
-                    })
-                });
-            }
-            match pending.next() {
-                Some((cost, part)) => {
-                    budget.charge(cost).map_err(Refusal::Io).and_then(|()| records.append(part))?
-                }
-                None => self.for_each_string((group, column), |text| {
-                    budget.charge(text.len() + OVERHEAD_BYTES)?;
-                    records.text(text)
-                })?,
-            }
-        }
-        Ok(true)
+    fn for_each_cell(
+        &self,
+        group: usize,
+        column: usize,
+        levels: &FieldLevels,
+        mut take: impl FnMut(&str) -> Result<(), Refusal>,
+    ) -> Result<(), Refusal> {
+        self.batches(group, &[column], levels, &mut |batch| values::for_each_cell(batch.column(0), &mut take))
+    }
+
+    /// Reads a row group on another thread. Returns its cost, or `None` if the reading thread has to take over.
+    fn read_part(
+        &self,
+        group: usize,
+        column: usize,
+        levels: &FieldLevels,
+        records: &mut Records<'_>,
+    ) -> Option<usize> {
+        let mut cost = 0;
+        let read = self.for_each_cell(group, column, levels, |cell| {
+            cost += values::cost_of(cell);
+            check_size("part", cost, PART_BYTES_MAX as u64)?;
+            records.text(cell)
+        });
+        read.ok().map(|()| cost)
     }
 }
 
-fn object(row: Row, meter: &mut Meter<'_>) -> Result<Value, Refusal> {
-    let members = row.into_columns().into_iter().map(|(name, field)| {
-        let value = value(field, meter)?;
-        meter.member(&name, value)
-    });
-    members.collect::<Result<_, _>>().map(Value::Object)
-}
+impl Table for File {
+    fn schema(&self) -> SchemaRef {
+        self.contents.schema.clone()
+    }
 
-fn value(field: Field, meter: &mut Meter<'_>) -> Result<Value, Refusal> {
-    match field {
-        Field::Group(row) => object(row, meter),
-        Field::ListInternal(list) => list
-            .elements()
-            .iter()
-            .map(|item| value(item.clone(), meter))
-            .collect::<Result<_, _>>()
-            .map(Value::List),
-        Field::MapInternal(map) => {
-            let members = map
-                .entries()
-                .iter()
-                .map(|(key, item)| Ok((key.to_string().replace('"', ""), value(item.clone(), meter)?)));
-            members.collect::<Result<_, Refusal>>().map(Value::Object)
+    fn is_empty(&self) -> bool {
+        self.groups.is_empty()
+    }
+
+    fn held_bytes(&self, columns: &[usize]) -> u64 {
+        let sizes = self.groups.iter().map(|group| self.contents.size(*group, columns));
+        sizes.map(|size| size.row_bytes().saturating_mul(size.rows.min(PAGE_ROWS))).max().unwrap_or_default()
+    }
+
+    fn batches(&self, columns: &[usize], _: &Budget, take: Take<'_>) -> Result<(), Refusal> {
+        let levels = self.prepare(columns)?;
+        self.groups.iter().try_for_each(|group| self.contents.batches(*group, columns, &levels, take))
+    }
+
+    fn cells(&self, column: usize, budget: &Budget, records: &mut Records<'_>) -> Result<(), Refusal> {
+        let levels = Arc::new(self.prepare(&[column])?);
+        let state = records.for_parts().map(Arc::new);
+        let mut pending = Pending::new(records.workers);
+        let mut waiting = self.groups.iter().copied();
+
+        for group in &self.groups {
+            while let Some(state) = state.clone().filter(|_| pending.has_room())
+                && let Some(group) = waiting.next()
+            {
+                let bytes = usize::try_from(self.contents.size(group, &[column]).bytes).unwrap_or(usize::MAX);
+                if bytes > PART_BYTES_MAX {
+                    pending.start(0, || None);
+                    continue;
+                }
+                let contents = self.contents.clone();
+                let levels = levels.clone();
+                // A dictionary can expand to more than the size that is stated.
+                let is_dictionary =
+                    contents.chunks(group, &[column]).any(|it| it.dictionary_page_offset().is_some());
+                pending.start(if is_dictionary { PART_BYTES_MAX } else { bytes }, move || {
+                    state.read(bytes, |records| contents.read_part(group, column, &levels, records))
+                });
+            }
+
+            if let Some((cost, part)) = pending.next() {
+                budget.charge(cost)?;
+                records.append(part)?;
+                continue;
+            }
+            self.contents.for_each_cell(*group, column, &levels, |cell| {
+                budget.charge(values::cost_of(cell))?;
+                records.text(cell)
+            })?;
         }
-        Field::Str(text) => meter.text(text),
-        Field::Bytes(bytes) => meter.text(bytes_as_text(bytes.data())),
-        Field::Null => meter.text(""),
-        Field::Float(number) => meter.text(number.to_string()),
-        Field::Double(number) => meter.text(number.to_string()),
-        Field::Date(days) => meter.text(unix_day(f64::from(days) * 86_400.0)),
-        Field::TimestampMillis(time) => meter.text(unix_day(time as f64 / 1e3)),
-        Field::TimestampMicros(time) => meter.text(unix_day(time as f64 / 1e6)),
-        other => meter.text(other.to_string()),
+        Ok(())
     }
 }

@@ -1,7 +1,9 @@
 //! Applies the options to one file, and says which of them it cannot apply.
 
+use crate::lines::Lines;
 use crate::preview::{Annotations, Tables};
 use crate::records::{self, Findings, Name, OneText, Output, Records, Rows};
+use crate::structure::Structure;
 use crate::unpack::{Budget, LargeFilePermit};
 use crate::writer::{self, TextWriter};
 use crate::{DetectedEncoding, Kind, Metadata, Note, Reader, Refusal, Request, TextSink};
@@ -86,7 +88,19 @@ impl<'a, 'b> FileTexts<'a, 'b> {
 
     #[cfg(feature = "columnar")]
     pub fn seekable(&mut self, file: &mut dyn Read) -> Result<crate::source::Seekable, Refusal> {
-        self.reader.seekable(file)
+        self.reader.seekable(file, self.reader.budget.memory_max())
+    }
+
+    /// Call it before holding much of a file in memory.
+    #[cfg(feature = "columnar")]
+    pub fn wait_for_permit(&mut self) {
+        self.reader.permit.get_or_insert_with(LargeFilePermit::acquire);
+    }
+
+    /// A file in an archive is not divided.
+    #[cfg(feature = "columnar")]
+    pub fn share(&self) -> crate::Share {
+        if self.reader.depth == 0 { self.reader.request.share } else { crate::Share::ALL }
     }
 
     /// Reads the records of a sample, which may be cut off, only to learn about them.
@@ -177,8 +191,29 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         self.read_records(Some(&Name::new(default)), read).map(drop)
     }
 
-    /// Reads a column of a document's tables, or else its text.
+    /// Reads a column of a document's [`Structure`] or of its tables, or else its text.
     pub fn document(
+        self,
+        read: impl FnMut(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
+    ) -> Result<(), Refusal> {
+        let read = std::cell::RefCell::new(read);
+        let write = |out: &mut TextWriter<'_>| read.borrow_mut()(out).map(drop);
+        let column = self.column();
+
+        let records = |records: &mut Records<'_>| {
+            // If it fails, so does the next attempt, unless the text is only too long.
+            let text = writer::collect(write).unwrap_or_default();
+            match Structure::of_document(&text).filter(|it| column.is_none_or(|column| it.has_column(column)))
+            {
+                Some(structure) => structure.records(Lines::Document(&text), records),
+                None => writer::tables(records, write),
+            }
+        };
+        self.either(records, |out| out.with_structure(|out| read.borrow_mut()(out)))
+    }
+
+    /// Like [`FileTexts::document`], for a book, whose dialogues are no transcript.
+    pub fn book(
         self,
         read: impl FnMut(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
     ) -> Result<(), Refusal> {

@@ -2,8 +2,11 @@
 //!
 //! The page runs this without loading the readers, so it calls no parser.
 
-use super::transcripts::is_transcript;
+use super::captions;
+use super::tagged::Dialect;
 use super::{Kind, count_if, has, has_extension, strip_bom};
+use crate::news::Vendor;
+use crate::transcript::Speakers;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
@@ -77,6 +80,8 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
         if has(text, b"vnd.oasis.opendocument.spreadsheet") { Kind::Spreadsheet } else { Kind::OpenDocument }
     } else if is("mht mhtml") && !text.starts_with(b"<") || is("doc xls htm html") && is_mail(text) {
         Kind::WebArchive
+    } else if is_jats(root) {
+        Kind::Xml
     } else if let Some((_, kind)) = EXTENSIONS.iter().find(|(extensions, _)| is(extensions)) {
         *kind
     } else if is("csv tsv tab") {
@@ -90,7 +95,7 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
     } else if begins(text, "<?xml") && matches!(root, [] | [b'<', ..])
         || opens(root, "tei tei.2 teicorpus teicorpus.2 fictionbook svg pcgts xliff tmx")
         || begins(root, "<tt xmlns")
-        || text.starts_with(b"<") && is("xml tei fb2 svg ttml dfxp rss atom xls xlf xliff tmx eaf enex")
+        || text.starts_with(b"<") && is("xml nxml tei fb2 svg ttml dfxp rss atom xls xlf xliff tmx eaf enex")
     {
         Kind::Xml
     } else if opens(root, "head body meta table") {
@@ -103,7 +108,7 @@ pub fn detect(name: &str, head: &[u8]) -> Kind {
         Kind::Latex
     } else if is("pot") && has_line("msgid ") {
         Kind::Translations
-    } else if is_transcript(&crate::lossy(text)) {
+    } else if captions::has_times(&crate::lossy(text)) {
         Kind::Subtitles
     } else {
         Kind::Plain
@@ -162,10 +167,37 @@ fn is_tagged(text: &[u8]) -> bool {
         && words().filter(has_tag).count() * 10 > words().count() * 9
 }
 
-/// Whether the text of a Word document is a transcript, as Teams and Otter write them.
-pub fn is_word_transcript(text: &str) -> bool {
-    let head = text[..text.floor_char_boundary(super::HEAD_BYTES)].trim_start();
-    head.starts_with("WEBVTT") || head.starts_with("0:0") && head.contains(" --> ") || is_transcript(head)
+/// Whether this is a journal article, as PubMed Central and publishers mark it up.
+fn is_jats(root: &[u8]) -> bool {
+    begins(root, "<!doctype article|<pmc-articleset|<!doctype pmc-articleset")
+        || opens(root, "article") && has(root, b"<front>")
+}
+
+/// What the head of a plain text shows of its records.
+#[derive(Clone, Copy)]
+pub enum Layout {
+    Tagged(Dialect),
+    Receipt,
+    /// It may be a transcript or a file of news articles, which takes a longer sample to decide.
+    Undecided,
+}
+
+/// `None` for a text that is read as it is. `has_markup` is whether another format has been recognised.
+pub fn layout(name: &str, head: &[u8], has_markup: bool) -> Option<Layout> {
+    let text = narrowed(head);
+    let text = crate::lossy(&text);
+    if let Some(dialect) = Dialect::of(name, &text) {
+        return Some(Layout::Tagged(dialect));
+    }
+    if crate::receipt::is_receipt(&text) {
+        return Some(Layout::Receipt);
+    }
+
+    let is_whole = head.len() < super::HEAD_BYTES && str::from_utf8(head).is_ok();
+    let has_speakers = || if is_whole { Speakers::of(&text).is_some() } else { Speakers::may_follow(&text) };
+    let is_undecided =
+        !has_markup && !has_extension(name, "log") && (Vendor::may_follow(&text) || has_speakers());
+    is_undecided.then_some(Layout::Undecided)
 }
 
 /// Whether a plain text may have Project Gutenberg's header and licence.

@@ -1,5 +1,9 @@
 //! Right-to-left text, which a PDF usually stores in the order in which it appears on the page.
 
+use unicode_normalization::UnicodeNormalization as _;
+
+const TATWEEL: char = '\u{640}';
+
 pub fn is_right_to_left(text: &str) -> bool {
     text.starts_with(|letter| {
         matches!(letter, '\u{590}'..='\u{8FF}' | '\u{FB1D}'..='\u{FDFF}' | '\u{FE70}'..='\u{FEFC}' | '\u{10800}'..='\u{10FFF}' | '\u{1E800}'..='\u{1EFFF}')
@@ -38,6 +42,27 @@ pub fn to_logical_order(letters: &[&str]) -> String {
     text
 }
 
+/// Replaces the shapes that letters take in a word by the letters that people type. It follows [`to_logical_order`], since a shape can
+/// stand for two.
+pub fn with_ordinary_letters(text: String) -> String {
+    // The signs from U+FDFA on are whole phrases, and nobody would search for their words.
+    let is_shape = |letter: char| matches!(letter, '\u{FB1D}'..='\u{FDF9}' | '\u{FE70}'..='\u{FEFC}');
+    if !text.contains(is_shape) {
+        return text;
+    }
+
+    let mut ordinary = String::with_capacity(text.len());
+    for letter in text.chars() {
+        if is_shape(letter) {
+            // The shape of a vowel mark has a space or a stroke to carry it.
+            ordinary.extend([letter].into_iter().nfkc().filter(|part| !matches!(*part, ' ' | TATWEEL)));
+        } else {
+            ordinary.push(letter);
+        }
+    }
+    ordinary
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -53,5 +78,11 @@ mod tests {
             assert_eq!(to_logical_order(&letters), read);
         }
         assert_eq!(to_logical_order(&["م", "لا", "س"]), "سلام", "two letters in one sign");
+    }
+
+    #[test]
+    fn shapes_become_the_letters_that_people_type() {
+        let drawn = ["\u{FEE1}", "\u{FEFC}", "\u{FE77}", "\u{FEB3}"];
+        assert_eq!(with_ordinary_letters(to_logical_order(&drawn)), "س\u{64E}لام");
     }
 }

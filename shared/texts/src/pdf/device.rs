@@ -2,7 +2,8 @@
 
 use super::fonts::{Fonts, fallback_font};
 use super::glyph::PlacedGlyph;
-use super::lines::{Line, LineBuilder};
+use super::line::Line;
+use super::lines::LineBuilder;
 use super::{decode_string, forms, repair};
 use hayro_interpret::font::{Glyph, GlyphRun};
 use hayro_interpret::hayro_cmap::WritingMode;
@@ -33,7 +34,7 @@ pub fn read_pages<'a>(pdf: &'a Pdf) -> Vec<Vec<Line>> {
         let has_area = page.intersected_crop_box().to_kurbo().area() > 0.0;
         let upright = if has_area { page.initial_transform(false).to_kurbo() } else { Affine::IDENTITY };
         let mut context = Context::new(upright, bounds, &cache, pdf.xref(), settings.clone());
-        let lines = LineBuilder::new(bounds.height());
+        let lines = LineBuilder::new(bounds.size());
         let mut device = TextDevice {
             bounds,
             fonts,

@@ -3,7 +3,7 @@
 //! In typeset text most such hyphens split a word, but some belong to a compound. The document serves as the dictionary:
 //! the parts are joined if the whole occurs elsewhere, and otherwise unless both occur elsewhere as words.
 
-use super::lines::Line;
+use super::line::Line;
 use std::collections::BTreeMap;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;

@@ -2,9 +2,11 @@
 //!
 //! Glyphs stay in drawing order, which keeps columns and table cells together.
 
-use super::bidi::{is_right_to_left, to_logical_order};
+use super::bidi::{is_right_to_left, to_logical_order, with_ordinary_letters};
 use super::glyph::PlacedGlyph;
+use super::line::{Line, OuterNumber, Span};
 use super::{accents, scripts};
+use hayro_interpret::kurbo::Size;
 use std::collections::BTreeMap;
 use unicode_normalization::char::is_combining_mark;
 
@@ -21,20 +23,13 @@ const TRACKING_MAX: f64 = 0.15;
 const TAB_GAP: f64 = 1.5;
 /// A longer line is split, which bounds the memory for its glyphs.
 const LINE_GLYPHS_MAX: usize = 1 << 16;
-
-pub struct Line {
-    pub text: String,
-    /// The position of the baseline, from 0 at the bottom of the page to 1 at the top.
-    pub height: f64,
-    /// The median font size, as a fraction of the page's height.
-    pub size: f64,
-    /// Whether it has parts that are far apart, such as a title and a page number.
-    pub has_tab: bool,
-}
+/// A line's number is this many ems away from its text at least, and has up to this many digits.
+const NUMBER_GAP: f64 = 0.45;
+const NUMBER_DIGITS_MAX: usize = 5;
 
 #[derive(Default)]
 pub struct LineBuilder {
-    page_height: f64,
+    page: Size,
     lines: Vec<Line>,
     /// The index of the latest line that starts in each cell of a grid of 0.1 em, by font size.
     origins: BTreeMap<[i32; 3], usize>,
@@ -47,8 +42,8 @@ pub struct LineBuilder {
 }
 
 impl LineBuilder {
-    pub fn new(page_height: f64) -> LineBuilder {
-        LineBuilder { page_height, ..LineBuilder::default() }
+    pub fn new(page: Size) -> LineBuilder {
+        LineBuilder { page, ..LineBuilder::default() }
     }
 
     pub fn add(&mut self, mut glyph: PlacedGlyph) {
@@ -74,7 +69,9 @@ impl LineBuilder {
                 && is_ascii_letter(last)
                 && is_ascii_letter(&glyph);
             let rise_max = if is_alike { 0.35 } else { 0.6 };
+            let is_watermark = glyph.size > 2.5 * last.size && gap < -0.2 && is_ascii_letter(&glyph);
             if glyph.rise(last).abs() > rise_max
+                || is_watermark
                 || gap < -1.0
                 || is_turned
                 || self.glyphs.len() == LINE_GLYPHS_MAX
@@ -89,7 +86,13 @@ impl LineBuilder {
 
     /// Moves past a glyph whose text was added with an earlier one.
     pub fn skip(&mut self, glyph: PlacedGlyph) {
-        if let Some(last) = self.glyphs.last_mut() {
+        let Some(last) = self.glyphs.last_mut() else { return };
+        let is_on_line =
+            glyph.rise(last).abs() < 1.0 && last.gap(&glyph) > -3.0 && !is_right_to_left(&last.text);
+        if is_on_line && !last.text.is_ascii() {
+            // An Indic syllable may end with a mark that has no width, or that stands below its first letter.
+            last.to += last.direction * (last.along(glyph.to) - last.width()).max(0.0);
+        } else {
             *last = PlacedGlyph { text: std::mem::take(&mut last.text), ..glyph };
         }
     }
@@ -117,17 +120,62 @@ impl LineBuilder {
         let is_backwards =
             self.leftward * 2 < self.glyphs.len() && letters.iter().any(|letter| is_right_to_left(letter));
         let text = if is_backwards { to_logical_order(&letters) } else { letters.concat() };
+        let text = with_ordinary_letters(text);
         if !text.trim().is_empty() && self.register(text.trim()) {
-            self.lines.push(Line {
-                text: text.trim().to_owned(),
-                height: median(self.glyphs.iter().map(|glyph| glyph.from.y)) / self.page_height,
-                size: median(self.glyphs.iter().map(|glyph| glyph.size)) / self.page_height,
-                has_tab: self.gaps.iter().any(|gap| *gap > TAB_GAP) || text.trim().contains("    "),
-            });
+            self.lines.push(self.line(text.trim()));
         }
         self.glyphs.clear();
         self.gaps.clear();
         self.leftward = 0;
+    }
+
+    fn line(&self, text: &str) -> Line {
+        let visible: Vec<&PlacedGlyph> =
+            self.glyphs.iter().filter(|glyph| !glyph.text.trim().is_empty()).collect();
+        let is_digit = |glyph: &&&PlacedGlyph| matches!(glyph.text.as_bytes(), [b'0'..=b'9']);
+        let is_apart = |pair: &[&PlacedGlyph]| pair[0].gap(pair[1]) > NUMBER_GAP;
+
+        let first_word = visible.windows(2).position(is_apart).map_or(visible.len(), |at| at + 1);
+        let left = self
+            .number(&visible[..first_word])
+            .filter(|it| text.as_bytes().iter().take(it.digits).all(u8::is_ascii_digit));
+        let rest = &visible[left.map_or(0, |number| number.digits)..];
+        let digits = rest.iter().rev().take_while(is_digit).count();
+        let is_set_off = digits > 0 && digits < rest.len() && is_apart(&rest[rest.len() - digits - 1..]);
+        let right = self
+            .number(&rest[rest.len() - digits..])
+            .filter(|_| is_set_off && text.bytes().rev().take(digits).all(|it| it.is_ascii_digit()));
+        let inner = &rest[..rest.len() - right.map_or(0, |number| number.digits)];
+
+        Line {
+            text: text.to_owned(),
+            height: median(self.glyphs.iter().map(|glyph| glyph.from.y)) / self.page.height,
+            span: self.span(&visible).unwrap_or_default(),
+            direction: self.glyphs[0].direction,
+            size: median(self.glyphs.iter().map(|glyph| glyph.size)) / self.page.height,
+            has_tab: self.gaps.iter().any(|gap| *gap > TAB_GAP) || text.contains("    "),
+            numbers: [left, right],
+            text_span: self.span(inner),
+            has_tab_in_text: inner.windows(2).any(|pair| pair[0].gap(pair[1]) > TAB_GAP),
+        }
+    }
+
+    fn span(&self, glyphs: &[&PlacedGlyph]) -> Option<Span> {
+        let span = |glyph: &&PlacedGlyph| {
+            let [from, to] = [glyph.from.x, glyph.to.x].map(|x| x / self.page.width);
+            Span { left: from.min(to), right: from.max(to) }
+        };
+        glyphs.iter().map(span).reduce(Span::union)
+    }
+
+    /// `None` unless the glyphs are a few digits.
+    fn number(&self, glyphs: &[&PlacedGlyph]) -> Option<OuterNumber> {
+        let span = (glyphs.len() <= NUMBER_DIGITS_MAX).then(|| self.span(glyphs))??;
+        let value = glyphs.iter().try_fold(0, |value, glyph| match glyph.text.as_bytes() {
+            [digit @ b'0'..=b'9'] => Some(value * 10 + u32::from(digit - b'0')),
+            _ => None,
+        })?;
+        Some(OuterNumber { value, digits: glyphs.len(), span })
     }
 
     /// Records where the current line starts. Returns false if it only overprints the same text, or is its shadow.

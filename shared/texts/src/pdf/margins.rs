@@ -3,7 +3,8 @@
 //! Few documents mark them, so they are recognised by position and repetition. Lines are compared by their letters alone,
 //! because the page number changes, and the spaces around it change with its width.
 
-use super::lines::{Line, median};
+use super::line::Line;
+use super::lines::median;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The fraction of a page's height, at the top and at the bottom, in which any line may be a header or footer.
@@ -125,7 +126,7 @@ fn is_running(row: &Row, page: usize, rows: &[Option<Row>]) -> bool {
     !row.is_heading && (is_numbered || repeats >= 2 || is_on_both_pages)
 }
 
-fn letters_of(line: &str) -> String {
+pub fn letters_of(line: &str) -> String {
     line.chars().filter(|letter| letter.is_alphabetic()).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Finds the lines that a document's outline (its bookmarks) points to.
 
 use super::decode_string;
-use super::lines::Line;
+use super::line::Line;
 use base::headings::Heading;
 use base::limits;
 use hayro_interpret::hayro_syntax::Pdf;

@@ -16,6 +16,17 @@ fn extract(
     extra: &str,
     pages: &[String],
 ) -> Result<(String, Vec<Note>), Refusal> {
+    let text = read(document(font, annotations, extra, pages), &Budget::default())?;
+    Ok((text_of(|out| text.write(out).map(drop))?, text.notes))
+}
+
+/// The text and the remarks of pages in Helvetica.
+fn with_remarks(pages: &[String]) -> (String, Vec<Remark>) {
+    let text = read(document(HELVETICA, "", "null", pages), &Budget::default()).unwrap();
+    (text_of(|out| text.write(out).map(drop)).unwrap(), text.remarks)
+}
+
+fn document(font: &str, annotations: &str, extra: &str, pages: &[String]) -> Vec<u8> {
     let kids: Vec<String> = (0..pages.len()).map(|page| format!("{} 0 R", 5 + 2 * page)).collect();
     let mut objects = vec![
         "<</Type/Catalog/Pages 2 0 R/AcroForm<</NeedAppearances true>>/Outlines 4 0 R>>".to_owned(),
@@ -33,10 +44,7 @@ fn extract(
     }
     let objects: Vec<String> =
         objects.iter().zip(1..).map(|(object, id)| format!("{id} 0 obj\n{object}\nendobj\n")).collect();
-    let file = format!("%PDF-1.4\n{}trailer\n<</Root 1 0 R>>\n", objects.concat());
-    let mut notes = Vec::new();
-    let text = text_of(|out| read(file.into_bytes(), &Budget::default(), out).map(|found| notes = found))?;
-    Ok((text, notes))
+    format!("%PDF-1.4\n{}trailer\n<</Root 1 0 R>>\n", objects.concat()).into_bytes()
 }
 
 fn text_of_pages(pages: &[String]) -> String {
@@ -60,7 +68,7 @@ fn block(size: u32, height: u32, lines: &str) -> String {
 #[test]
 fn a_document_that_cannot_be_read_for_its_password_says_so() {
     let file = b"%PDF-1.4\ntrailer\n<</Encrypt 9 0 R>>\n".to_vec();
-    let refused = text_of(|out| read(file, &Budget::default(), out).map(drop));
+    let refused = text_of(|out| read(file, &Budget::default())?.write(out).map(drop));
     assert!(matches!(refused, Err(Refusal::Locked)), "{refused:?}");
 }
 
@@ -344,4 +352,86 @@ fn condensed_or_shifted_words_stay_apart() {
 fn a_cell_that_recurs_in_the_body_is_not_a_footer() {
     let page = block(12, 400, "closed") + &block(12, 60, "closed");
     assert_eq!(text_of_pages(&vec![page; 3]).matches("closed").count(), 6);
+}
+
+/// A page of 24 lines. `line` gets the number of each, and returns its parts with their distances from the left edge.
+fn rows(line: impl Fn(u32) -> Vec<(u32, String)>) -> String {
+    let draw = |number| {
+        let part = move |(left, text)| format!("BT /F 12 Tf {left} {} Td ({text}) Tj ET ", 690 - 23 * number);
+        line(number).into_iter().map(part)
+    };
+    (1..=24).flat_map(draw).collect()
+}
+
+fn prose(number: u32) -> (u32, String) {
+    (100, format!("ry {} crossed with a ferry and the fer-", "o".repeat(number as usize)))
+}
+
+#[test]
+fn line_numbers_in_either_margin_are_left_out() {
+    let (expected, remarks) = with_remarks(&[rows(|number| vec![prose(number)])]);
+    assert!(expected.contains("the ferry") && remarks.is_empty());
+
+    let left = rows(|number| vec![(60, (number + 90).to_string()), prose(number)]);
+    let right = rows(|number| vec![prose(number), (540, number.to_string())]);
+    let apart = rows(|number| vec![prose(number)]) + &rows(|number| vec![(60, format!("{number:03}"))]);
+    let fifth = rows(|number| {
+        [(60, number.to_string())].into_iter().filter(|_| number % 5 == 0).chain([prose(number)]).collect()
+    });
+    for (page, count) in [(left, 24), (right, 24), (apart, 24), (fifth, 4)] {
+        assert_eq!(with_remarks(&[page]), (expected.clone(), vec![Remark::LineNumbers { count }]));
+    }
+}
+
+#[test]
+fn the_numbers_of_a_table_or_a_list_stay() {
+    let table = rows(|number| {
+        vec![
+            (60, (number + 1850).to_string()),
+            (100, "herring and cod were sold".into()),
+            (400, "at sea".into()),
+        ]
+    });
+    let list = rows(|number| {
+        vec![(60, (number + 10).to_string()), (100, "The ferry crossed the sound on time.".into())]
+    });
+    for page in [table, list] {
+        let (text, remarks) = with_remarks(&[page]);
+        assert!(text.lines().all(|line| line.starts_with(char::is_numeric)) && remarks.is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn stamps_and_watermarks_are_left_out_but_not_the_label_of_an_axis() {
+    let pages = |more: &str| {
+        ["one", "two", "three"]
+            .map(|word| block(12, 400, &format!("page {word}\nof {word}\nin {word}")) + more)
+    };
+    let (expected, _) = with_remarks(&pages(""));
+    for (drawn, example) in [
+        ("BT /F 8 Tf 0 1 -1 0 20 200 Tm (Lent by Hull Library) Tj ET", "Lent by Hull Library"),
+        ("BT /F 50 Tf .7 .7 -.7 .7 100 200 Tm (DRAFT) Tj ET", "DRAFT"),
+        ("BT /F 50 Tf 40 380 Td (DRAFT) Tj ET", "DRAFT"),
+    ] {
+        assert_eq!(
+            with_remarks(&pages(drawn)),
+            (expected.clone(), vec![Remark::Stamp { example: example.to_owned() }])
+        );
+    }
+    let (text, remarks) = with_remarks(&pages("BT /F 8 Tf 0 1 -1 0 150 200 Tm (Tons) Tj ET"));
+    assert_eq!((text.matches("Tons").count(), remarks), (3, Vec::new()));
+}
+
+#[test]
+fn a_wrong_ligature_is_reported_with_three_words() {
+    let remarks = |text| with_remarks(&[block(12, 400, text)]).1;
+    let examples = "\"staOon\", \"meeOng\", \"naOve\"".to_owned();
+    assert_eq!(remarks("The staOon had a meeOng of naOve parOes."), [Remark::Garbled { examples }]);
+    assert_eq!(remarks("Call getPoint, fillPattern, newPolygon or setPrinter, said McPhee."), []);
+}
+
+#[test]
+fn a_syllable_that_ends_with_a_mark_below_it_has_no_space_after_it() {
+    let syllable = "/Span<</ActualText<FEFF09150947>>>BDC [(m) 700 (.)] TJ EMC";
+    assert_eq!(text(&format!("BT /F 12 Tf 50 400 Td {syllable} 10 0 Td (n) Tj ET")), "केn\n");
 }

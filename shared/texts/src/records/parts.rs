@@ -18,6 +18,7 @@ pub struct Columns {
     wanted: Name,
     names: Vec<String>,
     selected: Vec<usize>,
+    is_chat: bool,
 }
 
 /// The column's text in a part of a file.
@@ -35,6 +36,7 @@ impl Columns {
         let mut text = String::with_capacity(bytes);
         let mut records = Records::new(Some(&self.wanted), None, &mut text, None);
         (records.names, records.selected) = (self.names.clone(), self.selected.clone());
+        records.is_chat = self.is_chat;
         let result = read(&mut records)?;
         let findings = records.findings;
         Some((result, Part { text, findings }))
@@ -45,7 +47,12 @@ impl Records<'_> {
     /// `None` unless the column has been found, and becomes one text.
     pub fn for_parts(&self) -> Option<Columns> {
         let wanted = self.wanted.filter(|_| self.findings.has_column && self.out.is_one_text())?.clone();
-        Some(Columns { wanted, names: self.names.clone(), selected: self.selected.clone() })
+        Some(Columns {
+            wanted,
+            names: self.names.clone(),
+            selected: self.selected.clone(),
+            is_chat: self.is_chat,
+        })
     }
 
     pub fn append(&mut self, Part { text, findings }: Part) -> Result<(), Refusal> {
@@ -86,7 +93,9 @@ impl Records<'_> {
                 if !block.is_empty() {
                     let (block, shared) = (Arc::new(block), shared.clone());
                     blocks.push_back(block.clone());
-                    pending.start(move || shared.0.read(block.len(), |records| shared.1(&block, records)));
+                    pending.start(2 * block.len(), move || {
+                        shared.0.read(block.len(), |records| shared.1(&block, records))
+                    });
                 }
             }
             let Some((result, part)) = pending.next() else { break };

@@ -5,7 +5,7 @@ use crate::{Extraction, Note, Options, PreviewedText, Refusal, TextColumn};
 use base::limits;
 use proptest::prelude::*;
 
-fn extract(
+pub fn extract(
     name: &str,
     file: impl AsRef<[u8]>,
     column: &str,
@@ -18,32 +18,32 @@ fn extract(
     extraction.read(name, file.as_ref(), &mut texts).map(|()| texts)
 }
 
-fn records(texts: &Collected) -> String {
+pub fn records(texts: &Collected) -> String {
     let words = |record: &str| record.split_whitespace().collect::<Vec<_>>().join(" ");
     texts.all().split('\x0B').map(words).filter(|record| !record.is_empty()).collect::<Vec<_>>().join("|")
 }
 
 /// An empty `column` reads the whole file. Returns the notes.
 #[track_caller]
-fn check(name: &str, file: impl AsRef<[u8]>, column: &str, expected: &str) -> Vec<Note> {
+pub fn check(name: &str, file: impl AsRef<[u8]>, column: &str, expected: &str) -> Vec<Note> {
     let texts = extract(name, &file, column, false, None).unwrap();
     assert_eq!(records(&texts), expected, "{}", String::from_utf8_lossy(file.as_ref()));
     texts.notes
 }
 
 /// The fields of each row.
-fn fields(name: &str, file: impl AsRef<[u8]>, column: &str) -> Vec<String> {
+pub fn fields(name: &str, file: impl AsRef<[u8]>, column: &str) -> Vec<String> {
     let row = |fields: &Vec<(String, String)>| {
         fields.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
     };
     extract(name, file, column, true, None).unwrap().fields.iter().map(row).collect()
 }
 
-fn refusal(name: &str, file: impl AsRef<[u8]>, column: &str) -> String {
+pub fn refusal(name: &str, file: impl AsRef<[u8]>, column: &str) -> String {
     extract(name, file, column, false, None).err().expect("a refusal").to_string()
 }
 
-fn preview(name: &str, file: impl AsRef<[u8]>) -> PreviewedText {
+pub fn preview(name: &str, file: impl AsRef<[u8]>) -> PreviewedText {
     Extraction::default().preview(name, file.as_ref(), 2).unwrap().texts.remove(0)
 }
 
@@ -546,6 +546,7 @@ mod documents {
             "[09:12] a\n[09:13] b\n[09:14] c\n",
             "1:10\nAnd God called\n1:11\nAnd God said\n",
             "Budget for next year   1:30\nagreed\nAny other business   0:10\nnone\n",
+            "Genesis 1:10: And so.\nGenesis 1:11: And then.\nGenesis 1:12: And more.\n",
             &("A long essay. ".repeat(50) + "\n0:00\nopening\n0:30\nclosing\n"),
         ] {
             assert!(crate::is_plain("a.txt", text.as_bytes()), "{text}");
@@ -604,6 +605,34 @@ mod chats {
             "text",
             "a|b",
         );
+    }
+
+    #[test]
+    fn mentions_and_emoji_have_no_words_in_any_form_of_an_export() {
+        let said = "<@123456789012345678> tea :wave: at 10:30:00 <:cup:123456789012345678>";
+        let rule = "=".repeat(62);
+        for (name, file) in [
+            ("messages.csv", format!("ID,Timestamp,Contents,Attachments\n1,2026-04-03,{said},\n")),
+            (
+                "a.csv",
+                format!("AuthorID,Author,Date,Content,Attachments,Reactions\n1,Mira,2026-04-03,{said},,\n"),
+            ),
+            (
+                "a.csv",
+                "ts,user,text\n1,U1,<@U024BE7LH> <https://no|tea> :+1::skin-tone-2: at 10:30:00\n".to_owned(),
+            ),
+            ("a.json", format!(r#"[{{"Timestamp": "2026-04-03", "Contents": "{said}"}}]"#)),
+            (
+                "a.txt",
+                format!(
+                    "{rule}\nGuild: Pier\n{rule}\n\n[4/3/2026 9:12 AM] Mira\n{said}\n\n{{Reactions}}\nno\n\n{rule}\nExported 1\n"
+                ),
+            ),
+        ] {
+            check(name, file, "message", "tea at 10:30:00");
+        }
+        // In any other table, only the codes are certain.
+        check("a.csv", format!("id,text\n1,{said} <#1>\n"), "text", "tea :wave: at 10:30:00 <#1>");
     }
 
     #[test]
@@ -690,93 +719,4 @@ fn a_preview_finds_the_column_with_the_answers() {
     let page = preview("a.html", "<p>Before<table><tr><td>a<td>a<tr><td>b<td>c d</table>");
     let names: Vec<&str> = page.tables[0].columns.iter().map(|column| column.name.as_str()).collect();
     assert_eq!((page.is_table, &*page.start, names), (false, "Before a a b c d", vec!["1", "2"]));
-}
-
-#[cfg(feature = "columnar")]
-mod columnar {
-    use super::*;
-    use arrow_array::{ArrayRef, Int32Array, RecordBatch, StringArray};
-    use arrow_ipc::CompressionType;
-    use arrow_ipc::writer::{FileWriter, IpcWriteOptions, StreamWriter};
-    use parquet::basic::{Compression, ZstdLevel};
-    use parquet::data_type::{ByteArrayType, Int32Type};
-    use parquet::file::properties::WriterProperties;
-    use parquet::file::writer::SerializedFileWriter;
-    use std::sync::Arc;
-
-    fn parquet(texts: &[&str], compression: Compression) -> Vec<u8> {
-        let schema = parquet::schema::parser::parse_message_type(
-            "message m { required int32 id; required binary text (UTF8); }",
-        );
-        let properties = WriterProperties::builder().set_compression(compression).build();
-        let mut file =
-            SerializedFileWriter::new(Vec::new(), Arc::new(schema.unwrap()), Arc::new(properties)).unwrap();
-        let mut group = file.next_row_group().unwrap();
-        let mut column = group.next_column().unwrap().unwrap();
-        column.typed::<Int32Type>().write_batch(&vec![7; texts.len()], None, None).unwrap();
-        column.close().unwrap();
-        let mut column = group.next_column().unwrap().unwrap();
-        column
-            .typed::<ByteArrayType>()
-            .write_batch(&texts.iter().map(|text| (*text).into()).collect::<Vec<_>>(), None, None)
-            .unwrap();
-        column.close().unwrap();
-        group.close().unwrap();
-        file.into_inner().unwrap()
-    }
-
-    /// As a file and as a stream.
-    fn arrow(texts: &[&str]) -> [Vec<u8>; 2] {
-        let columns: [(_, ArrayRef); 2] = [
-            ("id", Arc::new(Int32Array::from(vec![7; texts.len()]))),
-            ("text", Arc::new(StringArray::from(texts.to_vec()))),
-        ];
-        let batch = RecordBatch::try_from_iter(columns).unwrap();
-        let options = IpcWriteOptions::default().try_with_compression(Some(CompressionType::ZSTD)).unwrap();
-        let mut file = FileWriter::try_new_with_options(Vec::new(), &batch.schema(), options).unwrap();
-        let mut stream = StreamWriter::try_new(Vec::new(), &batch.schema()).unwrap();
-        file.write(&batch).and_then(|()| stream.write(&batch)).unwrap();
-        [file.into_inner().unwrap(), stream.into_inner().unwrap()]
-    }
-
-    #[test]
-    fn parquet_and_arrow_are_tables() {
-        let texts = ["a b", "c"];
-        let compressions = [
-            Compression::SNAPPY,
-            Compression::ZSTD(ZstdLevel::default()),
-            Compression::GZIP(Default::default()),
-        ];
-        for file in compressions.map(|it| parquet(&texts, it)).into_iter().chain(arrow(&texts)) {
-            assert_eq!([check("a", &file, "text", "a b|c"), check("a", &file, "2", "a b|c")], [[], []]);
-            assert_eq!(
-                check("a", &file, "", "7|a b|7|c"),
-                [Note::Table, Note::Columns { names: "id, text".to_owned() }]
-            );
-            assert_eq!(fields("a", &file, "text"), ["id=7"; 2]);
-            assert!(refusal("a", &file, "x").ends_with("id, text"));
-            assert!(refusal("a", &file[..file.len() / 2], "text").contains("not a valid"));
-        }
-    }
-
-    #[test]
-    fn a_chat_in_arrow_is_still_a_chat() {
-        let columns = [("type", "message"), ("ts", "1"), ("text", "hi <http://x|there>")];
-        let batch = RecordBatch::try_from_iter(
-            columns.map(|(name, cell)| (name, Arc::new(StringArray::from(vec![cell])) as ArrayRef)),
-        )
-        .unwrap();
-        let mut stream = StreamWriter::try_new(Vec::new(), &batch.schema()).unwrap();
-        stream.write(&batch).unwrap();
-        check("a", stream.into_inner().unwrap(), "text", "hi there");
-    }
-
-    #[test]
-    fn repeated_values_count_as_unpacked_data() {
-        let long = "a".repeat(1 << 20);
-        let [file, _] = arrow(&[long.as_str(); 130]);
-        for file in [parquet(&[&long[..100_000]; 1000], Compression::SNAPPY), file] {
-            assert!(refusal("a", file, "text").contains("times its size"));
-        }
-    }
 }

@@ -45,7 +45,7 @@ fn may_be_own(file: &InputFile) -> bool {
 impl Controller {
     /// Stores the texts of files, and counts them together.
     pub fn count(&self, mut files: Vec<InputFile>, mode: Mode) {
-        if let Some(note) = texts::remove_page_parts(&mut files, |file| &file.name) {
+        for note in texts::remove_clutter(&mut files, |file| &file.name, &mut |_| None) {
             self.report(note + ".");
         }
         self.spawn(async move |controller| _ = controller.count_with_fields(files, Vec::new(), mode).await);

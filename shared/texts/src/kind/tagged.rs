@@ -1,0 +1,98 @@
+//! Recognises the exports of bibliographic databases, whose lines begin with tags.
+
+use super::has_extension;
+
+/// Databases put their name, the date or a record's number before the first record.
+const PREFACE_BYTES_MAX: usize = 300;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Dialect {
+    /// `AB  - text`
+    Ris,
+    /// PubMed's `PMID- 123`
+    Medline,
+    /// `AB text`
+    WebOfScience,
+    /// `%X text`
+    EndNote,
+    /// `abstract = {text},`
+    BibTex,
+    /// Web of Science's tags as the header of a table.
+    TabSeparated,
+}
+
+impl Dialect {
+    pub fn of(name: &str, head: &str) -> Option<Dialect> {
+        if head.starts_with("PT\tAU\t") {
+            return Some(Dialect::TabSeparated);
+        }
+
+        let is_bib = has_extension(name, "bib bibtex");
+        let mut lines = crate::filled_lines(head);
+        let mut preface_bytes = 0;
+        while let Some(line) = lines.next() {
+            if entry_type(line).is_some() && (is_bib || head.contains('=')) {
+                return Some(Dialect::BibTex);
+            }
+            let dialects = [Dialect::Ris, Dialect::Medline, Dialect::WebOfScience, Dialect::EndNote];
+            if let Some(dialect) =
+                dialects.into_iter().find(|it| it.split(line).is_some_and(|(tag, _)| tag == it.first_tag()))
+            {
+                let has_tag = |line: &str| dialect.split(line).is_some();
+                return lines.next().is_some_and(has_tag).then_some(dialect);
+            }
+
+            preface_bytes += if is_bib || line.starts_with('%') { 0 } else { line.len() };
+            if preface_bytes > PREFACE_BYTES_MAX {
+                break;
+            }
+        }
+        None
+    }
+
+    /// The tag that begins a record.
+    pub fn first_tag(self) -> &'static str {
+        match self {
+            Dialect::Ris => "TY",
+            Dialect::Medline => "PMID",
+            Dialect::EndNote => "%0",
+            Dialect::WebOfScience | Dialect::TabSeparated | Dialect::BibTex => "PT",
+        }
+    }
+
+    /// The tag and the value of a line, unless it continues the value before it.
+    pub fn split(self, line: &str) -> Option<(&str, &str)> {
+        let is_letter = |byte: &u8| byte.is_ascii_uppercase() || byte.is_ascii_digit();
+        let length = match (self, line.as_bytes()) {
+            (Dialect::EndNote, [b'%', sign, ..]) if sign.is_ascii_graphic() => 2,
+            (Dialect::EndNote, _) => return None,
+            (_, bytes) if bytes.first()?.is_ascii_uppercase() => {
+                bytes.iter().take_while(|byte| is_letter(byte)).count()
+            }
+            _ => return None,
+        };
+        let (tag, rest) = line.split_at(length);
+        let value = match self {
+            Dialect::Ris if length == 2 && rest.starts_with(char::is_whitespace) => {
+                rest.trim_start().strip_prefix('-')?
+            }
+            Dialect::Medline if length <= 4 => rest.trim_start().strip_prefix('-')?,
+            Dialect::WebOfScience | Dialect::EndNote if length == 2 => rest,
+            _ => return None,
+        };
+        let is_separated = value.is_empty() || value.starts_with(char::is_whitespace);
+        is_separated.then(|| (tag, value.trim()))
+    }
+}
+
+/// The `article` of a line that begins with `@article{`.
+pub fn entry_type(line: &str) -> Option<&str> {
+    let rest = line.trim_start().strip_prefix('@')?;
+    let (kind, rest) = rest.split_at(rest.bytes().take_while(u8::is_ascii_alphabetic).count());
+    // Texinfo and the decorators of programming languages have no key and comma.
+    let body = rest.trim_start().strip_prefix(['{', '('])?;
+    let is_special =
+        ["string", "comment", "preamble"].iter().any(|special| kind.eq_ignore_ascii_case(special));
+    let key = body.split_once(',').map_or(body, |(key, _)| key);
+    (!kind.is_empty() && (is_special || !key.contains(['}', ')', '=', '"']))).then_some(kind)
+}

@@ -1,0 +1,100 @@
+//! The lines that Nexis and Factiva put around an article, in the languages of their interfaces.
+
+const WORDS: [&str; 9] =
+    ["words", "wörter", "mots", "palabras", "parole", "palavras", "woorden", "слов", "word"];
+const ENDS: [&str; 4] = ["End of Document", "Ende des Dokuments", "Fin du document", "Fin del documento"];
+const BODIES: [&str; 4] = ["Body", "Textkörper", "Corps", "Cuerpo"];
+/// No such line is longer.
+const LINE_BYTES_MAX: usize = 60;
+/// The length of Factiva's accession numbers.
+const ID_BYTES: usize = 25;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Vendor {
+    NexisUni,
+    /// Nexis before 2019.
+    Nexis,
+    Factiva,
+}
+
+impl Vendor {
+    /// Each export states the length of an article, and marks where it begins or ends.
+    pub fn of(sample: &str) -> Option<Vendor> {
+        let short_lines =
+            || crate::filled_lines(sample).filter(|line| line.len() <= 2 * LINE_BYTES_MAX).map(str::trim);
+        if !Vendor::may_follow(sample) {
+            None
+        } else if short_lines().any(is_end) && short_lines().any(is_body) {
+            Some(Vendor::NexisUni)
+        } else if short_lines().any(is_start) {
+            Some(Vendor::Nexis)
+        } else {
+            short_lines().any(|line| id_in(line).is_some()).then_some(Vendor::Factiva)
+        }
+    }
+
+    pub fn may_follow(head: &str) -> bool {
+        crate::filled_lines(head).any(|line| line.len() <= 2 * LINE_BYTES_MAX && is_length(line.trim()))
+    }
+}
+
+/// `526 words` or `LENGTH: 526 words`.
+pub fn is_length(line: &str) -> bool {
+    // Most lines end here.
+    if line.len() > LINE_BYTES_MAX
+        || !matches!(line.as_bytes().last(), Some(b's' | b'r' | b'e' | b'n' | b'd' | 0xB2))
+    {
+        return false;
+    }
+    let Some((before, unit)) = line.rsplit_once(char::is_whitespace) else { return false };
+    let number = before.rsplit(':').next().unwrap_or_default().trim_start_matches("WC").trim();
+    number.ends_with(|digit: char| digit.is_ascii_digit())
+        && !number.contains(char::is_alphabetic)
+        && WORDS.contains(&unit.to_lowercase().as_str())
+}
+
+pub fn is_end(line: &str) -> bool {
+    ENDS.contains(&line)
+}
+
+pub fn is_body(line: &str) -> bool {
+    BODIES.contains(&line)
+}
+
+/// `3 of 10 DOCUMENTS` or `Dokument 3 von 10`.
+pub fn is_start(line: &str) -> bool {
+    let words: Vec<&str> = line.split_whitespace().take(5).collect();
+    let is_number = |word: &str| word.parse::<u32>().is_ok();
+    let is_document =
+        |word: &str| ["document", "dokument"].iter().any(|it| word.to_ascii_lowercase().starts_with(it));
+    match words[..] {
+        [number, _, total, name] if is_number(number) => is_number(total) && is_document(name),
+        [name, number, _, total] => is_number(number) && is_number(total) && is_document(name),
+        _ => false,
+    }
+}
+
+/// The number in `Document HARPOS0020190702ef7200001`.
+pub fn id_in(line: &str) -> Option<&str> {
+    let (word, id) = line.trim_start_matches("AN").trim_start().split_once(char::is_whitespace)?;
+    let is_id = id.len() == ID_BYTES
+        && id.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && id.as_bytes()[8..16].iter().all(u8::is_ascii_digit);
+    (is_id && word.starts_with(['D', 'Д'])).then_some(id)
+}
+
+pub fn is_copyright(line: &str) -> bool {
+    ["Copyright", "COPYRIGHT", "(c)", "(C)", "©"]
+        .iter()
+        .any(|sign| line.trim_start_matches('(').starts_with(sign.trim_start_matches('(')))
+}
+
+/// Whether a line is short, begins or goes on with a day, and has a year.
+pub fn is_date(line: &str) -> bool {
+    let numbers = || line.split(|letter: char| !letter.is_ascii_digit()).filter(|number| !number.is_empty());
+    let has_year = numbers().any(|number| number.len() == 4 && number.starts_with(['1', '2']));
+    has_year
+        && line.len() <= LINE_BYTES_MAX
+        && !is_copyright(line)
+        && line.split_whitespace().take(4).any(|word| word.contains(char::is_numeric))
+}

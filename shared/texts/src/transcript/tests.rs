@@ -1,0 +1,142 @@
+//! Interviews as people type them and programs export them. `|` stands for a record boundary.
+
+use crate::records::tests::{check, extract, fields, preview};
+use crate::testing::zip_of;
+use crate::{Note, is_plain};
+
+const TURNS: [(&str, &str); 4] = [
+    ("Mira Holt", "Why this island?"),
+    ("Jon Reed", "One reason: herring."),
+    ("Mira Holt", "And now?"),
+    ("Jon Reed", "I stay."),
+];
+const SPEECH: &str = "Why this island?|One reason: herring.|And now?|I stay.";
+
+/// In `layout`, ~ is the name, S the speech, and T the second at which it begins.
+fn interview(layout: &str) -> String {
+    let turn = |((name, said), second): (&(&str, &str), usize)| {
+        layout.replace('T', &second.to_string()).replace('S', said).replacen('~', name, 1) + "\n"
+    };
+    TURNS.iter().zip(10..).map(turn).collect()
+}
+
+/// The same text in each kind of file.
+fn files(text: &str) -> [(&'static str, Vec<u8>); 5] {
+    let each = |before: &str, after: &str| {
+        text.lines().map(|line| [before, line, after].concat()).collect::<String>()
+    };
+    let wide =
+        format!("\u{FEFF}{text}").replace('\n', "\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    [
+        ("a.txt", text.into()),
+        ("a.txt", wide),
+        ("a.html", each("<p>", "</p>").replace("  ", "&nbsp; ").into()),
+        ("a.rtf", format!("{{\\rtf1 {}}}", each("", "\\par ").replace('\t', "\\tab ")).into()),
+        ("a.docx", zip_of(&[("word/document.xml", each("<p><r><t xml:space='preserve'>", "</t></r></p>"))])),
+    ]
+}
+
+#[test]
+fn every_layout_gives_the_speech_and_its_speakers_in_every_kind_of_file() {
+    for layout in [
+        "~: S",
+        "~:\tS #00:00:T-4#",
+        "~:\nS",
+        "00:00:T\n~: S",
+        "[00:00:T] ~: S",
+        "~ (00:T):\nS",
+        "~ 14:T: S",
+        "~   59:T\nS",
+        "~ 5:T\nS",
+        "[~] 21:12:T\nS",
+        "00:00:T ~\nS",
+    ] {
+        for (name, file) in files(&format!("Island life\nNarrator: Jon Reed\n{}", interview(layout))) {
+            assert_eq!(check(name, &file, "", SPEECH), [Note::Transcript], "{layout} in {name}");
+            check(name, &file, "text", SPEECH);
+            let speakers: Vec<_> =
+                fields(name, &file, "text").iter().map(|it| it.contains("speaker=Mira Holt")).collect();
+            assert_eq!(speakers, [true, false, true, false], "{layout} in {name}");
+        }
+    }
+}
+
+#[test]
+fn names_on_their_own_lines_and_the_letters_of_a_deposition_are_labels() {
+    check("a.txt", interview("~\nS").repeat(2), "", &[SPEECH; 2].join("|"));
+    let deposition = "Q.  Where?     10:02\nA.  Here, near\nthe pier.\nQ    When?\nA    In May.\n";
+    check("a.txt", deposition, "", "Where?|Here, near the pier.|When?|In May.");
+}
+
+#[test]
+fn no_speech_is_taken_for_a_title() {
+    let text = format!(
+        "Island life\nIs this thing on?\nAda Ng: It is.\n{}00:01:00\nAda Ng: Stop.\n",
+        interview("~: S")
+    );
+    check("a.txt", text, "", &format!("Island life Is this thing on?|It is.|{SPEECH}|Stop."));
+    check("a.txt", "So we begin.\n0:00\nthe boat\n0:04\nis late\n", "", "So we begin.|the boat is late");
+}
+
+#[test]
+fn a_paragraph_stays_with_its_speaker() {
+    let text = interview("~: S") + "- Note: this too.\nLook: a ferry.\n";
+    assert_eq!(fields("a.txt", &text, "text").len(), 4);
+    assert!(
+        extract("a.txt", &text, "", false, None).unwrap().all().contains("- Note: this too.\nLook: a ferry.")
+    );
+}
+
+#[test]
+fn turns_may_be_longer_than_the_head_of_a_file() {
+    let long = "We fished. ".repeat(450);
+    let text = format!("Mira Holt   3:02\n{long}\nJon Reed   9:06\nYes.\nMira Holt   9:10\nGood.\n");
+    check("a.txt", text, "", &format!("{}|Yes.|Good.", long.trim()));
+
+    let late = format!("{long}\n{}", interview("~: S").repeat(200));
+    assert_eq!(fields("a.txt", late, "text").len(), 801);
+}
+
+#[test]
+fn prose_with_colons_stays_prose() {
+    let essay = "The harbour was rebuilt twice. ".repeat(40);
+    for text in [
+        "Ferry: a boat.\nPier: where it lands.\nBuoy: a mark.\nTide: a rise.\n".to_owned(),
+        "Problem: Why?\nSolution: So.\nProblem: How?\nSolution: Thus.\n".to_owned(),
+        "Ship: Ada.\nPort: Hull.\nShip: Eve.\nPort: Leith.\n".to_owned(),
+        "[09:12] Mira: Tea?\n[09:13] Jon: Yes.\n[09:14] Mira: Now?\n[09:15] Jon: Yes.\n".to_owned(),
+        format!("{essay}\n{}{essay}\n", interview("~: S")),
+    ] {
+        assert!(is_plain("a.txt", text.as_bytes()), "{text}");
+        for (name, file) in files(&text) {
+            assert_eq!(extract(name, file, "", false, None).unwrap().notes, [], "{text} in {name}");
+        }
+    }
+}
+
+#[test]
+fn a_play_keeps_its_names_unless_the_speech_is_asked_for() {
+    let play: String = (0..40).map(|turn| format!("LORD {}: Who comes?\n", turn % 20)).collect();
+    for (name, file) in files(&play) {
+        let whole = extract(name, &file, "", false, None).unwrap();
+        assert_eq!((whole.all().matches("LORD").count(), whole.notes), (40, vec![Note::Play]), "{name}");
+        check(name, &file, "speech", &["Who comes?"; 40].join("|"));
+    }
+}
+
+#[test]
+fn a_preview_shows_the_turns_and_another_column_is_reported() {
+    for (name, file) in files(&interview("~: S")) {
+        let text = preview(name, &file);
+        assert_eq!(
+            (text.tables[0].records, text.start.replace("\u{B}", " ").contains("Holt")),
+            (4, false),
+            "{name}"
+        );
+        assert!(
+            check(name, &file, "answer", SPEECH)
+                .iter()
+                .any(|note| matches!(note, Note::ColumnNotUsed { .. }))
+        );
+    }
+}
