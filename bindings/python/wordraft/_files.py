@@ -140,6 +140,8 @@ def _find_in_store(url: str, options: Mapping[str, Any]) -> tuple[list[File], li
         hint = "check its protocol, and install that protocol's package, such as s3fs"
         raise Error("bad_request", f"{url} cannot be opened: {error}", hint) from error
 
+    # fsspec reuses its file systems, and their listings may be from an earlier call.
+    system.invalidate_cache()
     store = _Store(system)
     paths, notes = _native.expand_in(store, pattern)
     files = []

@@ -20,7 +20,7 @@ pub trait FileSystem {
     fn is_folder(&self, path: &Path) -> Option<bool>;
     /// The folders and regular files in a folder, in any order. Links to files count as files; links to folders are left out.
     fn list(&self, folder: &Path) -> io::Result<Vec<FolderEntry>>;
-    /// The content of a data set's index. Without it, only the names of the files are judged.
+    /// The content of a data set's index, or of a receipt. Without it, only the names of the files are judged.
     fn read(&self, _file: &Path) -> Option<Vec<u8>> {
         None
     }

@@ -125,7 +125,7 @@ pub fn remove_clutter<T>(
 
     let paths: Vec<&str> = files.iter().map(path).collect();
     let submissions = Submissions::of(&paths);
-    let is_receipt = paths.iter().map(|path| submissions.has_as_receipt(path)).collect();
+    let is_receipt = paths.iter().map(|path| submissions.has_as_receipt(path, read)).collect();
     notes.extend(remove(
         files,
         path,
@@ -229,7 +229,7 @@ mod tests {
             ["t/_y=1/a.parquet"]
         );
 
-        let essays = ["README.md", "_draft.txt", "state.json", "tables/a.parquet"];
+        let essays = ["README.md", "_draft.txt", "part-1.txt", "state.json", "tables/a.parquet"];
         assert_eq!(kept(&essays), essays);
     }
 

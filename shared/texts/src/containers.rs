@@ -14,7 +14,7 @@ use crate::package::names::NameDecoder;
 use crate::sheets::{self, Table, biff, ods, ooxml};
 use crate::source::Seekable;
 use crate::unpack::ExactLength;
-use crate::{Kind, Note, Reader, Refusal, doc, epub, kind, load, office, writer};
+use crate::{Kind, Note, Reader, Refusal, Remark, doc, epub, kind, load, office, writer};
 use base::limits;
 use std::cell::Cell;
 use std::io::{Cursor, ErrorKind, Read};
@@ -87,8 +87,8 @@ impl Reader<'_> {
     fn archive(&mut self, name: &str, mut package: Package) -> Result<(), Refusal> {
         let names: Vec<String> = package.names().map(str::to_owned).collect();
         let mut entries: Vec<(usize, &str)> = names.iter().map(String::as_str).enumerate().collect();
-        // As with hidden files, an archive has no warning about them.
-        clutter::remove_clutter(&mut entries, |(_, name)| name, &mut |name| {
+        crate::remove_page_parts(&mut entries, |(_, name)| name);
+        let skipped = clutter::remove_clutter(&mut entries, |(_, name)| name, &mut |name| {
             package.read(name).ok().flatten()
         });
         let is_chat = names.iter().any(|name| whatsapp::is_chat_file(name));
@@ -114,6 +114,9 @@ impl Reader<'_> {
                     }
                     read => reader.finish_entry(&full, read)?,
                 }
+            }
+            for message in skipped {
+                reader.texts.remark(Remark::Skipped { message })?;
             }
             Ok((attachments > 0).then_some(Note::Media { count: attachments }))
         })

@@ -178,45 +178,50 @@ fn json(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Resu
     output.whole(|out| Ok(json::read(&mut text, is_named, out)?.into_iter().chain(notes).collect()))
 }
 
+fn plain(output: FileTexts<'_, '_>, head: &[u8], mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
+    let note = crate::plain_note(output.name, head);
+    let is_delimited = records::is_delimited(output.name);
+    let layout = kind::layout(output.name, head, note.is_some()).filter(|_| !is_delimited);
+    let may_have_structure = match layout {
+        Some(Layout::Tagged(dialect)) => return tagged::read(output, dialect, text),
+        Some(Layout::Receipt) => return with_lines(output, text, submission),
+        Some(Layout::Undecided) => true,
+        // A column can be read even if the turns begin too late to be noticed otherwise.
+        None => note.is_none() && output.column().is_some(),
+    };
+
+    if may_have_structure {
+        let sample = text.peek(delimited::SAMPLE_BYTES)?;
+        let has_own_column = || {
+            output.column().is_some() && delimited::is_table(&sample.text, sample.is_whole, output.column())
+        };
+        if let Some(structure) = Structure::of(&crate::lossy(&sample.text)).filter(|_| !has_own_column()) {
+            return structured(output, head, text, &structure);
+        }
+    }
+    if output.wants_records() || is_delimited {
+        return table_or_text(output, head, text, note);
+    }
+    unchanged(output, head, text, None, Vec::from_iter(note))
+}
+
 /// A text file of any name is a table if it has the wanted column.
-fn plain(
+fn table_or_text(
     mut output: FileTexts<'_, '_>,
     head: &[u8],
     mut text: Decoded<'_, impl Read>,
+    note: Option<Note>,
 ) -> Result<(), Refusal> {
     let is_delimited = records::is_delimited(output.name);
-    let note = crate::plain_note(output.name, head);
-    let layout = kind::layout(output.name, head, note.is_some()).filter(|_| !is_delimited);
-    match layout {
-        Some(Layout::Tagged(dialect)) => return tagged::read(output, dialect, text),
-        Some(Layout::Receipt) => return with_lines(output, text, submission),
-        None if !output.wants_records() && !is_delimited => {
-            return unchanged(output, head, text, None, Vec::from_iter(note));
-        }
-        Some(Layout::Undecided) | None => {}
-    }
-
     let sample = text.peek(delimited::SAMPLE_BYTES)?;
-    let lines = normalize_newlines(&sample.text);
-    let has_own_column =
-        || output.column().is_some() && delimited::is_table(&sample.text, sample.is_whole, output.column());
-    // A column can be read even if the turns begin too late to be noticed otherwise.
-    let structure = (note.is_none() && (layout.is_some() || output.column().is_some()))
-        .then(|| Structure::of(&lines))
-        .flatten();
-    if let Some(structure) = structure.filter(|_| !has_own_column()) {
-        return structured(output, head, text, &structure);
-    }
-    if !output.wants_records() && !is_delimited {
-        return unchanged(output, head, text, None, Vec::new());
-    }
-
     let as_table = |records: &mut Records<'_>| delimited::read(&sample.text[..], records);
     if !output.wants_records() {
         let notes = records::table_notes(&output.probe(as_table).columns);
         return unchanged(output, head, text, Some(CellSeparator::of(&sample.text, sample.is_whole)), notes);
     }
+
     let start = json::assignment_bytes(&sample.text);
+    let lines = normalize_newlines(&sample.text);
     let may_be_json = start > 0
         || lines.trim_start().starts_with(['{', '['])
             && (!is_delimited || kind::is_json(lines.trim_start().as_bytes()));

@@ -18,6 +18,8 @@ use base::limits;
 const TEXT: &str = "text";
 /// Every article has these, even if they are empty.
 const COLUMNS: [&str; 6] = ["title", "source", "date", "byline", "section", TEXT];
+/// Factiva's summary of the search.
+const COVER_BYTES_MAX: usize = 4000;
 /// What a line takes in memory besides its text.
 const LINE_BYTES: usize = 32;
 
@@ -26,11 +28,12 @@ const LINE_BYTES: usize = 32;
 struct Article<'a>(Vec<(&'static str, &'a str)>);
 
 impl<'a> Article<'a> {
-    /// Lines that follow no known pattern are all text, unless they may be the vendor's own pages.
+    /// Lines that follow no known pattern are all text, unless they are few, and may be the vendor's own pages.
     fn without_header(lines: &[&'a str], may_be_cover: bool) -> Option<Self> {
         let mut article = Article::default();
         article.add_all(TEXT, lines);
-        Some(article).filter(|_| !lines.is_empty() && !may_be_cover)
+        let is_cover = may_be_cover && lines.iter().map(|line| line.len()).sum::<usize>() <= COVER_BYTES_MAX;
+        Some(article).filter(|_| !lines.is_empty() && !is_cover)
     }
 
     fn add(&mut self, column: &'static str, line: &'a str) {
@@ -44,7 +47,7 @@ impl<'a> Article<'a> {
     fn into_entry(self) -> Result<Entry, Refusal> {
         let mut entry = Entry::default();
         for column in COLUMNS {
-            entry.set(column, "");
+            entry.add(column, "");
         }
         for (column, line) in
             self.0.into_iter().filter(|(column, _)| !matches!(*column, "other" | "copyright"))

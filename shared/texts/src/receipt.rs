@@ -9,6 +9,10 @@ pub fn is_receipt(head: &str) -> bool {
     head.starts_with("Name:") && head.contains("Date Submitted:") && head.contains(FIELD)
 }
 
+pub fn has_text(receipt: &str) -> bool {
+    receipt.contains(FIELD) && !receipt.contains(NO_TEXT)
+}
+
 /// `receipt` has only LF as line ends.
 pub fn submitted_text(receipt: &str) -> String {
     let field = receipt.split_once(FIELD).map_or(receipt, |(_, rest)| rest);

@@ -28,6 +28,13 @@ pub enum Remark {
         /// Three of them, in quotes.
         examples: String,
     },
+    /// Other files of its archive are no texts.
+    #[error("in its archive, {message}")]
+    #[non_exhaustive]
+    Skipped {
+        /// The first of them, and the reason.
+        message: String,
+    },
     /// The file is the receipt that a learning platform adds to a submission.
     #[error(
         "it is a learning platform's receipt, so only the text that was typed into the submission is counted"

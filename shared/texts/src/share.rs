@@ -61,7 +61,10 @@ impl Division {
             _ if by_row => None,
             Format::Text(Kind::Parquet | Kind::Arrow) => Some(Division::Batches),
             Format::Text(Kind::Json) if is_named && kind::has_extension(name, "jsonl ndjson") => {
-                head.starts_with(b"{\"").then_some(Division::JsonLines)
+                // Later shares may lack the column, so the first has to show that it exists.
+                let key = format!("\"{}\"", column?.rsplit('.').next()?.trim().to_lowercase());
+                (head.starts_with(b"{\"") && crate::lossy(head).to_lowercase().contains(&key))
+                    .then_some(Division::JsonLines)
             }
             Format::Text(Kind::Plain) if column.is_none() => {
                 notes_if_plain(name, head).map(|_| Division::Lines)
@@ -146,7 +149,10 @@ impl Reader<'_> {
             output.use_column();
             output.whole(|_| Ok(Vec::new()))
         } else if kind == Kind::Json {
-            output.records(|records| json::read_records(text, false, records))
+            output.records(|records| {
+                records.only_column(&column.unwrap_or_default());
+                json::read_records(text, false, records)
+            })
         } else {
             formats::unchanged(output, &head, text, None, notes_if_plain(name, &head).unwrap_or_default())
         }
@@ -197,6 +203,8 @@ pub(crate) mod tests {
     fn json_lines_are_divided_and_a_table_with_quotes_is_not() {
         let lines = "{\"text\": \"a\"}\n{\"text\": \"b\"}\n";
         assert_eq!(shares("a.jsonl", lines.as_bytes(), Some("text"), 2), ["a\x0B\n", "b\x0B\n"]);
+        let sparse = "{\"text\": \"a\"}\n{\"more\": \"b\"}\n";
+        assert_eq!(shares("a.jsonl", sparse.as_bytes(), Some("text"), 2), ["a\x0B\n", ""]);
         assert_eq!(shares("a.csv", b"id,text\n1,\"a\n2,b\"\n", Some("text"), 2), ["a\n2,b\x0B\n", ""]);
     }
 }

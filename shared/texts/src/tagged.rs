@@ -37,7 +37,7 @@ struct Tags {
 impl Tags {
     fn of(dialect: Dialect) -> Tags {
         match dialect {
-            Dialect::Ris => Tags {
+            Dialect::Ris | Dialect::NarrowRis => Tags {
                 title: "TI T1",
                 year: "PY Y1 DA",
                 author: "AU A1",
@@ -88,11 +88,11 @@ impl Tags {
     fn complete(&self, entry: Entry) -> Entry {
         let first = |tags: &str| tags.split(' ').find_map(|tag| entry.get(tag)).unwrap_or_default();
         let mut complete = Entry::default();
-        complete.set(TITLE, first(self.title));
-        complete.set(YEAR, year_in(first(self.year)));
-        complete.set("author", first(self.author));
-        complete.set("journal", first(self.journal));
-        complete.set(self.summary_tag(), first(self.summary));
+        complete.add(TITLE, first(self.title));
+        complete.add(YEAR, year_in(first(self.year)));
+        complete.add("author", first(self.author));
+        complete.add("journal", first(self.journal));
+        complete.add(self.summary_tag(), first(self.summary));
         complete.fill_from(entry);
         complete
     }

@@ -2,6 +2,8 @@
 //!
 //! [`opening`] parses a line, and [`speakers`] judges the text. No rule belongs to a single program, apart from its notices.
 
+mod candidates;
+mod names;
 mod opening;
 mod speakers;
 #[cfg(test)]
@@ -12,25 +14,30 @@ pub use speakers::Speakers;
 
 use crate::Refusal;
 use crate::lines::Lines;
-use crate::turns::{Turns, ends_sentence};
+use crate::turns::{Turns, ends_sentence, is_name, label};
 use base::headings::Heading;
-use opening::{leading_time, opening};
+use opening::{Form, leading_time, opening};
 use std::borrow::Cow;
 
 /// Otter has keywords and the speakers' names before the first turn.
 pub const TITLE_BYTES_MAX: usize = 500;
 /// A longer line is prose even without a full stop. A list has commas.
 const TITLE_WORDS_MAX: usize = 14;
+/// The same in a script without spaces.
+const TITLE_WORD_BYTES_MAX: usize = 60;
 
-/// What Teams and Meet write themselves.
-const NOTICE_ENDS: [&str; 2] = [" started transcription", " stopped transcription"];
-const NOTICE_STARTS: [&str; 3] =
-    ["Transcription ended after ", "Meeting ended after ", "This editable transcript was computer generated"];
-
-/// Whether a line before the first turn may be left out. A preface may not, nor speech without a label.
+/// Whether a line before the first turn may be left out. A preface may not, nor speech.
 pub fn may_be_title(line: &str) -> bool {
-    let words = line.split(',').map(|part| part.split_whitespace().count()).max().unwrap_or_default();
-    words <= TITLE_WORDS_MAX && !ends_sentence(line)
+    let is_list = line.matches(", ").count() > 1 && line.split(", ").all(|item| item.split(' ').count() <= 3);
+    let words = line.split(", ").map(|part| part.split_whitespace().count()).max().unwrap_or_default();
+    let is_short = words <= TITLE_WORDS_MAX
+        && line.split_whitespace().all(|word| word.len() <= TITLE_WORD_BYTES_MAX || word.is_ascii());
+
+    // A file's name begins with a small letter too.
+    let (name, value) = label(line).unwrap_or(("", line));
+    let is_spoken =
+        value.starts_with(char::is_lowercase) && value.contains(' ') && !is_list && !names::is_field(name);
+    is_short && !is_spoken && !ends_sentence(line)
 }
 
 struct TranscriptReader<'a, 'b, 'c> {
@@ -39,14 +46,13 @@ struct TranscriptReader<'a, 'b, 'c> {
     /// The lines before the first turn, for as long as they may be a title.
     title: Option<String>,
     is_after_sentence: bool,
-    /// Whether the current turn has only its opening.
-    awaits_speech: bool,
+    /// The opening of the current turn, if nothing has followed it yet.
+    unanswered: Option<Form>,
 }
 
 pub fn read(speakers: &Speakers, lines: Lines<'_>, turns: Turns<'_, '_>) -> Result<(), Refusal> {
     let title = Some(String::new());
-    let mut reader =
-        TranscriptReader { speakers, turns, title, is_after_sentence: true, awaits_speech: false };
+    let mut reader = TranscriptReader { speakers, turns, title, is_after_sentence: true, unanswered: None };
     lines.for_each(|line| reader.line(line))?;
     reader.turns.finish()
 }
@@ -58,9 +64,9 @@ impl TranscriptReader<'_, '_, '_> {
             return Ok(());
         }
         // `10:30` can also be an answer.
-        if let Some((time, "")) =
-            leading_time(line).filter(|_| !self.awaits_speech || line.len() > "10:30".len())
-        {
+        let may_be_answer =
+            self.unanswered.is_some_and(|form| form != Form::Bare) && line.len() <= "10:30".len();
+        if let Some((time, "")) = leading_time(line).filter(|_| !may_be_answer) {
             self.turns.begin_caption(time);
             return Ok(());
         }
@@ -68,9 +74,10 @@ impl TranscriptReader<'_, '_, '_> {
         // Before the first turn, `Narrator: Jon Reed` is part of the title.
         let is_in_title = self.title.is_some();
         let opening = opening(line).filter(|opening| {
-            let is_field = is_in_title && opening.time.is_none() && may_be_title(opening.said);
-            self.speakers.has(opening, self.is_after_sentence || is_in_title)
-                && (!is_field || self.speakers.is_known(opening.name))
+            let is_field =
+                is_in_title && names::is_field(opening.name) && !self.speakers.is_known(opening.name);
+            let is_answer = self.unanswered.is_some() && opening.form == Form::Bare;
+            !is_field && !is_answer && self.speakers.has(opening, self.is_after_sentence || is_in_title)
         });
         let Some(opening) = opening else { return self.text(marked) };
 
@@ -79,7 +86,7 @@ impl TranscriptReader<'_, '_, '_> {
         if let Some(time) = opening.time {
             self.turns.begin_caption(time);
         }
-        self.awaits_speech = true;
+        self.unanswered = Some(opening.form);
         self.is_after_sentence = false;
         self.text(opening.said)
     }
@@ -101,15 +108,19 @@ impl TranscriptReader<'_, '_, '_> {
         }
         let heading = Heading::read(marked.as_bytes());
         self.is_after_sentence = ends_sentence(&said) || heading.is_some();
-        self.awaits_speech = false;
+        self.unanswered = None;
         self.turns.say(&said, heading)
     }
 }
 
+/// Whether Teams or Meet has written this line.
 fn is_notice(line: &str) -> bool {
-    let is_speech = line.contains(": ") || line.starts_with("I ") || line.starts_with("We ");
-    NOTICE_ENDS.iter().any(|end| line.ends_with(end) && !is_speech)
-        || NOTICE_STARTS.iter().any(|start| line.starts_with(start))
+    let name = line.strip_suffix(" started transcription").or(line.strip_suffix(" stopped transcription"));
+    let duration =
+        line.strip_prefix("Transcription ended after ").or(line.strip_prefix("Meeting ended after "));
+    name.is_some_and(|name| name.len() > 2 && is_name(name))
+        || duration.and_then(leading_time).is_some()
+        || line.starts_with("This editable transcript was computer generated")
 }
 
 /// A deposition has the time in its right margin.

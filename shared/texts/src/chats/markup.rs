@@ -33,14 +33,14 @@ pub fn shown(code: &str, is_chat: bool) -> Option<String> {
     }
 }
 
-/// The length of an emoji such as `:wave:` at `at`. The colons of `10:30:00` and `a:b:c` follow a letter or digit.
-pub fn shortcode_bytes(message: &str, at: usize) -> Option<usize> {
-    let rest = &message.as_bytes()[at + 1..];
+/// The length of an emoji such as `:wave:` at the start of `rest`. `before` is the text since the previous code, which rules out
+/// `10:30:00` and `std::vector::new`.
+pub fn shortcode_bytes(before: &str, rest: &str) -> Option<usize> {
+    let name = &rest.as_bytes()[1..];
     let is_letter = |byte: &&u8| byte.is_ascii_alphanumeric() || b"_+-'".contains(byte);
-    let length = rest.iter().take(SHORTCODE_BYTES_MAX).take_while(is_letter).count();
-    let is_inside_word = message[..at].ends_with(char::is_alphanumeric)
-        && rest.get(length + 1).is_some_and(u8::is_ascii_alphanumeric);
-    (length > 0 && rest.get(length) == Some(&b':') && !is_inside_word).then_some(length + 2)
+    let length = name.iter().take(SHORTCODE_BYTES_MAX).take_while(is_letter).count();
+    let is_inside_word = before.ends_with(|letter: char| letter.is_ascii_alphanumeric() || letter == ':');
+    (length > 0 && name.get(length) == Some(&b':') && !is_inside_word).then_some(length + 2)
 }
 
 /// Whether a table with these columns is the export of a chat: by DiscordChatExporter, by Discord, or made from Slack's JSON.

@@ -27,7 +27,7 @@ impl<'a> DataSets<'a> {
         let mut sets = DataSets::default();
         let mut with_arrow = BTreeSet::new();
         for (folder, name) in paths.iter().map(|path| split(path)) {
-            if has_extension(name, "parquet") || name.starts_with("part-") {
+            if has_extension(name, "parquet") || is_part(name) {
                 sets.roots.extend(std::iter::successors(Some(folder), |folder| above_partition(folder)));
             }
             if has_extension(name, "arrow") {
@@ -69,6 +69,12 @@ impl<'a> DataSets<'a> {
         });
         is_about_saved || is_hidden || CARDS.contains(&name) && self.repositories.contains(folder)
     }
+}
+
+/// Whether Spark or Hadoop has named this file. A novel has a `part-1.txt`.
+fn is_part(name: &str) -> bool {
+    let number = name.strip_prefix("part-").map(|rest| rest.trim_start_matches(['r', 'm', '-']));
+    number.is_some_and(|number| number.bytes().take_while(u8::is_ascii_digit).count() == 5)
 }
 
 /// Whether a name alone shows that a file is no data.

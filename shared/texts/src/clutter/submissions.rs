@@ -1,8 +1,10 @@
 //! The files that learning platforms add to a download of submissions.
 
 use super::split;
+use crate::receipt;
 use std::collections::BTreeSet;
 
+const ATTEMPTS: [&str; 5] = ["_attempt_", "_Versuch_", "_poging_", "_intento_", "_tentative_"];
 /// Blackboard ends the name of an attempt with its time.
 const TIME: &str = "_0000-00-00-00-00-00";
 
@@ -18,7 +20,9 @@ impl<'a> Submissions<'a> {
         let mut found = Submissions { attempts: BTreeSet::new(), with_index: BTreeSet::new() };
         for path in paths {
             let ends = path.match_indices('_').map(|(at, _)| at);
-            found.attempts.extend(ends.map(|at| &path[..at]).filter(|attempt| ends_like(attempt, TIME)));
+            found.attempts.extend(ends.map(|at| &path[..at]).filter(|attempt| {
+                ends_like(attempt, TIME) && ATTEMPTS.iter().any(|word| attempt.contains(word))
+            }));
 
             // `12345-67890 - Mira Holt - …` is a file or a folder.
             if let Some((start, _)) = path.split_once(" - ")
@@ -31,8 +35,8 @@ impl<'a> Submissions<'a> {
         found
     }
 
-    /// A receipt without files has the typed essay, so it stays.
-    pub fn has_as_receipt(&self, path: &str) -> bool {
+    /// A receipt stays if it has a typed essay, as one without files must have.
+    pub fn has_as_receipt(&self, path: &str, read: &mut dyn FnMut(&str) -> Option<Vec<u8>>) -> bool {
         let (folder, name) = split(path);
         // For a link, Canvas writes a page that only redirects.
         let is_link = name
@@ -40,6 +44,7 @@ impl<'a> Submissions<'a> {
             .and_then(|rest| rest.rsplit_once('_'))
             .is_some_and(|(_, id)| is_id(id));
         path.strip_suffix(".txt").is_some_and(|attempt| self.attempts.contains(attempt))
+            && !read(path).is_some_and(|it| receipt::has_text(&crate::lossy(&it)))
             || name == "index.html" && self.with_index.contains(folder)
             || is_link
     }

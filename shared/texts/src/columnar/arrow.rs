@@ -2,6 +2,7 @@
 //!
 //! The library allocates the sizes that a message states, and a failed allocation ends the process, so they are checked here.
 
+use super::projection::children;
 use super::{Table, Take};
 use crate::Refusal;
 use crate::source::Seekable;
@@ -204,19 +205,10 @@ fn buffer_count(data_type: &DataType, variadic: &mut dyn Iterator<Item = usize>)
     let further = if layout.variadic { variadic.next().unwrap_or_default() } else { 0 };
     let own = further.saturating_add(layout.buffers.len() + usize::from(layout.can_contain_null_mask));
 
-    let children: Vec<_> = match data_type {
-        DataType::List(item)
-        | DataType::LargeList(item)
-        | DataType::FixedSizeList(item, _)
-        | DataType::ListView(item)
-        | DataType::LargeListView(item)
-        | DataType::Map(item, _) => vec![item],
-        DataType::RunEndEncoded(ends, values) => vec![ends, values],
-        DataType::Struct(fields) => fields.iter().collect(),
-        DataType::Union(fields, _) => fields.iter().map(|(_, field)| field).collect(),
-        _ => Vec::new(),
-    };
-    children.iter().map(|child| buffer_count(child.data_type(), variadic)).fold(own, usize::saturating_add)
+    children(data_type)
+        .iter()
+        .map(|child| buffer_count(child.data_type(), variadic))
+        .fold(own, usize::saturating_add)
 }
 
 impl Table for File {

@@ -64,6 +64,22 @@ fn item_of(data_type: &DataType) -> Option<&DataType> {
     }
 }
 
+/// The columns inside a column, in the order in which they are stored.
+pub fn children(data_type: &DataType) -> Vec<&FieldRef> {
+    match data_type {
+        DataType::List(item)
+        | DataType::LargeList(item)
+        | DataType::FixedSizeList(item, _)
+        | DataType::ListView(item)
+        | DataType::LargeListView(item)
+        | DataType::Map(item, _) => vec![item],
+        DataType::RunEndEncoded(ends, values) => vec![ends, values],
+        DataType::Struct(fields) => fields.iter().collect(),
+        DataType::Union(fields, _) => fields.iter().map(|(_, field)| field).collect(),
+        _ => Vec::new(),
+    }
+}
+
 fn innermost(data_type: &DataType) -> &DataType {
     item_of(data_type).map_or(data_type, innermost)
 }

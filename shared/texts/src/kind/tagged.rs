@@ -9,6 +9,8 @@ const PREFACE_BYTES_MAX: usize = 300;
 pub enum Dialect {
     /// `AB  - text`
     Ris,
+    /// `AB - text`. Elsewhere, `IL - 6` at the start of a line is no tag.
+    NarrowRis,
     /// PubMed's `PMID- 123`
     Medline,
     /// `AB text`
@@ -31,15 +33,13 @@ impl Dialect {
         let mut lines = crate::filled_lines(head);
         let mut preface_bytes = 0;
         while let Some(line) = lines.next() {
-            if entry_type(line).is_some() && (is_bib || head.contains('=')) {
-                return Some(Dialect::BibTex);
+            if entry_type(line).is_some() {
+                return (is_bib || has_only_entries(head)).then_some(Dialect::BibTex);
             }
-            let dialects = [Dialect::Ris, Dialect::Medline, Dialect::WebOfScience, Dialect::EndNote];
-            if let Some(dialect) =
-                dialects.into_iter().find(|it| it.split(line).is_some_and(|(tag, _)| tag == it.first_tag()))
-            {
-                let has_tag = |line: &str| dialect.split(line).is_some();
-                return lines.next().is_some_and(has_tag).then_some(dialect);
+            let dialects =
+                [Dialect::Ris, Dialect::NarrowRis, Dialect::Medline, Dialect::WebOfScience, Dialect::EndNote];
+            if let Some(dialect) = dialects.into_iter().find(|dialect| dialect.begins_file(line)) {
+                return lines.next().and_then(|line| dialect.split(line)).map(|_| dialect);
             }
 
             preface_bytes += if is_bib || line.starts_with('%') { 0 } else { line.len() };
@@ -50,10 +50,22 @@ impl Dialect {
         None
     }
 
+    /// `PT session notes` is no record.
+    fn begins_file(self, line: &str) -> bool {
+        let Some((_, value)) = self.split(line).filter(|(tag, _)| *tag == self.first_tag()) else {
+            return false;
+        };
+        match self {
+            Dialect::WebOfScience => value.len() == 1,
+            Dialect::Medline => value.parse::<u64>().is_ok(),
+            _ => true,
+        }
+    }
+
     /// The tag that begins a record.
     pub fn first_tag(self) -> &'static str {
         match self {
-            Dialect::Ris => "TY",
+            Dialect::Ris | Dialect::NarrowRis => "TY",
             Dialect::Medline => "PMID",
             Dialect::EndNote => "%0",
             Dialect::WebOfScience | Dialect::TabSeparated | Dialect::BibTex => "PT",
@@ -72,10 +84,10 @@ impl Dialect {
             _ => return None,
         };
         let (tag, rest) = line.split_at(length);
+        let spaces = rest.chars().take_while(|letter| letter.is_whitespace()).count();
         let value = match self {
-            Dialect::Ris if length == 2 && rest.starts_with(char::is_whitespace) => {
-                rest.trim_start().strip_prefix('-')?
-            }
+            Dialect::Ris if length == 2 && spaces > 1 => rest.trim_start().strip_prefix('-')?,
+            Dialect::NarrowRis if length == 2 && spaces > 0 => rest.trim_start().strip_prefix('-')?,
             Dialect::Medline if length <= 4 => rest.trim_start().strip_prefix('-')?,
             Dialect::WebOfScience | Dialect::EndNote if length == 2 => rest,
             _ => return None,
@@ -83,6 +95,19 @@ impl Dialect {
         let is_separated = value.is_empty() || value.starts_with(char::is_whitespace);
         is_separated.then(|| (tag, value.trim()))
     }
+}
+
+/// Whether nearly all of a text is inside BibTeX's braces. A README that only shows how to cite it is not.
+fn has_only_entries(head: &str) -> bool {
+    let mut depth: usize = 0;
+    let mut outside_bytes = 0;
+    for line in crate::filled_lines(head) {
+        if depth == 0 && entry_type(line).is_none() && !line.starts_with('%') {
+            outside_bytes += line.len();
+        }
+        depth = (depth + line.matches('{').count()).saturating_sub(line.matches('}').count());
+    }
+    head.contains('=') && head.contains('{') && outside_bytes <= PREFACE_BYTES_MAX.min(head.len() / 4)
 }
 
 /// The `article` of a line that begins with `@article{`.

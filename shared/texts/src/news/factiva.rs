@@ -1,8 +1,9 @@
 //! An article of Factiva: the title, its length, date, source and copyright, the body, and its number.
 
-use super::lines::{id_in, is_copyright, is_date, is_length};
+use super::lines::{HEAD_LINES_MAX, id_in, is_copyright, is_date, is_length};
 use super::{Article, TEXT};
 use crate::transcript::is_time;
+use crate::turns::ends_sentence;
 
 /// With "full article plus indexing", a code precedes each part.
 const CODES: [(&str, &str); 13] = [
@@ -20,8 +21,6 @@ const CODES: [(&str, &str); 13] = [
     ("ART", "graphic"),
     ("AN CLM CO CR CT CX ED ET GC IN IPC IPD NGC PG PUB RF SC VOL", "other"),
 ];
-/// The most lines between the length and the body.
-const HEAD_LINES_MAX: usize = 12;
 
 /// `None` if the lines are only the summary of the search.
 pub fn article<'a>(lines: &[&'a str], is_first: bool) -> Option<Article<'a>> {
@@ -79,7 +78,10 @@ fn without_codes<'a>(lines: &[&'a str], length: usize, is_first: bool) -> Articl
     article.add("source", below.first().unwrap_or(&""));
 
     // Without a copyright line, the source, its code and the language are certain.
-    let copyright = below.iter().take(HEAD_LINES_MAX).position(|line| is_copyright(line));
+    let is_in_head = |line: &&&str| is_copyright(line) || line.split(' ').count() < 8 && !ends_sentence(line);
+    let copyright =
+        below.iter().take(HEAD_LINES_MAX).skip(1).take_while(is_in_head).position(|line| is_copyright(line));
+    let copyright = copyright.map(|at| at + 1);
     let head = copyright.unwrap_or(below.len().min(3));
     if head > 1 {
         article.add("language", below[head - 1]);

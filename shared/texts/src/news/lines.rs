@@ -4,6 +4,12 @@ const WORDS: [&str; 9] =
     ["words", "wörter", "mots", "palabras", "parole", "palavras", "woorden", "слов", "word"];
 const ENDS: [&str; 4] = ["End of Document", "Ende des Dokuments", "Fin du document", "Fin del documento"];
 const BODIES: [&str; 4] = ["Body", "Textkörper", "Corps", "Cuerpo"];
+const LENGTHS: [&str; 3] = ["length", "longueur", "länge"];
+const COVERS: [&str; 7] =
+    ["Factiva", "Dow Jones", "Nexis", "Job Number", "Client/Matter", "Download Request", "Auftrag"];
+/// The most that a header has on either side of the length.
+pub const HEAD_LINES_MAX: usize = 14;
+const HEAD_BYTES_MAX: usize = 1500;
 /// No such line is longer.
 const LINE_BYTES_MAX: usize = 60;
 /// The length of Factiva's accession numbers.
@@ -18,18 +24,31 @@ pub enum Vendor {
 }
 
 impl Vendor {
-    /// Each export states the length of an article, and marks where it begins or ends.
+    /// An export begins with the header of an article, or with the vendor's cover. It marks where each article begins or ends.
     pub fn of(sample: &str) -> Option<Vendor> {
-        let short_lines =
-            || crate::filled_lines(sample).filter(|line| line.len() <= 2 * LINE_BYTES_MAX).map(str::trim);
         if !Vendor::may_follow(sample) {
-            None
-        } else if short_lines().any(is_end) && short_lines().any(is_body) {
+            return None;
+        }
+        let lines: Vec<&str> = crate::filled_lines(sample).map(str::trim).collect();
+        let length = lines.iter().position(|line| is_length(line))?;
+        let (before, after) = lines.split_at(length);
+        let has_cover = before.iter().any(|line| COVERS.iter().any(|label| line.contains(label)));
+        if !has_cover && before.iter().map(|line| line.len()).sum::<usize>() > HEAD_BYTES_MAX {
+            return None;
+        }
+
+        let above = &before[before.len().saturating_sub(HEAD_LINES_MAX)..];
+        let below = &after[..after.len().min(HEAD_LINES_MAX)];
+        let has = |lines: &[&str], is_wanted: fn(&str) -> bool| lines.iter().any(|line| is_wanted(line));
+        // An essay may state its length too, but not with Nexis's label.
+        let is_nexis =
+            has(above, is_date) && LENGTHS.iter().any(|label| after[0].to_lowercase().starts_with(label));
+        if is_nexis && has(below, is_body) && has(after, is_end) {
             Some(Vendor::NexisUni)
-        } else if short_lines().any(is_start) {
+        } else if is_nexis && has(above, is_start) {
             Some(Vendor::Nexis)
         } else {
-            short_lines().any(|line| id_in(line).is_some()).then_some(Vendor::Factiva)
+            (has(below, is_date) && has(after, |line| id_in(line).is_some())).then_some(Vendor::Factiva)
         }
     }
 
@@ -84,9 +103,13 @@ pub fn id_in(line: &str) -> Option<&str> {
 }
 
 pub fn is_copyright(line: &str) -> bool {
-    ["Copyright", "COPYRIGHT", "(c)", "(C)", "©"]
-        .iter()
-        .any(|sign| line.trim_start_matches('(').starts_with(sign.trim_start_matches('(')))
+    let has_sign =
+        ["Copyright", "(Copyright", "COPYRIGHT", "(c)", "(C)", "©"].iter().any(|sign| line.starts_with(sign));
+    has_sign
+        && (line.len() < LINE_BYTES_MAX / 2
+            || line.contains("20")
+            || line.contains("19")
+            || line.contains("ights"))
 }
 
 /// Whether a line is short, begins or goes on with a day, and has a year.

@@ -24,8 +24,8 @@ const BELOW: [(&str, &str); 8] = [
         "other",
     ),
 ];
-/// The most lines that a field below the body takes.
-const FIELD_LINES_MAX: usize = 6;
+/// The most lines between two marks below the body. A list of subjects can be long.
+const FIELD_LINES_MAX: usize = 15;
 
 /// The column and the value of a line. Nexis Uni also has headings without a colon.
 fn field<'a>(known: &[(&str, &'static str)], line: &'a str) -> Option<(&'static str, &'a str)> {
@@ -51,7 +51,7 @@ pub fn article<'a>(vendor: Vendor, lines: &[&'a str], is_first: bool) -> Option<
     add_fields(&ABOVE, &head[first_field..], &mut article);
 
     let rest = &lines[head_end + usize::from(body_mark.is_some())..];
-    let (body, below) = rest.split_at(body_length(rest));
+    let (body, below) = rest.split_at(body_length(vendor, rest));
     article.add_all(super::TEXT, body);
     add_fields(&BELOW, below, &mut article);
     Some(article)
@@ -88,17 +88,23 @@ fn add_fields<'a>(known: &[(&str, &'static str)], lines: &[&'a str], article: &m
     }
 }
 
-/// Goes back from the end, since a letter in the body may have a line `Subject:` too.
-fn body_length(lines: &[&str]) -> usize {
+/// An article may have lines such as `Subject:` and `Update:` too. Nexis Uni has a heading before its fields, and Nexis has capitals.
+fn body_length(vendor: Vendor, lines: &[&str]) -> usize {
+    let begins_fields = |line: &&str| match vendor {
+        Vendor::NexisUni => matches!(*line, "Graphic" | "Classification") || line.starts_with("Load-Date:"),
+        _ => field(&BELOW, line).is_some_and(|(column, value)| {
+            let is_capitals = !line.split(':').next().unwrap_or_default().contains(char::is_lowercase);
+            is_capitals && (column != "load date" || is_date(value))
+        }),
+    };
+
     let mut length = lines.len();
-    let mut is_load_date_passed = !lines.iter().any(|line| field(&BELOW[..1], line).is_some());
     for (at, line) in lines.iter().enumerate().rev() {
-        if length - at > FIELD_LINES_MAX && (is_load_date_passed || length == lines.len()) {
+        if length - at > FIELD_LINES_MAX {
             break;
         }
-        if field(&BELOW, line).is_some() {
+        if begins_fields(line) {
             length = at;
-            is_load_date_passed |= field(&BELOW[..1], line).is_some();
         }
     }
     length

@@ -40,7 +40,7 @@ fn each_export_is_a_table_of_articles_as_plain_text_and_as_a_document() {
 
 #[test]
 fn a_letter_in_an_article_keeps_its_subject_line() {
-    let letter = format!("Subject: Ferries\n{}", "They run.\n".repeat(9));
+    let letter = format!("Subject: Ferries\n{}", "Update: They run.\n".repeat(3));
     let export = format!(
         "Letter\nThe Post\nMay 1, 2020\nLength: 20 words\nBody\n{letter}Load-Date: May 2, 2020\nEnd of Document\n"
     );
@@ -49,6 +49,9 @@ fn a_letter_in_an_article_keeps_its_subject_line() {
 
 #[test]
 fn an_essay_that_states_its_length_is_no_export() {
+    let portfolio =
+        "Document 1 of 2\n2 July 2019\nThey run.\nWord count: 500 words\nDocument 2 of 2\nThey rot.\n";
+    assert_eq!(check("a.txt", portfolio, "", portfolio.replace('\n', " ").trim()), []);
     assert_eq!(
         check(
             "a.txt",

@@ -66,11 +66,12 @@ pub fn remark<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Remark> {
     let all: usize = by_sign.values().map(|sample| sample.distinct.len()).sum();
     let (sign, worst) = by_sign.iter().max_by_key(|(_, sample)| sample.distinct.len())?;
     let distinct = worst.distinct.len();
-    let has_ending =
-        |word: &&&str| word.rsplit(*sign).next().is_some_and(|end| end.chars().count() <= ENDING_LETTERS_MAX);
-    let are_endings = worst.distinct.iter().filter(has_ending).count() * 2 >= distinct;
-    (distinct >= LIGATURE_WORDS_MIN && distinct * 2 > all && are_endings && worst.count * 200 > words)
-        .then(|| worst.remark())
+    let ends = worst.distinct.iter().filter_map(|word| word.rsplit(*sign).next());
+    let endings: Vec<&str> = ends.filter(|end| end.chars().count() <= ENDING_LETTERS_MAX).collect();
+    let are_endings =
+        endings.len() * 2 >= distinct && endings.iter().any(|end| *end != endings[0] || *end == "on");
+    let is_the_fault = distinct >= LIGATURE_WORDS_MIN && distinct * 2 > all && worst.count * 200 > words;
+    (is_the_fault && are_endings).then(|| worst.remark())
 }
 
 fn is_punctuation(sign: char) -> bool {

@@ -12,6 +12,8 @@ const LONG_RUN: usize = 20;
 const STEPS: [u32; 5] = [1, 5, 10, 4, 3];
 /// A page of a court's transcript or pleading has this many numbers.
 const COURT_LINES: std::ops::RangeInclusive<usize> = 22..=32;
+/// A timeline has these in its margin.
+const YEARS: std::ops::Range<u32> = 1500..2100;
 /// A shorter line does not show whether it is prose.
 const PROSE_WORDS_MIN: usize = 5;
 /// A page with more has a table of numbers.
@@ -130,17 +132,18 @@ impl Run {
         let on_page = lines.iter().filter(|line| line.text_span.is_some()).count();
         let is_table = own.iter().filter(|line| line.has_tab_in_text).count() * 2 > own.len();
         let expected = (self.numbers.len() - 1) * self.step as usize + 1;
+        // Two columns may share the numbers.
+        let has_too_many_lines = own.len() > expected * 5 / 2;
         if self.step > 1 {
             let are_multiples = self.numbers.iter().all(|number| number.value.is_multiple_of(self.step));
+            let are_years = YEARS.contains(&self.numbers[0].value);
             return are_multiples
+                && !are_years
                 && !is_table
-                && own.len() * 3 >= expected * 2
-                && own.len() <= expected * 5 / 2;
+                && !has_too_many_lines
+                && own.len() * 3 >= expected * 2;
         }
 
-        let heights = self.numbers[0].height - self.numbers[self.numbers.len() - 1].height;
-        let is_court_paper =
-            self.numbers[0].value == 1 && COURT_LINES.contains(&self.numbers.len()) && heights > 0.6;
         let is_continued = |pair: &&[&Line]| {
             let [line, next] = [pair[0], pair[1]].map(Line::without_numbers);
             line.split(' ').count() >= PROSE_WORDS_MIN
@@ -148,10 +151,18 @@ impl Run {
                 && next.starts_with(|it: char| it.is_alphabetic() && !it.is_uppercase())
         };
         let continued = own.windows(2).filter(is_continued).count();
-        // Two columns may share the numbers. The entries of a list have more lines than numbers, and begin with a capital.
         let is_prose =
-            continued * 4 >= own.len() && own.len() <= expected * 5 / 2 && !self.numbers_entries(lines);
-        own.len() * 2 >= on_page && (is_court_paper && (!is_table || continued > 2) || is_prose && !is_table)
+            continued * 4 >= own.len() && !is_table && !has_too_many_lines && !self.numbers_entries(lines);
+
+        // A court's first page has no prose, but capitals and numbered lines that are empty.
+        let has_capitals =
+            own.iter().filter(|line| !line.text.contains(char::is_lowercase)).count() * 4 > own.len();
+        let is_list = continued <= 2 && (is_table || own.len() >= expected && !has_capitals);
+        let fills_page = self.numbers[0].height - self.numbers[self.numbers.len() - 1].height > 0.6;
+        let is_court_paper =
+            self.numbers[0].value == 1 && COURT_LINES.contains(&self.numbers.len()) && fills_page && !is_list;
+
+        !own.is_empty() && own.len() * 2 >= on_page && (is_prose || is_court_paper)
     }
 
     /// Whether each number begins a paragraph of its own.

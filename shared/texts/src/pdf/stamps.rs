@@ -53,13 +53,15 @@ pub fn remove(pages: &mut [Vec<Line>]) -> Option<String> {
         let recurs = times * 5 > pages.len() * 2;
         for Candidate { page, line, kind } in found {
             let has_body = pages[*page].iter().any(Line::is_upright);
+            // A poster's headline may be tilted.
+            let is_steep = pages[*page][*line].direction.y.abs() > 0.45;
             let text = &mut pages[*page][*line].text;
             let is_stamp = match kind {
                 Kind::Sideways => {
                     has_body && recurs && times > 1 || SIGNS.iter().any(|sign| text.contains(sign))
                 }
-                Kind::Footer => true,
-                Kind::Diagonal => recurs,
+                Kind::Footer => times > 1 || text.contains("http") || text.contains(char::is_numeric),
+                Kind::Diagonal => recurs && (is_steep || times > 2),
                 Kind::Upright => recurs && times > 2,
             };
             if is_stamp {

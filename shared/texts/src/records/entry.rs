@@ -30,7 +30,7 @@ impl Entry {
     }
 
     /// Adds a column that it does not have yet.
-    pub fn set(&mut self, name: &str, value: &str) {
+    pub fn add(&mut self, name: &str, value: &str) {
         self.names.push(name.to_owned());
         self.cells.push(value.to_owned());
     }
@@ -46,7 +46,7 @@ impl Entry {
             None if self.names.len() == COLUMNS_MAX => {
                 return Err(Refusal::TooLarge { what: "record", max: format!("{COLUMNS_MAX} columns") });
             }
-            None => self.set(name, value),
+            None => self.add(name, value),
         }
         Ok(())
     }

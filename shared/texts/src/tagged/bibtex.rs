@@ -12,6 +12,8 @@ use std::collections::BTreeMap;
 /// Further abbreviations, and longer ones, stand for themselves.
 const STRINGS_MAX: usize = 20_000;
 const STRING_BYTES_MAX: usize = 1000;
+/// A key, or the name of a field with the spaces around it.
+const NAME_BYTES_MAX: usize = 300;
 /// These fields are not LaTeX.
 const VERBATIM: [&str; 4] = ["url", "doi", "file", "eprint"];
 
@@ -69,8 +71,10 @@ impl Parser<'_> {
     fn entry(&mut self, kind: &str, rest: &mut &str) -> Result<(), Refusal> {
         let mut entry = Entry::default();
         entry.append("entry type", "", kind)?;
-        let key_bytes =
-            rest.find([',', '=', '}']).filter(|at| rest[*at..].starts_with(',')).unwrap_or_default();
+        let key_bytes = rest[..rest.floor_char_boundary(NAME_BYTES_MAX)]
+            .find([',', '=', '}'])
+            .filter(|at| rest[*at..].starts_with(','))
+            .unwrap_or_default();
         entry.append("citation key", "", rest[..key_bytes].trim())?;
         *rest = &rest[key_bytes..];
 
@@ -115,32 +119,43 @@ impl Parser<'_> {
     }
 }
 
-/// Takes a value in braces or quotes.
+/// Takes a value in braces or quotes. Its brackets may not match, so what follows a closing one decides.
 fn delimited<'a>(rest: &mut &'a str) -> Option<&'a str> {
     let end_sign = if rest.starts_with('{') { b'}' } else { b'"' };
     let inside = rest.strip_prefix(['{', '"'])?;
 
     let mut depth: usize = 0;
-    let mut bytes = inside.bytes().enumerate();
-    let mut end = None;
-    while let Some((at, byte)) = bytes.next() {
+    let mut end = inside.len();
+    for (at, byte) in inside.bytes().enumerate() {
+        let is_escaped = inside.as_bytes()[..at].ends_with(b"\\");
+        if byte == end_sign && ends_value(&inside[at + 1..], depth == 0 && !is_escaped) {
+            end = at;
+            break;
+        }
         match byte {
-            // A path on Windows may end with a backslash.
-            b'\\' if !inside[at + 1..].starts_with("},\n") => drop(bytes.next()),
-            _ if byte == end_sign && depth == 0 => {
-                end = Some(at);
-                break;
-            }
-            b'{' => depth += 1,
-            b'}' => depth = depth.saturating_sub(1),
+            b'{' if !is_escaped => depth += 1,
+            b'}' if !is_escaped => depth = depth.saturating_sub(1),
             _ => {}
         }
     }
+    *rest = inside.get(end + 1..).unwrap_or_default();
+    Some(&inside[..end])
+}
 
-    // A surplus brace in either direction must not cost the fields that follow.
-    let is_followed_well = |end: &usize| inside[end + 1..].trim_start().starts_with([',', '#', '}', ')']);
-    let line_end = || inside.lines().next().and_then(|line| line.rfind(char::from(end_sign)));
-    let end = end.filter(is_followed_well).or_else(line_end).or(end);
-    *rest = end.map_or("", |end| &inside[end + 1..]);
-    Some(&inside[..end.unwrap_or(inside.len())])
+/// Whether the next field, or the end of the entry, is `after` a closing bracket. Unless that is balanced, it must end its line too.
+fn ends_value(after: &str, is_balanced: bool) -> bool {
+    let after = &after[..after.floor_char_boundary(NAME_BYTES_MAX)];
+    if !is_balanced && !after.starts_with(",\n") {
+        return false;
+    }
+
+    let next = after.trim_start().strip_prefix(',').unwrap_or(after).trim_start();
+    let is_name =
+        |name: &str| name.trim_end().split(' ').count() <= 2 && !name.contains([',', '{', '}', '.', '$']);
+    let ends_entry = next.strip_prefix(['}', ')']).is_some_and(|end| {
+        let end = end.trim_start_matches([' ', ',']);
+        end.is_empty() || end.starts_with(['\n', '@', '%'])
+    });
+    let begins_field = next.split_once('=').is_some_and(|(name, _)| is_name(name));
+    next.is_empty() || ends_entry || begins_field || is_balanced && next.starts_with(['#', '%'])
 }

@@ -76,9 +76,32 @@ fn records_without_an_abstract_are_reported_and_without_any_the_titles_count() {
 #[test]
 fn a_text_that_mentions_tags_is_no_export() {
     let manual = format!("{}\nTY  - JOUR\nTI  - Ferries\n", "This is how a record looks. ".repeat(20));
-    for text in ["PT Barnum\nran a circus.\n", "@mira (thanks) x = 1\n", "@route(\"/\")\nx = 1\n", &manual] {
+    for text in [
+        "PT Barnum\nran a circus.\n",
+        "@mira (thanks) x = 1\n",
+        "PT session notes\nAM walked ten metres.\n",
+        &format!("Cite us:\n@book{{a,\n title = {{b}}}}\n{}", "The corpus has letters.\n".repeat(20)),
+        "@route(\"/\")\nx = 1\n",
+        &manual,
+    ] {
         assert!(extract("a.txt", text, "", false, None).unwrap().all() == text, "{text}");
     }
+}
+
+#[test]
+fn a_line_or_a_brace_in_an_abstract_does_not_end_it() {
+    check(
+        "a.ris",
+        "TY  - JOUR\nAB  - We studied\nIL - 6 in mice.\nER  - \n",
+        "",
+        "We studied IL - 6 in mice.",
+    );
+    check(
+        "a.bib",
+        "@book{a,\nabstract={It was {high}}, we think,\n and {so} on}\nyear=2019}\n",
+        "",
+        "It was high, we think, and so on",
+    );
 }
 
 #[test]

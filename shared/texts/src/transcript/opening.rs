@@ -1,6 +1,6 @@
 //! The ways in which people and programs begin a turn: a name, and perhaps a time before or after it.
 
-use crate::turns::{LABEL_BYTES_MAX, label};
+use crate::turns::{LABEL_BYTES_MAX, is_name, label};
 
 /// A name with its time, or with a range of times.
 const HEAD_BYTES_MAX: usize = LABEL_BYTES_MAX + 40;
@@ -9,11 +9,13 @@ const BARE_BYTES_MAX: usize = 40;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Form {
-    /// `Mira: Yes`, or in a deposition `A. Yes`.
+    /// `Mira: Yes`, or `Mira [0:03]: Yes`.
     Label,
-    /// `[00:00:05] Mira: Yes`, which is also how chats are logged.
+    /// `Q. Why?` and `A. So`, in a deposition.
+    Letter,
+    /// `[00:00:05] Mira: Yes` or `00:00:05 Mira`, which is also how chats are logged.
     Stamped,
-    /// A line that has only a name and a time: `Mira   0:03`, `[Mira] 09:12:00` or `00:00:02 Mira`.
+    /// A line that has only a name and a time: `Mira   0:03` or `[Mira] 09:12:00`.
     Heading,
     /// `Mira 0:03`, whose single space makes it look like `Genesis 1:10`.
     Loose,
@@ -30,13 +32,14 @@ pub struct Opening<'a> {
     pub said: &'a str,
 }
 
-/// `1:02`, `00:01:02` or `00:01:02.500`. f4 and MAXQDA write `00:01:02-5`.
+/// `1:02`, `00:01:02` or `00:01:02.500`. f4 and MAXQDA write `00:01:02-5`, and Premiere adds the frame.
 pub fn is_time(text: &str) -> bool {
     seconds(text).is_some()
 }
 
 pub fn seconds(time: &str) -> Option<u32> {
-    let (whole, fraction) = time.split_once(['.', ',', '-']).unwrap_or((time, "0"));
+    let with_frame = || time.rsplit_once(':').filter(|_| time.matches(':').count() == 3);
+    let (whole, fraction) = time.split_once(['.', ',', '-']).or_else(with_frame).unwrap_or((time, "0"));
     let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let (before, last) = whole.rsplit_once(':')?;
     if last.len() != 2 || !is_digits(fraction) || before.matches(':').count() > 1 {
@@ -47,10 +50,10 @@ pub fn seconds(time: &str) -> Option<u32> {
     })
 }
 
-/// Whether a time is that of a recording, unlike the `09:12` of a chat or a log.
+/// Whether a time is that of a recording, unlike the `09:12` of a chat or a log. Video editors begin at one hour.
 pub fn is_early(time: &str) -> bool {
-    let has_hours = time.matches(':').count() == 2;
-    seconds(time).is_some_and(|seconds| seconds < if has_hours { 3600 } else { 180 })
+    let has_hours = time.matches(':').count() > 1;
+    seconds(time).is_some_and(|seconds| seconds < if has_hours { 3600 + 180 } else { 180 })
 }
 
 /// Splits off a time at the start, with its brackets and the end of a range.
@@ -82,7 +85,7 @@ pub fn leading_time(text: &str) -> Option<(&str, &str)> {
 pub fn opening(line: &str) -> Option<Opening<'_>> {
     if let [b'Q' | b'A', b'.' | b' ', b' ' | b'\t', ..] | [b'Q' | b'A', b'\t', ..] = line.as_bytes() {
         return Some(Opening {
-            form: Form::Label,
+            form: Form::Letter,
             name: &line[..1],
             time: None,
             said: line[2..].trim_start(),
@@ -96,13 +99,15 @@ pub fn opening(line: &str) -> Option<Opening<'_>> {
     }
 
     let Some((time, rest)) = leading_time(line) else {
+        // f4 and MAXQDA can number the paragraphs.
+        let line =
+            line.trim_start_matches(|digit: char| digit.is_ascii_digit()).strip_prefix('\t').unwrap_or(line);
         return with_time_after_name(line).or_else(|| labelled(line));
     };
     let rest = rest.trim_start_matches(['-', '–', ' ']);
-    let heading =
-        || is_bare(rest).then_some(Opening { form: Form::Heading, name: rest, time: None, said: "" });
-    let stamped = labelled(rest).map(|opening| Opening { form: Form::Stamped, ..opening });
-    stamped.or_else(heading).map(|opening| Opening { time: Some(time), ..opening })
+    let alone = || is_bare(rest.trim_end_matches(')')).then_some((rest, ""));
+    let (name, said) = labelled(rest).map(|opening| (opening.name, opening.said)).or_else(alone)?;
+    Some(Opening { form: Form::Stamped, name, time: Some(time), said })
 }
 
 fn is_bare(line: &str) -> bool {
@@ -114,7 +119,10 @@ fn is_bare(line: &str) -> bool {
 fn labelled(line: &str) -> Option<Opening<'_>> {
     let head = &line[..line.floor_char_boundary(HEAD_BYTES_MAX)];
     let with_dash = || head.find("-\t").map(|at| (line[..at].trim_end(), line[at + 1..].trim_start()));
-    let (name, said) = label(line).or_else(with_dash).filter(|(name, _)| !name.is_empty())?;
+    let in_bold =
+        || Some((head.strip_prefix("**")?.split_once(":**")?.0, line.split_once(":**")?.1.trim_start()));
+    let (name, said) =
+        in_bold().or_else(|| label(line)).or_else(with_dash).filter(|(name, _)| !name.is_empty())?;
 
     // Rev puts the time after the colon.
     let timed = leading_time(said).filter(|_| said.starts_with(['[', '(', '#']));
@@ -128,7 +136,11 @@ fn with_time_after_name(line: &str) -> Option<Opening<'_>> {
     let gap = before.strip_suffix(['[', '(']).unwrap_or(before);
     let (time, rest) = leading_time(&line[gap.len()..])?;
     let name = gap.trim().trim_matches(['[', ']']).trim_end_matches([' ', '-', '–', '•', '|']);
-    if !name.contains(char::is_alphabetic) || name.len() > LABEL_BYTES_MAX {
+    // A sentence may have a time in the margin.
+    if !name.contains(char::is_alphabetic)
+        || name.len() > LABEL_BYTES_MAX
+        || name.ends_with(['.', '?', '!', ','])
+    {
         return None;
     }
 
@@ -139,6 +151,7 @@ fn with_time_after_name(line: &str) -> Option<Opening<'_>> {
         Some(said) if is_set_off => (Form::Label, said.trim_start()),
         None if rest.is_empty() && is_set_off => (Form::Heading, rest),
         None if rest.is_empty() && gap.ends_with(' ') => (Form::Loose, rest),
+        None if before.ends_with('[') && is_name(name) => (Form::Label, rest),
         _ => return None,
     };
     Some(Opening { form, name, time: Some(time), said })
@@ -163,6 +176,9 @@ mod tests {
             ("[00:00:02.5 - 00:00:04.0] Mira Holt: yes", Some("00:00:02.5"), "yes"),
             ("00:01:16\tMira Holt:\tyes", Some("00:01:16"), "yes"),
             ("Mira Holt 0:03", Some("0:03"), ""),
+            ("Mira Holt [00:00:05] yes", Some("00:00:05"), "yes"),
+            ("[00:00:05] **Mira Holt:** yes", Some("00:00:05"), "yes"),
+            ("12\tMira Holt: yes", None, "yes"),
             ("Mira Holt", None, ""),
         ] {
             let found = opening(line).unwrap_or_else(|| panic!("{line}"));

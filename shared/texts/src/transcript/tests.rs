@@ -140,3 +140,32 @@ fn a_preview_shows_the_turns_and_another_column_is_reported() {
         );
     }
 }
+
+#[test]
+fn an_unknown_label_is_a_speaker_only_if_it_is_written_like_the_others() {
+    let text = interview("~: S")
+        + "Ada Ng: Tea?\nHerring: That was all.\nMy Father: He fished.\nقال أبي: لا.\nMeeting ended after tea.\n";
+    check(
+        "a.txt",
+        text,
+        "",
+        &format!(
+            "{SPEECH}|Tea? Herring: That was all. My Father: He fished. قال أبي: لا. Meeting ended after tea."
+        ),
+    );
+    check(
+        "a.txt",
+        format!("Ada: okay we are on\n{}", interview("~: S")),
+        "",
+        &format!("Ada: okay we are on|{SPEECH}"),
+    );
+    check("a.txt", "I: Go on.\nA: So.\nI: And.\nA: Thus.\n", "", "Go on.|So.|And.|Thus.");
+    check("a.txt", "[Mira] 10:00:01\na\n[iPhone] 10:00:15\nb\n[Mira] 10:00:20\nc\n", "", "a|b|c");
+}
+
+#[test]
+fn an_answer_that_recurs_is_no_name() {
+    let text = "Mira\nDid you fish there?\nJon\nSure\nMira\nWas it cold at sea?\nJon\nIt was cold at sea.\n"
+        .repeat(4);
+    assert_eq!(extract("a.txt", text, "", false, None).unwrap().all().matches("Sure").count(), 4);
+}

@@ -1,7 +1,9 @@
 //! Chooses the Arrow types in which the columns of a Parquet file are read.
 
+use crate::columnar::projection::children;
+use arrow_ipc::convert::try_schema_from_ipc_buffer;
 use arrow_schema::{DataType, FieldRef, Schema, SchemaRef, TimeUnit};
-use parquet::arrow::parquet_to_arrow_schema;
+use parquet::arrow::{ARROW_SCHEMA_META_KEY, parquet_to_arrow_schema};
 use parquet::basic::{ConvertedType, Type as PhysicalType};
 use parquet::errors::Result;
 use parquet::file::metadata::FileMetaData;
@@ -11,14 +13,44 @@ use std::sync::Arc;
 /// Returns the schema that the library should assume for the file, and the schema of its batches.
 pub fn of(file: &FileMetaData) -> Result<(SchemaDescriptor, SchemaRef)> {
     let stored = SchemaDescriptor::new(without_annotations(&file.schema_descr().root_schema_ptr())?);
-    // Only the schema that Arrow embeds has the time zones. The file is complete without it.
+    // The file is complete without the schema that Arrow embeds.
     let embedded = parquet_to_arrow_schema(&stored, file.key_value_metadata());
     let schema = embedded.or_else(|_| parquet_to_arrow_schema(&stored, None))?;
 
-    let mut leaves = stored.columns().iter().map(|column| column.physical_type());
+    let mut zones =
+        time_zones(file).filter(|zones| zones.len() == stored.num_columns()).into_iter().flatten();
+    let leaves = stored
+        .columns()
+        .iter()
+        .map(|column| Leaf { stored: column.physical_type(), zone: zones.next().flatten() });
+    let mut leaves = leaves.collect::<Vec<_>>().into_iter();
     let fields: Vec<FieldRef> = schema.fields().iter().map(|field| as_read(field, &mut leaves)).collect();
-    drop(leaves);
     Ok((stored, Schema::new(fields).into()))
+}
+
+/// A column that is not nested.
+struct Leaf {
+    stored: PhysicalType,
+    zone: Option<Arc<str>>,
+}
+
+/// The time zone of each leaf. Only the embedded schema has them, and the library ignores those whose unit was changed in writing.
+fn time_zones(file: &FileMetaData) -> Option<Vec<Option<Arc<str>>>> {
+    fn add(data_type: &DataType, zones: &mut Vec<Option<Arc<str>>>) {
+        match (data_type, &children(data_type)[..]) {
+            (DataType::Dictionary(_, values), _) => add(values, zones),
+            (DataType::Timestamp(_, zone), _) => zones.push(zone.clone()),
+            (_, []) => zones.push(None),
+            (_, children) => children.iter().for_each(|child| add(child.data_type(), zones)),
+        }
+    }
+
+    let encoded =
+        file.key_value_metadata()?.iter().find(|pair| pair.key == ARROW_SCHEMA_META_KEY)?.value.as_ref()?;
+    let schema = try_schema_from_ipc_buffer(&data_encoding::BASE64.decode(encoded.as_bytes()).ok()?).ok()?;
+    let mut zones = Vec::new();
+    add(&DataType::Struct(schema.fields), &mut zones);
+    Some(zones)
 }
 
 /// Makes strings and intervals plain bytes. The library would refuse a file for one invalid byte in a string, and drop the months of an
@@ -41,8 +73,7 @@ fn without_annotations(node: &TypePtr) -> Result<TypePtr> {
     }
 }
 
-/// `leaves` yields the stored type of each column that is not nested.
-fn as_read(field: &FieldRef, leaves: &mut dyn Iterator<Item = PhysicalType>) -> FieldRef {
+fn as_read(field: &FieldRef, leaves: &mut dyn Iterator<Item = Leaf>) -> FieldRef {
     let data_type = match field.data_type() {
         DataType::List(item)
         | DataType::LargeList(item)
@@ -59,14 +90,14 @@ fn as_read(field: &FieldRef, leaves: &mut dyn Iterator<Item = PhysicalType>) -> 
     Arc::new(field.as_ref().clone().with_data_type(data_type))
 }
 
-fn leaf_as_read(data_type: &DataType, stored: Option<PhysicalType>) -> DataType {
+fn leaf_as_read(data_type: &DataType, leaf: Option<Leaf>) -> DataType {
+    let Some(Leaf { stored, zone }) = leaf else { return data_type.clone() };
     match (stored, data_type) {
         // Spark's timestamps. In nanoseconds, they would overflow before 1677.
-        (Some(PhysicalType::INT96), DataType::Timestamp(_, zone)) => {
-            DataType::Timestamp(TimeUnit::Microsecond, zone.clone())
-        }
+        (PhysicalType::INT96, DataType::Timestamp(..)) => DataType::Timestamp(TimeUnit::Microsecond, zone),
+        (_, DataType::Timestamp(unit, own)) => DataType::Timestamp(*unit, zone.or(own.clone())),
         // Views refer to the pages, so nothing is copied, and a dictionary is not expanded.
-        (Some(PhysicalType::BYTE_ARRAY), _) if !data_type.is_numeric() => DataType::BinaryView,
+        (PhysicalType::BYTE_ARRAY, _) if !data_type.is_numeric() => DataType::BinaryView,
         _ => data_type.clone(),
     }
 }
