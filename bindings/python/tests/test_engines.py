@@ -2,12 +2,14 @@
 
 import contextlib
 import itertools
+import json
 import os
 import pickle
 import signal
 
 import dask.dataframe
 import distributed
+import fsspec
 import pandas
 import polars
 import pyarrow
@@ -147,6 +149,85 @@ def test_dask_counts_files_and_columns(letters, parquet):
     assert wordraft.dask.count(frame["text"]) == wordraft.dask.count(frame, column="text") == expected
 
 
+def test_a_number_among_the_answers_is_a_word():
+    answers = pandas.DataFrame({"answer": ["the sea", 5, None], "code": [1, "b", 2.5]})
+    expected = wordraft.count(Text("the sea 5"))
+    assert wordraft.count(answers, column="answer") == wordraft.count(Text(answers["answer"])) == expected
+    assert [row["code"] for row in wordraft.texts(answers[:2], column="answer", rows=True)] == ["1", "b"]
+
+
+def test_a_data_set_of_hugging_face_is_a_table():
+    class Dataset:
+        """The part of `datasets.Dataset` that is used. That package would add 30 others."""
+
+        __module__ = "datasets.arrow_dataset"
+
+        def __init__(self, table):
+            self.table = table
+            self.column_names = table.column_names
+            self.num_rows = table.num_rows
+
+        def select_columns(self, names):
+            return Dataset(self.table.select(names))
+
+        def with_format(self, kind):
+            return {"arrow": self.table}[kind]
+
+    data = Dataset(pyarrow.table({"text": ["the sea"], "label": ["calm"]}))
+    assert wordraft.count(data, column="text") == wordraft.count(Text("the sea"))
+    assert wordraft.texts(data, column="text", rows=True)[0]["label"] == "calm"
+
+
+@pytest.fixture
+def store():
+    """A file system that only fsspec can read."""
+    system = fsspec.filesystem("memory")
+    yield system
+    system.store.clear()
+
+
+def test_dask_divides_a_large_file_wherever_it_lies(parquet, tmp_path, store):
+    cells = [cell for cell in CELLS if cell] * 20
+    (tmp_path / "a.jsonl").write_text("".join(json.dumps({"text": cell}) + "\n" for cell in cells))
+    (tmp_path / "a.txt").write_text("\n".join(cells), encoding="utf-8")
+    for name, options in [(parquet.name, {"column": "text"}), ("a.jsonl", {"column": "text"}), ("a.txt", {})]:
+        store.pipe(f"/corpus/{name}", (tmp_path / name).read_bytes())
+        expected = wordraft.count(tmp_path / name, **options)
+        for source in [tmp_path / name, f"memory://corpus/{name}"]:
+            assert len(wordraft.dask.partial_count(source, partitions=5, **options).dask) > 5
+            assert wordraft.dask.count(source, partitions=5, **options) == expected
+
+
+def test_a_hyphenated_word_does_not_depend_on_another_divided_file(tmp_path):
+    (tmp_path / "a.txt").write_text("the repre-\nsentatives\n" * 20)
+    (tmp_path / "b.txt").write_text("some representatives\n" * 20)
+    assert wordraft.dask.count(tmp_path, partitions=6) == wordraft.count(tmp_path)
+
+
+def test_folders_and_patterns_in_a_store_follow_the_rules_for_disks(parquet, store):
+    store.pipe({"/set/year=1/a.parquet": parquet.read_bytes(), "/set/_metadata": b"no", "/set/.a.crc": b"no"})
+    expected = wordraft.count(parquet, column="text")
+    with pytest.warns(wordraft.ReadWarning, match="_metadata was skipped"):
+        assert wordraft.dask.count("memory://set", column="text") == expected
+    assert wordraft.dask.count("memory://set/*/*.parquet", column="text") == expected
+
+
+def test_a_store_that_fails_gives_an_error_and_no_smaller_count(store, monkeypatch):
+    store.pipe({"/set/a.txt": b"the sea", "/set/b.txt": b"the ship"})
+    read = type(store).cat_file
+
+    def cat_file(self, path, **limits):
+        if path.endswith("b.txt"):
+            raise ConnectionError("the connection was reset")
+        return read(self, path, **limits)
+
+    monkeypatch.setattr(type(store), "cat_file", cat_file)
+    with pytest.raises(wordraft.Error, match="b.txt cannot be read: the connection was reset"):
+        wordraft.dask.count("memory://set")
+    with pytest.raises(wordraft.Error, match="URL"):
+        wordraft.count("memory://set")
+
+
 def test_dask_refuses_mistakes_before_it_starts(letters):
     frame = dask.dataframe.from_pandas(pandas.DataFrame({"text": ["a"]}), npartitions=1)
     for source, options, message in [
@@ -155,6 +236,9 @@ def test_dask_refuses_mistakes_before_it_starts(letters):
         (letters, {"colum": "text"}, "no option"),
         (Text("sea"), {}, "Dask counts paths"),
         (frame, {}, "pass a series"),
+        ("memory://none.txt", {}, "no such file"),
+        ("elvish://a.txt", {}, "cannot be opened"),
+        (letters, {"storage_options": {"anon": True}}, "only to URLs"),
     ]:
         with pytest.raises(wordraft.Error, match=message):
             wordraft.dask.count(source, **options)

@@ -104,6 +104,7 @@ pub static SUITES: [Suite; 21] = [
             "shared/texts/src/columnar.rs",
             "shared/texts/src/libzstd.rs",
             "shared/texts/src/records",
+            "shared/texts/src/share.rs",
         ],
         minutes: 5,
         install: &[],
@@ -415,7 +416,7 @@ fn columnar(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
         ])
     };
     let mut tests = cargo("test");
-    filters::add(&mut tests, &[], &["columnar", "packed_text"])?;
+    filters::add(&mut tests, &[], &["columnar", "packed_text", "unpack"])?;
     tally.tests("Parquet and Arrow", "their readers, which the first tier leaves out", [tests]);
     tally.check("Clippy", "on those readers", || check(cargo("clippy").args(["--", "--deny", "warnings"])));
     Ok(())

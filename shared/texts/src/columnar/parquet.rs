@@ -14,7 +14,10 @@ use base::limits;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReader;
 use parquet::arrow::{FieldLevels, ProjectionMask, parquet_to_arrow_field_levels};
 use parquet::basic::Compression;
-use parquet::file::metadata::{ColumnChunkMetaData, ParquetMetaData, ParquetMetaDataReader};
+use parquet::file::metadata::{
+    ColumnChunkMetaData, ParquetMetaData, ParquetMetaDataOptions, ParquetMetaDataReader,
+    ParquetStatisticsPolicy,
+};
 use parquet::schema::types::SchemaDescriptor;
 use std::ops::Range;
 use std::sync::Arc;
@@ -62,8 +65,16 @@ impl File {
     pub fn open(file: Seekable, share: Range<u64>, memory_max: u64) -> Result<File, Refusal> {
         let last = file.size().saturating_sub(1);
         let file = CheckedFile::new(file, memory_max);
-        let metadata =
-            ParquetMetaDataReader::new().parse_and_finish(&file).map_err(|why| file.refusal(why))?;
+
+        // Statistics would only take memory.
+        let options = ParquetMetaDataOptions::new()
+            .with_column_stats_policy(ParquetStatisticsPolicy::SkipAll)
+            .with_encoding_stats_policy(ParquetStatisticsPolicy::SkipAll)
+            .with_size_stats_policy(ParquetStatisticsPolicy::SkipAll);
+        let metadata = ParquetMetaDataReader::new()
+            .with_metadata_options(Some(options))
+            .parse_and_finish(&file)
+            .map_err(|why| file.refusal(why))?;
         let (stored, schema) = schema::of(metadata.file_metadata()).map_err(|why| file.refusal(why))?;
 
         let mut groups = Vec::new();

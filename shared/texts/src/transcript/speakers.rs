@@ -78,7 +78,10 @@ impl Speakers {
                 begins_early && turns.len() <= 3 && first.said.is_empty() && first.form != Form::Loose
             }
             // Verses begin with chapter 1.
-            Form::Heading => counts.len() > 1 || first.time.is_some_and(|time| time.starts_with('0') || time.len() > "10:30".len()),
+            Form::Heading => {
+                counts.len() > 1
+                    || first.time.is_some_and(|time| time.starts_with('0') || time.len() > "10:30".len())
+            }
             // A chat or a programme begins each line with the time of day.
             Form::Stamped => begins_early,
             // In `Genesis 1:10: And so`, the name rarely changes.
