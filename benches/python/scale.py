@@ -67,7 +67,9 @@ def size_of(folder: Path) -> int:
 
 def comparable(value: Any) -> Any:
     if isinstance(value, dict):
-        return {name: comparable(field) for name, field in value.items() if name not in ("document", "fields")}
+        # Headlines are prose, and those of the release rest on another test.
+        ignored = ("document", "fields", "headline")
+        return {name: comparable(field) for name, field in value.items() if name not in ignored}
     if isinstance(value, list):
         return list(map(comparable, value))
     return f"{value:.6g}" if isinstance(value, float) else value
