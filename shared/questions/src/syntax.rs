@@ -197,7 +197,7 @@ fn compile_within(pattern: &str, keeps_case: bool, bytes_max: usize) -> Result<R
     built.map_err(|error| {
         if let regex::Error::CompiledTooBig(_) = error {
             let message =
-                format!("the regular expression is too large: it would take over {} MB", bytes_max >> 20);
+                format!("the compiled regular expression exceeds the size limit of {} MB", bytes_max >> 20);
             return ErrorKind::Invalid
                 .error(message, r"repeat fewer times, or write \w+ or [a-z] instead of \w{100}");
         }
@@ -246,6 +246,16 @@ mod tests {
         let rows = r"Lov(e|ing), (old|new) ships?|glov.+, \d{3,4}, ä\w+, [(|]?a, do.’t, old-ships?";
         assert_eq!(hits(rows, text).unwrap(), [2, 3, 1, 1, 1, 1, 1]);
         assert_eq!(hits("(a+)+b", &"a".repeat(200)).unwrap(), [0]);
+    }
+
+    #[test]
+    fn only_a_few_expressions_of_a_table_may_be_large() {
+        let rows =
+            |count| (0..count).map(|more| format!(r"\w{{10,{}}}", 50 + more)).collect::<Vec<_>>().join("; ");
+        assert_eq!(hits(&rows(1), "an extraordinary sea").unwrap(), [1]);
+        assert!(
+            hits(&rows(base::limits::LARGE_REGEXES_MAX + 1), "").unwrap_err().message.contains("size limit")
+        );
     }
 
     #[test]

@@ -82,7 +82,7 @@ impl TranscriptReader<'_, '_, '_> {
         let Some(opening) = opening else { return self.text(marked) };
 
         self.title = None;
-        self.turns.begin_turn(opening.name)?;
+        self.turns.begin_turn(&names::spaced(opening.name))?;
         if let Some(time) = opening.time {
             self.turns.begin_caption(time);
         }

@@ -4,6 +4,8 @@ use super::has_extension;
 
 /// Databases put their name, the date or a record's number before the first record.
 const PREFACE_BYTES_MAX: usize = 300;
+/// Word turns a hyphen between spaces into a dash.
+const DASHES: [char; 2] = ['-', '–'];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Dialect {
@@ -86,9 +88,9 @@ impl Dialect {
         let (tag, rest) = line.split_at(length);
         let spaces = rest.chars().take_while(|letter| letter.is_whitespace()).count();
         let value = match self {
-            Dialect::Ris if length == 2 && spaces > 1 => rest.trim_start().strip_prefix('-')?,
-            Dialect::NarrowRis if length == 2 && spaces > 0 => rest.trim_start().strip_prefix('-')?,
-            Dialect::Medline if length <= 4 => rest.trim_start().strip_prefix('-')?,
+            Dialect::Ris if length == 2 && spaces > 1 => rest.trim_start().strip_prefix(DASHES)?,
+            Dialect::NarrowRis if length == 2 && spaces > 0 => rest.trim_start().strip_prefix(DASHES)?,
+            Dialect::Medline if length <= 4 => rest.trim_start().strip_prefix(DASHES)?,
             Dialect::WebOfScience | Dialect::EndNote if length == 2 => rest,
             _ => return None,
         };

@@ -2,6 +2,7 @@
 
 use super::opening::{Form, Opening};
 use crate::turns::is_name;
+use std::borrow::Cow;
 
 /// The labels of a title page, which may name a speaker too.
 const FIELDS: &str = "title author authors name date time place location subject keywords duration length file project narrator \
@@ -25,6 +26,11 @@ fn first_word(name: &str) -> &str {
 
 fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+}
+
+/// A name with ordinary spaces. Word processors put in others.
+pub fn spaced(name: &str) -> Cow<'_, str> {
+    if name.is_ascii() { name.into() } else { name.split_whitespace().collect::<Vec<_>>().join(" ").into() }
 }
 
 /// Whether it could be a speaker's name, if it recurs.

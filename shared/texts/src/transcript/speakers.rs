@@ -3,7 +3,7 @@
 //! The shares below are loose on purpose. Each condition rules out one kind of text, and a transcript has to meet all.
 
 use super::candidates::{Candidates, Turn};
-use super::names::{is_interviewer, is_like, is_numbered_speaker, may_be_name};
+use super::names::{is_interviewer, is_like, is_numbered_speaker, may_be_name, spaced};
 use super::opening::{Form, Opening, is_early, seconds};
 use crate::turns::is_name;
 use std::collections::{BTreeMap, BTreeSet};
@@ -142,7 +142,7 @@ impl Speakers {
 
     /// Whether this line begins a turn. An unknown name without a time needs the beginning of a paragraph and of a sentence.
     pub fn has(&self, opening: &Opening<'_>, is_after_sentence: bool) -> bool {
-        let is_known = self.names.contains(opening.name);
+        let is_known = self.is_known(opening.name);
         let begins_sentence =
             opening.said.starts_with(|letter: char| letter.is_alphabetic() && !letter.is_lowercase());
         match opening.form {
@@ -164,7 +164,7 @@ impl Speakers {
     }
 
     pub fn is_known(&self, name: &str) -> bool {
-        self.names.contains(name)
+        self.names.contains(name) || self.names.contains(&*spaced(name))
     }
 }
 

@@ -80,7 +80,7 @@ fn no_speech_is_taken_for_a_title() {
 
 #[test]
 fn a_paragraph_stays_with_its_speaker() {
-    let text = interview("~: S") + "- Note: this too.\nLook: a ferry.\n";
+    let text = interview("~: S") + "Jon\u{A0}Reed: Yes.\n- Note: this too.\nLook: a ferry.\n";
     assert_eq!(fields("a.txt", &text, "text").len(), 4);
     assert!(
         extract("a.txt", &text, "", false, None).unwrap().all().contains("- Note: this too.\nLook: a ferry.")
