@@ -5,6 +5,7 @@
 mod candidates;
 mod names;
 mod opening;
+mod signs;
 mod speakers;
 #[cfg(test)]
 mod tests;

@@ -194,9 +194,9 @@ pub fn layout(name: &str, head: &[u8], has_markup: bool) -> Option<Layout> {
     }
 
     let is_whole = head.len() < super::HEAD_BYTES && str::from_utf8(head).is_ok();
-    let has_speakers = || if is_whole { Speakers::of(&text).is_some() } else { Speakers::may_follow(&text) };
-    let is_undecided =
-        !has_markup && !has_extension(name, "log") && (Vendor::may_follow(&text) || has_speakers());
+    let is_undecided = !has_markup
+        && !has_extension(name, "log")
+        && (Vendor::may_follow(&text) || Speakers::may_follow(&text, is_whole));
     is_undecided.then_some(Layout::Undecided)
 }
 

@@ -3,6 +3,8 @@
 use super::opening::{Form, Opening};
 use crate::turns::is_name;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 /// The labels of a title page, which may name a speaker too.
 const FIELDS: &str = "title author authors name date time place location subject keywords duration length file project narrator \
@@ -19,6 +21,11 @@ const MONTHS: &str = "jan feb mar apr may jun jul aug sep oct nov dec";
 /// Programs number the speakers whom they cannot name.
 const NUMBERED: &str = "speaker sprecher locuteur intervenant orador hablante";
 const INTERVIEWERS: &str = "i iv int interviewer interviewerin moderator entrevistador enquêteur";
+
+/// A `Narrator` is also the one who is interviewed.
+static OTHER_LABELS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+    NO_NAMES.split(' ').chain(FIELDS.split(' ')).filter(|word| *word != "narrator").collect()
+});
 
 fn first_word(name: &str) -> &str {
     name.split(|letter: char| !letter.is_alphabetic()).next().unwrap_or_default()
@@ -38,16 +45,15 @@ pub fn may_be_name(opening: &Opening<'_>) -> bool {
     let Opening { form, name, time, said } = *opening;
     // In a meeting, people call themselves what they like.
     let is_from_program = time.is_some() && form != Form::Loose;
-    let is_short = form == Form::Label && name.split(' ').count() <= 2 && !said.is_empty();
+    let words_max = if name.starts_with(char::is_lowercase) { 1 } else { 2 };
+    let is_short = form == Form::Label && !said.is_empty() && name.split(' ').nth(words_max).is_none();
     if !(is_from_program || is_short || is_name(name)) {
         return false;
     }
 
     let word = first_word(name);
-    let is_date = is_among(MONTHS, word) && name.ends_with(char::is_numeric);
-    // `Narrator` is also the one who is interviewed.
-    let is_field = is_among(FIELDS, word) && !word.eq_ignore_ascii_case("narrator");
-    !word.is_empty() && !is_among(NO_NAMES, word) && !is_field && !is_date
+    let is_date = name.ends_with(char::is_numeric) && is_among(MONTHS, word);
+    !word.is_empty() && !OTHER_LABELS.contains(word.to_lowercase().as_str()) && !is_date
 }
 
 pub fn is_field(name: &str) -> bool {

@@ -95,7 +95,12 @@ pub fn opening(line: &str) -> Option<Opening<'_>> {
     // Most lines end here. The last byte is that of the wide colon.
     let head = &line.as_bytes()[..line.len().min(HEAD_BYTES_MAX)];
     if memchr::memchr3(b':', b'\t', 0x9A, head).is_none() {
-        return is_bare(line).then_some(Opening { form: Form::Bare, name: line, time: None, said: "" });
+        return (is_bare(line) && !line.starts_with(char::is_lowercase)).then_some(Opening {
+            form: Form::Bare,
+            name: line,
+            time: None,
+            said: "",
+        });
     }
 
     let Some((time, rest)) = leading_time(line) else {

@@ -5,6 +5,7 @@
 use super::candidates::{Candidates, Turn};
 use super::names::{is_interviewer, is_like, is_numbered_speaker, may_be_name, spaced};
 use super::opening::{Form, Opening, is_early, seconds};
+use super::signs::has_signs;
 use crate::turns::is_name;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,8 +53,15 @@ impl Speakers {
             .or_else(|| Speakers::in_conversation(&found, true))
     }
 
-    /// Whether more of a text is worth a look. Its first turns may be long.
-    pub fn may_follow(head: &str) -> bool {
+    /// Whether the `head` of a file is a transcript, or if it is not whole, may begin one. Its first turns may be long.
+    pub fn may_follow(head: &str, is_whole: bool) -> bool {
+        if !has_signs(head, is_whole) {
+            return false;
+        }
+        if is_whole {
+            return Speakers::of(head).is_some();
+        }
+
         let found = Candidates::of(head);
         let is_spoken = |turn: &&Turn<'_>| {
             turn.opening.form != Form::Bare && is_name(turn.opening.name) && turn.text.is_finished
