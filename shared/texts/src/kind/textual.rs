@@ -196,7 +196,7 @@ pub fn layout(name: &str, head: &[u8], has_markup: bool) -> Option<Layout> {
     let is_whole = head.len() < super::HEAD_BYTES && str::from_utf8(head).is_ok();
     let is_undecided = !has_markup
         && !has_extension(name, "log")
-        && (Vendor::may_follow(&text) || Speakers::may_follow(&text, is_whole));
+        && (Vendor::may_follow(&text, is_whole) || Speakers::may_follow(&text, is_whole));
     is_undecided.then_some(Layout::Undecided)
 }
 

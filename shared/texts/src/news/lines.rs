@@ -26,7 +26,7 @@ pub enum Vendor {
 impl Vendor {
     /// An export begins with the header of an article, or with the vendor's cover. It marks where each article begins or ends.
     pub fn of(sample: &str) -> Option<Vendor> {
-        if !Vendor::may_follow(sample) {
+        if !Vendor::may_follow(sample, false) {
             return None;
         }
         let lines: Vec<&str> = crate::filled_lines(sample).map(str::trim).collect();
@@ -52,17 +52,24 @@ impl Vendor {
         }
     }
 
-    pub fn may_follow(head: &str) -> bool {
-        crate::filled_lines(head).any(|line| line.len() <= 2 * LINE_BYTES_MAX && is_length(line.trim()))
+    /// Whether the `head` of a file states an article's length. All marks have a word like `Document`.
+    pub fn may_follow(head: &str, is_whole: bool) -> bool {
+        let bytes = head.as_bytes();
+        let is_mark = |at: usize| {
+            bytes[at + 1..].get(..3).is_some_and(|it| it.eq_ignore_ascii_case(b"ocu") || it == b"oku")
+        };
+        if is_whole && head.is_ascii() && !memchr::memchr_iter(b'D', bytes).any(is_mark) {
+            return false;
+        }
+        crate::filled_lines(head).any(|line| line.len() <= 2 * LINE_BYTES_MAX && is_length(line.trim_end()))
     }
 }
 
 /// `526 words` or `LENGTH: 526 words`.
 pub fn is_length(line: &str) -> bool {
-    // Most lines end here.
-    if line.len() > LINE_BYTES_MAX
-        || !matches!(line.as_bytes().last(), Some(b's' | b'r' | b'e' | b'n' | b'd' | 0xB2))
-    {
+    // Most lines end here. Only a first letter is ever a capital.
+    let end = line.as_bytes().last_chunk::<3>();
+    if line.len() > LINE_BYTES_MAX || !WORDS.iter().any(|unit| unit.as_bytes().last_chunk() == end) {
         return false;
     }
     let Some((before, unit)) = line.rsplit_once(char::is_whitespace) else { return false };
