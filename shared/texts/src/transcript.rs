@@ -11,6 +11,7 @@ mod speakers;
 mod tests;
 
 pub use opening::{is_early, is_time};
+pub use signs::is_in_time;
 pub use speakers::Speakers;
 
 use crate::Refusal;

@@ -1,6 +1,6 @@
 //! Recognises captions in plain text by their times. [`transcript`](crate::transcript) recognises speakers.
 
-use crate::transcript::{Speakers, TITLE_BYTES_MAX, is_early, is_time};
+use crate::transcript::{Speakers, TITLE_BYTES_MAX, is_early, is_in_time, is_time};
 
 /// A line that has only a time, as YouTube writes before each caption.
 pub fn heading(line: &str) -> Option<&str> {
@@ -25,8 +25,7 @@ pub fn begins_with_cue(text: &str) -> bool {
 /// Times of day, as in a diary or a log, rarely begin at zero.
 pub fn has_times(head: &str) -> bool {
     let bytes = head.as_bytes();
-    let has_time =
-        memchr::memchr_iter(b':', bytes).any(|at| bytes.get(at + 1).is_some_and(u8::is_ascii_digit));
+    let has_time = memchr::memchr_iter(b':', bytes).any(|at| is_in_time(bytes, at));
     if !has_time && !super::has(bytes, b"->") {
         return false;
     }

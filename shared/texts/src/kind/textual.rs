@@ -45,7 +45,17 @@ const OTHER_MARKUP: [(&str, &str, &str); 18] = [
     ("SGML or XML", "sgml sgm smi xml", "<doc>|<doc |<text>|<text |<!doctype |<p>"),
 ];
 
-/// The first three bytes of those starts, which rule out nearly every line.
+/// Headers that nobody types.
+const MAIL_HEADERS: [&str; 6] = [
+    "mime-version:",
+    "message-id:",
+    "return-path:",
+    "received: from",
+    "received: by",
+    "content-type: multipart/",
+];
+
+/// The first three bytes of the starts in [`OTHER_MARKUP`], which rule out nearly every line.
 static FIRST_BYTES: LazyLock<Vec<[u8; 3]>> = LazyLock::new(|| {
     let starts = OTHER_MARKUP.iter().flat_map(|(.., starts)| starts.split('|'));
     starts.filter_map(|start| start.as_bytes().first_chunk().copied()).collect()
@@ -202,7 +212,10 @@ pub fn layout(name: &str, head: &[u8], has_markup: bool) -> Option<Layout> {
 
 /// Whether a plain text may have Project Gutenberg's header and licence.
 pub fn mentions_gutenberg(head: &[u8]) -> bool {
-    has(&narrowed(head).to_ascii_lowercase(), b"project gutenberg")
+    // The search is for the rarest letter.
+    let text = narrowed(head);
+    memchr::memchr2_iter(b'j', b'J', &text)
+        .any(|at| at >= 3 && has_start(&text[at - 3..], b"project gutenberg"))
 }
 
 /// Whether a line starts with the name of a mail header and a colon.
@@ -214,7 +227,11 @@ pub fn is_header_line(line: &[u8]) -> bool {
 /// Whether `text` starts with one of the alternatives, which `|` separates. Ignores case.
 fn begins(text: &[u8], starts: &str) -> bool {
     let mut starts = starts.as_bytes().split(|byte| *byte == b'|').filter(|start| !start.is_empty());
-    starts.any(|start| text.get(..start.len()).is_some_and(|own| own.eq_ignore_ascii_case(start)))
+    starts.any(|start| has_start(text, start))
+}
+
+fn has_start(text: &[u8], start: &[u8]) -> bool {
+    text.get(..start.len()).is_some_and(|own| own.eq_ignore_ascii_case(start))
 }
 
 /// Whether `text` starts with one of these elements and another tag, unlike the line `<Teiko> hello` of a chat.
@@ -262,16 +279,16 @@ fn is_mail(text: &[u8]) -> bool {
         let lines = lines(text).skip(usize::from(after_from(text).is_some()));
         lines.take_while(|line| is_header_line(line) || begins(line, " |\t"))
     };
-    let is_sent = after_from(text).is_some()
-        || headers().any(|line| begins(line, "content-|x-|newsgroups:|lines:|in-reply-to:"));
-    let is_evidence = |line| {
-        begins(
-            line,
-            "mime-version:|message-id:|return-path:|received: from|received: by|content-type: multipart/",
-        ) || begins(line, "from:")
-            && (is_sent && line.contains(&b'@') || headers().any(|line| begins(line, "sent:")))
+    let is_sent = || {
+        after_from(text).is_some()
+            || headers().any(|line| begins(line, "content-|x-|newsgroups:|lines:|in-reply-to:"))
     };
-    headers().count() > 1 && headers().any(is_evidence)
+    let is_evidence = |line| {
+        MAIL_HEADERS.iter().any(|header| has_start(line, header.as_bytes()))
+            || has_start(line, b"from:")
+                && (is_sent() && line.contains(&b'@') || headers().any(|line| begins(line, "sent:")))
+    };
+    headers().any(is_evidence) && headers().count() > 1
 }
 
 /// Whether the first column numbers the tokens, as in most versions of CoNLL.

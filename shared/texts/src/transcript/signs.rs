@@ -48,7 +48,7 @@ pub fn has_signs(text: &str, is_whole: bool) -> bool {
 }
 
 /// Whether the colon at `at` is that of `0:03`. In `Gen1:10`, it is not.
-fn is_in_time(text: &[u8], at: usize) -> bool {
+pub fn is_in_time(text: &[u8], at: usize) -> bool {
     if !matches!(text[at + 1..], [b'0'..=b'9', b'0'..=b'9', ..]) {
         return false;
     }
