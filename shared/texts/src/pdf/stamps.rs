@@ -35,9 +35,12 @@ struct Candidate {
 pub fn remove(pages: &mut [Vec<Line>]) -> Option<String> {
     let mut candidates: BTreeMap<String, Vec<Candidate>> = BTreeMap::new();
     let body_size = median(pages.iter().flatten().map(|line| line.size));
-    for (page, lines) in pages.iter().enumerate().filter(|(_, lines)| is_upright(lines, body_size)) {
+    for (page, lines) in pages.iter().enumerate() {
+        let is_upright = is_upright(lines, body_size);
         for (at, line) in lines.iter().enumerate() {
-            if let Some(kind) = kind_of(line, lines, body_size) {
+            if let Some(kind) =
+                kind_of(line, lines, body_size).filter(|kind| is_upright || *kind == Kind::Footer)
+            {
                 candidates.entry(letters_of(&line.text)).or_default().push(Candidate {
                     page,
                     line: at,

@@ -423,6 +423,14 @@ fn stamps_and_watermarks_are_left_out_but_not_the_label_of_an_axis() {
 }
 
 #[test]
+fn a_stamp_is_left_out_below_a_turned_table() {
+    let stamp = "BT /F 8 Tf 50 10 Td (Downloaded from Hull) Tj ET";
+    let table = "BT /F 8 Tf 0 1 -1 0 150 200 Tm (Tons of herring landed in each year) Tj ET";
+    let (text, _) = with_remarks(&[block(12, 400, "One page") + stamp, format!("{table} {stamp}")]);
+    assert!(text.contains("herring") && !text.contains("Hull"), "{text}");
+}
+
+#[test]
 fn a_wrong_ligature_is_reported_with_three_words() {
     let remarks = |text| with_remarks(&[block(12, 400, text)]).1;
     let examples = "\"staOon\", \"meeOng\", \"naOve\"".to_owned();
