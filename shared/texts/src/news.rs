@@ -90,7 +90,7 @@ fn for_each_article(
     let mut parse = |text: &str, is_first: bool| {
         let lines: Vec<&str> = text.lines().collect();
         let article = match vendor {
-            // What precedes the first mark is the request.
+            // The text before the first mark is the request.
             Vendor::Nexis if is_first => None,
             Vendor::Nexis | Vendor::NexisUni => nexis::article(vendor, &lines, is_first),
             Vendor::Factiva => factiva::article(&lines, is_first),

@@ -5,7 +5,7 @@ const SHORTCODE_BYTES_MAX: usize = 100;
 /// Discord's ids have 17 digits and more. Shorter ones may be something else in a table that is not known to be a chat.
 const ID_DIGITS_MIN: usize = 15;
 
-/// What readers see of the code between `<` and `>`. A bare id has no word. Outside a chat, only unmistakable codes are understood.
+/// The visible text of the code between `<` and `>`. A bare id has no word. Outside a chat, only unmistakable codes are understood.
 pub fn shown(code: &str, is_chat: bool) -> Option<String> {
     let (target, label) = code.split_once('|').map_or((code, None), |(target, label)| (target, Some(label)));
     let (sign, id) = target.split_at_checked(1)?;

@@ -60,7 +60,11 @@ impl Dialect {
         match self {
             Dialect::WebOfScience => value.len() == 1,
             Dialect::Medline => value.parse::<u64>().is_ok(),
-            _ => true,
+            Dialect::Ris
+            | Dialect::NarrowRis
+            | Dialect::EndNote
+            | Dialect::BibTex
+            | Dialect::TabSeparated => true,
         }
     }
 

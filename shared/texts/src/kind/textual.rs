@@ -45,7 +45,7 @@ const OTHER_MARKUP: [(&str, &str, &str); 18] = [
     ("SGML or XML", "sgml sgm smi xml", "<doc>|<doc |<text>|<text |<!doctype |<p>"),
 ];
 
-/// Headers that nobody types.
+/// Headers that only mail programs write.
 const MAIL_HEADERS: [&str; 6] = [
     "mime-version:",
     "message-id:",

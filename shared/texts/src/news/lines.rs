@@ -119,7 +119,7 @@ pub fn is_copyright(line: &str) -> bool {
             || line.contains("ights"))
 }
 
-/// Whether a line is short, begins or goes on with a day, and has a year.
+/// Whether a line is short, begins or continues with a day, and has a year.
 pub fn is_date(line: &str) -> bool {
     let numbers = || line.split(|letter: char| !letter.is_ascii_digit()).filter(|number| !number.is_empty());
     let has_year = numbers().any(|number| number.len() == 4 && number.starts_with(['1', '2']));

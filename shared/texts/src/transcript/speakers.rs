@@ -93,7 +93,9 @@ impl Speakers {
             // A chat or a programme begins each line with the time of day.
             Form::Stamped => begins_early,
             // In `Genesis 1:10: And so`, the name rarely changes.
-            _ => is_share(changes_in(&turns), 20, turns.len()),
+            Form::Label | Form::Letter | Form::Loose | Form::Bare => {
+                is_share(changes_in(&turns), 20, turns.len())
+            }
         };
 
         let spoken = turns.iter().filter(|turn| turn.text.bytes > 0).count();
