@@ -1,4 +1,4 @@
-//! Certificate pinning: a client trusts a relay's own authority if the link has its fingerprint.
+//! Which servers a client trusts: those of a relay's own authority, if the link has its fingerprint, or those that the system trusts.
 
 use super::authority::fingerprint_of;
 use super::provider;
@@ -8,25 +8,62 @@ use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signat
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use session::fragment::Fingerprint;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// A configuration that trusts only this authority.
 pub fn client_config(authority: Fingerprint) -> ClientConfig {
+    config(Roots::Pinned(authority))
+}
+
+/// A configuration that trusts the system's authorities. They are loaded for the first handshake: that takes longer than most
+/// requests without TLS, and a container may have none.
+pub fn system_client_config() -> ClientConfig {
+    config(Roots::System(OnceLock::new()))
+}
+
+fn config(roots: Roots) -> ClientConfig {
     let provider = provider();
     let builder = ClientConfig::builder_with_provider(provider.clone()).with_safe_default_protocol_versions();
     let builder = builder.expect("the provider has ciphers for these versions");
-    let verifier = Arc::new(Verifier { authority, provider });
+    let verifier = Arc::new(Verifier { roots, provider });
     builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth()
 }
 
 #[derive(Debug)]
+enum Roots {
+    Pinned(Fingerprint),
+    System(OnceLock<Result<Arc<dyn ServerCertVerifier>, Error>>),
+}
+
+#[derive(Debug)]
 struct Verifier {
-    authority: Fingerprint,
+    roots: Roots,
     provider: Arc<CryptoProvider>,
 }
 
+impl Verifier {
+    /// Finds the pinned authority in the chain, and makes it the only root.
+    fn pinned(
+        &self,
+        authority: Fingerprint,
+        chain: &[CertificateDer<'_>],
+    ) -> Result<Arc<dyn ServerCertVerifier>, Error> {
+        let Some(root) = chain.iter().find(|certificate| fingerprint_of(certificate) == authority) else {
+            return Err(Error::InvalidCertificate(CertificateError::UnknownIssuer));
+        };
+        let mut roots = RootCertStore::empty();
+        roots.add(root.clone().into_owned())?;
+        let verifier =
+            WebPkiServerVerifier::builder_with_provider(roots.into(), self.provider.clone()).build();
+        Ok(verifier.map_err(|error| Error::General(error.to_string()))?)
+    }
+
+    fn system(&self) -> Result<Arc<dyn ServerCertVerifier>, Error> {
+        Ok(Arc::new(rustls_platform_verifier::Verifier::new(self.provider.clone())?))
+    }
+}
+
 impl ServerCertVerifier for Verifier {
-    /// Finds the pinned authority in the chain, and then verifies as usual with it as the only root.
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -35,15 +72,10 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let is_ours = |it: &&CertificateDer<'_>| fingerprint_of(it) == self.authority;
-        let Some(authority) = chain.iter().find(is_ours) else {
-            return Err(Error::InvalidCertificate(CertificateError::UnknownIssuer));
+        let verifier = match &self.roots {
+            Roots::Pinned(authority) => self.pinned(*authority, chain)?,
+            Roots::System(loaded) => loaded.get_or_init(|| self.system()).clone()?,
         };
-        let mut roots = RootCertStore::empty();
-        roots.add(authority.clone().into_owned())?;
-        let verifier =
-            WebPkiServerVerifier::builder_with_provider(roots.into(), self.provider.clone()).build();
-        let verifier = verifier.map_err(|error| Error::General(error.to_string()))?;
         verifier.verify_server_cert(certificate, chain, name, ocsp, now)
     }
 

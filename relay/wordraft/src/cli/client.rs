@@ -24,29 +24,20 @@ pub struct Http {
 
 /// Makes a client. It connects with its first request.
 pub fn of(link: &Link) -> Result<Client, Failure> {
-    // Fails only if a provider is already installed.
-    let _installed = rustls::crypto::ring::default_provider().install_default();
-    let builder = || {
-        // Clients without a user agent get responses in the format of the first release.
-        let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
-        let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
-        let builder = builder.default_headers(identity_headers(link));
-        // This timeout would abort uploads to a busy relay. The client detects stalls itself.
-        #[cfg(target_os = "linux")]
-        let builder = builder.tcp_user_timeout(None);
-        // A proxy would reach its own machine, and would see the token.
-        let builder = if link.hosts().all(is_loopback) { builder.no_proxy() } else { builder };
-        match link.authority() {
-            Some(authority) => builder.tls_backend_preconfigured(trust::client_config(authority)),
-            None => builder,
-        }
-    };
-    // A container may have no certificates, and needs none for a link without TLS.
-    let is_plain = link.origin().starts_with("http://");
-    let built = builder()
+    // Clients without a user agent get responses in the format of the first release.
+    let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
+    let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
+    let builder = builder.default_headers(identity_headers(link));
+    // This timeout would abort uploads to a busy relay. The client detects stalls itself.
+    #[cfg(target_os = "linux")]
+    let builder = builder.tcp_user_timeout(None);
+    // A proxy would reach its own machine, and would see the token.
+    let builder = if link.hosts().all(is_loopback) { builder.no_proxy() } else { builder };
+
+    let tls = link.authority().map_or_else(trust::system_client_config, trust::client_config);
+    let client = builder
+        .tls_backend_preconfigured(tls)
         .build()
-        .or_else(|error| if is_plain { builder().tls_certs_only([]).build() } else { Err(error) });
-    let client = built
         .map_err(|error| Failure::failed(format!("no connection can be made: {}", root_cause(&error))))?;
     Ok(Client::new(Http { client }, link.into(), Timeouts::default()))
 }

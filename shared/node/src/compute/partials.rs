@@ -5,7 +5,10 @@
 //! header = totals, open edges, landmarks, segments    a hash for each `PARTIAL_SEGMENT_BYTES` of the table
 //! ```
 
+mod preface;
 mod seeking;
+
+pub(super) use preface::with_preface;
 
 use super::{Blocks, ComputeError, Landmark};
 use crate::block::BlockName;
@@ -13,6 +16,7 @@ use base::codec;
 use base::ids::Hash;
 use base::limits;
 use bytes::{BufMut, Bytes, BytesMut};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use words::{
@@ -65,19 +69,23 @@ pub(super) fn store(table: &Table, edges: Vec<u8>) -> (Bytes, Vec<Landmark>) {
         }
     }
     let header = Header { totals: table.totals(), edges, landmarks: landmarks.clone(), segments };
-    let header = codec::encode(ENCODING_VERSION, &header);
-    let mut stored = BytesMut::with_capacity(HEAD_BYTES + header.len() + bytes.len());
+    (with_header(&header, bytes), landmarks)
+}
+
+fn with_header(header: &impl Serialize, body: &[u8]) -> Bytes {
+    let header = codec::encode(ENCODING_VERSION, header);
+    let mut stored = BytesMut::with_capacity(HEAD_BYTES + header.len() + body.len());
     stored.put_slice(Hash::of(&header).as_bytes());
-    stored.put_u32_le(u32::try_from(header.len()).expect("a front is smaller than what is counted in it"));
+    stored.put_u32_le(u32::try_from(header.len()).expect("a header is smaller than its table"));
     stored.put_slice(&header);
-    stored.put_slice(bytes);
-    (stored.freeze(), landmarks)
+    stored.put_slice(body);
+    stored.freeze()
 }
 
 /// The landmarks of a verified partial.
 pub(super) fn landmarks(stored: &[u8]) -> Option<Vec<Landmark>> {
     let (digest, end) = head(stored)?;
-    Some(header(digest, stored.get(HEAD_BYTES..end)?)?.landmarks)
+    Some(header::<Header>(digest, stored.get(HEAD_BYTES..end)?)?.landmarks)
 }
 
 /// Returns the header's digest and end offset.
@@ -88,18 +96,27 @@ fn head(stored: &[u8]) -> Option<(Hash, usize)> {
     fits.then_some((Hash::from_bytes(*digest), HEAD_BYTES + header_bytes))
 }
 
-fn header(digest: Hash, bytes: &[u8]) -> Option<Header> {
+fn header<H: DeserializeOwned>(digest: Hash, bytes: &[u8]) -> Option<H> {
     if Hash::of(bytes) != digest {
         return None;
     }
     codec::decode(ENCODING_VERSION, bytes, limits::PARTIAL_BYTES_MAX).ok()
 }
 
+/// The entries for words that are hyphenated at a line end.
+type Pairs = Vec<(Vec<u8>, u64)>;
+
 /// A partial whose header has been read.
 pub(super) struct PartialReader {
     name: BlockName,
     segments: Vec<Segment>,
+    /// The candidate split points, which also shorten the search for a word.
+    landmarks: Vec<Landmark>,
+    /// Where the partial and its table begin in the block.
+    partial_at: usize,
     table_at: u64,
+    /// The hyphenated words, if a [preface] has listed them.
+    listed_pairs: Option<Pairs>,
     pub totals: Totals,
     pub edges: Vec<u8>,
 }
@@ -131,15 +148,36 @@ pub(super) trait Source {
 impl PartialReader {
     /// Reads the header.
     pub fn open(name: BlockName, blocks: &mut dyn Blocks) -> Result<PartialReader, ComputeError> {
+        let first = blocks.read_part(name, 0, FIRST_READ_BYTES)?;
+        PartialReader::open_at(name, 0, first, blocks)
+    }
+
+    /// Reads the header of a partial at some offset in its block. `stored` has its first bytes.
+    fn open_at(
+        name: BlockName,
+        partial_at: usize,
+        mut stored: Bytes,
+        blocks: &mut dyn Blocks,
+    ) -> Result<PartialReader, ComputeError> {
         let missing = || ComputeError::InputMissing(name);
-        let mut stored = blocks.read_part(name, 0, FIRST_READ_BYTES)?;
         let (digest, end) = head(&stored).ok_or_else(missing)?;
         if stored.len() < end {
-            stored = blocks.read_part(name, 0, end)?;
+            stored = blocks.read_part(name, partial_at as u64, end)?;
         }
+
         let header = stored.get(HEAD_BYTES..end).and_then(|bytes| header(digest, bytes));
-        let Header { totals, edges, segments, .. } = header.ok_or_else(missing)?;
-        Ok(PartialReader { name, segments, table_at: end as u64, totals, edges })
+        let Header { totals, edges, landmarks, segments } = header.ok_or_else(missing)?;
+        let table_at = (partial_at + end) as u64;
+        Ok(PartialReader {
+            name,
+            segments,
+            landmarks,
+            partial_at,
+            table_at,
+            listed_pairs: None,
+            totals,
+            edges,
+        })
     }
 
     /// The offset of the last landmark at or before `word`.

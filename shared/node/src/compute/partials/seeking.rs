@@ -1,6 +1,6 @@
 //! Reads single words or one range from a stored partial, and verifies only the segments that it touches.
 
-use super::{PartialReader, Source as _};
+use super::{Pairs, PartialReader, Source as _};
 use crate::compute::{Blocks, ComputeError};
 use base::ids::Hash;
 use base::limits::PARTIAL_SEGMENT_BYTES;
@@ -55,7 +55,11 @@ impl PartialReader {
     }
 
     /// The entries for words that are hyphenated at a line end.
-    pub fn pairs(&self, blocks: &mut dyn Blocks) -> Result<Vec<(Vec<u8>, u64)>, ComputeError> {
+    pub fn pairs(&self, blocks: &mut dyn Blocks) -> Result<Pairs, ComputeError> {
+        if let Some(pairs) = &self.listed_pairs {
+            return Ok(pairs.clone());
+        }
+
         let control_characters = WordRange { from: Vec::new(), to: Some(b" ".to_vec()) };
         let mut words = self.words(0, &control_characters);
         let mut pairs = Vec::new();
@@ -83,6 +87,10 @@ impl PartialReader {
                 break;
             }
             around.start = around.start.max(landmark.offset as usize);
+        }
+        let before = self.landmarks.partition_point(|landmark| landmark.word.as_slice() <= word);
+        if let Some(nearer) = self.landmarks[..before].last() {
+            around.start = around.start.max(nearer.offset as usize).min(around.end);
         }
 
         // Few of these entries are in the next segment, so that one is read only if the search gets there.

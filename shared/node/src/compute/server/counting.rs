@@ -59,7 +59,7 @@ fn count_run(chunks: &[Hash], tables: &mut WordTables<'_>) -> Result<Counted, Co
         let (name, totals, edges) = table.header();
         let (_, edges, _) = Partial::decode_edges(edges).map_err(|_| ComputeError::InputMissing(name))?;
         let input_bytes = totals.bytes + edges.bytes() as u64;
-        Ok(Counted { partial: blocks.read(name)?, input_bytes, documents: Vec::new(), had_tables: true })
+        Ok(Counted { partial: table.partial(blocks)?, input_bytes, documents: Vec::new(), had_tables: true })
     };
     if let Some(counted) = tables.read(Subject::Run(chunks), &read) {
         return Ok(counted);

@@ -1,6 +1,6 @@
 //! The word table of each text, so that it is counted once. See `docs/decisions/0016-questions-go-to-the-texts.md`.
 //!
-//! A table has the format of a partial. A text of one chunk has one table, without edges. A longer text has one for each *run*:
+//! A table is a partial with a preface. A text of one chunk has one table, without edges. A longer text has one for each *run*:
 //! 1, 2, 4 … or 32 chunks that start at a multiple of that number. The tables of small texts share 256 *shelves*.
 //!
 //! Tables and shelves are stored as receipts, which are evicted when space is needed, and never given to other members.
@@ -115,7 +115,8 @@ impl<'a> WordTables<'a> {
     /// Returns `None` if the table is missing or damaged.
     pub fn read<T>(&mut self, subject: Subject<'_>, reading: Reading<'_, T>) -> Option<T> {
         let name = self.name(subject);
-        let read = |blocks: &mut dyn Blocks| reading(&PartialReader::open(name, blocks).ok()?, blocks).ok();
+        let read =
+            |blocks: &mut dyn Blocks| reading(&PartialReader::open_table(name, blocks).ok()?, blocks).ok();
         if let Some(new) = self.new.get(&name) {
             return read(&mut InMemory(new));
         }
@@ -128,7 +129,7 @@ impl<'a> WordTables<'a> {
         read(&mut InMemory(self.shelf(shelf_of(chunk)).tables.get(&chunk)?))
     }
 
-    /// Counts a text or run, and keeps its table. Returns it plain and as a partial. Hyphenated words are not rejoined.
+    /// Counts a text or run, and keeps its table. Returns it plain and as it is stored. Hyphenated words are not rejoined.
     pub fn count(&mut self, subject: Subject<'_>) -> Result<(Table, Bytes), ComputeError> {
         let (table, edges) = match subject {
             Subject::Text(chunk) => {
@@ -147,7 +148,8 @@ impl<'a> WordTables<'a> {
             }
         };
 
-        let (stored, _) = partials::store(&table, edges);
+        let (partial, _) = partials::store(&table, edges);
+        let stored = partials::with_preface(&table, &partial);
         self.keep(subject, stored.clone());
         Ok((table, stored))
     }
@@ -159,7 +161,7 @@ impl<'a> WordTables<'a> {
     ) -> Result<T, ComputeError> {
         let (_, stored) = self.count(subject)?;
         let blocks = &mut InMemory(&stored);
-        reading(&PartialReader::open(self.name(subject), blocks)?, blocks)
+        reading(&PartialReader::open_table(self.name(subject), blocks)?, blocks)
     }
 
     fn keep(&mut self, subject: Subject<'_>, stored: Bytes) {
@@ -222,7 +224,7 @@ fn shelf_name(rules: Hash, number: u8) -> BlockName {
 }
 
 /// One table, under any name.
-struct InMemory<'a>(&'a Bytes);
+pub(in crate::compute) struct InMemory<'a>(pub &'a Bytes);
 
 impl Blocks for InMemory<'_> {
     fn read(&mut self, _: BlockName) -> Result<Bytes, ComputeError> {

@@ -2,7 +2,7 @@
 //! `docs/decisions/0007-a-table-in-ranges.md`.
 
 use crate::compute::{Landmark, Reduced};
-use crate::state_machine::{JobResult, TableRange, WorkerShare};
+use crate::state_machine::{JobResult, TablePart, WorkerShare};
 use base::limits;
 use std::collections::BTreeMap;
 use words::{SummaryWord, Totals, WordRange, is_landmark};
@@ -26,12 +26,12 @@ impl Reduction {
 
     /// Decides on the ranges, once. Returns how many there are.
     ///
-    /// Those of the `base` are kept if they are enough, so that each of its blocks is read once.
-    pub fn cut(&mut self, range_bytes: u64, base: &[TableRange]) -> usize {
+    /// They begin where those of the `base` do if it has enough, so that each of its blocks is read once.
+    pub fn cut(&mut self, range_bytes: u64, base: Option<&JobResult>, threads: u32) -> usize {
         if self.ranges.is_empty() {
             let mut words = splitters(&self.partials, self.bytes, range_bytes);
-            if base.len() > words.len() {
-                words = base[1..].iter().map(|range| range.from.clone()).collect();
+            if let Some(base) = base.filter(|base| base.ranges.len() > words.len()) {
+                words = base_splitters(base, range_bytes, u64::from(threads).max(words.len() as u64 + 1));
             }
             self.ranges = WordRange::cut_at(words);
             self.done = vec![None; self.ranges.len()];
@@ -137,6 +137,26 @@ fn splitters(
     splitters
 }
 
+/// Chooses among the split points of an earlier result. That had a range for every few partials, and each range costs a task and a
+/// sync, so neighbours are joined as long as `ranges_min` remain.
+fn base_splitters(base: &JobResult, range_bytes: u64, ranges_min: u64) -> Vec<Vec<u8>> {
+    let parts: Vec<TablePart<'_>> = base.parts().skip(1).collect();
+    let table_bytes: u64 = base.table.iter().map(|block| u64::from(block.bytes)).sum();
+    // A table in one range ends with its totals, which the reducer could not take from a base in several.
+    let ranges = table_bytes.div_ceil(range_bytes.max(1)).max(ranges_min).max(2);
+    if ranges > parts.len() as u64 {
+        return parts.iter().map(|part| part.from.to_vec()).collect();
+    }
+
+    let mut splitters = Vec::new();
+    for range in 1..ranges {
+        let nearest = parts.iter().min_by_key(|part| part.offset.abs_diff(table_bytes * range / ranges));
+        splitters.extend(nearest.map(|part| part.from.to_vec()));
+    }
+    splitters.dedup();
+    splitters
+}
+
 fn check(reduced: &Reduced, words: &WordRange, document_bytes: &[u64], top: u32) -> Result<(), &'static str> {
     let Reduced { summary, documents, table } = reduced;
     let is_first = words.is_first();
@@ -165,7 +185,7 @@ fn check(reduced: &Reduced, words: &WordRange, document_bytes: &[u64], top: u32)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state_machine::BlockRef;
+    use crate::state_machine::{BlockRef, TableRange};
     use words::Summary;
 
     fn landmarks(spacing: u64, wanted: usize) -> Vec<Landmark> {
@@ -187,12 +207,12 @@ mod tests {
     fn ranges_are_about_equal_and_as_many_as_it_takes() {
         let check = |partials: &[(u64, usize)], range_bytes, expected: usize| {
             let mut reduction = noted(partials);
-            assert_eq!(reduction.cut(range_bytes, &[]), expected, "{partials:?} {range_bytes}");
+            assert_eq!(reduction.cut(range_bytes, None, 1), expected, "{partials:?} {range_bytes}");
             let ranges = reduction.ranges();
             assert!(ranges[0].is_first() && ranges[expected - 1].is_last());
             assert!(ranges.windows(2).all(|two| two[0].to.as_ref() == Some(&two[1].from)));
             assert!(ranges.windows(2).all(|two| two[0].from < two[1].from));
-            assert_eq!(reduction.cut(1, &[]), expected, "decided once");
+            assert_eq!(reduction.cut(1, None, 1), expected, "decided once");
         };
         check(&[], 100, 1);
         check(&[(100, 3)], 100, 1);
@@ -201,6 +221,28 @@ mod tests {
         check(&[(1600, 15); 4], 1, 16);
         check(&[(1600, 0); 4], 100, 1);
         check(&[(1 << 20, 16); 3], 0, 17);
+    }
+
+    #[test]
+    fn the_small_ranges_of_a_base_are_joined_but_every_thread_gets_one() {
+        let base = |ranges: u8| JobResult {
+            ranges: (0..ranges)
+                .map(|range| TableRange { from: vec![b'a'; range.into()], blocks: 1 })
+                .collect(),
+            table: vec![BlockRef { hash: base::ids::Hash::of(b""), bytes: 100 }; ranges.into()],
+            ..JobResult::default()
+        };
+        let check = |ranges, range_bytes, threads, expected: &[usize]| {
+            let mut reduction = noted(&[(10, 0)]);
+            reduction.cut(range_bytes, Some(&base(ranges)), threads);
+            let starts: Vec<usize> = reduction.ranges().iter().map(|range| range.from.len()).collect();
+            assert_eq!(starts, expected);
+        };
+        check(8, 1000, 1, &[0, 4]);
+        check(8, 1000, 4, &[0, 2, 4, 6]);
+        check(8, 200, 1, &[0, 2, 4, 6]);
+        check(3, 1000, 16, &[0, 1, 2]);
+        check(1, 1000, 16, &[0]);
     }
 
     #[test]
@@ -238,7 +280,7 @@ mod tests {
         let totals = |total, bytes| Totals { total, unique: total, bytes, lines: 0 };
         let check = |range: usize, change: &dyn Fn(&mut Reduced), is_good: bool| {
             let mut reduction = noted(&[(200, 1)]);
-            assert_eq!(reduction.cut(100, &[]), 2);
+            assert_eq!(reduction.cut(100, None, 1), 2);
             assert!(reduction.validate(2, &Reduced::default(), &[4, 5], 1).is_none());
             let words = reduction.ranges()[range].clone();
             let inside = if range == 0 { b"0".to_vec() } else { words.from.clone() };

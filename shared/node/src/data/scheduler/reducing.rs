@@ -16,9 +16,11 @@ const FEW_TASKS: u32 = 1024;
 
 impl Scheduler {
     pub(super) fn reduce(&mut self, context: &mut Context<'_>, map: &HolderMap, workers: &Workers) {
+        let threads =
+            workers.values().filter(|worker| !worker.shares_link()).map(|worker| worker.threads).sum();
         let mut ready = Vec::new();
         for run in self.runs.values_mut().filter(|run| run.is_counted() && run.committing.is_none()) {
-            run.cut_ranges(range_bytes(run, workers, context.config.range_bytes));
+            run.cut_ranges(range_bytes(run, threads, context.config.range_bytes), threads);
             ready.extend(run.open_ranges(context.now).into_iter().map(|task| (run.job.id, task)));
         }
         for (id, task) in ready {
@@ -95,9 +97,7 @@ impl Scheduler {
 }
 
 /// The partials per range. With excerpts, smaller ranges move no more bytes, and let all servers merge.
-fn range_bytes(run: &Run, workers: &Workers, bytes_max: u64) -> u64 {
-    let threads: u32 =
-        workers.values().filter(|worker| !worker.shares_link()).map(|worker| worker.threads).sum();
+fn range_bytes(run: &Run, threads: u32, bytes_max: u64) -> u64 {
     if !run.has_shortcuts() || threads <= 1 {
         return bytes_max;
     }

@@ -152,9 +152,9 @@ impl Run {
     }
 
     /// Creates the reduce tasks, once counting is done.
-    pub fn cut_ranges(&mut self, range_bytes: u64) {
-        let ranges =
-            self.reduction.cut(range_bytes, self.cut.base.as_ref().map_or(&[], |base| &base.result.ranges));
+    pub fn cut_ranges(&mut self, range_bytes: u64, threads: u32) {
+        let base = self.cut.base.as_ref().map(|base| &base.result);
+        let ranges = self.reduction.cut(range_bytes, base, threads);
         self.states.resize_with(self.cut.slices.len() + ranges, TaskState::default);
     }
 
