@@ -24,10 +24,15 @@ pub struct Http {
 
 /// Makes a client. It connects with its first request.
 pub fn of(link: &Link) -> Result<Client, Failure> {
+    named(link, &person::name())
+}
+
+/// The same, for a client whose changes bear this name.
+pub fn named(link: &Link, author: &str) -> Result<Client, Failure> {
     // Clients without a user agent get responses in the format of the first release.
     let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
     let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
-    let builder = builder.default_headers(identity_headers(link));
+    let builder = builder.default_headers(identity_headers(link, author));
     // This timeout would abort uploads to a busy relay. The client detects stalls itself.
     #[cfg(target_os = "linux")]
     let builder = builder.tcp_user_timeout(None);
@@ -43,10 +48,10 @@ pub fn of(link: &Link) -> Result<Client, Failure> {
 }
 
 /// Headers that identify the user. Only contributors need a persistent key.
-fn identity_headers(link: &Link) -> HeaderMap {
+fn identity_headers(link: &Link, author: &str) -> HeaderMap {
     let contributes = link.token().is_some_and(|token| token.permission() == Permission::Contribute);
     let key = if contributes { person::key() } else { None };
-    let headers = [(NAME_HEADER, Some(api::url_part(&person::name()))), (KEY_HEADER, key)];
+    let headers = [(NAME_HEADER, Some(api::url_part(author))), (KEY_HEADER, key)];
     let shown = |(header, value): (HeaderName, Option<String>)| Some((header, value?.parse().ok()?));
     headers.into_iter().filter_map(shown).collect()
 }

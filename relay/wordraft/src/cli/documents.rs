@@ -9,7 +9,7 @@ use super::size::thousands;
 use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload, versions};
 use api::client::{Method, Request};
-use api::{AddedDocument, DescribedText, DocumentList, DocumentView, MissingChunks, Renaming};
+use api::{AddedDocument, DescribedText, DocumentList, DocumentView, MissingChunks, RefusedFile, Renaming};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
@@ -106,6 +106,11 @@ impl Storing {
         let inputs = input::all(files)?;
         inputs.iter().try_for_each(|input| fields::check(&self.fields_of(input)))?;
         Ok(inputs)
+    }
+
+    /// Checks the fields that every text would get.
+    pub fn check(&self) -> Result<(), Failure> {
+        fields::check(&self.fields.all())
     }
 
     fn fields_of(&self, input: &Input) -> TextFields {
@@ -240,6 +245,17 @@ pub async fn store(
     storing: &Storing,
     mut stored: impl FnMut(AddedDocument) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
+    check_refused(&store_readable(client, inputs, names, storing, |_, document| stored(document)).await?)
+}
+
+/// Like [`store`], but returns the unreadable files.
+pub async fn store_readable(
+    client: &Client,
+    inputs: &[Input],
+    names: Vec<String>,
+    storing: &Storing,
+    mut stored: impl FnMut(&Input, AddedDocument) -> Result<(), Failure>,
+) -> Result<Vec<RefusedFile>, Failure> {
     let mut described = Vec::new();
     let sent = upload::all(client, inputs, names, &storing.reading, true, |input, document| {
         let name = &document.document.name;
@@ -248,14 +264,14 @@ pub async fn store(
         if !fields.is_empty() {
             described.push(DescribedText { text: document.document.id.to_string(), fields });
         }
-        stored(document)
+        stored(input, document)
     })
     .await;
 
     // Set the fields of the stored texts even if a later upload failed.
-    let described = fields::describe(client, described).await.map(drop);
-    check_refused(&sent?)?;
-    described
+    let described = fields::describe(client, described).await;
+    let refused = sent?;
+    described.map(|_| refused)
 }
 
 async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Output) -> Result<(), Failure> {

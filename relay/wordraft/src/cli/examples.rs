@@ -9,7 +9,7 @@ pub const FIRST_STEPS: [Example; 4] = [
     ("Count their words, without a cluster", "wordraft count --local texts"),
     (
         "Explore them in a browser, with fields from their file names",
-        "wordraft open --fields 'year author *' texts",
+        "wordraft open --project texts --fields 'year author *'",
     ),
     ("Start a cluster, and print its link", "wordraft relay --nodes 3"),
 ];

@@ -19,7 +19,7 @@ pub struct Search {
     mdns: bool,
     /// Use this room of the relay, by name or id. With --mdns: choose the relay that hosts it
     #[arg(long, global = true, value_name = "ROOM")]
-    room: Option<String>,
+    pub room: Option<String>,
     /// File with the room's secret, if the link does not contain it
     #[arg(long, global = true, value_name = "FILE")]
     secret_file: Option<PathBuf>,

@@ -37,6 +37,7 @@ mod other_cluster;
 mod output;
 mod preview;
 mod progress;
+mod project;
 mod reading;
 mod recover;
 mod relay;

@@ -1,15 +1,18 @@
 //! `wordraft open`: from files to the page in one command.
 
+use super::client::Client;
 use super::documents::{self, Storing};
 use super::failure::Failure;
 use super::link::Link;
-use super::output::Output;
+use super::output::{Output, printable};
+use super::project::{self, Project};
 use super::{Global, client, local_network, relay, reopened, signals};
 use api::client::{Request, StatusCode};
+use api::{Options, Submission};
 use local::Input;
 use server::api::ClusterView;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -18,16 +21,25 @@ use url::{Host, Url};
 /// How long the program on the relay's port may take to say what it is.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The most frequent words, by which the page recognises the language.
+const PAGE_WORDS: u32 = 50;
+
+const KEEP_OPEN: &str = "Keep this window open while you work. Ctrl-C quits; your texts are kept.";
+
 /// Open the page in a browser, with these files
 ///
 /// If no relay runs on this computer, this command starts one that only this computer can reach, and runs until you press Ctrl-C.
 /// The texts are still there at the next start.
 #[derive(Debug, clap::Args)]
-#[command(mut_group("Storing", |group| group.args(Storing::ids()).requires("files")))]
+#[command(mut_group("Storing", |group| group.args(Storing::ids()).requires("texts")))]
+#[command(group(clap::ArgGroup::new("texts").args(["files", "project"])))]
 pub struct Arguments {
     /// Files, directories, or patterns such as 'docs/**/*.txt'
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
+    /// Give this folder a room of its own, and follow its edits, renames and deletions until you press Ctrl-C
+    #[arg(long, value_name = "FOLDER")]
+    project: Option<PathBuf>,
     /// Only print the link, including its secret
     #[arg(long)]
     no_browser: bool,
@@ -35,9 +47,15 @@ pub struct Arguments {
     storing: Storing,
 }
 
-pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
+pub async fn run(global: &Global, mut arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     // A mistyped name should start nothing.
     let inputs = arguments.storing.inputs(arguments.files.clone())?;
+    arguments.project = arguments.project.as_deref().map(project::folder).transpose()?;
+    arguments.storing.check()?;
+    if arguments.project.is_some() && global.search.room.is_some() {
+        return Err(Failure::usage("a project has a room of its own").hint("leave out --room or --project"));
+    }
+
     let link = &global.relay;
     let address = local_address(link);
     // A link with a secret belongs to a relay with other options than we would start it with.
@@ -46,7 +64,9 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     {
         return serve(address, link, &inputs, &arguments, output).await;
     }
-    signals::exit_on_signal(global.json, || std::future::ready(()));
+    if arguments.project.is_none() {
+        signals::exit_on_signal(global.json, || std::future::ready(()));
+    }
     let link = match address {
         Some(address) if link.pass().is_none() => of_running_relay(link, address.port()).await?,
         _ => link.clone(),
@@ -59,7 +79,12 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         let hint = "start that relay, or leave out the link and its secret to work on this computer";
         Err(if error.status().is_none() { error.with_hint(hint) } else { error })
     })?;
-    show(&link, &inputs, &arguments, output).await
+
+    let Some(folder) = &arguments.project else { return show(&link, &inputs, &arguments, output).await };
+    tokio::select! {
+        _ = signals::received() => Ok(()),
+        end = follow(&link, folder, &arguments, output) => end,
+    }
 }
 
 /// The address in a link that a relay without options could serve on this computer.
@@ -113,6 +138,17 @@ async fn serve(
     };
     let secret = running.secret_file.as_deref().map(local_network::read_secret).transpose()?;
     let link = Link::new(format!("http://{}", running.addr), link.room().clone(), None).or_pass(secret);
+    if let Some(folder) = &arguments.project {
+        let signal = tokio::select! {
+            signal = signal => signal,
+            end = follow(&link, folder, arguments, output) => {
+                let _the_first_failure_matters = running.shutdown().await;
+                return end;
+            }
+        };
+        return signals::stop(signal, running.shutdown()).await;
+    }
+
     let mut end = Err(Failure::interrupted());
     let showing = async {
         end = show(&link, inputs, arguments, output).await;
@@ -120,7 +156,7 @@ async fn serve(
         if let Err(failure) = &end {
             failure.report(output.is_json());
         }
-        print_message!("Keep this window open while you work. Ctrl-C quits; your texts are kept.");
+        print_message!("{KEEP_OPEN}");
         std::future::pending().await
     };
     let signal = tokio::select! {
@@ -146,8 +182,11 @@ async fn show(
     })
     .await;
     let known = reopened::tidy(&client, &mut stored).await;
-    // The terminal may be on a projector.
-    let shown = if arguments.no_browser { link.for_browser() } else { link.to_string() };
+    if !stored.is_empty() && !arguments.no_browser {
+        let _the_page_offers_it_too = count_all(&client).await;
+    }
+
+    let shown = shown(link, arguments);
     if output.is_json() {
         output.json(&serde_json::json!({"link": shown, "documents": stored}))?;
     } else {
@@ -158,9 +197,60 @@ async fn show(
         output.line(shown)?;
     }
     output.flush()?;
+    end.and(start_browser(link, arguments)).and(known.map(drop))
+}
+
+/// Gives the page an answer to open on.
+async fn count_all(client: &Client) -> Result<(), Failure> {
+    let documents = documents::chosen_once(client, "").await?.iter().map(|text| text.id).collect();
+    let options = Options { mode: words::Mode::default(), top: PAGE_WORDS, verify: 1, sequence: 1 };
+    client.submit(&Submission { documents, options }).await?;
+    Ok(())
+}
+
+/// Opens the page on a project, and follows its folder. Returns only if it has no room, or if another process follows it.
+async fn follow(
+    relay: &Link,
+    folder: &Path,
+    arguments: &Arguments,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let mut project = Project::open(relay, folder, &arguments.storing).await?;
+    let update = if project.is_followed_here() { Some(project.update().await) } else { None };
+
+    let shown = shown(&project.link, arguments);
+    if output.is_json() {
+        let files = update.as_ref().and_then(|update| update.as_ref().ok());
+        output.json(&serde_json::json!({"link": shown, "room": project.link.room(), "files": files}))?;
+    } else {
+        output.line(shown)?;
+    }
+    output.flush()?;
+    let browser = start_browser(&project.link, arguments);
+
+    let Some(update) = update else {
+        print_message!("Another wordraft follows this folder already, with the options that it was given.");
+        return browser;
+    };
+    if let Ok(changes) = &update {
+        print_message!("{changes}");
+    }
+    for failure in [browser.as_ref().err(), update.as_ref().err()].into_iter().flatten() {
+        failure.report(output.is_json());
+    }
+    print_message!("Following {}. {KEEP_OPEN}", printable(&folder.to_string_lossy()));
+    project.follow(update.err(), output.is_json()).await
+}
+
+/// The terminal may be on a projector.
+fn shown(link: &Link, arguments: &Arguments) -> String {
+    if arguments.no_browser { link.for_browser() } else { link.to_string() }
+}
+
+fn start_browser(link: &Link, arguments: &Arguments) -> Result<(), Failure> {
     if !arguments.no_browser && open::that_detached(link.for_browser()).is_err() {
         let failure = Failure::failed("no browser could be started");
-        return end.and(Err(failure.hint("open the link yourself; --no-browser prints all of it")));
+        return Err(failure.hint("open the link yourself; --no-browser prints all of it"));
     }
-    end.and(known.map(drop))
+    Ok(())
 }

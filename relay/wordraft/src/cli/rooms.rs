@@ -8,14 +8,19 @@ use super::output::{Output, printable};
 use super::text_table::{self, left, or_dash, right};
 use super::{Global, recover, signals, size, time};
 use api::client::{Method, Request};
-use api::{InvitationList, JoinCode, NewRoom, ROOMS_PATH, RoomList, RoomView, code};
+use api::{InvitationList, JoinCode, NewRoom, ROOM_TITLE_MAX, ROOMS_PATH, RoomList, RoomView, code};
 use base::ids::RoomName;
 use base::time::Time;
+use node::program::Level;
 use node::wire::fragment::{Fragment, Pass};
 use serde_json::json;
-use server::api::LinkList;
+use server::api::{ClusterView, LinkList};
 use std::io::{BufReader, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// An empty room reaches the newest protocol level in about a second.
+const UPGRADE_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Create, list, download and delete the rooms that the relays keep
 ///
@@ -78,11 +83,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let rooms = Rooms { client: client::of(&global.relay)?, link: &global.relay };
     match arguments.command {
         Command::Ls => write(&rooms.list().await?, output),
-        Command::Create { name } => {
-            let room =
-                rooms.client.fetch(Request::new(Method::POST, ROOMS_PATH).json(&NewRoom { name })).await?;
-            rooms.write_link(&room, output).await
-        }
+        Command::Create { name } => rooms.write_link(&rooms.create(name).await?, output).await,
         Command::Link { which } => rooms.write_link(&rooms.find(&which).await?, output).await,
         Command::Code { which, close } => rooms.code(&rooms.find(&which).await?, close, output).await,
         Command::Download { which, file } => tokio::select! {
@@ -111,9 +112,39 @@ pub async fn link_to(link: &Link, which: &str) -> Result<Link, Failure> {
         return Ok(link.clone());
     }
     let found = Rooms { client: client::of(link)?, link }.find(which).await?;
-    let id =
-        found.room.parse().map_err(|error| Failure::failed(format!("the room's id is invalid: {error}")))?;
-    Ok(link.to_room(id))
+    Ok(link.to_room(id_of(&found)?))
+}
+
+fn id_of(room: &RoomView) -> Result<RoomName, Failure> {
+    room.room.parse().map_err(|error| Failure::failed(format!("the room's id is invalid: {error}")))
+}
+
+/// Whether the relays still keep this room.
+pub async fn exists(link: &Link, room: &RoomName) -> Result<bool, Failure> {
+    match (Rooms { client: client::of(link)?, link }).show(room).await {
+        Ok(room) => Ok(room.kept.is_some()),
+        Err(error) if error.is(code::NOT_FOUND) || error.is(code::ROOM_DELETED) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Creates a room that `--room` can find by its name, which gets a number if it is taken.
+pub async fn create_unique(link: &Link, title: &str) -> Result<RoomName, Failure> {
+    let rooms = Rooms { client: client::of(link)?, link };
+    let mut taken: Vec<String> =
+        rooms.list().await?.rooms.iter().map(|room| room.name.to_lowercase()).collect();
+    taken.push(link.room().to_string());
+
+    let title: String =
+        title.replace(char::is_control, " ").trim().chars().take(ROOM_TITLE_MAX - 4).collect();
+    let mut name = title.clone();
+    for number in 2.. {
+        if !taken.contains(&name.to_lowercase()) {
+            break;
+        }
+        name = format!("{title} {number}");
+    }
+    id_of(&rooms.create(name).await?)
 }
 
 fn path(room: &RoomView, below: &str) -> String {
@@ -128,6 +159,21 @@ struct Rooms<'a> {
 impl Rooms<'_> {
     async fn show(&self, room: &RoomName) -> Result<RoomView, api::Error> {
         self.client.get(&format!("{ROOMS_PATH}/{room}")).await
+    }
+
+    async fn create(&self, name: String) -> Result<RoomView, api::Error> {
+        let room = self.client.fetch(Request::new(Method::POST, ROOMS_PATH).json(&NewRoom { name })).await?;
+
+        // A text that arrives earlier has no author, and delays the remaining levels.
+        let cluster = path(&room, "/cluster");
+        let upgraded = async {
+            while self.client.get::<ClusterView>(&cluster).await.is_ok_and(|view| view.level < Level::NEWEST)
+            {
+                tokio::time::sleep(UPGRADE_TIME_MAX / 30).await;
+            }
+        };
+        let _the_relay_may_hold_it_back = tokio::time::timeout(UPGRADE_TIME_MAX, upgraded).await;
+        Ok(room)
     }
 
     async fn list(&self) -> Result<RoomList, Failure> {

@@ -93,5 +93,5 @@ fn write_example(folder: &Path, output: &mut Output) -> Result<(), Failure> {
     ))?;
     let folder = quoted(&folder.to_string_lossy());
     let fields = quoted("year author *");
-    output.line(format_args!("  wordraft open {folder} --fields {fields}"))
+    output.line(format_args!("  wordraft open --project {folder} --fields {fields}"))
 }

@@ -15,6 +15,7 @@ mod nasty;
 mod ngrams;
 mod open;
 mod processes;
+mod projects;
 mod questions;
 mod recording;
 mod released_answers;

@@ -6,7 +6,7 @@
 
 use std::fs;
 use std::path::Path;
-use testkit::TestRelay;
+use testkit::{Process, TestRelay};
 use tokio::process::Command;
 
 /// The tutorial comes first, because it stores the texts that the other pages use.
@@ -51,7 +51,13 @@ async fn run(line: &str, relay: &TestRelay, folder: &Path) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_wordraft"));
     command.args(&arguments).current_dir(folder).env("WORDRAFT_RELAY", relay.link()).kill_on_drop(true);
     if arguments[0] == "open" {
-        command.arg("--no-browser");
+        command.arg("--no-browser").env("XDG_DATA_HOME", folder);
+    }
+    // It follows its folder until it is stopped, and the id of its room ends at random.
+    if arguments.contains(&"--project") {
+        let mut process = Process::start("open", command.into_std());
+        process.logged("the texts", |line| line.contains("Ctrl-C").then_some(())).await;
+        return format!("{OMISSION}\n");
     }
     let output = command.output().await.unwrap();
     assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));

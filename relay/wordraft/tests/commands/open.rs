@@ -7,13 +7,13 @@ use testkit::cluster::TIMEOUT;
 use testkit::{Process, reserve_port, until, wordraft_binary};
 
 /// A user with an empty data directory and a reserved port.
-struct User {
-    home: TempDir,
+pub struct User {
+    pub home: TempDir,
     address: String,
 }
 
 impl User {
-    fn new() -> User {
+    pub fn new() -> User {
         let home = tempfile::tempdir().unwrap();
         for name in ["1901 Ash.txt", "1902 Birch.txt"] {
             std::fs::write(home.path().join(name), name).unwrap();
@@ -28,13 +28,16 @@ impl User {
         command
     }
 
-    async fn run(&self, arguments: &[&str]) -> (Option<i32>, String) {
-        let Output { status, stdout, stderr } =
-            tokio::process::Command::from(self.command(arguments)).output().await.unwrap();
+    pub async fn output(&self, arguments: &[&str]) -> Output {
+        tokio::process::Command::from(self.command(arguments)).output().await.unwrap()
+    }
+
+    pub async fn run(&self, arguments: &[&str]) -> (Option<i32>, String) {
+        let Output { status, stdout, stderr } = self.output(arguments).await;
         (status.code(), String::from_utf8([stdout, stderr].concat()).unwrap())
     }
 
-    async fn start(&self, arguments: &[&str], last_line: &str) -> Process {
+    pub async fn start(&self, arguments: &[&str], last_line: &str) -> Process {
         let mut process = Process::start(arguments[0], self.command(arguments));
         process.logged(last_line, |line| line.contains(last_line).then_some(())).await;
         process
@@ -108,9 +111,12 @@ async fn a_relays_folder_keeps_its_secret_and_its_number_of_nodes() {
 #[tokio::test]
 async fn mistakes_start_nothing() {
     let user = User::new();
-    for (arguments, code, message) in
-        [(&["missing.txt"][..], 5, "missing.txt"), (&["--group", "a"], 2, "<FILE>")]
-    {
+    for (arguments, code, message) in [
+        (&["missing.txt"][..], 5, "missing.txt"),
+        (&["--group", "a"], 2, "FILE"),
+        (&["--project", "missing"], 5, "missing"),
+        (&["--project", "1901 Ash.txt"], 2, "not a folder"),
+    ] {
         let (found, printed) = user.run(&[&["open", "--no-browser"], arguments].concat()).await;
         assert!(found == Some(code) && printed.contains(message), "{found:?}: {printed}");
     }

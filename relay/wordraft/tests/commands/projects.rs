@@ -1,0 +1,151 @@
+//! `wordraft open --project` gives a folder its own room, and follows it.
+
+use crate::open::User;
+use base::rng::Rng;
+use serde_json::{Value, json};
+use std::fs;
+use std::path::PathBuf;
+use testkit::cluster::TIMEOUT;
+use testkit::{Process, until};
+
+struct Folder<'a> {
+    user: &'a User,
+    name: &'static str,
+}
+
+impl Folder<'_> {
+    fn path(&self, file: &str) -> PathBuf {
+        let path = self.user.home.path().join(self.name).join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        path
+    }
+
+    fn write(&self, file: &str, text: &str) {
+        fs::write(self.path(file), text).unwrap();
+    }
+
+    async fn open(&self) -> Process {
+        self.user.start(&["open", "--no-browser", "--project", self.name], "Ctrl-C").await
+    }
+
+    async fn json(&self, arguments: &[&str]) -> Result<Value, String> {
+        let output = self.user.output(&[arguments, &["--json"]].concat()).await;
+        serde_json::from_slice(&output.stdout)
+            .map_err(|_| String::from_utf8_lossy(&output.stderr).into_owned())
+    }
+
+    /// The current texts by their names, with their fields.
+    async fn texts(&self) -> Result<Value, String> {
+        let list = self.json(&["documents", "ls", "--room", self.name]).await?;
+        let current =
+            list["documents"].as_array().unwrap().iter().filter(|text| text["replaced_by"].is_null());
+        let mut texts: Vec<Value> = current.map(|text| json!([text["name"], text["fields"]])).collect();
+        texts.sort_by_key(Value::to_string);
+        Ok(texts.into())
+    }
+
+    async fn see_texts(&self, expected: Value) {
+        until("the folder's texts", TIMEOUT, async || {
+            let texts = self.texts().await?;
+            if texts == expected { Ok(()) } else { Err(texts.to_string()) }
+        })
+        .await;
+    }
+
+    async fn see_local_word_list(&self) {
+        let local = self.json(&["words", "--limit=1000", "--local", self.name]).await.unwrap();
+        until("the word list of --local", TIMEOUT, async || {
+            let stored = self.json(&["words", "--limit=1000", "--room", self.name]).await?;
+            let is_equal = ["total", "texts", "words"].iter().all(|field| stored[field] == local[field]);
+            if is_equal { Ok(()) } else { Err(format!("{stored}\ninstead of {local}")) }
+        })
+        .await;
+        assert!(local["total"].as_u64() > Some(0) && local["words"].is_array(), "{local}");
+    }
+}
+
+#[tokio::test]
+async fn a_project_follows_its_folder_and_keeps_the_fields() {
+    let user = User::new();
+    let letters = Folder { user: &user, name: "letters" };
+    for name in ["edited", "renamed", "deleted"] {
+        letters.write(&format!("{name}.txt"), name);
+    }
+    let mut first = letters.open().await;
+    for name in ["edited", "renamed", "deleted"] {
+        let field = format!("--field=mark={name}");
+        letters
+            .json(&["documents", "describe", &format!("{name}.txt"), &field, "--room=letters"])
+            .await
+            .unwrap();
+    }
+
+    // Another project, and the main room, have their own texts.
+    let diaries = Folder { user: &user, name: "diaries" };
+    diaries.write("monday.txt", "rain");
+    diaries.write("copy/monday.txt", "rain");
+    assert!(diaries.open().await.stop().await.success());
+    diaries.see_local_word_list().await;
+    assert_eq!(letters.json(&["documents", "ls"]).await.unwrap()["documents"], json!([]));
+
+    letters.write("edited.txt", "another text");
+    fs::rename(letters.path("renamed.txt"), letters.path("old/moved.txt")).unwrap();
+    fs::remove_file(letters.path("deleted.txt")).unwrap();
+    let kept = [
+        json!(["letters/edited.txt", {"mark": "edited"}]),
+        json!(["letters/old/moved.txt", {"mark": "renamed"}]),
+    ];
+    letters.see_texts(json!(kept)).await;
+    letters.see_local_word_list().await;
+    let (code, printed) = user.run(&["open", "--no-browser", "--project", "letters"]).await;
+    assert!(code == Some(0) && printed.contains("follows this folder already"), "{printed}");
+
+    // A drive that is away leaves nothing, or an empty mount point.
+    let folder = user.home.path().join("letters");
+    let away = user.home.path().join("away");
+    fs::rename(&folder, &away).unwrap();
+    first.logged("the missing folder", |line| line.contains("is missing").then_some(())).await;
+    fs::create_dir(&folder).unwrap();
+    first.logged("the empty folder", |line| line.contains("is empty").then_some(())).await;
+    assert_eq!(letters.texts().await.unwrap(), json!(kept));
+    assert!(first.stop().await.success());
+
+    fs::remove_dir(&folder).unwrap();
+    fs::rename(&away, &folder).unwrap();
+    letters.write("deleted.txt", "it is back");
+    let _second = letters.open().await;
+    let all = json!([["letters/deleted.txt", {"mark": "deleted"}], kept[0], kept[1]]);
+    assert_eq!(letters.texts().await.unwrap(), all);
+}
+
+#[tokio::test]
+#[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
+async fn a_project_equals_its_folder_after_random_edits_renames_deletions_and_restarts() {
+    let number_in = |name, default| std::env::var(name).map_or(default, |number| number.parse().unwrap());
+    let mut rng = Rng::from_u64(number_in("SEED", 1));
+    let user = User::new();
+    let folder = Folder { user: &user, name: "corpus" };
+    folder.write("stays.txt", "anchor");
+    let mut process = folder.open().await;
+
+    for step in 1..=number_in("STEPS", 200) {
+        let [file, other] =
+            [(); 2].map(|()| format!("{}{}.txt", ["", "a/", "a/b/"][rng.below(3) as usize], rng.below(4)));
+        match rng.below(10) {
+            // Few texts, so that files often have equal content, or return to an earlier one.
+            0..4 => folder.write(&file, &format!("word{} ", rng.below(6)).repeat(1 + rng.below(2) as usize)),
+            4..7 => _ = fs::rename(folder.path(&file), folder.path(&other)),
+            7..9 => _ = fs::remove_file(folder.path(&file)),
+            _ => {
+                process.kill();
+                process = folder.open().await;
+            }
+        }
+        // The pauses let changes and kills fall into every phase of a pass.
+        tokio::time::sleep(std::time::Duration::from_millis(rng.below(2) * rng.below(1100))).await;
+        if step % 20 == 0 {
+            folder.see_local_word_list().await;
+        }
+    }
+    folder.see_local_word_list().await;
+}
