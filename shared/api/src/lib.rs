@@ -15,6 +15,7 @@ mod jobs;
 mod keys;
 pub mod naming;
 mod rooms;
+mod rounds;
 mod safety;
 
 pub use base::WORD_LIST_PREFIX;
@@ -23,6 +24,7 @@ pub use error::*;
 pub use jobs::*;
 pub use keys::*;
 pub use rooms::*;
+pub use rounds::*;
 pub use safety::*;
 
 /// The longest path below a room, with its query. A URL has at most 65,534 bytes.

@@ -94,6 +94,9 @@ pub struct JoinRequest {
 pub struct Joined {
     /// Its id.
     pub room: String,
-    /// An invitation to contribute. `null` if the relay has no secret.
+    /// An invitation to contribute. `null` if the relay has no secret, or if the code is that of a round.
     pub invitation: Option<String>,
+    /// The token of the round whose code it is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hand_in: Option<String>,
 }

@@ -3,11 +3,13 @@
 //! A text's *source* is its path, its table and row, or its author and title. Texts from one source are *copies* if they are equal,
 //! and otherwise *versions*. Questions use one copy, and no version that was replaced.
 
+mod imports;
 mod tables;
 #[cfg(test)]
 mod tests;
 mod versions;
 
+pub use imports::{Import, StoredTable};
 pub use tables::TableNames;
 pub use versions::Replacement;
 
@@ -23,12 +25,14 @@ use tables::{file_of_row, may_be_one_table};
 pub const TABLE: &str = "[wordraft] table";
 /// The field that has the id of the text that took this one's place.
 pub const REPLACED_BY: &str = "[wordraft] replaced by";
+/// The field that a table's first row has until all rows are stored. Its value is an [`Import`].
+pub const IMPORTING: &str = "[wordraft] importing";
 
 static NO_FIELDS: TextFields = TextFields::new();
 
-/// Whether a field is the user's own, unlike the two above.
+/// Whether a field is the user's own, unlike the three above.
 pub fn is_own_field(name: &str) -> bool {
-    name != TABLE && name != REPLACED_BY
+    name != TABLE && name != REPLACED_BY && name != IMPORTING
 }
 
 /// The fields to show.

@@ -57,8 +57,23 @@ impl Door {
 
     /// It follows from the secret, so no relay stores or sends it, and a new secret revokes it.
     pub fn code(self, token: Option<&RoomToken>, room: &RoomName, now: Time) -> Option<String> {
+        self.code_for(&format!("join code {room}"), token, now)
+    }
+
+    /// The code that leads to a round of hand-ins. It reveals no other code.
+    pub fn round_code(
+        self,
+        token: Option<&RoomToken>,
+        room: &RoomName,
+        round: u32,
+        now: Time,
+    ) -> Option<String> {
+        self.code_for(&format!("round code {room} {round}"), token, now)
+    }
+
+    fn code_for(self, purpose: &str, token: Option<&RoomToken>, now: Time) -> Option<String> {
         self.open_until(now)?;
-        let message = format!("join code {room} {}", self.changed_at.as_millis());
+        let message = format!("{purpose} {}", self.changed_at.as_millis());
         let tag = token.map_or(message.clone(), |token| token.tag(message.as_bytes()).to_text());
         let hash = Hash::of(tag.as_bytes());
         let letter =

@@ -255,7 +255,7 @@ pub(super) async fn node(state: &AppState) -> Option<NodeHandle> {
     node_in(state, &state.room).await.ok()
 }
 
-async fn node_in(state: &AppState, room: &RoomName) -> ApiResult<NodeHandle> {
+pub(super) async fn node_in(state: &AppState, room: &RoomName) -> ApiResult<NodeHandle> {
     let Some(rooms) = &state.rooms else {
         return state.nodes.iter().find(|node| !node.has_ended()).cloned().ok_or_else(|| no_member(room));
     };
@@ -279,30 +279,40 @@ pub(super) fn no_member(room: &RoomName) -> ApiError {
 }
 
 async fn check(state: &Scope, room: &RoomName, headers: &HeaderMap) -> ApiResult<Permission> {
-    if *room != state.room && !is_other_room(state, room, headers).await? {
-        return Err(ApiError::not_found(format!("this address does not serve room \"{room}\""))
-            .hint(format!("check the link; the main room here is \"{}\"", state.room)));
+    // Clients without a link to the room do not learn that it exists.
+    let has_link = |token: &RoomToken| {
+        shown(headers).is_ok_and(|shown| token.permission_of(&shown, room, os::now()) != Err(Denial::Wrong))
+    };
+    if *room != state.room && !state.token.as_ref().is_none_or(has_link) {
+        return Err(not_served(state, room));
     }
+
+    check_room(state, room).await?;
     match &state.token {
         Some(token) => check_permission(token, &shown(headers)?, room, state),
         None => Ok(Permission::Manage),
     }
 }
 
-/// Clients without a link to the room do not learn that it exists.
-async fn is_other_room(state: &AppState, room: &RoomName, headers: &HeaderMap) -> ApiResult<bool> {
-    let has_link = |token: &RoomToken| {
-        shown(headers).is_ok_and(|shown| token.permission_of(&shown, room, os::now()) != Err(Denial::Wrong))
-    };
-    let Some(rooms) = state.rooms.as_ref().filter(|_| state.token.as_ref().is_none_or(has_link)) else {
-        return Ok(false);
-    };
-    let status = rooms.look_up(room).await?;
-    if status == Some(Status::Deleted) {
-        let error = ApiError::new(StatusCode::NOT_FOUND, code::ROOM_DELETED, base::ROOM_DELETED);
-        return Err(error.hint("ask the person who sent you its link"));
+/// Fails unless this server can answer for the room.
+pub(super) async fn check_room(state: &AppState, room: &RoomName) -> ApiResult<()> {
+    if *room == state.room {
+        return Ok(());
     }
-    Ok(status.is_some())
+    let Some(rooms) = &state.rooms else { return Err(not_served(state, room)) };
+    match rooms.look_up(room).await? {
+        None => Err(not_served(state, room)),
+        Some(Status::Deleted) => {
+            let error = ApiError::new(StatusCode::NOT_FOUND, code::ROOM_DELETED, base::ROOM_DELETED);
+            Err(error.hint("ask the person who sent you its link"))
+        }
+        Some(_) => Ok(()),
+    }
+}
+
+fn not_served(state: &AppState, room: &RoomName) -> ApiError {
+    ApiError::not_found(format!("this address does not serve room \"{room}\""))
+        .hint(format!("check the link; the main room here is \"{}\"", state.room))
 }
 
 /// Accepts only the room's secret, and no invitation.
@@ -324,11 +334,14 @@ pub(super) fn shown(headers: &HeaderMap) -> ApiResult<Credential> {
 }
 
 fn credential(given: &HeaderValue) -> Option<Credential> {
+    Credential::from_text(bearer(given)?)
+}
+
+/// The token in an `Authorization` header.
+pub(super) fn bearer(given: &HeaderValue) -> Option<&str> {
     let (scheme, credential) = given.to_str().ok()?.split_once(' ')?;
     // The scheme is case-insensitive, and followed by one or more spaces (RFC 9110, 11.1).
-    scheme
-        .eq_ignore_ascii_case("Bearer")
-        .then(|| Credential::from_text(credential.trim_start_matches(' ')))?
+    scheme.eq_ignore_ascii_case("Bearer").then(|| credential.trim_start_matches(' '))
 }
 
 /// When the invitation in this `Authorization` header expires.

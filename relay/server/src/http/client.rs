@@ -49,11 +49,21 @@ impl Client {
         };
         Ok(Some(Client { author: Author { id, name }, is_proven: key.is_some() }))
     }
+
+    /// Who it is in a round of hand-ins, if it has a key. No key leads to that id directly.
+    pub fn in_round(self, round: u32) -> Option<Author> {
+        let id = id_in(&format!("pupil in round {round}: {}", self.author.id));
+        self.is_proven.then_some(Author { id, ..self.author })
+    }
 }
 
 /// Derives an id from the key. A collision with a member's id is as unlikely as one between two members.
 fn id_of(key: &str) -> NodeId {
-    let hash = Hash::of(format!("client of the HTTP API: {key}").as_bytes());
+    id_in(&format!("client of the HTTP API: {key}"))
+}
+
+fn id_in(text: &str) -> NodeId {
+    let hash = Hash::of(text.as_bytes());
     let mut id = [0; 10];
     id.copy_from_slice(&hash.as_bytes()[..10]);
     NodeId::from_bytes(id)

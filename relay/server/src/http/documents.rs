@@ -344,7 +344,11 @@ pub async fn content(
     Id(document): Id<DocumentId>,
     Query(range): Query<ByteRange>,
 ) -> ApiResult<Response> {
-    let document = access.node.document(document).await?;
+    content_of(access.node, document, range).await
+}
+
+pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange) -> ApiResult<Response> {
+    let document = node.document(document).await?;
     let end = range.end.map_or(document.bytes, |end| end.min(document.bytes));
     let (start, mut next) = (range.start.unwrap_or(0).min(end), 0);
     let parts = document.blocks.into_iter().filter_map(move |block| {
@@ -354,7 +358,7 @@ pub async fn content(
         (from < to).then_some((block, from..to))
     });
     let read = move |(block, part)| {
-        let node = access.node.clone();
+        let node = node.clone();
         async move { node.read_block(block).await.map(|bytes| bytes.slice(part)) }
     };
     let mut blocks = Box::pin(stream::iter(parts).then(read));
@@ -368,7 +372,7 @@ pub async fn content(
     Ok((headers, Body::from_stream(stream)).into_response())
 }
 
-#[derive(Deserialize, IntoParams)]
+#[derive(Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct ByteRange {
     /// Skip this many bytes

@@ -6,6 +6,7 @@ use super::body::{Buffered, json};
 use super::error::{ApiError, ApiResult};
 use super::query::{NoParameters, Query};
 use super::rooms::kept;
+use super::rounds::token_for_code;
 use api::{InvitationList, JoinCode, JoinRequest, Joined};
 use axum::Json;
 use axum::body::Bytes;
@@ -34,11 +35,11 @@ pub struct Lifetime {
     until: Option<u32>,
 }
 
-fn expiry(headers: &HeaderMap) -> Option<Time> {
+pub(super) fn expiry(headers: &HeaderMap) -> Option<Time> {
     link_expiry(headers.get(header::AUTHORIZATION)?)
 }
 
-fn uncached(answer: impl Serialize) -> impl IntoResponse {
+pub(super) fn uncached(answer: impl Serialize) -> impl IntoResponse {
     ([(header::CACHE_CONTROL, "no-store")], Json(answer))
 }
 
@@ -71,14 +72,20 @@ fn is_open_to(door: Door, headers: &HeaderMap) -> bool {
     door.open_until(os::now()).is_some() && !door.outlasts(expiry(headers))
 }
 
+/// The room's door, if it is open to the link that asks.
+pub(super) fn open_door(state: &Shared, room: &RoomName, headers: &HeaderMap) -> Option<Door> {
+    let door = state.rooms.as_ref()?.read(|rooms| rooms.index().doors().get(room).copied());
+    door.filter(|door| is_open_to(*door, headers))
+}
+
 fn current_code(state: &Shared, room: &RoomName, headers: &HeaderMap) -> ApiResult<JoinCode> {
+    kept(state)?;
     let now = os::now();
-    let door = kept(state)?.read(|rooms| rooms.index().doors().get(room).copied());
     let code = |door: Door| JoinCode {
         code: door.code(state.token.as_ref(), room, now),
         until: door.open_until(now),
     };
-    Ok(door.filter(|door| is_open_to(*door, headers)).map(code).unwrap_or_default())
+    Ok(open_door(state, room, headers).map(code).unwrap_or_default())
 }
 
 /// Show the join code
@@ -133,7 +140,7 @@ pub async fn close(
 
 /// Exchange a join code for an invitation
 ///
-/// All relays together check 100 codes a second. Further requests wait.
+/// The code of a round gives that round's token instead. All relays together check 100 codes a second. Further requests wait.
 #[utoipa::path(
     post, path = "/api/v1/join", tag = "rooms", operation_id = "join_room", request_body = JoinRequest,
     responses(
@@ -160,14 +167,23 @@ pub async fn join(
     turn.ok_or_else(|| ApiError::busy("too many people are entering codes").hint("try again in a moment"))?;
     // The time that it takes to compare hashes says nothing about the codes.
     let is_it = |own: String| Hash::of(own.as_bytes()) == Hash::of(code.as_bytes());
-    let mut doors = rooms.read(|rooms| rooms.index().doors().clone()).into_iter();
-    let Some((room, door)) = doors.find(|(room, door)| door.code(token, room, os::now()).is_some_and(is_it))
-    else {
-        rooms.check_known()?;
-        let error = ApiError::not_found("this code is wrong, or no longer works because the door was closed");
-        return Err(error.hint("check it, or ask for a new one"));
-    };
-    let invitation =
-        token.map(|token| Invitation::new(token, &room, Permission::Contribute, door.links_until()));
-    Ok(Json(Joined { room: room.to_string(), invitation: invitation.as_ref().map(Invitation::to_string) }))
+    let doors = rooms.read(|rooms| rooms.index().doors().clone());
+    for (room, door) in doors.into_iter().filter(|(_, door)| door.open_until(os::now()).is_some()) {
+        let joined = Joined { room: room.to_string(), ..Joined::default() };
+        if door.code(token, &room, os::now()).is_some_and(is_it) {
+            let invitation =
+                |token| Invitation::new(token, &room, Permission::Contribute, door.links_until());
+            return Ok(Json(Joined {
+                invitation: token.map(|token| invitation(token).to_string()),
+                ..joined
+            }));
+        }
+        if let Some(hand_in) = token_for_code(&state, &room, door, is_it).await? {
+            return Ok(Json(Joined { hand_in: Some(hand_in.to_string()), ..joined }));
+        }
+    }
+
+    rooms.check_known()?;
+    let error = ApiError::not_found("this code is wrong, or no longer works because the door was closed");
+    Err(error.hint("check it, or ask for a new one"))
 }

@@ -22,6 +22,7 @@ pub(crate) mod events;
 mod faults;
 mod files;
 mod first_release;
+mod hand_ins;
 mod health;
 mod idempotency;
 mod jobs;
@@ -40,6 +41,7 @@ mod redirect;
 mod relays;
 mod room_problems;
 mod rooms;
+mod rounds;
 mod safety;
 mod schemas;
 mod stop_words;
@@ -126,6 +128,10 @@ fn described(state: &AppState) -> Described {
         .of_room_with_lists(Manage, routes!(rooms::download))
         .of_room(View, routes!(joining::invitations))
         .of_room(Manage, routes!(joining::code, joining::open, joining::close))
+        .of_room(Manage, routes!(rounds::list, rounds::open))
+        .of_room(Manage, routes!(rounds::change))
+        .of_room(Manage, routes!(hand_ins::list, hand_ins::add))
+        .of_room(Manage, routes!(hand_ins::content))
         .of_room(Contribute, routes!(count::count))
         .of_room(Contribute, routes!(preview::preview))
         .of_room_with_lists(View, routes!(documents::list))

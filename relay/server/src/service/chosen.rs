@@ -65,7 +65,7 @@ pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
 
 pub struct Chosen {
     pub texts: Vec<Document>,
-    /// The copies and earlier versions that were left out.
+    /// The copies and earlier versions that were left out, and the tables that are incomplete.
     pub warnings: Vec<String>,
 }
 
@@ -107,7 +107,7 @@ pub fn choose_within(
     Ok(Chosen { texts: texts.into_iter().cloned().collect(), warnings })
 }
 
-/// Leaves out earlier versions and copies, except `named` ones, and says so.
+/// Leaves out earlier versions and copies, except `named` ones, and says so. Also warns of incomplete tables.
 fn keep_each_once(
     texts: &mut Vec<&Document>,
     sources: &Sources<'_>,
@@ -120,6 +120,14 @@ fn keep_each_once(
     texts.retain(|text| !copies.contains(&text.id));
 
     let mut warnings = Vec::new();
+    for (first, import) in sources.imports() {
+        if texts.iter().any(|text| sources.is_imported(text, first, &import)) {
+            warnings.push(format!(
+                "rows may be missing from {}: its import has not finished. If that was interrupted, add the file again",
+                import.table
+            ));
+        }
+    }
     if versions > 0 {
         warnings.push(format!("left out: {}", counted(versions as u64, "earlier version")));
     }

@@ -13,7 +13,7 @@ use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
 use node::program::Level;
-use node::sources::{self, TableNames};
+use node::sources::{self, IMPORTING, Import, TableNames};
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
 use std::collections::BTreeMap;
 use std::pin::{Pin, pin};
@@ -109,11 +109,21 @@ impl NodeHandle {
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
         let column = extraction.options.column.as_ref();
-        let tables = column.map(|column| TableNames::new(&name, extraction.sheet.as_deref(), &column.name));
+        let mut tables =
+            column.map(|column| TableNames::new(&name, extraction.sheet.as_deref(), &column.name));
+        // Earlier releases would show the table as one of the user's fields.
+        if tables.is_some() && self.cluster().await?.level < Level::LOCALITY {
+            tables = None;
+        }
+        let has_rows = retention == Retention::Keep && column.is_some_and(|column| column.by_row);
+        let import =
+            tables.as_ref().filter(|_| has_rows).map(|tables| Import::new(tables.first().to_owned(), 0));
+
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let events = intake::extract(name, source, Task { extraction, preview: None });
         let (flight, taken) = (FuturesOrdered::new(), StoredFile::default());
-        let mut storing = Storing { node: self, retention, id: &id, events, flight, taken };
+        let mut storing =
+            Storing { node: self, retention, id: &id, import: import.clone(), events, flight, taken };
         let mut stored = tokio::select! {
             stored = storing.store() => stored,
             Err(broken) = feed(file, pieces) => Err(broken),
@@ -131,7 +141,9 @@ impl NodeHandle {
                 }
                 (false, refused) => {
                     taken.refused.extend(refused);
-                    long_work::run_async(self.describe_file(&mut taken, tables)).await.map_err(E::from)
+                    long_work::run_async(self.describe_file(&mut taken, tables, import))
+                        .await
+                        .map_err(E::from)
                 }
             };
         }
@@ -151,13 +163,23 @@ impl NodeHandle {
     async fn describe_file(
         &self,
         file: &mut StoredFile,
-        mut tables: Option<TableNames>,
+        tables: Option<TableNames>,
+        import: Option<Import>,
     ) -> ServiceResult<()> {
-        // Earlier releases would show the table as one of the user's fields.
-        if tables.is_some() && self.cluster().await?.level < Level::LOCALITY {
-            tables = None;
+        let mut fields = file.fit_fields(tables);
+        let Some(import) = import else { return self.set_fields(fields).await };
+
+        // The marks go last. This import also completes an earlier one that was interrupted.
+        let mut last = AllFields::new();
+        for (first, _) in
+            self.catalogue().await?.sources().imports().iter().filter(|(_, it)| it.is_of(&import.table))
+        {
+            let mut own = fields.remove(&first.id).unwrap_or_default();
+            own.insert(IMPORTING.to_owned(), String::new());
+            last.insert(first.id, own);
         }
-        self.set_fields(file.fit_fields(tables)).await
+        self.set_fields(fields).await?;
+        self.set_fields(last).await
     }
 
     /// Describes a file, and stores nothing.
@@ -203,6 +225,8 @@ struct Storing<'a, I> {
     node: &'a NodeHandle,
     retention: Retention,
     id: &'a I,
+    /// Marks the first text as the start of a table.
+    import: Option<Import>,
     events: mpsc::Receiver<Event>,
     /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
@@ -284,7 +308,13 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         match self.node.store_text(name, self.retention, (self.id)(number), text, origin).await {
             Ok(document) => {
                 let about = about.into_inner().ok_or_else(unexpected_reply)?;
+                let id = document.id;
                 self.taken.texts.push(StoredText::new(document, about));
+                if let Some(import) = self.import.take() {
+                    self.node
+                        .set_fields([(id, [(IMPORTING.to_owned(), import.to_string())].into())].into())
+                        .await?;
+                }
             }
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),

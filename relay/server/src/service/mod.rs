@@ -13,6 +13,7 @@ mod names;
 mod one_text;
 mod report;
 mod requests;
+mod rounds;
 mod sides;
 mod survey;
 mod table;
@@ -34,6 +35,7 @@ pub use questions::{
     word_list::{Order, Rank as Place, Selection},
 };
 pub use report::report;
+pub(crate) use rounds::Round;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
 pub use table::{StoredTable, deleted_result, result_of};
 

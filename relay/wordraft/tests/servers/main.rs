@@ -17,6 +17,7 @@ mod farewell;
 mod faults;
 mod first_release;
 mod folders;
+mod hand_ins;
 mod idempotency;
 mod invited;
 mod kept_rooms;

@@ -23,6 +23,11 @@ impl TableNames {
         TableNames { first: first.replace(char::is_control, " "), number: 1, rows: BTreeSet::new() }
     }
 
+    /// The value for the first table.
+    pub fn first(&self) -> &str {
+        &self.first
+    }
+
     /// Takes the name of the next text. A table's rows have different names, so one that recurs begins an archive's next table.
     pub fn of(&mut self, name: &str) -> String {
         if self.rows.contains(name) {

@@ -185,3 +185,22 @@ fn one_of_two_texts_that_replace_each_other_counts() {
     room.add("a", "two", &[(REPLACED_BY, &id(0).to_string())]);
     assert_eq!(room.counted(), [0]);
 }
+
+#[test]
+fn an_interrupted_import_gathers_its_rows_even_without_their_fields() {
+    let mut room = Room::default();
+    room.add("earlier.txt", "x", &[]);
+    let complete = room.add_table("ab", &[(TABLE, "t.csv, column text")]);
+    let import = Import::new("r.csv, column review".to_owned(), 608);
+    let rows = [
+        room.add("id-1", "c", &[(IMPORTING, &import.to_string())]),
+        room.add("id-2", "d", &[(TABLE, &import.table)]),
+        room.add("id-3", "e", &[]),
+    ];
+    room.add("essay", "f", &[("author", "Ana")]);
+    room.add("whole.csv", "g", &[(TABLE, "whole.csv, column text")]);
+
+    let tables = Sources::new(&room.texts, &room.fields).tables(room.texts.iter());
+    let found: Vec<_> = tables.into_iter().map(|table| (table.rows, table.import)).collect();
+    assert_eq!(found, [(rows.map(id).into(), Some(import)), (complete.into_iter().map(id).collect(), None)]);
+}

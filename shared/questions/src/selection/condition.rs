@@ -12,6 +12,9 @@ type Fields = BTreeMap<String, String>;
 /// The first characters of the operators.
 const SIGNS: [char; 4] = ['=', '!', '<', '>'];
 
+/// Separates the values that a field may have.
+const OR: char = '|';
+
 /// Whether a selection seems to compare fields.
 pub fn has_condition(which: &str) -> bool {
     which.contains(SIGNS)
@@ -74,6 +77,35 @@ impl Condition {
 
     /// Says for each of some texts whether it meets the condition. Fails if that depends on a guess about dates.
     pub fn test(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
+        if !self.has_alternatives(all) {
+            return self.test_value(texts, all);
+        }
+
+        // `=` needs one of the values, and `!=` none of them.
+        let is_negated = self.sign == "!=";
+        let mut met = vec![is_negated; texts.len()];
+        for value in self.value.split(OR) {
+            let one = Condition { name: self.name.clone(), value: normalised(value), ..*self };
+            for (all_so_far, is_met) in met.iter_mut().zip(one.test_value(texts, all)?) {
+                *all_so_far = if is_negated { *all_so_far && is_met } else { *all_so_far || is_met };
+            }
+        }
+        Ok(met)
+    }
+
+    /// Whether it has several values, as in `rating=1|2`. A bar in a text's own value stays a bar.
+    fn has_alternatives(&self, all: &[&Fields]) -> bool {
+        if !self.sign.ends_with('=') || self.sign.starts_with(['<', '>']) || !self.value.contains(OR) {
+            return false;
+        }
+        let name = self.field(all).name;
+        let whole = self.value.to_lowercase();
+        !all.iter()
+            .filter_map(|fields| value_of(fields, name))
+            .any(|value| normalised(value).to_lowercase() == whole)
+    }
+
+    fn test_value(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
         let FieldName { name, order, period } = self.field(all);
         let tally = |texts: &[&Fields]| {
             DateTally::of(&mut texts.iter().filter_map(|it| Some(value_of(it, name)?.as_str())))
@@ -181,6 +213,17 @@ mod tests {
         let texts: Vec<&Fields> = texts.iter().collect();
         let met = Condition::read(condition).unwrap().test(&texts, &texts).map_err(|error| error.message)?;
         Ok(met.into_iter().map(|is_met| if is_met { 'x' } else { '-' }).collect())
+    }
+
+    #[test]
+    fn a_bar_separates_values_unless_a_text_has_it_in_its_own() {
+        assert_eq!(selected("date=1|2.0", "1|2|3|12").unwrap(), "xx--");
+        assert_eq!(selected("date!=Ash | birch", "Ash|Birch|Cedar").unwrap(), "--x");
+        assert_eq!(selected("date=2023|2024-02", "2023-05-01|2024-01-15|2024-02-15").unwrap(), "x-x");
+
+        let texts: Vec<Fields> = ["a|b", "a"].map(|value| [("tags".into(), value.into())].into()).into();
+        let texts: Vec<&Fields> = texts.iter().collect();
+        assert_eq!(Condition::read("tags=A|b").unwrap().test(&texts, &texts).unwrap(), [true, false]);
     }
 
     #[test]

@@ -85,8 +85,9 @@ async fn every_route_requires_its_documented_permission() {
              get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
              patch versions, post count, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
             "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
-             delete cluster/relays/{relay}, delete code, delete kv/{key}, get backup, get cluster/faults, get code, get download, post cluster/faults, post cluster/transfer, \
-             post lab/faults, post lab/voters, put cluster/members/{node}/policy, put code, put kv/{key}",
+             delete cluster/relays/{relay}, delete code, delete kv/{key}, get backup, get cluster/faults, get code, get download, \
+             get rounds, get rounds/{round}/texts, get rounds/{round}/texts/{document}, patch rounds/{round}, post cluster/faults, post cluster/transfer, \
+             post lab/faults, post lab/voters, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}",
             "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz, post /api/v1/join",
             "read: get collocates, get documents/{document}/content, get find, get parts, get passage",
             "secret: get /api/v1/rooms, post /api/v1/rooms",

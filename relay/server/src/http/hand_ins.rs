@@ -1,0 +1,234 @@
+//! The only routes that a pupil's token opens.
+
+use super::Shared;
+use super::access::{self, Permit, path_parameter};
+use super::body::text;
+use super::client::Client;
+use super::description::Binary;
+use super::documents::{ByteRange, content_of, named};
+use super::error::{ApiError, ApiResult};
+use super::joining::uncached;
+use super::keep_alive;
+use super::query::{NoParameters, Query};
+use super::rounds::token;
+use crate::driver::NodeHandle;
+use crate::intake::Extraction;
+use crate::quotas::{self, Contributor};
+use crate::service::Round;
+use api::{HAND_IN_BYTES_MAX, HandInToken, HandInView, RoundState, code};
+use axum::Json;
+use axum::body::Body;
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use base::ids::{DocumentId, Hash, RoomName};
+use futures_util::StreamExt as _;
+use node::state_machine::{Author, Document, Retention};
+use relay::os;
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+/// In characters.
+const TITLE_MAX: usize = 150;
+
+/// A request with a round's token, or from someone who manages the room.
+pub struct Pupil {
+    node: NodeHandle,
+    round: Round,
+    /// Set if the request has a key. One key is a different author in each round.
+    author: Option<Author>,
+    is_proxied: bool,
+}
+
+impl FromRequestParts<Shared> for Pupil {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> ApiResult<Pupil> {
+        let room: RoomName = path_parameter(parts, 0).await?;
+        let given =
+            parts.headers.get(header::AUTHORIZATION).and_then(access::bearer).and_then(HandInToken::parse);
+        match &given {
+            Some(given) => {
+                check_token(state, given, &room, path_parameter(parts, 1).await?)?;
+                access::check_room(state, &room).await?;
+            }
+            None => _ = Permit::from_request_parts(parts, state).await?,
+        }
+
+        let node = access::node_in(state, &room).await?;
+        let round = node.round(path_parameter(parts, 1).await?).await?;
+        let client = Client::read(&parts.headers, node.id())?;
+        let author = client.and_then(|client| client.in_round(round.number));
+        let is_proxied = super::origin::is_proxied(parts.version, &parts.headers);
+        Ok(Pupil { node: node.for_client(author.clone()), round, author, is_proxied })
+    }
+}
+
+fn check_token(state: &Shared, given: &HandInToken, room: &RoomName, round: u32) -> ApiResult<()> {
+    // The time that it takes to compare hashes says nothing about the tokens.
+    let hash = |token: &HandInToken| Hash::of(token.to_string().as_bytes());
+    if hash(given) != hash(&token(state.token.as_ref(), room, round, given.until)) {
+        let error =
+            ApiError::new(StatusCode::FORBIDDEN, code::WRONG_SECRET, "this link does not open the round");
+        return Err(error.hint("use the whole link, or ask for a new one"));
+    }
+    if (1..=os::now().as_millis() / 1000).contains(&given.until) {
+        return Err(ApiError::new(StatusCode::FORBIDDEN, "expired", "this link has expired")
+            .hint("ask for a new one"));
+    }
+    Ok(())
+}
+
+impl Pupil {
+    async fn view(&self) -> ApiResult<HandInView> {
+        Ok(self.node.hand_ins(&self.round, self.author.as_ref().map(|author| author.id)).await?)
+    }
+
+    /// Checks what an upload has stored, and gives it its title.
+    async fn accept(&self, author: &Author, stored: &[Document], title: &str) -> ApiResult<()> {
+        let [text] = stored else {
+            return Err(ApiError::bad_request("this file has several texts").hint("hand in one document"));
+        };
+        if text.bytes == 0 {
+            return Err(
+                ApiError::bad_request("this text is empty").hint("choose another file, or paste the text")
+            );
+        }
+        // A slow upload must not outlast the round.
+        check_open(&self.node.round(self.round.number).await?)?;
+
+        let name = self.round.text_name(title);
+        if text.name != name {
+            self.node.rename_document(text.id, &name).await?;
+        }
+        Ok(self.node.accept_hand_in(&self.round, author, text).await?)
+    }
+}
+
+fn check_open(round: &Round) -> ApiResult<()> {
+    if round.state == RoundState::Open {
+        return Ok(());
+    }
+    Err(ApiError::conflict("this round is closed").hint("ask your teacher to reopen it"))
+}
+
+/// Show a round to a pupil
+///
+/// The round's token opens this route too. The header `wordraft-client-key` says whose text is the pupil's own.
+#[utoipa::path(
+    get, path = "/rounds/{round}/texts", tag = "rooms", operation_id = "list_hand_ins",
+    params(("round" = u32, Path, description = "The round's number")),
+    responses((status = 200, body = HandInView)),
+)]
+pub async fn list(_: NoParameters, pupil: Pupil) -> ApiResult<impl IntoResponse> {
+    pupil.view().await.map(uncached)
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct HandInParameters {
+    /// The file name. Its extension helps to detect the format
+    #[param(max_length = 150)]
+    name: Option<String>,
+    /// The text's title. By default, the file name
+    #[param(max_length = 150)]
+    title: Option<String>,
+}
+
+/// One line, in which a slash makes no folder.
+fn tidy(name: Option<String>) -> ApiResult<Option<String>> {
+    let name = name.unwrap_or_default().replace(char::is_control, " ").replace('/', "∕");
+    if name.chars().count() > TITLE_MAX {
+        let message = format!("a title or file name has at most {TITLE_MAX} characters");
+        return Err(ApiError::bad_request(message).hint("shorten it"));
+    }
+    Ok(Some(name.trim().to_owned()).filter(|name| !name.is_empty()))
+}
+
+/// Hand in a text, or correct it
+///
+/// The round's token opens this route too. The text replaces the one with the same `wordraft-client-key`, and `wordraft-client` names
+/// its author.
+#[utoipa::path(
+    post, path = "/rounds/{round}/texts", tag = "rooms", operation_id = "hand_in",
+    params(("round" = u32, Path, description = "The round's number"), HandInParameters),
+    request_body(
+        content = inline(Binary), content_type = "application/octet-stream",
+        description = "The file", example = json!("one two two"),
+    ),
+    responses(
+        (status = 200, body = HandInView),
+        (status = 202, body = HandInView, description = "Sent instead of 200 through a proxy, if storing takes longer than 15 s"),
+        (status = 409, description = "`conflict`: the round is closed"),
+        (status = 413, description = "`too_large`: the file has more than 32 MiB"),
+        (status = 415, description = "`unreadable_file`: the hint says what to do"),
+        (status = 507, description = "`storage_full`"),
+    ),
+)]
+pub async fn add(
+    Query(parameters): Query<HandInParameters>,
+    pupil: Pupil,
+    headers: HeaderMap,
+    body: Body,
+) -> ApiResult<Response> {
+    let Some(author) = pupil.author.clone().filter(|_| headers.contains_key(super::NAME_HEADER)) else {
+        let error = ApiError::bad_request("a hand-in needs a name and a key");
+        return Err(error.hint("send the headers wordraft-client and wordraft-client-key"));
+    };
+    check_open(&pupil.round)?;
+    let file = tidy(parameters.name)?.unwrap_or_else(|| "Untitled".to_owned());
+    let title = tidy(parameters.title)?.unwrap_or_else(|| file.clone());
+    let name = named(pupil.round.text_name(&file))?;
+    let permit = quotas::CONTRIBUTED.admit(Contributor::Client(author.id)).await?;
+
+    let is_proxied = pupil.is_proxied;
+    let add = |reading| async move {
+        let _permit = permit;
+        let mut bytes = 0;
+        let file = text(body, reading).map(move |piece| {
+            bytes += piece.as_ref().map_or(0, |piece| piece.len() as u64);
+            if bytes > HAND_IN_BYTES_MAX { Err(too_large()) } else { piece }
+        });
+        let stored =
+            pupil.node.store_file(name, Extraction::default(), Retention::Keep, |_| None, file).await?;
+
+        let stored: Vec<Document> = stored.texts.into_iter().map(|text| text.document).collect();
+        if let Err(error) = pupil.accept(&author, &stored, &title).await {
+            // After a timeout, the text may have replaced the earlier one, which then counts again.
+            for text in stored {
+                let _goes_with_the_next_hand_in = pupil.node.delete_document(text.id).await;
+            }
+            return Err(error);
+        }
+        Ok(Json(pupil.view().await?).into_response())
+    };
+    Ok(keep_alive::answer_change(is_proxied, add).await)
+}
+
+fn too_large() -> ApiError {
+    let message = format!("a hand-in has at most {} MiB", HAND_IN_BYTES_MAX >> 20);
+    ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, code::TOO_LARGE, message).hint("paste its text instead")
+}
+
+/// Read a text of a round
+///
+/// The round's token opens this route too: for the pupil's own text, and for all once the round is revealed.
+#[utoipa::path(
+    get, path = "/rounds/{round}/texts/{document}", tag = "rooms", operation_id = "read_hand_in",
+    params(
+        ("round" = u32, Path, description = "The round's number"),
+        ("document" = DocumentId, Path, description = "The text's id"),
+    ),
+    responses((status = 200, body = inline(Binary), content_type = "application/octet-stream")),
+)]
+pub async fn content(_: NoParameters, pupil: Pupil, mut parts: Parts) -> ApiResult<Response> {
+    let id: DocumentId = path_parameter(&mut parts, 2).await?;
+    let HandInView { own, others, .. } = pupil.view().await?;
+
+    // The same answer whether or not the text exists.
+    if !own.iter().chain(&others).any(|text| text.id == id) {
+        return Err(ApiError::not_found("this round shows you no such text").hint("reload the page"));
+    }
+    content_of(pupil.node, id, ByteRange::default()).await
+}

@@ -1,0 +1,139 @@
+//! Routes by which a teacher opens, closes and reveals rounds, and the tokens and codes that lead pupils to them.
+
+use super::Shared;
+use super::access::{Access, Id, node_in};
+use super::body::{Buffered, json};
+use super::error::{ApiError, ApiResult};
+use super::joining::{expiry, open_door, uncached};
+use super::query::NoParameters;
+use crate::service::Round;
+use api::{HandInToken, NewRound, ROUNDS_MAX, RoundChange, RoundList, RoundState, RoundView};
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::IntoResponse;
+use base::ids::RoomName;
+use base::time::Time;
+use node::state_machine::Condition;
+use node::wire::identity::RoomToken;
+use relay::os;
+use rooms::Door;
+
+/// In characters. With four bytes each, it still fits into a field.
+const NAME_MAX: usize = 60;
+
+/// Hexadecimal digits, for as many bits as an invitation has.
+const TAG_DIGITS: usize = 24;
+
+/// A relay without a secret lets everyone do everything, so its tokens only name a round.
+pub(super) fn token(secret: Option<&RoomToken>, room: &RoomName, round: u32, until: u64) -> HandInToken {
+    let mut token = HandInToken { room: room.to_string(), round, until, tag: String::new() };
+    if let Some(secret) = secret {
+        token.tag = secret.tag(token.to_string().as_bytes()).to_text()[..TAG_DIGITS].to_owned();
+    }
+    token
+}
+
+fn seconds(until: Option<Time>) -> u64 {
+    until.map_or(0, |until| until.as_millis() / 1000)
+}
+
+/// The token that a code gives, if it is that of an open round behind this door.
+pub(super) async fn token_for_code(
+    state: &Shared,
+    room: &RoomName,
+    door: Door,
+    is_code: impl Fn(String) -> bool,
+) -> ApiResult<Option<HandInToken>> {
+    // Comparing the codes of all possible rounds wakes no room for a wrong guess.
+    let secret = state.token.as_ref();
+    let now = os::now();
+    let has_code = |number: &u32| door.round_code(secret, room, *number, now).is_some_and(&is_code);
+    let Some(number) = (1..=ROUNDS_MAX).find(has_code) else { return Ok(None) };
+
+    let rounds = node_in(state, room).await?.rounds().await?;
+    let is_open = rounds.iter().any(|round| round.number == number && round.state == RoundState::Open);
+    let until = seconds(door.links_until().map(|until| until.time()));
+    Ok(is_open.then(|| token(secret, room, number, until)))
+}
+
+/// Neither the token nor the code outlasts the link that asks.
+fn view(state: &Shared, room: &RoomName, headers: &HeaderMap, round: Round) -> RoundView {
+    let secret = state.token.as_ref();
+    let door = open_door(state, room, headers).filter(|_| round.state == RoundState::Open);
+    RoundView {
+        round: round.number,
+        token: token(secret, room, round.number, seconds(expiry(headers))).to_string(),
+        code: door.and_then(|door| door.round_code(secret, room, round.number, os::now())),
+        name: round.name,
+        state: round.state,
+    }
+}
+
+/// List the rounds of hand-ins
+#[utoipa::path(
+    get, path = "/rounds", tag = "rooms", operation_id = "list_rounds",
+    responses((status = 200, body = RoundList)),
+)]
+pub async fn list(
+    access: Access,
+    _: NoParameters,
+    State(state): State<Shared>,
+    headers: HeaderMap,
+) -> ApiResult<impl IntoResponse> {
+    let rounds = access.node.rounds().await?.into_iter();
+    Ok(uncached(RoundList {
+        rounds: rounds.map(|round| view(&state, &access.room, &headers, round)).collect(),
+    }))
+}
+
+/// Open a round of hand-ins
+///
+/// With its token, a pupil can add and correct one text, and read no other until the round is revealed.
+#[utoipa::path(
+    post, path = "/rounds", tag = "rooms", operation_id = "open_round", request_body = NewRound,
+    responses(
+        (status = 201, body = RoundView),
+        (status = 409, description = "`conflict`: the name is taken, or the room has 200 rounds"),
+        (status = 413, description = "`too_large`"),
+    ),
+)]
+pub async fn open(
+    access: Access,
+    _: NoParameters,
+    State(state): State<Shared>,
+    headers: HeaderMap,
+    Buffered(body): Buffered<Bytes>,
+) -> ApiResult<(StatusCode, Json<RoundView>)> {
+    let NewRound { name } = json(body, r#"send {"name":"My holidays"}"#)?;
+    let name = name.trim();
+    if name.is_empty() || name.chars().count() > NAME_MAX || name.contains(char::is_control) {
+        let message = format!("a round's name is one line of 1 to {NAME_MAX} characters");
+        return Err(ApiError::bad_request(message).hint("choose another name"));
+    }
+
+    let round = access.node.open_round(name).await?;
+    Ok((StatusCode::CREATED, Json(view(&state, &access.room, &headers, round))))
+}
+
+/// Close, reveal or reopen a round
+#[utoipa::path(
+    patch, path = "/rounds/{round}", tag = "rooms", operation_id = "change_round",
+    params(("round" = u32, Path, description = "The round's number")),
+    request_body = RoundChange,
+    responses((status = 200, body = RoundView), (status = 413, description = "`too_large`")),
+)]
+pub async fn change(
+    access: Access,
+    _: NoParameters,
+    Id(number): Id<u32>,
+    State(state): State<Shared>,
+    headers: HeaderMap,
+    Buffered(body): Buffered<Bytes>,
+) -> ApiResult<Json<RoundView>> {
+    let change: RoundChange = json(body, r#"send {"state":"closed"}, or "revealed" or "open""#)?;
+    let round = Round { state: change.state, ..access.node.round(number).await? };
+    access.node.save_round(&round, Condition::Present).await?;
+    Ok(Json(view(&state, &access.room, &headers, round)))
+}
