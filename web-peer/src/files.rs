@@ -47,6 +47,12 @@ impl From<Sheet<'_>> for OwnedSheet {
 }
 
 impl OwnedSheet {
+    /// Drops the rows after so many cells, and returns their number.
+    pub fn keep_cells(&mut self, cells: usize) -> usize {
+        let kept = self.rows.len().min(cells / self.head.len().max(1));
+        self.rows.drain(kept..).count()
+    }
+
     /// Moves the rows into a sheet without a name.
     pub fn take(&mut self) -> Sheet<'_> {
         Sheet {

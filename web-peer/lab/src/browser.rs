@@ -63,6 +63,19 @@ pub fn fragment() -> String {
     token_and_fragment().1
 }
 
+/// Session storage: the link that the lab showed last in the frame of a room's page.
+const LAST_LINK_KEY: &str = "wordraft lab";
+
+/// A frame loses its address when the page around it is reloaded.
+pub fn restore_fragment() -> Option<()> {
+    let last = window().session_storage().ok()??.get_item(LAST_LINK_KEY).ok()??;
+    fragment().is_empty().then(|| set_fragment(&last))
+}
+
+pub fn remember_fragment() -> Option<()> {
+    window().session_storage().ok()??.set_item(LAST_LINK_KEY, &fragment()).ok()
+}
+
 /// A link within this page, which keeps the token.
 pub fn href(link: &str) -> String {
     hash(token().as_deref(), link)

@@ -39,6 +39,7 @@ fn main() {
     yew::set_custom_panic_hook(Box::new(|panic| browser::show_failure(&panic.to_string())));
     wasm_bindgen_futures::spawn_local(async {
         relay::find_room().await;
+        frame::room().and_then(|_| browser::restore_fragment());
         yew::Renderer::<App>::new().render();
     });
 }
@@ -145,6 +146,7 @@ impl Component for App {
 
     fn rendered(&mut self, context: &Context<App>, _: bool) {
         browser::set_title(&self.model.title);
+        frame::room().and_then(|_| browser::remember_fragment());
         self.model.task.iter().for_each(|task| task.start(context.link()));
         // An embedded lab must not take the focus from the page around it.
         if let Some(id) =

@@ -23,7 +23,7 @@ async fn a_trend_of_reviews_shows_the_share_that_mention_a_word_by_month() {
     shows(&tab, "#trend", "Percentage of the texts that mention it, by month").await;
     tab.has_no_barriers("mentions").await;
 
-    tab.choose("#trend-by", "date:quarter").await;
+    tab.click("#period-quarter").await;
     shows(&tab, "#trend .asked", "from 2024-Q1 to 2024-Q4").await;
     tab.choose("#trend-unit", "false").await;
     shows(&tab, "#trend", "Uses per million words, by quarter").await;

@@ -282,7 +282,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     tab.joined().await;
     tab.click("#describe summary").await;
     tab.until("document.querySelectorAll('#describe input[type=checkbox]').length == 3", TIMEOUT).await;
-    assert_eq!(tab.run("return document.querySelectorAll('#ask-texts select').length").await, 0);
+    assert_eq!(tab.run("return document.querySelectorAll('#filter .menus .popover').length").await, 0);
 
     tab.type_into("#field", "author").await;
     for (value, ticked) in [("Ada <b>", vec!["island", "voyage"]), ("Bo", vec!["garden"])] {
@@ -307,20 +307,22 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     assert_eq!(tab.text("#describe [role=alert]").await, "Select at least one text.");
 
     // Others see it at once.
-    let menu = "document.querySelector('#ask-texts select')?.textContent";
-    other.until(&format!("{menu} == 'Author: allAda <b>, 2 textsBo, 1 text'"), TIMEOUT).await;
     asked(&other, "sea").await;
     let headline =
         |texts: &str| format!("document.querySelector('#headline')?.innerText.includes('Texts\\n{texts}')");
     other.until(&headline("3 of 3"), TIMEOUT).await;
-    other.choose("#ask-texts select", "Ada <b>").await;
+    other.click("#filter-author summary").await;
+    other
+        .until("document.querySelector('#filter-author .ticks')?.textContent == 'AuthorAda <b>2Bo1'", TIMEOUT)
+        .await;
+    other.click("#filter-author [value='Ada <b>']").await;
     other.until(&headline("2 of 2"), TIMEOUT).await;
     assert_eq!(other.text("#word .asked").await, "“sea” · Ada <b>");
     let address = other.run("return location.href").await.as_str().unwrap().to_owned();
     assert!(address.contains("texts=author%3DAda"), "{address}");
     tab.goto(&address).await;
     tab.until(&headline("2 of 2"), TIMEOUT).await;
-    assert!(tab.text("#ask-texts summary").await.contains("In 2 of 3 texts"));
+    assert!(tab.text("#remaining").await.contains("2 of 3 texts"));
     tab.has_no_barriers("group").await;
 
     // The first two groups stand there already.

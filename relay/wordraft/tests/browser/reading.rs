@@ -62,7 +62,8 @@ async fn a_picture_has_a_line_for_each_group_and_says_what_it_shows() {
     tab.choose("#trend-group", "author").await;
     tab.until("document.querySelectorAll('#trend .line').length == 3 * 6", TIMEOUT).await;
     tab.has_no_barriers("groups").await;
-    tab.choose("#ask-texts select", "Flett").await;
+    tab.click("#filter-author summary").await;
+    tab.click("#filter-author [value=Flett]").await;
     tab.until("document.querySelectorAll('#trend .line').length == 3", TIMEOUT).await;
     tab.click("#export summary").await;
     tab.type_into("#export input", " <mine>").await;

@@ -22,7 +22,7 @@ async fn choose_in_menu(tab: &Tab, item: &str) {
     tab.click(item).await;
 }
 
-async fn new_room(browser: &Browser, relay: &Machine) -> Tab {
+pub async fn new_room(browser: &Browser, relay: &Machine) -> Tab {
     let teacher = browser.open(&relay.link()).await;
     choose_in_menu(&teacher, "#create-room").await;
     teacher.type_into("#room-name", "Español 7b").await;

@@ -1,5 +1,6 @@
 //! Tables on the page: a survey becomes texts, and a sheet of metadata becomes fields.
 
+use crate::lab::shows;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use testkit::cluster::TIMEOUT;
@@ -80,6 +81,46 @@ async fn three_clicks_lead_from_a_survey_to_the_quotes_of_unhappy_customers() {
     tab.screenshot("table-quotes").await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry() {
+    const ANSWERS: usize = 3000;
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("survey.csv");
+    std::fs::write(&path, survey(ANSWERS)).unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.drop_files("#drop", &[&path]).await;
+    tab.click("#use-table").await;
+    tab.until("document.querySelector('#table-progress progress')?.value > 1", TIMEOUT).await;
+    tab.screenshot("table-progress").await;
+    tab.crash().await;
+
+    let tab = open(&browser, &relay).await;
+    shows(&tab, ".incomplete", "of 3,000 rows").await;
+    tab.has_no_barriers("table-incomplete").await;
+    let warnings = relay.room().get("words").await.unwrap().ok().json()["warnings"].to_string();
+    assert!(warnings.contains("incomplete"), "{warnings}");
+
+    tab.choose_files(".incomplete input", &[&path]).await;
+    tab.click("#use-table").await;
+    tab.element("#job[data-state=done]").await;
+    let is_described = |text: &Value| text["fields"]["Rating"].is_string();
+    see_stored(&relay, "each row once", |texts| texts.len() == ANSWERS && texts.iter().all(is_described))
+        .await;
+    tab.until("!document.querySelector('.incomplete')", TIMEOUT).await;
+
+    tab.click("#tables .name").await;
+    shows(&tab, "#rows .asked", "3,000 rows").await;
+    shows(&tab, "#rows tbody .text", "The ferry was late").await;
+    tab.has_no_barriers("table-grid").await;
+    assert_eq!(tab.run("return document.querySelectorAll('#documents .name').length").await, 1);
+
+    tab.click("#tables .delete").await;
+    tab.click("#tables .undo + button").await;
+    see_stored(&relay, "no row", <[Value]>::is_empty).await;
 }
 
 #[tokio::test]

@@ -265,6 +265,12 @@ pub fn is_operator() -> bool {
     RoomAddress::here().is_ok_and(|place| place.invitation().is_none())
 }
 
+/// Whether only this computer can reach the room. A relay for others always has a secret.
+pub fn is_alone() -> bool {
+    RoomAddress::here()
+        .is_ok_and(|place| place.pass().is_none() && place.at(&place.relay()).is_of_this_machine())
+}
+
 /// Whether this is the page at which people enter a join code.
 pub fn is_entrance() -> bool {
     window().is_some_and(|window| window.location().pathname().is_ok_and(|path| path.starts_with("/join")))

@@ -91,3 +91,15 @@ pub fn capitalised(name: &str) -> String {
     let mut letters = name.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
+
+/// In the reader's own notation.
+pub fn day_and_time(time: Time) -> String {
+    let date = js_sys::Date::new(&(time.as_millis() as f64).into());
+    date.to_locale_string("default", &wasm_bindgen::JsValue::UNDEFINED).into()
+}
+
+/// A stored text without its marks for headings and records.
+pub fn readable(text: &str) -> String {
+    text.replace(char::from(base::RECORD_BOUNDARY), "\n")
+        .replace(|letter: char| letter.is_control() && !"\n\t".contains(letter), "")
+}

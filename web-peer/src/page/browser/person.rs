@@ -60,7 +60,7 @@ pub fn as_typed(name: &str, node: base::ids::NodeId) -> &str {
 }
 
 /// One line that fits a member's name.
-fn tidy(name: &str) -> String {
+pub fn tidy(name: &str) -> String {
     let name: String = name.trim().chars().filter(|letter| !letter.is_control()).collect();
     name[..name.floor_char_boundary(MEMBER_NAME_BYTES_MAX)].trim().to_owned()
 }

@@ -42,6 +42,9 @@ const BATCH_MS: u32 = 50;
 /// The same while several files are being added. Rendering the list after each one would take longer than storing them.
 const ADDING_BATCH_MS: u32 = 300;
 
+/// A change of texts waits another millisecond for each this many that the room has, since the page then goes over them all.
+const TEXTS_PER_MS: u32 = 25;
+
 /// Clones are the same controller.
 #[derive(Clone)]
 pub struct Controller(Rc<Inner>);
@@ -53,6 +56,8 @@ struct Inner {
     flush_timer: RefCell<Option<Timeout>>,
     /// The number of files that are being added.
     adding: Cell<usize>,
+    /// About how many texts the room has.
+    texts: Cell<u32>,
     next_key: Cell<u32>,
     /// The key of the [`Controller::load`] call in progress.
     loading: Cell<Option<u32>>,
@@ -78,6 +83,7 @@ impl Controller {
             queued: RefCell::default(),
             flush_timer: RefCell::default(),
             adding: Cell::default(),
+            texts: Cell::default(),
             next_key: Cell::new(0),
             loading: Cell::default(),
             deletions: RefCell::default(),
@@ -311,14 +317,27 @@ impl Controller {
                 | Action::UploadProgress(..)
                 | Action::UploadEnded(..)
         );
-        match action {
+        let mut changes_texts = self.0.adding.get() > 1;
+        match &action {
             Action::FilesAdded(files) => self.0.adding.update(|adding| adding + files),
             Action::FilesDone(files) => self.0.adding.update(|adding| adding - files),
+            Action::Loaded { documents, .. } => self.0.texts.set(documents.len() as u32),
+            Action::Notice(Notice::Event(Event::DocumentAdded(_))) => {
+                self.0.texts.update(|texts| texts + 1);
+                changes_texts = true;
+            }
+            Action::Notice(Notice::Event(Event::DocumentRemoved(_))) => {
+                self.0.texts.update(|texts| texts.saturating_sub(1));
+                changes_texts = true;
+            }
             _ => {}
         }
         self.0.queued.borrow_mut().push(action);
         if is_background {
-            let delay = if self.0.adding.get() > 1 { ADDING_BATCH_MS } else { BATCH_MS };
+            let mut delay = if self.0.adding.get() > 1 { ADDING_BATCH_MS } else { BATCH_MS };
+            if changes_texts {
+                delay += self.0.texts.get() / TEXTS_PER_MS;
+            }
             let controller = self.clone();
             self.0
                 .flush_timer

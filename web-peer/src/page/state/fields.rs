@@ -1,11 +1,14 @@
 //! Groups texts by the values of their metadata fields, for selecting and comparing them.
 
 use super::dates::Dates;
+use super::filter::{self, Test};
+use super::usefulness;
 use crate::page::browser::collation::sort_by_name;
+use crate::page::browser::format::capitalised;
 use api::naming::NameIndex;
 use base::ids::DocumentId;
 use js_sys::JsString;
-use node::sources::is_own_field;
+use node::sources::{TABLE, is_own_field};
 use node::state_machine::{Document, TextFields};
 use questions::fields::{ValueKey, number_of};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,17 +17,22 @@ use std::rc::Rc;
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 
+/// Two of these are compared by their addresses first.
+pub type Fields = Rc<Vec<Field>>;
+
 /// Numeric fields with more distinct values are also offered in ranges, such as decades.
 const NUMBERS_MAX: usize = 12;
 
 /// Fields with more distinct values, such as titles, are useless for grouping.
 pub const VALUES_MAX: usize = 200;
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Field {
     pub name: String,
     /// Numbers in numeric order, then text.
     pub values: Vec<Value>,
+    /// Takes their place if they are too many for a menu.
+    unlisted: Vec<Value>,
     /// Decades or centuries, where there are many years. Years and months, where there are many dates.
     pub spans: Vec<Value>,
     pub dates: Option<Dates>,
@@ -33,41 +41,95 @@ pub struct Field {
 impl Field {
     /// The ways to group texts by it: each as a parameter, and as the entry of a menu.
     pub fn groupings(&self) -> Vec<[String; 2]> {
-        let periods = self.dates.iter().flat_map(|dates| dates.groupings(&self.name));
-        periods.chain([[self.name.clone(), self.name.clone()]]).collect()
+        match &self.dates {
+            Some(dates) => dates.groupings(&self.name),
+            None if self.is_table() || self.choices().next().is_none() => Vec::new(),
+            None => vec![[self.name.clone(), self.name.clone()]],
+        }
     }
 
     pub fn choices(&self) -> impl Iterator<Item = &Value> {
         self.spans.iter().chain(&self.values)
     }
 
-    /// The values of a selection such as `rating=1,rating=2`, if they are all of this field.
-    pub fn values_in<'a>(&'a self, mut chosen: &str) -> Option<Vec<&'a Value>> {
-        let mut values = Vec::new();
-        while !chosen.is_empty() {
-            let goes_on = |value: &'a Value| {
-                let after = chosen.strip_prefix(value.condition.as_deref()?)?;
-                Some((value, if after.is_empty() { after } else { after.strip_prefix(',')? }))
-            };
-            let (value, after) =
-                self.values.iter().filter_map(goes_on).min_by_key(|(_, after)| after.len())?;
-            values.push(value);
-            chosen = after;
-        }
-        Some(values).filter(|values| !values.is_empty())
+    /// All values in order, however many they are.
+    pub fn every(&self) -> &[Value] {
+        if self.values.is_empty() { &self.unlisted } else { &self.values }
+    }
+
+    pub fn value(&self, label: &str) -> Option<&Value> {
+        self.every().iter().find(|value| value.label == label)
+    }
+
+    /// The number of texts that have it.
+    pub fn texts(&self) -> usize {
+        self.every().iter().map(|value| value.texts.len()).sum()
+    }
+
+    /// Whether it tells the tables of a room apart. No user has set it.
+    pub fn is_table(&self) -> bool {
+        self.name == TABLE
+    }
+
+    pub fn title(&self) -> String {
+        if self.is_table() { "Table".to_owned() } else { capitalised(&self.name) }
+    }
+
+    /// A value as people know it.
+    pub fn shown<'a>(&self, label: &'a str) -> &'a str {
+        if self.is_table() { table_title(label) } else { label }
+    }
+
+    /// Whether nearly all values are numbers, and enough of them for a range. They sort first.
+    pub fn is_numeric(&self) -> bool {
+        let numbers = self.numbers().len();
+        self.dates.is_none() && numbers > 2 && 10 * numbers >= 9 * self.every().len()
+    }
+
+    fn numbers(&self) -> &[Value] {
+        &self.every()[..self.every().partition_point(|value| number_of(&value.label).is_some())]
+    }
+
+    /// Whether it has dates or years, which need no name next to them.
+    pub fn is_time(&self) -> bool {
+        self.dates.is_some() || self.name.eq_ignore_ascii_case("year")
+    }
+
+    /// Its lowest and highest values, as the ends of a range.
+    pub fn extremes(&self) -> [String; 2] {
+        let ends = [self.numbers().first(), self.numbers().last()];
+        let number = |value: Option<&Value>| value.map(|value| value.label.clone()).unwrap_or_default();
+        self.dates.as_ref().map_or_else(|| ends.map(number), Dates::extremes)
+    }
+
+    /// A range must not rest on a guess, so it states the order of ambiguous dates.
+    pub fn name_in_ranges(&self) -> String {
+        self.name.clone() + &self.dates.as_ref().map(Dates::option).unwrap_or_default()
+    }
+
+    /// The values of a selection such as `rating=1|2`, if it is only about this field.
+    pub fn values_in<'a>(&'a self, chosen: &str) -> Option<Vec<&'a Value>> {
+        let clause = filter::read(chosen, std::slice::from_ref(self))?.pop()?;
+        matches!(clause.test, Test::OneOf(_)).then(|| clause.values())
     }
 
     /// One group of several values.
     pub fn union(&self, values: &[&Value]) -> Value {
-        let labels: Vec<&str> = values.iter().map(|value| &*value.label).collect();
-        let conditions: Option<Vec<&str>> = values.iter().map(|value| value.condition.as_deref()).collect();
+        let labels: Vec<&str> = values.iter().map(|value| self.shown(&value.label)).collect();
+        let is_telling = |label: &&str| match number_of(label) {
+            Some(_) => self.is_time() || self.is_table(),
+            None => !["yes", "no", "true", "false", "y", "n"].contains(&&*label.to_lowercase()),
+        };
+        let label = labels.join(" or ");
+
+        let written = values.iter().map(|value| &*value.label).collect::<Vec<_>>().join("|");
+        let is_plain =
+            |value: &&Value| value.condition.is_some() && (values.len() == 1 || !value.label.contains('|'));
+        let is_clear = values.iter().all(is_plain) && (values.len() == 1 || self.value(&written).is_none());
         Value {
             // The name can be a long question, and labels are cut off at their end.
-            label: match labels.iter().all(|label| label.len() > 3 && number_of(label).is_none()) {
-                true => labels.join(" or "),
-                false => format!("{} ({})", labels.join(" or "), self.name),
-            },
-            condition: conditions.map(|conditions| conditions.join(",")),
+            label: if labels.iter().all(is_telling) { label } else { format!("{label} ({})", self.name) },
+            condition: is_clear.then(|| format!("{}={written}", self.name)),
             texts: values.iter().flat_map(|value| value.texts.iter().copied()).collect(),
         }
     }
@@ -86,7 +148,7 @@ impl Field {
 }
 
 /// A value of a field, and the texts that have it.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Value {
     pub label: String,
     /// Such as `author=Jane Austen`. `None` if the value's characters would make the condition ambiguous.
@@ -115,41 +177,62 @@ pub fn written(texts: &BTreeSet<DocumentId>) -> String {
     ids.join(",")
 }
 
-/// The fields that occur in any of these texts.
-pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
-    let mut fields: BTreeMap<String, (&str, BTreeMap<ValueKey, Value>)> = BTreeMap::new();
-    let pairs = texts.iter().filter_map(|text| Some((text.id, said.get(&text.id)?)));
-    for (id, (name, value)) in pairs.flat_map(|(id, pairs)| pairs.iter().map(move |pair| (id, pair))) {
-        if !is_own_field(name) {
-            continue;
-        }
-        let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, BTreeMap::new()));
-        let new = || Value { label: value.clone(), condition: None, texts: BTreeSet::new() };
-        values.entry(ValueKey::of(value)).or_insert_with(new).texts.insert(id);
-    }
-    let texts: BTreeSet<&str> = texts.iter().map(|text| &*text.name).collect();
-    let field = |(name, values): (&str, BTreeMap<ValueKey, Value>)| {
-        let mut values: Vec<Value> = values.into_values().collect();
-        let dates = Dates::of(&values);
-        let spans = match &dates {
-            Some(dates) if values.len() > NUMBERS_MAX => dates.spans(name, &std::mem::take(&mut values)),
-            _ => spans(name, &values),
-        };
-        if values.len() > VALUES_MAX {
-            values.clear();
-        }
+/// The file and sheet of a table, without its column.
+pub fn table_title(source: &str) -> &str {
+    source.rsplit_once(", column ").map_or(source, |(file, _)| file)
+}
 
+/// The fields that occur in any of these texts, the most useful first.
+pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
+    // Most values recur, so they are gathered as they are written before any is parsed.
+    let mut written = BTreeMap::<&str, BTreeMap<&str, Vec<DocumentId>>>::new();
+    for text in texts {
+        let own = said.get(&text.id).into_iter().flatten();
+        for (name, value) in own.filter(|(name, _)| is_own_field(name) || *name == TABLE) {
+            written.entry(name).or_default().entry(value).or_default().push(text.id);
+        }
+    }
+
+    let mut fields: BTreeMap<String, (&str, BTreeMap<ValueKey, Value>)> = BTreeMap::new();
+    for (name, labels) in written {
+        let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, BTreeMap::new()));
+        for (label, ids) in labels {
+            let new = || Value { label: label.to_owned(), condition: None, texts: BTreeSet::new() };
+            values.entry(ValueKey::of(label)).or_insert_with(new).texts.extend(ids);
+        }
+    }
+
+    let names: BTreeSet<&str> = texts.iter().map(|text| &*text.name).collect();
+    let fields =
+        fields.into_values().map(|(name, values)| field(name, values.into_values().collect(), &names));
+    let tells_apart = |field: &Field| {
+        let has_rows = field.every().iter().any(|table| table.texts.len() > 1);
+        has_rows && field.every()[0].texts.len() < texts.len()
+    };
+    usefulness::sort(fields.filter(|field| !field.is_table() || tells_apart(field)).collect(), texts.len())
+}
+
+/// `values` are in the order of their keys.
+fn field(name: &str, mut values: Vec<Value>, texts: &BTreeSet<&str>) -> Field {
+    for value in values.iter_mut().filter(|value| is_plain(&value.label, texts)) {
+        value.condition = Some(format!("{name}={}", value.label));
+    }
+
+    let dates = Dates::of(&values);
+    let is_listed = values.len() <= if dates.is_some() { NUMBERS_MAX } else { VALUES_MAX };
+    let spans = match &dates {
+        Some(dates) if !is_listed => dates.spans(name, &values),
+        _ => spans(name, &values),
+    };
+
+    if let Some(dates) = &dates {
+        values.sort_by_cached_key(|value| (dates.read(value).is_none(), dates.read(value)));
+    } else if is_listed {
         let numbers = values.partition_point(|value| number_of(&value.label).is_some());
         sort_by_name(&mut values[numbers..], |value| &value.label);
-        if let Some(dates) = &dates {
-            values.sort_by_key(|value| dates.read(value));
-        }
-        for value in values.iter_mut().filter(|value| is_plain(&value.label, &texts)) {
-            value.condition = Some(format!("{name}={}", value.label));
-        }
-        Field { name: name.to_owned(), values, spans, dates }
-    };
-    fields.into_values().map(field).filter(|field| field.choices().next().is_some()).collect()
+    }
+    let unlisted = if is_listed { Vec::new() } else { std::mem::take(&mut values) };
+    Field { name: name.to_owned(), values, unlisted, spans, dates }
 }
 
 /// Whether a value is unambiguous in a condition. `,` and `&` act as separators only before another selector.
@@ -186,7 +269,7 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
 }
 
 #[cfg(test)]
-mod tests {
+pub mod tests {
     use super::*;
     use base::time::Time;
     use wasm_bindgen_test::wasm_bindgen_test;
@@ -211,6 +294,16 @@ mod tests {
             of_text.insert((*name).to_owned(), (*value).to_owned());
         }
         fields_of(&[text(1, "emma"), text(2, "hard times"), text(3, "Charles")], &fields)
+    }
+
+    /// The cells are separated by semicolons. Each row's id is its number.
+    pub fn fields_of_rows(header: &str, rows: &[&str]) -> Vec<Field> {
+        let texts: Vec<_> = (0..rows.len()).map(|at| text(at as u8, "row")).collect();
+        let cells = |row: &&str| {
+            let filled = header.split(';').zip(row.split(';')).filter(|(_, cell)| !cell.is_empty());
+            filled.map(|(name, cell)| (name.to_owned(), cell.to_owned())).collect()
+        };
+        fields_of(&texts, &texts.iter().map(|text| text.id).zip(rows.iter().map(cells)).collect())
     }
 
     fn shown(values: &[Value]) -> Vec<(&str, usize)> {

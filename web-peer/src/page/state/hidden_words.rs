@@ -1,6 +1,6 @@
 //! Hides stop words and the user's own list of words from tables. Totals still include them.
 
-use super::languages::{Languages, use_recognised};
+use super::languages::{Languages, Recognition, use_recognised};
 use super::model::Model;
 use super::question::settings_of_address;
 use crate::page::browser::format::{capitalised, list};
@@ -62,6 +62,13 @@ impl Hidden {
         parameters(&[(IN_ADDRESS[0], &self.options().stop_words), (IN_ADDRESS[1], &self.own)])
     }
 
+    /// A link to an answer names what its sender hid.
+    pub fn of_address() -> Option<Hidden> {
+        let [lists, own] = settings_of_address(IN_ADDRESS)?;
+        let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
+        Some(Hidden { lists, own: own.unwrap_or_default(), is_automatic: false })
+    }
+
     fn own_words(&self) -> Vec<&str> {
         // With commas, an entry can be a phrase.
         let separator = if self.own.contains(',') { ',' } else { ' ' };
@@ -97,6 +104,10 @@ impl Hidden {
     }
 }
 
+/// Whether the stop words are still to be chosen, because the language is not known yet.
+#[derive(Clone, PartialEq)]
+pub struct Undecided(pub bool);
+
 #[derive(PartialEq, Properties)]
 pub struct ProviderProps {
     pub model: UseReducerHandle<Model>,
@@ -119,15 +130,13 @@ pub fn language_of(list: &str) -> &str {
 /// All tables below it hide the same words. Until the user chooses, these are the stop words of the texts' languages.
 #[component]
 pub fn Provider(props: &ProviderProps) -> Html {
-    // A link to an answer names what its sender hid.
-    let hidden = use_state_eq(|| match settings_of_address(IN_ADDRESS) {
-        Some([lists, own]) => {
-            let lists = lists.iter().flat_map(|lists| lists.split(',')).map(str::to_owned).collect();
-            Hidden { lists, own: own.unwrap_or_else(|| Hidden::remembered().own), is_automatic: false }
-        }
-        None => Hidden::remembered(),
+    let hidden = use_state_eq(|| match Hidden::of_address() {
+        Some(hidden) if hidden.own.is_empty() => Hidden { own: Hidden::remembered().own, ..hidden },
+        named => named.unwrap_or_else(Hidden::remembered),
     });
-    let languages = use_recognised(&props.model);
+    let Recognition { languages, is_pending } = use_recognised(&props.model);
+    let is_current = hidden.lists == languages.0.iter().map(|language| list_of(language)).collect();
+    let undecided = Undecided(hidden.is_automatic && (is_pending || !is_current));
     use_effect_with(languages.clone(), {
         let hidden = hidden.clone();
         move |Languages(languages)| {
@@ -139,7 +148,9 @@ pub fn Provider(props: &ProviderProps) -> Html {
     });
     html! {
         <ContextProvider<Languages> context={languages}>
-            <ContextProvider<UseStateHandle<Hidden>> context={hidden}>{ props.children.clone() }</ContextProvider<UseStateHandle<Hidden>>>
+            <ContextProvider<UseStateHandle<Hidden>> context={hidden}>
+                <ContextProvider<Undecided> context={undecided}>{ props.children.clone() }</ContextProvider<Undecided>>
+            </ContextProvider<UseStateHandle<Hidden>>>
         </ContextProvider<Languages>>
     }
 }

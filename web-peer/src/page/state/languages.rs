@@ -22,8 +22,14 @@ const WORD_BYTES_MAX: usize = 16;
 #[derive(Clone, Default, PartialEq)]
 pub struct Languages(pub Vec<String>);
 
+pub struct Recognition {
+    pub languages: Languages,
+    /// No language is known yet, but a count or an answer that may show one is still to come.
+    pub is_pending: bool,
+}
+
 #[hook]
-pub fn use_recognised(model: &Model) -> Languages {
+pub fn use_recognised(model: &Model) -> Recognition {
     // The generated words of a slow count are in no language.
     let counts = model.jobs.values().filter_map(|job| match &job.state {
         JobState::Done(result) if job.kind == JobKind::Words && !job.is_slow() => {
@@ -40,7 +46,8 @@ pub fn use_recognised(model: &Model) -> Languages {
     });
     let sample =
         largest.map(|(id, _)| listing(*id, &Hidden::default()).page(Some(SAMPLED), None).into_path());
-    let largest = use_latest::<WordList>(sample.unwrap_or_default());
+    let sample = sample.unwrap_or_default();
+    let largest = use_latest::<WordList>(sample.clone());
 
     let more =
         largest.iter().flat_map(|(_, answer)| &**answer).flat_map(|list| &list.words).map(|word| &*word.word);
@@ -49,13 +56,22 @@ pub fn use_recognised(model: &Model) -> Languages {
     let words = Vec::from_iter(words.filter(|word| word.len() <= WORD_BYTES_MAX).collect::<BTreeSet<_>>());
 
     let path = format!("stop-words?{}", parameters(&[("words", &words.join(" "))]));
-    let answer =
-        use_latest::<StopWordLists>(if words.len() < MATCHES_MIN as usize { String::new() } else { path });
+    let path = if words.len() < MATCHES_MIN as usize { String::new() } else { path };
+    let answer = use_latest::<StopWordLists>(path.clone());
+    let is_awaited =
+        |wanted: &String, answered: Option<&String>| !wanted.is_empty() && answered != Some(wanted);
+    let is_pending = counts.is_empty()
+        || is_awaited(&sample, largest.as_ref().map(|(path, _)| path))
+        || is_awaited(&path, answer.as_ref().map(|(path, _)| path));
     let lists = answer.iter().flat_map(|(_, answer)| &**answer).flat_map(|lists| &lists.languages);
 
     // A related language has many matches too, but few of its own.
     let mut found: Vec<_> =
         lists.filter(|list| list.own_matches >= list.matches.map(|all| MATCHES_MIN.max(all / 2))).collect();
     found.sort_by_key(|list| Reverse(list.matches));
-    Languages(found.into_iter().map(|list| list.name.clone()).collect())
+    let is_pending = is_pending && found.is_empty();
+    Recognition {
+        languages: Languages(found.into_iter().map(|list| list.name.clone()).collect()),
+        is_pending,
+    }
 }

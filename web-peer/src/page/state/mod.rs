@@ -1,11 +1,13 @@
 //! What the page knows, and what changes it. Nothing here draws.
 
 pub mod analysis;
+pub mod basis;
 pub mod controller;
 pub mod count_export;
 pub mod dates;
 pub mod deletion;
 pub mod fields;
+pub mod filter;
 pub mod folder;
 pub mod hidden_words;
 pub mod languages;
@@ -19,9 +21,11 @@ pub mod script;
 pub mod selection;
 pub mod sentences;
 pub mod sharing;
+pub mod table_import;
 pub mod table_questions;
 pub mod top_words;
 pub mod upload;
+pub mod usefulness;
 pub mod warnings;
 pub mod watcher;
 pub mod word_lists;

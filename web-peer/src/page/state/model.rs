@@ -1,6 +1,6 @@
 //! The page's state. Everything shown is derived from it, and only [`Action`]s change it.
 
-use super::fields::AllFields;
+use super::fields::{AllFields, Fields, fields_of};
 use super::folder::Folder;
 use super::lists::{Changed, merge};
 use super::loading::Panel;
@@ -12,11 +12,13 @@ use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::reading::InputFile;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
+use node::authorship::FOLDER;
 use node::program::Level;
-use node::sources::Sources;
+use node::sources::{Sources, StoredTable};
 use node::state_machine::{Document, Job, JobKind, JobState, mode_at};
 use node::wire::invitation::Permission;
 use node::wire::peer::JobProgress;
+use std::any::Any;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -48,7 +50,8 @@ pub struct Model {
     pub cluster: Option<Rc<ClusterView>>,
     /// Members that were removed recently. The diagram of an election needs the rows of those that took part.
     pub former_members: Rc<Vec<MemberView>>,
-    pub documents: BTreeMap<DocumentId, Rc<Document>>,
+    /// This and the fields are shared, because the model is copied for each change, and a table can have 100,000 rows.
+    pub documents: Rc<BTreeMap<DocumentId, Rc<Document>>>,
     /// Stored lists of lemmas or frequencies.
     pub word_lists: BTreeMap<DocumentId, Rc<Document>>,
     /// The names of texts deleted while this page was open.
@@ -63,7 +66,9 @@ pub struct Model {
     pub loaded_level: Level,
     /// The names of deleted texts that this tab had added.
     pub own_deleted: BTreeMap<DocumentId, String>,
-    pub fields: AllFields,
+    pub fields: Rc<AllFields>,
+    /// Increases whenever a text or a field changes.
+    pub texts_changed: u32,
     pub jobs: BTreeMap<JobId, Rc<Job>>,
     /// Jobs started implicitly by questions: see [`Job::is_common`].
     pub common: BTreeSet<JobId>,
@@ -77,6 +82,8 @@ pub struct Model {
     /// The files that are being added. Both numbers return to 0 when all are done.
     pub files_added: usize,
     pub files_done: usize,
+    /// The table that this tab is importing. The two numbers above then count its rows.
+    pub importing: Option<String>,
     /// The question whose answer is on show. Without one, the page shows a count.
     pub asked: Option<Question>,
     /// Increases when a question is repeated, which fetches it again: the texts may have changed.
@@ -107,9 +114,25 @@ pub struct ModelProps {
     pub model: UseReducerHandle<Model>,
 }
 
-/// Caches [`Model::texts`] and [`Model::labels`] until a text or field changes.
+/// Caches what is derived from all texts, until a text or field changes.
 #[derive(Clone, Debug, Default)]
-pub struct Corpus(OnceCell<Vec<Rc<Document>>>, OnceCell<Rc<BTreeMap<DocumentId, String>>>);
+pub struct Corpus {
+    texts: OnceCell<Rc<Vec<Rc<Document>>>>,
+    labels: OnceCell<Rc<BTreeMap<DocumentId, String>>>,
+    /// Only the view of texts knows these types, which keeps their code out of the first download.
+    fields: OnceCell<Rc<dyn Any>>,
+    listing: OnceCell<Rc<dyn Any>>,
+}
+
+/// The rows of the list of texts, and the tables among them.
+struct Listing {
+    rows: Vec<Rc<Document>>,
+    tables: Vec<Rc<StoredTable>>,
+}
+
+fn cached<T: 'static>(cell: &OnceCell<Rc<dyn Any>>, make: impl FnOnce() -> T) -> Rc<T> {
+    cell.get_or_init(|| Rc::new(make())).clone().downcast().expect("a cell has one type")
+}
 
 /// It is derived from other fields, which are compared.
 impl PartialEq for Corpus {
@@ -209,6 +232,7 @@ pub enum Action {
     FilesAdded(usize),
     /// This many of them have been stored, or given up.
     FilesDone(usize),
+    Importing(Option<String>),
     Open(Option<Question>),
     Select(Option<JobId>),
     Pasting(bool),
@@ -267,10 +291,20 @@ impl Model {
             && (!self.labels().is_empty() || texts.iter().any(|text| by(text) != by(first)))
     }
 
-    /// Whether the whole class takes the place of the count that came with someone's text.
-    fn prefers_class(&self) -> bool {
+    /// Whether `wordraft open --project` keeps texts of this room equal to a folder.
+    pub fn is_project(&self) -> bool {
+        self.kept_as.is_some() && self.documents.values().any(|text| is_of_folder(text))
+    }
+
+    /// Whether answers follow the texts as they change.
+    pub fn follows_texts(&self) -> bool {
+        self.is_project() || self.is_class()
+    }
+
+    /// Whether all texts take the place of the count that came with someone's text.
+    fn prefers_all(&self) -> bool {
         let is_kept = |id| self.documents.get(id).is_some_and(|text| text.expires_at.is_none());
-        self.is_class()
+        self.follows_texts()
             && self.latest_job().is_none_or(|job| {
                 self.selected != Some(job.id)
                     && job.kind == JobKind::Words
@@ -283,15 +317,15 @@ impl Model {
         self.me.is_some() || self.kept_as.is_some()
     }
 
-    /// The question on show: the user's, or else the words of the whole class.
+    /// The question on show: the user's, or else the words of the whole class or project.
     pub fn shown_question(&self) -> Option<Question> {
         let all = || Question::WordList { texts: String::new() };
-        self.asked.clone().or_else(|| (self.may_count() && self.prefers_class()).then(all))
+        self.asked.clone().or_else(|| (self.may_count() && self.prefers_all()).then(all))
     }
 
     /// The count that is shown in the absence of a question.
     pub fn shown_job(&self) -> Option<&Rc<Job>> {
-        if !self.prefers_class() {
+        if !self.prefers_all() {
             return self.latest_job();
         }
         // A view-only page cannot start a count, so it shows the most complete one.
@@ -301,7 +335,7 @@ impl Model {
     }
 
     pub fn labels(&self) -> &BTreeMap<DocumentId, String> {
-        self.corpus.1.get_or_init(|| {
+        self.corpus.labels.get_or_init(|| {
             Rc::new(node::authorship::labels(self.documents.values().map(Rc::as_ref), &self.fields))
         })
     }
@@ -326,7 +360,12 @@ impl Model {
     /// Returns the corpus for questions, sorted by name and without duplicates: the permanent texts, if there are any.
     /// Their names are their labels.
     pub fn texts(&self) -> Vec<Rc<Document>> {
-        self.corpus.0.get_or_init(|| self.distinct_texts()).clone()
+        self.corpus.texts.get_or_init(|| Rc::new(self.distinct_texts())).to_vec()
+    }
+
+    /// The fields of [`Model::texts`], the most useful first.
+    pub fn fields_of_texts(&self) -> Fields {
+        cached(&self.corpus.fields, || fields_of(&self.texts(), &self.fields))
     }
 
     pub fn sources(&self) -> Sources<'_> {
@@ -357,6 +396,24 @@ impl Model {
 
     /// The rows of the list of texts. A text that someone has added again has one row, for the copy that questions use.
     pub fn listed(&self) -> Vec<Rc<Document>> {
+        self.listing().rows.clone()
+    }
+
+    /// The tables among those rows.
+    pub fn tables(&self) -> Vec<Rc<StoredTable>> {
+        self.listing().tables.clone()
+    }
+
+    fn listing(&self) -> Rc<Listing> {
+        cached(&self.corpus.listing, || {
+            let rows = self.distinct_rows();
+            let tables =
+                self.sources().tables(rows.iter().map(Rc::as_ref)).into_iter().map(Rc::new).collect();
+            Listing { rows, tables }
+        })
+    }
+
+    fn distinct_rows(&self) -> Vec<Rc<Document>> {
         let sources = self.sources();
         let mut texts = self.current_texts();
         texts.sort_by_cached_key(|text| {
@@ -489,6 +546,11 @@ impl Model {
         }
     }
 
+    fn forget_corpus(&mut self) {
+        self.corpus = Corpus::default();
+        self.texts_changed = self.texts_changed.wrapping_add(1);
+    }
+
     fn end(&mut self, end: End) {
         self.end = Some(end);
         self.deletions.clear();
@@ -499,7 +561,7 @@ impl Model {
             changed.note(&event);
         }
         if matches!(event, Event::DocumentAdded(_) | Event::DocumentRemoved(_) | Event::Fields(_)) {
-            self.corpus = Corpus::default();
+            self.forget_corpus();
         }
         match event {
             Event::Cluster(view) => self.set_cluster(*view),
@@ -508,12 +570,12 @@ impl Model {
             }
             Event::Job(job) => self.job(*job),
             Event::DocumentAdded(document) => {
-                let all =
-                    if document.word_list().is_some() { &mut self.word_lists } else { &mut self.documents };
+                let is_list = document.word_list().is_some();
+                let all = if is_list { &mut self.word_lists } else { Rc::make_mut(&mut self.documents) };
                 all.insert(document.id, Rc::new(*document));
             }
             Event::DocumentRemoved(id) => {
-                let document = self.documents.remove(&id);
+                let document = Rc::make_mut(&mut self.documents).remove(&id);
                 let is_own = |text: &Document| text.by.as_ref().is_some_and(|by| self.is_me(by.id));
                 if let Some(text) = document.as_deref().filter(|text| is_own(text)) {
                     self.own_deleted.insert(id, text.name.clone());
@@ -528,11 +590,11 @@ impl Model {
                 self.deletions.remove(&id);
                 self.word_lists.remove(&id);
                 self.notes.remove(&id);
-                self.fields.remove(&id);
+                Rc::make_mut(&mut self.fields).remove(&id);
             }
             Event::Happened(Happening { what: What::LevelRaised { .. }, .. }) if self.is_new_cluster() => {}
             Event::Happened(happening) => self.add_to_timeline(happening),
-            Event::Fields(texts) => self.fields.extend(texts),
+            Event::Fields(texts) => Rc::make_mut(&mut self.fields).extend(texts),
             Event::JobForgotten(id) => {
                 self.jobs.remove(&id);
                 self.common.remove(&id);
@@ -615,12 +677,14 @@ impl Reducible for Model {
                 let (lists, documents): (Vec<_>, _) =
                     documents.partition(|(_, text)| text.word_list().is_some());
                 merge(&mut model.word_lists, lists, &changed.documents);
-                merge(&mut model.documents, documents, &changed.documents);
-                merge(&mut model.fields, fields, &changed.fields);
+                merge(Rc::make_mut(&mut model.documents), documents, &changed.documents);
+                merge(Rc::make_mut(&mut model.fields), fields, &changed.fields);
                 let jobs = jobs.into_iter().map(|job| (job.id, Rc::new(job)));
                 merge(&mut model.jobs, jobs, &changed.jobs);
                 model.common = model.jobs.values().filter(|job| job.is_common()).map(|job| job.id).collect();
-                (model.is_loaded, model.loaded_level, model.corpus) = (true, level, Corpus::default());
+                model.is_loaded = true;
+                model.loaded_level = level;
+                model.forget_corpus();
             }
             Action::UploadStarted(upload) => model.uploads.push(upload),
             Action::UploadProgress(key, progress) => {
@@ -648,6 +712,7 @@ impl Reducible for Model {
                     (model.files_done, model.files_added) = (0, 0);
                 }
             }
+            Action::Importing(table) => model.importing = table,
             Action::Open(question) => {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;
@@ -669,6 +734,11 @@ impl Reducible for Model {
 
 pub fn votes(member: &MemberView) -> bool {
     matches!(member.role, RoleView::Leader | RoleView::Follower | RoleView::Candidate)
+}
+
+/// Such a text is added, renamed and deleted in its folder.
+pub fn is_of_folder(text: &Document) -> bool {
+    text.by.as_ref().is_some_and(|by| by.name == FOLDER)
 }
 
 /// Contributors can change only the texts that they added.

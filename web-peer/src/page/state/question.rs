@@ -28,6 +28,11 @@ pub const BY_PART: &str = "=part";
 /// The values of `show`, which name questions that have no words yet.
 const CONTEXT: &str = "context";
 const TREND: &str = "trend";
+const ROWS: &str = "rows";
+const SAVED: &str = "saved";
+
+/// The parameter that has the filter.
+const TEXTS: &str = NAMES[4];
 
 /// Words of a phrase.
 pub const LENGTHS: [u8; 4] = [2, 3, 4, 5];
@@ -79,6 +84,14 @@ pub enum Question {
     WordList {
         texts: String,
     },
+    /// The texts in a grid.
+    Rows {
+        texts: String,
+    },
+    /// The saved answers. The filter only passes through.
+    Saved {
+        texts: String,
+    },
     /// Each names texts in the same way, or a count; `b` is all others if it is empty, and can be a frequency list.
     Comparison {
         a: String,
@@ -111,6 +124,44 @@ pub fn mode_of_address() -> Option<Mode> {
 /// The values of these settings in the URL, if it has a question.
 pub fn settings_of_address<const N: usize>(names: [&str; N]) -> Option<[Option<String>; N]> {
     Question::of_address().and(asked()).map(|query| names.map(|name| query.get(name)))
+}
+
+/// The filter in the URL.
+pub fn filter_of_address() -> String {
+    settings_of_address([TEXTS]).and_then(|[texts]| texts).unwrap_or_default()
+}
+
+/// The setting that keeps the filter in the URL of a question without texts of its own.
+pub fn filter_in_address(question: Option<&Question>, filter: &str) -> String {
+    parameters(&[(TEXTS, if question.is_some_and(|it| it.texts().is_none()) { filter } else { "" })])
+}
+
+/// Changes the address, with a new step in the browser's history or without. A page that has no history works all the same.
+fn show_in_address(query: Option<String>, is_new_step: bool) -> Option<()> {
+    let window = window()?;
+    let path = window.location().pathname().unwrap_or_default();
+    let search = window.location().search().unwrap_or_default();
+    let is_other = |word: &&str| {
+        let name = word.split('=').next().unwrap_or_default();
+        !name.is_empty() && name != MODE && !NAMES.contains(&name)
+    };
+    let others: Vec<&str> = search.trim_start_matches('?').split('&').filter(is_other).collect();
+    let search = if others.is_empty() { String::new() } else { format!("?{}", others.join("&")) };
+
+    let fragment = link::fragment_of_address();
+    let (fragment, step) = match query {
+        Some(query) if query.len() <= api::PATH_BYTES_MAX && !link::leaves_no_history() => {
+            (fragment.with_question(&query), JsValue::NULL)
+        }
+        hidden => (fragment.to_string(), step_to(hidden.unwrap_or_default())),
+    };
+    let address = format!("{path}{search}{fragment}");
+    let history = window.history().ok()?;
+    if is_new_step {
+        history.push_state_with_url(&step, "", Some(&address)).ok()
+    } else {
+        history.replace_state_with_url(&step, "", Some(&address)).ok()
+    }
 }
 
 /// What the browser's history is to know of this question.
@@ -155,6 +206,11 @@ impl Question {
         {
             let values = tables()[index].inputs.iter().map(|(name, _)| get(name).unwrap_or_default());
             return Some(Question::Table { index, values: values.collect(), texts });
+        }
+        match show.as_deref() {
+            Some(ROWS) => return Some(Question::Rows { texts }),
+            Some(SAVED) => return Some(Question::Saved { texts }),
+            _ => {}
         }
         let length = phrases.and_then(|length| length.parse().ok()).filter(|length| LENGTHS.contains(length));
         let window = variety.and_then(|window| window.parse().ok()).filter(|window| WINDOWS.contains(window));
@@ -207,6 +263,8 @@ impl Question {
                 tables()[*index].query(&[(TABLE, tables()[*index].route), (texts, of)], values)
             }
             Question::WordList { texts: of } => parameters(&[(frequent, "words"), (texts, of)]),
+            Question::Rows { texts: of } => parameters(&[(show, ROWS), (texts, of)]),
+            Question::Saved { texts: of } => parameters(&[(show, SAVED), (texts, of)]),
             Question::Comparison { a, b } => parameters(&[(typical, a), (beside, b)]),
         };
         let mut all = [&[question], settings, &[parameters(&[(MODE, mode.as_str())])]].concat();
@@ -218,27 +276,15 @@ impl Question {
     /// so that *Back* shows the previous answer instead of leaving the page, and with it the cluster.
     pub fn put_into_address(question: Option<&Question>, mode: Mode, settings: &[String]) {
         let is_there = Question::of_address().as_ref() == question;
-        let Some(window) = window().filter(|_| question.is_some() || !is_there) else { return };
-        let path = window.location().pathname();
-        let search = window.location().search();
-        let search = search.unwrap_or_default();
-        let is_other = |word: &&str| {
-            let name = word.split('=').next().unwrap_or_default();
-            !name.is_empty() && name != MODE && !NAMES.contains(&name)
-        };
-        let others: Vec<&str> = search.trim_start_matches('?').split('&').filter(is_other).collect();
-        let search = if others.is_empty() { String::new() } else { format!("?{}", others.join("&")) };
-        let fragment = link::fragment_of_address();
-        let query = question.map(|question| question.query(mode, settings)).unwrap_or_default();
-        let is_shown = question.is_some() && query.len() <= api::PATH_BYTES_MAX && !link::leaves_no_history();
-        let fragment = if is_shown { fragment.with_question(&query) } else { fragment.to_string() };
-        let step = if is_shown { JsValue::NULL } else { step_to(query) };
-        let address = format!("{}{search}{fragment}", path.unwrap_or_default());
-        // A page that has no history works all the same.
-        let _shown = window.history().and_then(|history| match is_there {
-            true => history.replace_state_with_url(&step, "", Some(&address)),
-            false => history.push_state_with_url(&step, "", Some(&address)),
-        });
+        if question.is_some() || !is_there {
+            show_in_address(question.map(|question| question.query(mode, settings)), !is_there);
+        }
+    }
+
+    /// Opens a question with its settings, as if the browser had gone forward to it.
+    pub fn open_query(query: &str) -> Option<()> {
+        show_in_address(Some(query.to_owned()), true)?;
+        window()?.dispatch_event(&web_sys::Event::new("popstate").ok()?).ok().map(drop)
     }
 
     /// The selected texts. A comparison has two selections of its own.
@@ -250,6 +296,8 @@ impl Question {
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
             | Question::Keywords { texts, .. }
+            | Question::Rows { texts }
+            | Question::Saved { texts }
             | Question::WordList { texts } => Some(texts),
             Question::Comparison { .. } | Question::Read { .. } => None,
         }
@@ -289,6 +337,8 @@ impl Question {
             | Question::Variety { texts, .. }
             | Question::Table { texts, .. }
             | Question::Keywords { texts, .. }
+            | Question::Rows { texts }
+            | Question::Saved { texts }
             | Question::WordList { texts } => others.clone_into(texts),
             Question::Comparison { .. } | Question::Read { .. } => {}
         }

@@ -1,6 +1,7 @@
 //! Fills in requests from the page's settings. Each question says which of them it takes, as for the command line.
 
 use super::analysis::use_analysis;
+use super::basis::use_reported_request;
 use super::hidden_words::use_hidden;
 use super::warnings::use_warnings_of;
 use super::word_rules::use_mode;
@@ -140,6 +141,7 @@ pub fn use_ask<A: DeserializeOwned + 'static>(query: Option<Query<A>>) -> Option
 /// Like [`use_ask`], for any type of answer. It also asks again when the revision changes, and keeps the earlier answer meanwhile.
 #[hook]
 pub fn use_asked(path: String, revision: u32) -> Option<Rc<Fetched>> {
+    use_reported_request(path.clone());
     let latest = use_fetched(path.clone(), revision);
     let current = latest.filter(|fetched| fetched.path == path);
     use_warnings_of(current.clone());

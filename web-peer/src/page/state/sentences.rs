@@ -6,7 +6,7 @@ use super::room;
 use super::selection::Chosen;
 use crate::bridge::{Connection, StoragePlace, StorageView};
 use crate::page::browser::address::{self, RoomAddress};
-use crate::page::browser::format::{self, bytes, count, figure, plural, seconds};
+use crate::page::browser::format::{self, bytes, count, figure, plural, seconds, shorten};
 use node::api::{ClusterView, IncompleteView, MemberView, QuorumView, TroubleCode};
 use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::invitation::Invitation;
@@ -60,7 +60,14 @@ pub fn not_admitted(view: &ClusterView, missing: &[String]) -> String {
 pub const UNTIL_ADMITTED: &str =
     "You’ll join as soon as they are back. If they won’t come back, start a new room.";
 
-pub const READERS: &str = "Everyone in this room can read your texts.";
+/// Who can read added texts.
+pub fn readers() -> &'static str {
+    if address::is_alone() {
+        "Your texts stay on this computer."
+    } else {
+        "Everyone in this room can read your texts."
+    }
+}
 
 /// How long added texts stay. It is blank until the page knows.
 pub fn lifetime(model: &Model) -> &'static str {
@@ -72,6 +79,8 @@ pub fn lifetime(model: &Model) -> &'static str {
         _ if room::is_in_browsers(model) => {
             "Only the browsers in this room store them, so keep your own copy."
         }
+        _ if model.is_project() => "They follow their folder while wordraft runs.",
+        _ if address::is_alone() => "They’re saved until you delete them.",
         _ => "They’re saved on the server, and stay until they’re deleted.",
     }
 }
@@ -242,12 +251,17 @@ pub fn job_state(job: &Job, progress: Option<&JobProgress>) -> String {
 
 /// How a word is spread over texts, in one sentence.
 pub fn spread(spread: &SpreadList) -> String {
-    let [_, all] = spread.range;
+    let [with_hits, all] = spread.range;
     match spread.dp {
         _ if spread.hits == 0 => format!("In none of {}.", plural(all, "text", "texts")),
         None => "Each mark is a hit.".to_owned(),
+        // If the other texts are short, DP is low even then.
+        Some(dp) if with_hits == 1 => {
+            format!("Only in 1 of {} (DP {}).", plural(all, "text", "texts"), figure(dp))
+        }
         Some(dp) => {
             let how = match dp {
+                ..0.2 if 2 * with_hits <= all => "Only in the longer texts",
                 ..0.2 => "Evenly distributed",
                 ..0.5 => "Unevenly distributed",
                 _ => "Concentrated in a few texts",
@@ -277,14 +291,14 @@ pub fn group(group: &Value, texts: usize) -> String {
     format!("{}, {}", group.label, plural(texts as u64, "text", "texts"))
 }
 
-/// Next to the menus that select texts.
-pub fn asked_texts(chosen: &Chosen<'_>, some: usize, all: usize) -> String {
+/// In the filter bar.
+pub fn remaining(chosen: &Chosen<'_>, some: Option<usize>, all: usize) -> String {
+    let all = plural(all as u64, "text", "texts");
+    let some = some.map_or_else(|| "…".to_owned(), |some| count(some as u64));
     match chosen {
-        Chosen::All => format!("In all {}", plural(all as u64, "text", "texts")),
-        Chosen::Written(texts) => format!("Only in {texts}"),
-        Chosen::Groups(_) | Chosen::Union(_) | Chosen::Texts(_) => {
-            format!("In {} of {}", count(some as u64), plural(all as u64, "text", "texts"))
-        }
+        Chosen::All => format!("All {all}"),
+        Chosen::Written(texts) => format!("{some} of {all}: {}", shorten(texts, 40)),
+        Chosen::Filter(_) | Chosen::Texts(_) => format!("{some} of {all}"),
     }
 }
 

@@ -21,7 +21,7 @@ use words::Mode;
 const UPLOADS_AT_ONCE: usize = 4;
 
 /// Small uploads mostly wait for round trips and syncs, which concurrent uploads share.
-const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
+pub(super) const SMALL_UPLOADS_AT_ONCE: usize = limits::UPLOADS_MAX / 2;
 
 /// Retry for five minutes, as uploads do, to outlast a restart of the relay.
 const ATTEMPTS_MAX: u32 = 600;
@@ -30,7 +30,7 @@ const ATTEMPT_INTERVAL_MS: u32 = 500;
 /// The maximum number of files named in a message.
 const NAMED_MAX: usize = 20;
 
-enum Taken {
+pub(super) enum Taken {
     Stored { document: DocumentId, file: usize, fields: TextFields, guess: Option<(String, Vec<String>)> },
     Refused { why: RefusedFile, file: usize },
     Table { preview: String, file: usize },
@@ -118,12 +118,7 @@ impl Controller {
     ) -> Result<Vec<Taken>, RequestError> {
         let is_small =
             |file: &InputFile| file.blob.as_ref().is_ok_and(|blob| blob.size() <= SMALL_FILE_BYTES);
-        // The rows of a table are small texts too.
-        let at_once = if files.iter().all(|file| is_small(file) || file.choice.is_some()) {
-            SMALL_UPLOADS_AT_ONCE
-        } else {
-            UPLOADS_AT_ONCE
-        };
+        let at_once = if files.iter().all(is_small) { SMALL_UPLOADS_AT_ONCE } else { UPLOADS_AT_ONCE };
         let is_plain = loading::is_plain().await;
         let plain = stream::iter(files).map(|file| as_plain_text(file, is_plain)).buffered(at_once);
         let read =
@@ -157,31 +152,37 @@ impl Controller {
         stored.buffered(at_once).inspect_ok(advance).try_collect().await
     }
 
-    async fn store(
+    /// Uploads a text, and shows its progress.
+    async fn store(&self, client: &Client, file: usize, text: ReadText) -> Result<Taken, RequestError> {
+        let key = self.next_key();
+        let progress = Some(UploadProgress { bytes: text.1.size(), bytes_stored: 0 });
+        self.dispatch(Action::UploadStarted(Upload { key, name: text.0.name.clone(), progress }));
+
+        let controller = self.clone();
+        let on_progress = move |to| controller.dispatch(Action::UploadProgress(key, to));
+        let taken = self.upload(client, file, text, Box::new(on_progress)).await;
+        self.dispatch(Action::UploadEnded(key));
+        taken
+    }
+
+    pub(super) async fn upload(
         &self,
         client: &Client,
         file: usize,
         (text, content): ReadText,
+        on_progress: Box<dyn Fn(UploadProgress)>,
     ) -> Result<Taken, RequestError> {
-        let key = self.next_key();
-        let name = text.name;
         let origin = text.origin;
-        let progress = Some(UploadProgress { bytes: content.size(), bytes_stored: 0 });
-        self.dispatch(Action::UploadStarted(Upload { key, name: name.clone(), progress }));
-        let controller = self.clone();
-        let on_progress = move |to| controller.dispatch(Action::UploadProgress(key, to));
         let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
-        let options = UploadOptions { name, retention: Retention::Keep, origin: Some(origin) };
-        let stored = client.upload(content, options, on_progress).await;
-        self.dispatch(Action::UploadEnded(key));
-        let document = stored?;
+        let options = UploadOptions { name: text.name, retention: Retention::Keep, origin: Some(origin) };
+        let document = client.upload(content, options, on_progress).await?;
         if !text.notes.is_empty() {
             self.dispatch(Action::Noted(document, text.notes));
         }
         Ok(Taken::Stored { document, file, fields: text.fields, guess })
     }
 
-    async fn count_taken(&self, files: Vec<InputFile>, taken: Vec<Taken>, mode: Mode) {
+    pub(super) async fn count_taken(&self, files: Vec<InputFile>, taken: Vec<Taken>, mode: Mode) {
         let mut documents = Vec::new();
         let mut refused = Vec::new();
         // Ask once per guessed encoding.

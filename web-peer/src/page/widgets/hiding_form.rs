@@ -1,12 +1,24 @@
 //! The controls that narrow down a list of words.
 
+use super::delay::use_lasting;
 use super::markup::{self, value_of};
 use super::popover::Popover;
 use crate::page::browser::format::capitalised;
 use crate::page::browser::http::use_answer;
-use crate::page::state::hidden_words::{Hidden, language_of, list_of, use_hidden};
+use crate::page::state::hidden_words::{Hidden, Undecided, language_of, list_of, use_hidden};
 use api::{StopWordList, StopWordLists};
 use yew::prelude::*;
+
+/// A list of words is not held back for longer.
+const RECOGNITION_MS: u32 = 2500;
+
+/// Whether a list that `is_ready` should wait, or it would show stop words for a moment.
+#[hook]
+pub fn use_waits_for_language(is_ready: bool) -> bool {
+    let is_undecided = use_context::<Undecided>().is_some_and(|it| it.0) && is_ready;
+    let is_late = use_lasting(is_undecided, RECOGNITION_MS);
+    is_undecided && !is_late
+}
 
 /// The form that selects the words to hide.
 #[component]

@@ -1,49 +1,147 @@
 //! Says how an answer was made, for its files and its citation: what a reader needs to repeat it.
 
+use super::narrowing::narrowed;
 use super::phrases::SelectedTexts;
 use super::{TABLES, class, is_analysed, trend};
+use crate::files::OwnedSheet;
 use crate::page::browser::format::{count, plural, shorten};
-use crate::page::browser::http::{parameters, use_answer};
+use crate::page::browser::http::{parameters, use_revised};
 use crate::page::state::analysis::{grouping, use_analysis};
-use crate::page::state::fields::fields_of;
+use crate::page::state::basis::{Basis, Ids};
 use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
+use crate::page::state::request::use_options;
 use crate::page::state::selection::Chosen;
 use crate::page::state::table_questions::Input;
 use crate::page::state::word_lists;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::About;
+use api::client::Request;
+use base::ids::{DocumentId, Hash};
+use node::sources::{is_own_field, own_fields};
+use questions::word_list::WordList;
+use questions::{Analysis, Subject as _};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use tables::{Cell, Sheet};
 use words::Mode;
 use yew::prelude::*;
 
-/// The name of a selection unless it is all texts, and its number of texts. Like an answer, they ignore texts that are added later.
+/// A citation names this many texts. The export has the list of all.
+const CITED_MAX: usize = 60;
+
+const FINGERPRINT_DIGITS: usize = 12;
+
+/// The texts that a selection has, as of a `revision`. `None` while the relay is being asked.
 #[hook]
-pub fn use_selection(model: &Model, which: &str) -> (Option<String>, usize) {
+pub fn use_selected<R: Clone + PartialEq + 'static>(model: &Model, which: &str, revision: R) -> Option<Ids> {
+    let asked = use_mut_ref(|| 0);
+    let known = use_memo((which.to_owned(), revision, model.is_loaded), |_| {
+        *asked.borrow_mut() += 1;
+        if let Some(job) = which.parse().ok().and_then(|id| model.jobs.get(&id)) {
+            return Some(Rc::new(job.documents.iter().copied().collect()));
+        }
+        let fields = model.fields_of_texts();
+        match Chosen::read(which, &fields) {
+            Chosen::All => Some(Rc::new(model.texts().iter().map(|text| text.id).collect())),
+            Chosen::Texts(mut ids) => {
+                ids.retain(|id| model.documents.contains_key(id));
+                Some(Rc::new(ids))
+            }
+            chosen => chosen.texts().map(Rc::new),
+        }
+    });
+
+    let path =
+        known.is_none().then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
+    let revision = *asked.borrow();
+    let listed = use_revised::<SelectedTexts>(path.unwrap_or_default(), revision);
+    // The relay refuses a selection that has no texts.
+    let listed = use_memo(listed, |listed| {
+        Some(Rc::new(listed.as_deref()?.as_ref().map(SelectedTexts::ids).unwrap_or_default()))
+    });
+    (*known).clone().or_else(|| (*listed).clone())
+}
+
+pub struct Selection {
+    /// `None` for all texts.
+    pub name: Option<String>,
+    pub ids: Option<Ids>,
+}
+
+impl Selection {
+    pub fn len(&self) -> usize {
+        self.ids.as_ref().map_or(0, |ids| ids.len())
+    }
+}
+
+/// Like an answer, it ignores texts that are added later.
+#[hook]
+pub fn use_selection(model: &Model, which: &str) -> Selection {
     // The word list of a class does follow them.
     let revision = class::use_revision(model);
     let revision = matches!(model.shown_question(), Some(Question::WordList { .. })).then_some(revision);
     let settings = (use_mode(), use_analysis(), use_hidden(), revision);
-    let known =
-        use_memo((which.to_owned(), model.asked.clone(), model.repeats, model.is_loaded, settings), |_| {
-            let stored = model.texts();
-            let fields = if which.is_empty() { Vec::new() } else { fields_of(&stored, &model.fields) };
-            let chosen = Chosen::read(which, &fields);
-            (
-                chosen.name(&stored),
-                chosen.texts().map(|texts| texts.len()).or(which.is_empty().then_some(stored.len())),
-            )
-        });
-    let (name, texts) = (*known).clone();
-    let job = which.parse().ok().and_then(|id| model.jobs.get(&id));
-    let path = (job.is_none() && texts.is_none())
-        .then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
-    let listed = use_answer::<SelectedTexts>(path.unwrap_or_default());
-    let texts = texts.or_else(|| Some(listed.as_deref()?.as_ref().ok()?.ids().len()));
-    match job {
-        Some(job) => (Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)), job.documents.len()),
-        None => (name, texts.unwrap_or_default()),
+    let asked = (model.asked.clone(), model.repeats, settings);
+
+    let ids = use_selected(model, which, asked.clone());
+    let name = use_memo((which.to_owned(), asked, model.is_loaded), |_| {
+        match which.parse().ok().and_then(|id| model.jobs.get(&id)) {
+            Some(job) => Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)),
+            None => Chosen::read(which, &model.fields_of_texts()).name(&model.texts()),
+        }
+    });
+    Selection { name: (*name).clone(), ids }
+}
+
+/// Changes with the content, the name or a field of any of these texts, but not with their ids. Equal texts in another room have the same.
+pub fn fingerprint(model: &Model, texts: &BTreeSet<DocumentId>) -> String {
+    let of_text = |id: &DocumentId| {
+        let text = model.documents.get(id)?;
+        let mut bytes: Vec<u8> = text.blocks.iter().flat_map(|block| *block.hash.as_bytes()).collect();
+        let fields = model.fields.get(id).into_iter().flatten().filter(|(name, _)| is_own_field(name));
+        for part in fields.flat_map(|(name, value)| [name, value]).chain([&text.name]) {
+            bytes.push(0);
+            bytes.extend_from_slice(part.as_bytes());
+        }
+        Some(*Hash::of(&bytes).as_bytes())
+    };
+    let mut hashes: Vec<[u8; 32]> = texts.iter().filter_map(of_text).collect();
+    hashes.sort_unstable();
+    Hash::of(hashes.as_flattened()).to_string()[..FINGERPRINT_DIGITS].to_owned()
+}
+
+fn list_of_texts(model: &Model, texts: &BTreeSet<DocumentId>) -> OwnedSheet {
+    let row = |id: &DocumentId| {
+        let fields: Vec<String> =
+            own_fields(model.fields.get(id)).iter().map(|(name, value)| format!("{name}={value}")).collect();
+        [model.document_name(*id), id.to_string(), fields.join("; ")].map(Cell::Text).into()
+    };
+    Sheet { name: "texts", head: vec!["text", "version", "fields"], rows: texts.iter().map(row).collect() }
+        .into()
+}
+
+/// The names of the texts, if they are few.
+fn cited(model: &Model, texts: &BTreeSet<DocumentId>) -> String {
+    if texts.len() > CITED_MAX {
+        return "Export lists the texts.".to_owned();
     }
+    let mut names: Vec<String> = texts.iter().map(|id| model.document_name(*id)).collect();
+    names.sort();
+    format!("The texts are: {}.", names.join("; "))
+}
+
+/// What there is to say about the answer on show.
+pub struct Described {
+    pub about: About,
+    pub question: String,
+    pub citation: String,
+    /// The selection whose changes would change the answer, and its texts.
+    pub selection: String,
+    pub selected: Option<Ids>,
+    /// What a command would ask.
+    pub requests: Vec<String>,
 }
 
 fn describe(question: &Question) -> String {
@@ -81,11 +179,20 @@ fn describe(question: &Question) -> String {
         }
         Question::WordList { .. } => "frequent words".to_owned(),
         Question::Comparison { .. } => "keywords".to_owned(),
+        Question::Rows { .. } => "rows".to_owned(),
+        Question::Saved { .. } => "saved answers".to_owned(),
     }
 }
 
+/// `counted` selects the texts of the count that is shown in the absence of a question.
 #[hook]
-pub fn use_about(model: &Model, mode: Mode) -> About {
+pub fn use_about(
+    model: &UseReducerHandle<Model>,
+    mode: Mode,
+    filter: &str,
+    counted: &str,
+    basis: &Basis,
+) -> Described {
     let analysis = use_analysis();
     let hidden = use_hidden();
     let stored = model.texts();
@@ -97,14 +204,55 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         }
     });
 
+    if let Question::Comparison { a, b } = &mut question {
+        [*a, *b] = narrowed(model, [a, b], filter).sides;
+    }
+
     let (which, beside) = match &question {
         Question::Comparison { a, b } => (&**a, Some(&**b)),
         Question::Read { text, .. } => (&**text, None),
         other => (other.texts().unwrap_or_default(), None),
     };
-    let (filter, texts) = use_selection(model, which);
-    let (other, others) = use_selection(model, beside.unwrap_or_default());
-    let reference = beside.map(|beside| match (word_lists::name_of(model, beside), other) {
+    let own = use_selection(model, which);
+    let other = use_selection(model, beside.unwrap_or_default());
+    let texts = own.len();
+    let others = other.len();
+
+    // A comparison rests on the texts of both sides, and a trend leaves out those that have no place on its axis.
+    let both =
+        use_memo(
+            (own.ids.clone(), other.ids.clone().filter(|_| beside.is_some())),
+            |(own, other)| match other {
+                Some(other) => Some(Rc::new(own.as_deref()? | other)),
+                None => own.clone(),
+            },
+        );
+    let used = basis.texts.clone().or_else(|| (*both).clone());
+    let names = use_memo(used.clone(), |used| {
+        used.as_ref().map(|used| (fingerprint(model, used), cited(model, used)))
+    });
+    let is_job = |side: &str| side.parse().is_ok_and(|id| model.jobs.contains_key(&id));
+    let selection = match beside {
+        _ if model.asked.is_none() => counted.to_owned(),
+        Some(b) if word_lists::name_of(model, b).is_some() && !is_job(which) => which.to_owned(),
+        Some(b) if !b.is_empty() && !is_job(which) && !is_job(b) => format!("{which},{b}"),
+        Some(_) => String::new(),
+        None => which.to_owned(),
+    };
+    let selected = use_selection(model, &selection).ids;
+
+    // Counts and phrases come from jobs, which the page asks for in its own way.
+    let options = use_options(if selection.is_empty() { "*" } else { &selection });
+    let mut requests = basis.requests.clone();
+    requests.retain(|path| !path.contains("limit=1&") && !path.ends_with("limit=1"));
+    if let Question::Phrases { length, .. } = &question {
+        let request = Request::asking("ngrams", WordList::SIGNATURE, &options.common, &Analysis::default());
+        requests = vec![request.parameter("length", Some(&length.to_string())).into_path()];
+    } else if model.shown_question().is_none() {
+        requests = vec![options.among(&selection).request("words", WordList::SIGNATURE).into_path()];
+    }
+
+    let reference = beside.map(|beside| match (word_lists::name_of(model, beside), other.name) {
         (Some(list), _) => format!("the frequency list {list}"),
         (None, Some(name)) => format!("{name}, {}", plural(others as u64, "text", "texts")),
         (None, None) if !beside.is_empty() => format!("all {others} texts"),
@@ -117,14 +265,16 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
         .find_map(|side| beside.and(model.jobs.get(&side?.parse().ok()?)))
         .map_or(mode, |job| job.options.mode);
     if let Question::Trend { by, group, is_share, .. } = &mut question {
-        [*by, *group] = trend::axes(model, &fields_of(&stored, &model.fields), [by, group], texts);
+        [*by, *group] = trend::axes(model, [by, group], own.ids.as_ref());
         *is_share = Some(trend::shows_share(model, by, *is_share));
     }
 
     let described = describe(&question);
-    let filter = filter.or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
+    let filter = own.name.or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
     let hides = match question {
-        Question::Trend { .. } | Question::Variety { .. } | Question::Read { .. } => false,
+        Question::Trend { .. } | Question::Variety { .. } | Question::Read { .. } | Question::Rows { .. } => {
+            false
+        }
         Question::Table { index, .. } => TABLES[index].signature.takes("without"),
         _ => true,
     };
@@ -137,7 +287,8 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
             "headings",
             analysis.headings.clone().filter(|it| described.ends_with(" by part") && !it.is_empty()),
         ),
-        ("texts", Some(count(texts as u64))),
+        ("texts", Some(count(basis.texts.as_ref().map_or(texts, |used| used.len()) as u64))),
+        ("incomplete", incomplete(model, used.as_deref())),
         ("filter", Some(filter.clone().unwrap_or_else(|| "none".to_owned()))),
         ("compared with", reference),
         ("word rules", Some(if mode == Mode::Words { "standard".to_owned() } else { mode.to_string() })),
@@ -150,6 +301,7 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
             if matches!(question, Question::Word { .. }) { "hidden among collocates" } else { "hidden" },
             hidden.description().filter(|_| hides),
         ),
+        ("fingerprint of the texts", names.as_ref().as_ref().map(|(fingerprint, _)| fingerprint.clone())),
         ("program", Some(format!("wordraft {}, {}", env!("CARGO_PKG_VERSION"), &today[..10]))),
     ];
 
@@ -158,9 +310,23 @@ pub fn use_about(model: &Model, mode: Mode) -> About {
     } else {
         String::new()
     };
-    About {
+    let known = model.clone();
+    let about = About {
         search,
         filter,
         facts: facts.into_iter().filter_map(|(label, value)| Some([label.to_owned(), value?])).collect(),
-    }
+        texts: used.map(|used| Callback::from(move |()| list_of_texts(&known, &used))),
+    };
+    let cited = names.as_ref().as_ref().map_or("", |(_, cited)| cited);
+    let citation = format!("{} The word rules are: {}. {cited}", about.sentences(), mode.description());
+    Described { about, question: described, citation, selection, selected, requests }
+}
+
+/// The tables among these texts whose import has not finished.
+fn incomplete(model: &Model, texts: Option<&BTreeSet<DocumentId>>) -> Option<String> {
+    let tables = model.tables().into_iter().filter(|table| table.import.is_some());
+    let used =
+        tables.filter(|table| texts.is_none_or(|texts| table.rows.iter().any(|row| texts.contains(row))));
+    let sources: Vec<String> = used.map(|table| table.source.clone()).collect();
+    (!sources.is_empty()).then(|| format!("rows are missing from {}", sources.join("; ")))
 }

@@ -1,8 +1,9 @@
-//! Follows a class while its texts arrive.
+//! Follows a class while its texts arrive, and a project while its files change.
 
 use crate::page::browser::address;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, Model};
+use crate::page::state::question::Question;
 use crate::page::widgets::delay::use_lasting;
 use node::state_machine::Author;
 use node::wire::invitation::Permission;
@@ -11,10 +12,10 @@ use yew::prelude::*;
 /// Texts that arrive within this time share a count.
 const GATHERING_MS: u32 = 1500;
 
-/// Increases shortly after the texts of a class have changed.
+/// Increases shortly after the texts of a class or project have changed.
 #[hook]
 pub fn use_revision(model: &Model) -> u32 {
-    let texts = (model.is_class() && model.may_count()).then(|| model.texts());
+    let texts = (model.follows_texts() && model.may_count()).then(|| model.texts());
     let seen = use_state(|| (0, texts.clone()));
     let revision = seen.0;
     let is_due = use_lasting(seen.1 != texts, GATHERING_MS);
@@ -22,6 +23,18 @@ pub fn use_revision(model: &Model) -> u32 {
         due.iter().for_each(|texts| seen.set((revision + 1, texts.clone())));
     });
     revision
+}
+
+/// Whoever edits a project's files expects every answer to follow. The word list does so by itself, and a reader keeps its place.
+#[hook]
+pub fn use_asking_again(model: &Model) {
+    let controller = use_controller();
+    let revision = use_revision(model);
+    let is_stale = |asked: &Question| {
+        !matches!(asked, Question::WordList { .. } | Question::Read { .. } | Question::Saved { .. })
+    };
+    let stale = model.asked.clone().filter(|asked| is_stale(asked) && revision > 0 && model.is_project());
+    use_effect_with(revision, move |_| _ = stale.map(|asked| controller.open(Some(asked))));
 }
 
 /// A teacher's own count gives way to the class when a pupil's text arrives. Pupils keep theirs.

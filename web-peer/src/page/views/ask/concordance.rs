@@ -2,11 +2,12 @@
 
 use super::passage::Passage;
 use crate::page::browser::http::{Fetched, Stop, fetch_until};
+use crate::page::state::basis::use_reported_request;
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
 use crate::page::state::request::{Options, Query, use_options};
 use crate::page::state::sentences;
-use crate::page::widgets::export;
+use crate::page::widgets::export::{self, Quotation};
 use crate::page::widgets::markup::{value_of, warning};
 use questions::Answer as _;
 use questions::concordance::{Find, HitOrder, LineList, LineView};
@@ -94,6 +95,7 @@ fn use_lines(
     texts: &str,
     sort: HitOrder,
     is_sample: bool,
+    is_detail: bool,
 ) -> (UseStateHandle<Pages>, Callback<()>) {
     let lines = use_state(Pages::default);
     let latest = use_mut_ref(|| None::<Stop>);
@@ -102,6 +104,11 @@ fn use_lines(
     options.common.sample = is_sample.then_some(SAMPLE_LINES);
     let question = Find { phrase: phrase.to_owned(), sort, ..Find::default() };
     let path = options.ask(&question).into_path();
+    use_reported_request(if is_detail {
+        String::new()
+    } else {
+        options.ask(&question).page(PAGE_LINES, "").into_path()
+    });
 
     let load = {
         let lines = lines.clone();
@@ -137,6 +144,10 @@ fn use_lines(
     (lines, more)
 }
 
+fn quotation(line: &LineView) -> Option<Quotation> {
+    Some(Quotation { text: line.document.parse().ok()?, hit: line.at..line.at + line.hit.len() as u64 })
+}
+
 /// The text's short name, after its year if that is not part of the name.
 fn source(line: &LineView, folder: &Folder) -> String {
     let name = folder.shorten(&line.name);
@@ -151,7 +162,7 @@ pub fn Concordance(props: &Props) -> Html {
     let order = use_state(|| ORDERS[0].1.to_owned());
     let sort =
         ORDERS.iter().find(|(_, value, _)| *value == *order).map_or(HitOrder::Text, |(sort, ..)| *sort);
-    let (lines, more) = use_lines(phrase, texts, sort, *order == SAMPLE);
+    let (lines, more) = use_lines(phrase, texts, sort, *order == SAMPLE, *is_detail);
     let opened = use_state(|| None::<usize>);
     use_effect_with((phrase.clone(), texts.clone(), (*order).clone()), {
         let opened = opened.clone();
@@ -244,7 +255,7 @@ pub fn Concordance(props: &Props) -> Html {
                     if lines.cursor().is_some() {
                         <button class="link more" onclick={more.reform(|_: MouseEvent| ())}>{ "More lines" }</button>
                     }
-                    { (!is_detail).then(|| export::lazy_table(&format!("{} lines with {phrase}", shown.len()), move || list.sheet().into())) }
+                    { (!is_detail).then(|| export::quoting_table(&format!("{} lines with {phrase}", shown.len()), shown.iter().filter_map(quotation).collect(), move || list.sheet().into())) }
                 </p>
             }
         </div>

@@ -16,7 +16,6 @@ use crate::page::widgets::markup::{headings, value_of};
 use questions::Answer as _;
 use questions::dispersion::{Dispersion, GroupView, SpreadList, SpreadView};
 use questions::fields::positions;
-use questions::forms::WithForms;
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -41,13 +40,16 @@ pub fn Grouped(props: &Props) -> Html {
     let grouped =
         use_ask(given(by).map(|by| options.ask(&Dispersion { phrase: phrase.clone(), by: Some(by) })));
 
-    let Ok(WithForms { answer: spread, .. }) = &**answer else { return Html::default() };
-    let known: Vec<_> = spread
-        .texts
-        .iter()
-        .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
-        .collect();
-    let fields = fields_of(&known, &model.fields);
+    let spread = answer.as_ref().as_ref().ok().map(|found| &found.answer);
+    let groupings =
+        use_memo((texts.clone(), model.texts_changed, spread.map(|spread| spread.texts.len())), |_| {
+            let searched = spread.iter().flat_map(|spread| &spread.texts);
+            let known: Vec<_> = searched
+                .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
+                .collect();
+            fields_of(&known, &model.fields).iter().flat_map(Field::groupings).collect::<Vec<_>>()
+        });
+    let Some(spread) = spread else { return Html::default() };
     if spread.hits == 0 || spread.texts.len() < 2 {
         return Html::default();
     }
@@ -64,12 +66,12 @@ pub fn Grouped(props: &Props) -> Html {
         <div id="grouped">
             <div class="choices">
                 <h3>{ "How often" }</h3>
-                if !fields.is_empty() {
+                if !groupings.is_empty() {
                     <span class="pair">
                         <label for="by">{ "by" }</label>
                         <select id="by" onchange={choose} autocomplete="off">
                             <option value="" selected={by.is_empty()}>{ "text" }</option>
-                            { for fields.iter().flat_map(Field::groupings).map(|[name, label]| html! {
+                            { for groupings.iter().cloned().map(|[name, label]| html! {
                                 <option selected={name == *by} value={name.clone()}>{ label }</option>
                             }) }
                         </select>

@@ -1,16 +1,15 @@
 //! The keywords of each chapter, text or group.
 
-use super::concordance::first_hit;
 use super::figures::{forms, without};
+use super::reader::{Start, use_first_hit};
 use super::{in_context, literally, sides};
-use crate::page::browser::http::{Fetched, Stop, fetch_until};
 use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, offer};
-use crate::page::state::fields::{Field, written};
+use crate::page::state::fields::{Fields, written};
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
-use crate::page::state::request::{given, use_ask, use_options, use_options_by_part};
+use crate::page::state::request::{given, use_ask, use_options_by_part};
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
@@ -19,9 +18,7 @@ use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
 use questions::Answer as _;
-use questions::concordance::LineList;
 use questions::distinctive::{Distinctive, RangedKeyword, WithRanges};
-use questions::forms::WithForms;
 use questions::parts::{FRONT_MATTER, locate};
 use yew::prelude::*;
 
@@ -35,28 +32,9 @@ pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub by: String,
     pub texts: String,
-    pub fields: Vec<Field>,
+    pub fields: Fields,
     pub among: Html,
     pub on_ask: Callback<Question>,
-}
-
-/// Opens the reader at the first hit in a text from some byte on.
-#[hook]
-fn use_first_hit(on_ask: Callback<Question>) -> Callback<(String, u64, String)> {
-    let stop = use_memo((), |()| Stop::new());
-    let mut options = use_options("");
-    options.analysis.regex = false;
-
-    Callback::from(move |(text, at, phrase): (String, u64, String)| {
-        let path = first_hit(&options, &phrase, &text, at).into_path();
-        let on_ask = on_ask.clone();
-        let open = move |fetched: Fetched| {
-            let found = fetched.parse::<WithForms<LineList>>().ok();
-            let hit = found.and_then(|found| Some(found.answer.lines.first()?.at));
-            on_ask.emit(Question::reading(text, hit.unwrap_or(at), &phrase));
-        };
-        fetch_until(&stop, path, Box::new(open));
-    })
 }
 
 #[component]
@@ -82,7 +60,7 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
     let name = |first: &RangedKeyword| {
         first.name.as_ref().map_or_else(|| sentences::unsaid(field), |name| folder.shorten(name))
     };
-    let read_hit = use_first_hit(on_ask.clone());
+    let read_hit = use_first_hit(on_ask.clone(), false);
     let selected = Chosen::read(texts, fields).texts();
     let card = |keywords: &&[RangedKeyword]| {
         let first = &keywords[0];
@@ -101,7 +79,12 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
         let read = Question::reading(text, at.unwrap_or(0), "");
         let texts = if field.is_empty() { text.to_owned() } else { group.unwrap_or_else(|| texts.clone()) };
         let on_word = match at {
-            Some(at) => read_hit.reform(move |word: String| (texts.clone(), at, literally(&word))),
+            Some(at) => read_hit.reform(move |word: String| Start {
+                texts: texts.clone(),
+                text: texts.clone(),
+                at,
+                phrase: literally(&word),
+            }),
             None => on_ask.reform(move |word: String| in_context(&word, &texts)),
         };
         let mut bars: Vec<_> =

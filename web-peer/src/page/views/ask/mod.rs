@@ -7,18 +7,23 @@ mod comparison;
 mod concordance;
 mod counted;
 mod dispersion;
+mod excerpt;
 mod figures;
+mod filter_bar;
 mod grouped;
 mod keywords;
+mod narrowing;
 mod passage;
 mod phrases;
 mod reader;
 mod remarks;
+mod rows;
+mod saved;
 mod search;
 mod share;
 mod sides;
+mod tabs;
 mod tabular;
-mod text_picker;
 mod trend;
 mod variety;
 mod word;
@@ -29,11 +34,12 @@ pub use tabular::TABLES;
 use super::texts::Jobs;
 use crate::page::browser::{address, lifecycle};
 use crate::page::state::analysis::{self, use_analysis};
+use crate::page::state::basis::{Basis, BasisReporter};
 use crate::page::state::controller::use_controller;
-use crate::page::state::fields::{Field, fields_of, written};
-use crate::page::state::hidden_words::use_hidden;
+use crate::page::state::fields::{Field, written};
+use crate::page::state::hidden_words::{Hidden, use_hidden};
 use crate::page::state::model::{Model, ModelProps};
-use crate::page::state::question::{Question, mode_of_address};
+use crate::page::state::question::{Question, filter_in_address, filter_of_address, mode_of_address};
 use crate::page::state::request::HasMatches;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
@@ -43,12 +49,15 @@ use crate::page::widgets::analysis_form::Controls;
 use crate::page::widgets::copyable::Copyable;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
+use crate::page::widgets::popover::Popover;
 use crate::page::widgets::rules_form::Rules;
-use about::{use_about, use_selection};
+use about::{Described, use_about, use_selection};
 use base::ids::{DocumentId, JobId};
+use filter_bar::{CurrentFilter, use_filter};
 use node::program::Level;
 use node::state_machine::Job;
 use questions::Analysis;
+use saved::{SaveForm, SavedAnswers, use_saved_answers};
 use search::Search;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -59,17 +68,20 @@ const LISTED_MAX: usize = 1000;
 
 /// Keeps the question and the address in step.
 #[hook]
-fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
+fn use_question_in_address(asked: Option<Question>, settings: Vec<String>, filter: UseStateSetter<String>) {
     let controller = use_controller();
     let mode = use_mode();
     let analysis = use_analysis();
+    let hidden = use_hidden();
+    let latest = use_mut_ref(|| hidden.clone());
+    latest.replace(hidden);
     let shown = use_mut_ref(|| None);
     shown.replace(asked.clone());
     use_effect_with((asked, *mode, settings), |(asked, mode, settings)| {
         Question::put_into_address(asked.as_ref(), *mode, settings)
     });
     use_effect_with((), move |()| {
-        let follow = move |_| {
+        let follow = move |event: Event| {
             let asked = Question::of_address();
             // A step between views keeps its question.
             if asked != *shown.borrow() {
@@ -80,6 +92,13 @@ fn use_question_in_address(asked: Option<Question>, settings: [String; 2]) {
             }
             if let Some(asked) = analysis::of_address() {
                 analysis.set(asked);
+                filter.set(filter_of_address());
+            }
+            // Only a saved answer brings its hidden words. After *Back*, the user's latest choice holds.
+            let hidden = latest.borrow().clone();
+            let is_other = |asked: &Hidden| (&asked.lists, &asked.own) != (&hidden.lists, &hidden.own);
+            if let Some(asked) = Hidden::of_address().filter(|asked| is_other(asked) && !event.is_trusted()) {
+                hidden.set(asked);
             }
         };
         let listener =
@@ -94,14 +113,23 @@ pub fn Ask(props: &ModelProps) -> Html {
     let model = &props.model;
     let mode = use_mode();
     let analysis = use_analysis();
-    let settings = [use_hidden().in_address(), analysis::in_address(&analysis)];
-    use_question_in_address(model.asked.clone(), settings.clone());
-    let on_ask = Callback::from(move |asked| controller.open(Some(asked)));
+    let on_ask = use_callback((), move |asked, ()| controller.open(Some(asked)));
+    let filter = search::use_chosen(model, on_ask.clone());
+    let hidden = use_hidden();
+    let settings = vec![
+        hidden.in_address(),
+        analysis::in_address(&analysis),
+        filter_in_address(model.asked.as_ref(), &filter),
+    ];
+    use_question_in_address(model.asked.clone(), settings.clone(), filter.setter());
     class::use_return_to_class(model);
+    class::use_asking_again(model);
+    let saved = use_saved_answers(model);
 
     let job = model.shown_job().filter(|_| model.asked.is_none());
     let counted_in = job.map_or(*mode, |job| job.options.mode);
-    let counted = texts_of(model, job);
+    let counted = use_memo((job.map(|job| job.id), model.texts_changed), |_| texts_of(model, job));
+    let counted = (*counted).clone();
 
     // A finished count keeps its rules and has no groups, so those need a question.
     let former = use_mut_ref(|| (*mode, analysis.forms.is_some()));
@@ -118,7 +146,9 @@ pub fn Ask(props: &ModelProps) -> Html {
         }
     });
 
-    let about = use_about(model, counted_in);
+    let basis = use_reducer(Basis::default);
+    let Described { about, question: title, citation, selection, selected, requests } =
+        use_about(model, counted_in, &filter, &counted, &basis);
     let frame = use_node_ref();
     use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
         if asked.is_some() {
@@ -126,15 +156,20 @@ pub fn Ask(props: &ModelProps) -> Html {
         }
     });
 
+    // The dialog of an import takes the focus with it when it closes.
+    use_effect_with(model.arrived.first().copied(), |arrived| _ = arrived.and_then(|_| recover_focus()));
+
     let shared = model.shown_question().unwrap_or_else(|| match job.and_then(|job| job.kind.sequence()) {
         Some(length) => Question::Phrases { length, texts: counted.clone() },
         None => Question::WordList { texts: counted.clone() },
     });
     let warnings = use_reducer(Warnings::default);
-    let citation = format!("{} The word rules are: {}.", about.sentences(), counted_in.description());
-    html! {
-        <div id="ask" ref={frame}>
-            <Search model={model.clone()} on_ask={&on_ask} />
+    let has_figures =
+        !matches!(model.asked, Some(Question::Read { .. } | Question::Rows { .. } | Question::Saved { .. }));
+    let query = shared.query(counted_in, &settings);
+    let content = html! {
+        <div id="ask" ref={frame} tabindex="-1">
+            <Search model={model.clone()} chosen={filter.clone()} on_ask={&on_ask} />
             <Later>
                 <div class="tools">
                     if model.asked.as_ref().is_none_or(is_analysed) {
@@ -142,6 +177,11 @@ pub fn Ask(props: &ModelProps) -> Html {
                     }
                     <div class="share">
                         <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
+                        if has_figures && address::is_for_manager() {
+                            <Popover id="save" label="Save">
+                                <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} />
+                            </Popover>
+                        }
                         <export::Menu ..about />
                     </div>
                 </div>
@@ -165,24 +205,43 @@ pub fn Ask(props: &ModelProps) -> Html {
                 </details>
             </Later>
         </div>
+    };
+    html! {
+        <ContextProvider<SavedAnswers> context={saved}>
+            <ContextProvider<BasisReporter> context={basis.dispatcher()}>
+                <ContextProvider<CurrentFilter> context={CurrentFilter((*filter).clone())}>{ content }</ContextProvider<CurrentFilter>>
+            </ContextProvider<BasisReporter>>
+        </ContextProvider<SavedAnswers>>
     }
+}
+
+fn recover_focus() -> Option<()> {
+    let document = web_sys::window()?.document()?;
+    document.active_element().filter(|element| element.tag_name() == "BODY")?;
+    address::focus("ask")
 }
 
 /// Selects the texts of a count for the questions that follow from it. Empty for all texts, or too many to list.
 fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
     let stored = job.iter().flat_map(|job| &job.documents).filter(|id| model.documents.contains_key(id));
     let stored: BTreeSet<DocumentId> = stored.copied().collect();
-    if stored.len() > LISTED_MAX || model.texts().iter().all(|text| stored.contains(&text.id)) {
-        String::new()
-    } else {
-        written(&stored)
+    if stored.is_empty() || model.texts().iter().all(|text| stored.contains(&text.id)) {
+        return String::new();
     }
+
+    let fields = model.fields_of_texts();
+    let tables = fields.iter().filter(|field| field.is_table()).flat_map(Field::every);
+    let table = tables.filter(|table| table.texts == stored).find_map(|table| table.condition.clone());
+    table.unwrap_or_else(|| if stored.len() > LISTED_MAX { String::new() } else { written(&stored) })
 }
 
 /// Whether word forms apply to a question.
 fn is_analysed(question: &Question) -> bool {
     match question {
-        Question::Phrases { .. } | Question::Variety { .. } => false,
+        Question::Phrases { .. }
+        | Question::Variety { .. }
+        | Question::Rows { .. }
+        | Question::Saved { .. } => false,
         Question::Table { index, .. } => TABLES[*index].signature.analysis.contains(&"forms"),
         _ => true,
     }
@@ -225,10 +284,13 @@ fn Answers(props: &AnswersProps) -> Html {
     let AnswersProps { model, question, on_ask } = props;
     let texts = question.texts().unwrap_or_default().to_owned();
     let known = model.texts();
-    let fields = fields_of(&known, &model.fields);
+    let fields = model.fields_of_texts();
+    let filter = use_filter();
     // Part of each heading, where it is not all.
-    let (among, selected) = use_selection(model, &texts);
-    let among = among
+    let selection = use_selection(model, &texts);
+    let selected = selection.ids.clone();
+    let among = selection
+        .name
         .map(|name| html! { <span class="among">{ " · " }<bdi>{ name }</bdi></span> })
         .unwrap_or_default();
     let on_word = on_ask.reform({
@@ -236,7 +298,14 @@ fn Answers(props: &AnswersProps) -> Html {
         move |word: String| in_context(&word, &texts)
     });
 
+    let is_empty = selected.as_ref().is_some_and(|ids| ids.is_empty())
+        && !Chosen::read(&texts, &fields).clauses().is_empty();
     match question.clone() {
+        Question::Saved { .. } => html! { <saved::SavedList model={model.clone()} /> },
+        _ if is_empty => {
+            html! { <p class="hint">{ "No text passes this filter. Widen it, or choose Clear." }</p> }
+        }
+        Question::Rows { .. } => html! { <rows::Rows model={model.clone()} {texts} {among} {on_ask} /> },
         Question::Word { phrase, .. } if phrase.is_empty() => {
             html! { <p class="hint">{ sentences::WILDCARDS }</p> }
         }
@@ -289,6 +358,13 @@ fn Answers(props: &AnswersProps) -> Html {
                 model.labels().get(&id).cloned()
             };
             let names = [&a, &b].map(|side| label(side).or_else(|| Chosen::read(side, &fields).groups()));
+            let narrowing::Narrowed { sides: [first, second], remark } =
+                narrowing::narrowed(model, [&a, &b], &filter);
+            let [name, other] = names;
+            let names = [
+                name,
+                other.or_else(|| (b.is_empty() && !second.is_empty()).then(|| "the other texts".to_owned())),
+            ];
             // The quotes are those of the keyword's own side.
             let counts = model.clone();
             let on_word = on_ask.reform(move |(word, side, job): (String, String, Option<JobId>)| {
@@ -308,7 +384,8 @@ fn Answers(props: &AnswersProps) -> Html {
                     if is_alone {
                         <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>
                     } else {
-                        <comparison::Comparison {a} {b} {is_list} {names} {on_word} />
+                        <p id="narrowed" class="quiet" hidden={remark.is_none()}>{ remark.clone() }</p>
+                        <comparison::Comparison a={first} b={second} {is_list} {names} {on_word} />
                     }
                 </>
             }

@@ -208,12 +208,12 @@ fn Table(props: &TableProps) -> Html {
     }
 }
 
-#[derive(Deserialize)]
+#[derive(PartialEq, Eq, Deserialize)]
 pub struct SelectedTexts {
     documents: Vec<SelectedText>,
 }
 
-#[derive(Deserialize)]
+#[derive(PartialEq, Eq, Deserialize)]
 struct SelectedText {
     id: DocumentId,
 }

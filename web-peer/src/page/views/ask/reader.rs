@@ -1,18 +1,22 @@
 //! The reader: one page of a text, with the hits of the search marked.
 
+use super::concordance::first_hit;
 use super::figures::without;
+use super::filter_bar::use_filter;
 use super::{centre, in_context, literally};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, percent, plural};
-use crate::page::browser::http::{use_answer, use_latest};
+use crate::page::browser::http::{Fetched, Stop, fetch_until, use_answer, use_latest};
 use crate::page::browser::lifecycle::Listener;
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
-use crate::page::state::request::{Options, given, use_ask, use_options_by_part};
+use crate::page::state::request::{Options, given, use_ask, use_options, use_options_by_part};
+use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::widgets::markup::{menu, value_of};
 use gloo_timers::callback::Timeout;
+use questions::concordance::LineList;
 use questions::forms::WithForms;
 use questions::parts::{Outline, PartList};
 use questions::passage::{PAGE_BYTES, Paragraph, Passage, TextPage, TextRun};
@@ -38,6 +42,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let document =
         text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !address::hides_texts());
     let folder = use_folder();
+    let filter = use_filter();
     let options = use_options_by_part(text, true);
     let plain = Options::default().among(text);
 
@@ -108,7 +113,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
                     { step("next-page", "Read on ›", page.next, &go) }
                 </nav>
                 if page.next.is_none() {
-                    { next_text(model, text, phrase, on_ask) }
+                    { next_text(model, text, phrase, &filter, on_ask) }
                 }
                 <Selected key={path} text={text.clone()} marked={phrase.clone()} {on_ask} />
             } else {
@@ -118,8 +123,50 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     }
 }
 
-fn next_text(model: &Model, current: &str, phrase: &str, on_ask: &Callback<Question>) -> Option<Html> {
-    let next = model.listed().into_iter().skip_while(|text| text.id.to_string() != current).nth(1)?;
+/// Where a search begins.
+pub struct Start {
+    /// A selection.
+    pub texts: String,
+    /// The text to open if there is no hit, and the byte from which to search it.
+    pub text: String,
+    pub at: u64,
+    pub phrase: String,
+}
+
+/// Opens the reader at the first hit. `is_typed`: the phrase may be a regular expression.
+#[hook]
+pub fn use_first_hit(on_ask: Callback<Question>, is_typed: bool) -> Callback<Start> {
+    let stop = use_memo((), |()| Stop::new());
+    let mut options = use_options("");
+    options.analysis.regex &= is_typed;
+
+    Callback::from(move |Start { texts, text, at, phrase }| {
+        let path = first_hit(&options, &phrase, &texts, at).into_path();
+        let on_ask = on_ask.clone();
+        let open = move |fetched: Fetched| {
+            let found = fetched.parse::<WithForms<LineList>>().ok();
+            let hit = found.and_then(|found| found.answer.lines.into_iter().next());
+            let (text, at) = hit.map_or((text, at), |hit| (hit.document, hit.at));
+            on_ask.emit(Question::reading(text, at, &phrase));
+        };
+        fetch_until(&stop, path, Box::new(open));
+    })
+}
+
+/// The next text that passes the filter.
+fn next_text(
+    model: &Model,
+    current: &str,
+    phrase: &str,
+    filter: &str,
+    on_ask: &Callback<Question>,
+) -> Option<Html> {
+    let current = current.parse().ok()?;
+    let selected = Chosen::read(filter, &model.fields_of_texts())
+        .texts()
+        .filter(|ids| ids.len() > 1 || !ids.contains(&current));
+    let mut later = model.listed().into_iter().skip_while(|text| text.id != current).skip(1);
+    let next = later.find(|text| selected.as_ref().is_none_or(|ids| ids.contains(&text.id)))?;
     let question = Question::reading(next.id, 0, phrase);
     Some(
         html! { <button id="next-text" onclick={on_ask.reform(move |_| question.clone())}>{ "Next text ›" }</button> },
@@ -180,6 +227,7 @@ struct SelectedProps {
 /// Offers questions about the selected words. They outlast the selection, which a tap on a button clears first.
 #[component]
 fn Selected(SelectedProps { text, marked, on_ask }: &SelectedProps) -> Html {
+    let filter = use_filter();
     let selected = use_state_eq(<(String, u64)>::default);
     use_effect_with(selected.setter(), |selected| {
         let selected = selected.clone();
@@ -215,8 +263,8 @@ fn Selected(SelectedProps { text, marked, on_ask }: &SelectedProps) -> Html {
     });
     let offers = [
         ("Mark", Question::reading(text, *at, &phrase)),
-        ("In context", in_context(words, "")),
-        ("Trend", Question::trend(&phrase, "")),
+        ("In context", in_context(words, &filter)),
+        ("Trend", Question::trend(&phrase, &filter)),
     ];
     html! {
         if !words.is_empty() {

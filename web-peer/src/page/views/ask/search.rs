@@ -1,24 +1,19 @@
-//! The search field, the selection of texts, and the tabs. All tabs share the same words and texts.
+//! The search field, the filter bar, and the tabs. All tabs share the same words and texts.
 
 use super::TABLES;
-use super::sides::first_comparison;
-use super::text_picker::Texts;
-use super::{is_phone, keywords};
-use crate::page::browser::address;
-use crate::page::state::fields::fields_of;
+use super::about::use_selected;
+use super::filter_bar::FilterBar;
+use super::is_phone;
+use super::reader::{Start, use_first_hit};
+use super::saved::use_saved;
+use super::tabs::{Tab, first_of};
 use crate::page::state::model::Model;
-use crate::page::state::question::{self, BY_PART, Question, WINDOWS};
-use crate::page::state::selection::{Chosen, still_there};
-use crate::page::state::table_questions::Input;
+use crate::page::state::question::{Question, filter_of_address};
+use crate::page::state::selection::still_there;
 use crate::page::widgets::markup::value_in;
 use gloo_timers::callback::Timeout;
-use node::wire::invitation::Permission;
-use std::mem::discriminant;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
-
-/// The default length of n-grams.
-const LENGTH: u8 = 3;
 
 /// The answer follows the selection of texts after this delay, because each selection may start a count.
 const CHOOSING_PAUSE_MS: u32 = 600;
@@ -26,14 +21,15 @@ const CHOOSING_PAUSE_MS: u32 = 600;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
+    pub chosen: UseStateHandle<String>,
     pub on_ask: Callback<Question>,
 }
 
 /// The selected texts, as a parameter. They follow the question, and the question follows them.
 #[hook]
-fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<String> {
+pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<String> {
     let texts_asked = model.asked.as_ref().and_then(|asked| asked.texts().map(str::to_owned));
-    let chosen = use_state_eq(|| texts_asked.clone().unwrap_or_default());
+    let chosen = use_state_eq(|| texts_asked.clone().unwrap_or_else(filter_of_address));
     use_effect_with((texts_asked, model.asked.is_none().then_some(model.repeats)), {
         let chosen = chosen.setter();
         move |(texts, count)| {
@@ -64,9 +60,11 @@ fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<Strin
 
 #[component]
 pub fn Search(props: &Props) -> Html {
-    let Props { model, on_ask } = props;
+    let Props { model, chosen, on_ask } = props;
     let input = use_node_ref();
-    let chosen = use_chosen(model, on_ask.clone());
+    let remaining = use_selected(model, chosen, model.texts_changed).map(|ids| ids.len());
+    let read_hit = use_first_hit(on_ask.clone(), true);
+    let saved = use_saved().count();
     let words = match &model.asked {
         Some(Question::Word { phrase: words, .. } | Question::Trend { words, .. }) => Some(words.clone()),
         Some(Question::Read { phrase, .. }) if !phrase.is_empty() => Some(phrase.clone()),
@@ -134,25 +132,33 @@ pub fn Search(props: &Props) -> Html {
     });
 
     let current = model.asked.clone().unwrap_or(Question::WordList { texts: String::new() });
-    let tab = |(at, (id, label, question)): (usize, (&'static str, &'static str, Question))| {
-        let is_current = match (&question, &current) {
-            (Question::Table { index, .. }, Question::Table { index: shown, .. }) => index == shown,
-            (
-                Question::Comparison { .. } | Question::Keywords { .. },
-                Question::Comparison { .. } | Question::Keywords { .. },
-            ) => true,
-            _ => discriminant(&question) == discriminant(&current),
-        };
+    let tab = |tab: Tab| {
+        let is_current = tab == Tab::of(&current);
         let model = model.clone();
         let typed = typed.clone();
         let chosen = chosen.clone();
         let again = is_current.then(|| current.clone());
-        let open = on_ask.reform(move |_| {
-            again.clone().unwrap_or_else(|| tabs(&model, &typed(), &chosen).swap_remove(at).2)
-        });
+        let on_ask = on_ask.clone();
+        let read_hit = read_hit.clone();
+        let open = move |_| {
+            let typed = typed();
+            let again = again.clone().and_then(|current| with_words(current, &typed));
+            let is_new = again.is_none();
+            match again.unwrap_or_else(|| tab.question(&model, &typed, &chosen)) {
+                // The first text may have no hit.
+                Question::Read { text, phrase, .. } if is_new && !phrase.is_empty() => {
+                    read_hit.emit(Start { texts: (*chosen).clone(), text, at: 0, phrase });
+                }
+                question => on_ask.emit(question),
+            }
+        };
+        let (id, label) = tab.names();
         html! { <button id={format!("tab-{id}")} aria-current={is_current.then_some("true")} onclick={open}>{ label }</button> }
     };
-    let tabs: Html = tabs(model, "", "").into_iter().enumerate().map(tab).collect();
+    let tabs: Html = Tab::offered(model, saved > 0 || matches!(current, Question::Saved { .. }))
+        .into_iter()
+        .map(tab)
+        .collect();
     let texts = model.texts();
     html! {
         <>
@@ -162,76 +168,26 @@ pub fn Search(props: &Props) -> Html {
                         autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} />
                     <button type="submit" class="link">{ "Search" }</button>
                 </form>
-                if texts.len() > 1 && current.texts().is_some() {
-                    <Texts fields={fields_of(&texts, &model.fields)} {texts} chosen={(*chosen).clone()} on_choose={move |texts| chosen.set(texts)} />
-                }
             </div>
+            if texts.len() > 1 || !chosen.is_empty() {
+                <FilterBar fields={model.fields_of_texts()} {texts} chosen={(**chosen).clone()} {remaining} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
+            }
             <nav class="tabs" aria-label="Questions">{ tabs }</nav>
         </>
     }
 }
 
-/// The pattern of the first row.
-fn first_of(words: &str) -> &str {
-    let first = questions::list_patterns([words].into_iter(), true).first().copied().unwrap_or_default();
-    questions::named_row(first).map_or(first, |(_, pattern)| pattern)
-}
-
-/// The longest window that fits into the shortest text that has been counted.
-fn window(model: &Model) -> u32 {
-    match model.words().into_values().min() {
-        Some(words) => WINDOWS.into_iter().rfind(|window| u64::from(*window) <= words).unwrap_or(WINDOWS[0]),
-        None => WINDOWS[2],
-    }
-}
-
-/// Each tab's id and label, and the question that it opens.
-fn tabs(model: &Model, typed: &str, chosen: &str) -> Vec<(&'static str, &'static str, Question)> {
-    let texts = || chosen.to_owned();
-    let by = String::new;
-    let first = first_of(typed);
-    let known = model.texts();
-    let fields = fields_of(&known, &model.fields);
-    let selected = Chosen::read(chosen, &fields).texts();
-    let mut selected = known.iter().filter(|text| selected.as_ref().is_none_or(|ids| ids.contains(&text.id)));
-    let text = selected.next().map(|text| text.id.to_string()).unwrap_or_default();
-    let is_one = selected.next().is_none();
-    let keywords = if is_one {
-        Question::Keywords { by: BY_PART.to_owned(), texts: texts() }
-    } else if keywords::has_short_essays(model) {
-        Question::Keywords { by: question::BY_TEXT.to_owned(), texts: texts() }
-    } else {
-        first_comparison(&known, &fields, chosen)
-    };
-
-    let mut tabs = vec![
-        ("words", "Words", Question::WordList { texts: texts() }),
-        ("context", "In context", Question::Word { phrase: first.to_owned(), by: by(), texts: texts() }),
-        ("read", "Read", Question::reading(text, 0, first)),
-        ("trend", "Trend", Question::trend(typed, chosen)),
-        ("keywords", "What sets apart", keywords),
-        ("phrases", "Phrases", Question::Phrases { length: LENGTH, texts: texts() }),
-        ("variety", "Vocabulary", Question::Variety { window: window(model), texts: texts() }),
-    ];
-    for (index, table) in TABLES.iter().enumerate() {
-        if table.quotes_texts && address::hides_texts() {
-            continue;
+/// The question on show with what has been typed since, or `None` if the reader has to look for that.
+fn with_words(mut question: Question, typed: &str) -> Option<Question> {
+    let is_typed = |phrase: &str| typed == phrase || typed.split(',').any(|row| first_of(row) == phrase);
+    match &mut question {
+        Question::Word { phrase, .. } if !is_typed(phrase) => first_of(typed).clone_into(phrase),
+        Question::Read { phrase, .. } if !is_typed(phrase) => return None,
+        Question::Trend { words, .. } => typed.clone_into(words),
+        Question::Table { index, values, .. } if TABLES[*index].has_list() => {
+            typed.clone_into(&mut values[0])
         }
-        let value = |(_, input): &(_, Input)| {
-            if matches!(input, Input::List(_)) { typed.to_owned() } else { String::new() }
-        };
-        tabs.push((
-            table.route,
-            table.tab,
-            Question::Table { index, values: table.inputs.iter().map(value).collect(), texts: texts() },
-        ));
+        _ => {}
     }
-
-    // A view-only link can neither read texts nor start counts.
-    let is_refused =
-        |id| ["read", "phrases"].contains(&id) || id == "keywords" && (is_one || !model.may_count());
-    // Pupils are not shown how their vocabulary ranks.
-    let is_pupil = model.kept_as.is_some() && address::permission() == Permission::Contribute;
-    tabs.retain(|(id, ..)| !(address::hides_texts() && is_refused(*id) || is_pupil && *id == "variety"));
-    tabs
+    Some(question)
 }

@@ -21,7 +21,7 @@ pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub question: Question,
     pub mode: Mode,
-    pub settings: [String; 2],
+    pub settings: Vec<String>,
 }
 
 #[component]
@@ -29,13 +29,15 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
     let addresses = use_addresses(model);
     let passes = use_passes(model, DAYS);
     let analysis = use_analysis();
-    let (_, selected) = use_selection(model, question.texts().unwrap_or_default());
+    let selected = use_selection(model, question.texts().unwrap_or_default()).len();
     let query = Some(question.query(*mode, settings)).filter(|query| query.len() <= api::PATH_BYTES_MAX);
     let (Some(address), Some(passes), Some(query)) = (addresses.first(), passes, query) else {
         return Html::default();
     };
     // Those who manage a class decide who else sees its work.
-    if model.kept_as.is_some() && address::permission() == Permission::Contribute {
+    let is_pupil = model.kept_as.is_some() && address::permission() == Permission::Contribute;
+    // Saved answers are keys, which no such link can read.
+    if is_pupil || matches!(question, Question::Saved { .. }) {
         return Html::default();
     }
     let reveals = !matches!(mode.current(), Mode::Words | Mode::Unicode)
@@ -63,7 +65,10 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
 /// Whether the relay refuses this answer to a view-only link.
 fn reveals_texts(model: &Model, question: &Question, selected: usize) -> bool {
     match question {
-        Question::Word { .. } | Question::Read { .. } | Question::Phrases { .. } => true,
+        Question::Word { .. } | Question::Read { .. } | Question::Phrases { .. } | Question::Rows { .. } => {
+            true
+        }
+        Question::Saved { .. } => true,
         Question::WordList { .. } | Question::Variety { .. } => false,
         Question::Trend { words, by, .. } => selected == 1 || by == BY_PART || may_have_phrases(words),
         Question::Keywords { by, .. } => selected == 1 || by == BY_PART,

@@ -1,7 +1,7 @@
 //! The form that selects the target and the reference corpus: texts, groups, or counts.
 
 use crate::page::state::controller::use_controller;
-use crate::page::state::fields::{Field, Value};
+use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::selection::Chosen;
@@ -21,7 +21,7 @@ const TICKS_MAX: usize = 12;
 pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub texts: Vec<Rc<Document>>,
-    pub fields: Vec<Field>,
+    pub fields: Fields,
     pub a: String,
     pub b: String,
     pub on_ask: Callback<Question>,
@@ -67,8 +67,8 @@ pub fn Sides(props: &Props) -> Html {
         html! {
             <>
                 { for union.iter().map(group) }
-                { for fields.iter().map(|field| html! {
-                    <optgroup key={field.name.clone()} label={field.name.clone()}>{ for field.choices().map(group) }</optgroup>
+                { for fields.iter().filter(|field| field.choices().next().is_some()).map(|field| html! {
+                    <optgroup key={field.name.clone()} label={field.title()}>{ for field.spans.iter().map(group) }{ for field.values.iter().map(|it| group(&field.union(&[it]))) }</optgroup>
                 }) }
                 if fields.is_empty() && counts.is_empty() {
                     { singles }
@@ -139,7 +139,7 @@ pub fn kinds(
     .map(|it| it.map(String::from));
     let fields_of_groups = fields
         .iter()
-        .filter(|field| field.values.len() > 1)
+        .filter(|field| field.values.len() > 1 && !field.is_table())
         .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
     let options = usual.into_iter().take(texts.len() + 1).chain(fields_of_groups).collect();
     let sides = first_comparison(texts, fields, selected);
@@ -156,12 +156,7 @@ pub fn kinds(
 }
 
 /// A check box for each value of a field, to select the texts of several.
-pub fn ticks(
-    label: &'static str,
-    field: &Field,
-    ticked: &[&Value],
-    on_texts: &Callback<String>,
-) -> Option<Html> {
+fn ticks(label: &'static str, field: &Field, ticked: &[&Value], on_texts: &Callback<String>) -> Option<Html> {
     let tick = |value: &Value| {
         let then: Vec<&Value> =
             field.values.iter().filter(|other| ticked.contains(other) != (*other == value)).collect();
@@ -185,13 +180,21 @@ fn values_of<'a>(fields: &'a [Field], chosen: &str) -> Option<(&'a Field, Vec<&'
 
 /// The comparison that the tab opens with.
 pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str) -> Question {
-    match values_of(fields, selected)
-        .filter(|(field, _)| field.values.len() > 2)
+    // The filter's first clause says what is of interest: two authors are compared with each other, and low ratings with all others.
+    let chosen = Chosen::read(selected, fields);
+    let clause = chosen
+        .clauses()
+        .iter()
+        .find(|clause| clause.field.values.len() > 2 && !clause.field.is_time() && !clause.field.is_table());
+    match clause
+        .map(|clause| (clause, clause.values()))
         .as_ref()
-        .map(|(_, values)| &values[..])
+        .map(|(clause, values)| (clause, &values[..]))
     {
-        Some([a]) => return Question::Comparison { a: a.written(), b: String::new() },
-        Some([a, b]) => return Question::Comparison { a: a.written(), b: b.written() },
+        Some((clause, [a, b])) if !clause.field.is_numeric() => {
+            return Question::Comparison { a: a.written(), b: b.written() };
+        }
+        Some((clause, _)) => return Question::Comparison { a: clause.value.written(), b: String::new() },
         _ if texts.iter().any(|text| text.id.to_string() == selected) => {
             return Question::Comparison { a: selected.to_owned(), b: String::new() };
         }

@@ -3,13 +3,14 @@
 use super::concordance::Concordance;
 use super::counted::use_counted;
 use super::figures::{forms, without};
-use super::{centre, sides, tabular};
+use super::{centre, tabular};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate, sentence, shorten};
 use crate::page::charts::multiples::{self, Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, Figure, offer, scale};
 use crate::page::state::analysis::use_analysis;
-use crate::page::state::fields::Field;
+use crate::page::state::basis::{Ids, use_reported_texts};
+use crate::page::state::fields::{Field, Fields};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
@@ -48,21 +49,31 @@ pub struct Props {
     pub group: String,
     pub is_share: Option<bool>,
     pub texts: String,
-    pub fields: Vec<Field>,
-    /// The number of selected texts.
-    pub selected: usize,
+    pub fields: Fields,
+    /// `None` until the relay has said which they are.
+    pub selected: Option<Ids>,
     /// Says which texts, if not all.
     pub among: Html,
     pub on_ask: Callback<Question>,
 }
 
-/// The axis and the groups that are drawn for so many selected texts.
-pub fn axes(model: &Model, fields: &[Field], [by, group]: [&str; 2], selected: usize) -> [String; 2] {
-    if selected == 1 && !address::hides_texts() {
+/// The axis and the groups that are drawn for the selected texts.
+pub fn axes(model: &Model, [by, group]: [&str; 2], selected: Option<&Ids>) -> [String; 2] {
+    if selected.is_some_and(|ids| ids.len() == 1) && !address::hides_texts() {
         return [BY_PART, ""].map(String::from);
     }
-    let by =
-        given(by).or_else(|| timeline(fields, model.texts().len())).unwrap_or_else(|| BY_TEXT.to_owned());
+
+    // Dates always get a period. Side by side, they would hide how far apart they are.
+    let fields = model.fields_of_texts();
+    let by_period = |field: &Field| {
+        Some(field.dates.as_ref()?.timeline(&field.name, field.every(), selected.map(Rc::as_ref)))
+    };
+    let by = match by {
+        "" => timeline(&fields, model.texts().len())
+            .map(|field| by_period(field).unwrap_or_else(|| field.name.clone())),
+        _ => fields.iter().find(|field| field.name == by).and_then(by_period).or_else(|| given(by)),
+    };
+    let by = by.unwrap_or_else(|| BY_TEXT.to_owned());
     [by.as_str(), if group == by { "" } else { group }].map(String::from)
 }
 
@@ -78,8 +89,10 @@ pub fn shows_share(model: &Model, by: &str, chosen: Option<bool>) -> bool {
 
 #[component]
 pub fn Trend(props: &Props) -> Html {
-    let Props { model, words, by, group, texts, fields, selected, among, .. } = props;
-    let axes = axes(model, fields, [by, group], *selected);
+    let Props { model, words, by, group, texts, selected, among, .. } = props;
+    let axes = use_memo((by.clone(), group.clone(), selected.clone(), model.texts_changed), |_| {
+        axes(model, [by, group], selected.as_ref())
+    });
     let [by, group] = axes.each_ref().map(String::as_str);
     let is_share = shows_share(model, by, props.is_share);
     let is_divided = by == BY_PART;
@@ -94,6 +107,13 @@ pub fn Trend(props: &Props) -> Html {
     let path = query().into_path();
     let answer = use_ask(given(words).map(|_| query()));
     let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts);
+
+    let drawn = use_memo(answer.clone(), |answer| {
+        let points = &answer.as_deref()?.as_ref().ok()?.answer.points;
+        let ids = points.iter().flat_map(|point| &point.documents).map(|id| id.parse().ok());
+        ids.collect::<Option<_>>().filter(|_| !is_divided).map(Rc::new)
+    });
+    use_reported_texts((*drawn).clone());
 
     let clicked = use_state_eq(|| (String::new(), None));
     use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
@@ -184,55 +204,59 @@ fn unit_menu(props: &Props, is_share: bool) -> Html {
 }
 
 fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
-    // Changing the grouping clears the selected groups.
-    let is_ticked =
-        props.fields.iter().any(|field| field.name == group && field.values_in(&props.texts).is_some());
+    if is_divided {
+        return html! { <Division /> };
+    }
     let ask = |changed: usize| {
-        let words = props.words.clone();
+        let [words, texts] = [&props.words, &props.texts].map(String::clone);
         let is_share = props.is_share;
-        let values = [&props.by, &props.group, &props.texts].map(String::clone);
+        let values = [&props.by, &props.group].map(String::clone);
         props.on_ask.reform(move |value| {
             let mut values = values.clone();
             values[changed] = value;
-            let [by, group, texts] = values;
-            Question::Trend {
-                words: words.clone(),
-                by,
-                group,
-                is_share,
-                texts: if is_ticked && changed == 1 { String::new() } else { texts },
-            }
+            let [by, group] = values;
+            Question::Trend { words: words.clone(), by, group, is_share, texts: texts.clone() }
         })
     };
 
-    let options = |first: [&str; 2], is_offered: &dyn Fn(&&Field) -> bool| -> Vec<_> {
-        let fields = props.fields.iter().filter(is_offered).flat_map(Field::groupings);
-        [first.map(String::from)].into_iter().chain(fields).collect()
-    };
-    let groups =
-        options(["", "nothing"], &|field| field.name != by && (2..=GROUPS_MAX).contains(&field.values.len()));
-    let compared = props.fields.iter().find(|field| field.name == if group.is_empty() { by } else { group });
-    let compared = props.fields.iter().find(|field| field.values_in(&props.texts).is_some()).or(compared);
-    let ticks =
-        compared.filter(|field| field.values.iter().any(|value| value.texts.len() > 1)).and_then(|field| {
-            let ticked = if props.texts.is_empty() {
-                field.values.iter().collect()
-            } else {
-                field.values_in(&props.texts)?
-            };
-            sides::ticks("Show", field, &ticked, &ask(2))
-        });
+    // The period of dates has its own buttons.
+    let (axis, period) = by.rsplit_once(':').unwrap_or((by, ""));
+    let is_axis = |field: &&Field| field.groupings().iter().any(|[name, _]| name == by);
+    let dates = props.fields.iter().find(is_axis).and_then(|field| field.dates.as_ref());
+    let axis = if dates.is_some() { axis } else { by };
+    let periods = dates.iter().flat_map(|dates| dates.period_names()).map(|name| {
+        let by = format!("{axis}:{name}");
+        html! { <button id={format!("period-{name}")} aria-pressed={(name == period).to_string()} onclick={ask(0).reform(move |_| by.clone())}>{ name }</button> }
+    });
 
-    if is_divided {
-        return html! { <><Division />{ ticks }</> };
+    let mut axes = vec![[BY_TEXT, "text"].map(String::from)];
+    let mut groups = vec![["", "nothing"].map(String::from)];
+    for field in props.fields.iter() {
+        match &field.dates {
+            Some(dates) => axes.extend(dates.readings(&field.name)),
+            None => axes.extend(field.groupings()),
+        }
+        if field.name != axis && (2..=GROUPS_MAX).contains(&field.values.len()) {
+            groups.extend(field.groupings());
+        }
     }
     html! {
         <>
-            { menu("trend-by", "By", options([BY_TEXT, "text"], &|_| true), if by.is_empty() { BY_TEXT } else { by }, ask(0)) }
+            { menu("trend-by", "By", axes.clone(), chosen_axis(&axes, axis), ask(0)) }
+            if dates.is_some() {
+                <span class="periods" role="group" aria-label="Period">{ for periods }</span>
+            }
             { (groups.len() > 1).then(|| menu("trend-group", "Split by", groups, group, ask(1))) }
-            { ticks }
         </>
     }
+}
+
+/// The entry of the menu for an axis. That of another reading of dates has a period too.
+fn chosen_axis<'a>(axes: &'a [[String; 2]], axis: &str) -> &'a str {
+    let is_it = |by: &&String| {
+        *by == axis || by.rsplit_once(':').is_some_and(|(reading, _)| reading == axis && axis.contains(':'))
+    };
+    axes.iter().map(|[by, _]| by).find(is_it).map_or(BY_TEXT, String::as_str)
 }
 
 /// The concordance of the selected point, and a menu of all points with hits for those who cannot click one.
@@ -262,27 +286,23 @@ fn passages(
 }
 
 /// The field that orders texts in time: one of dates, `year`, or else any field of numbers, if most texts have it.
-fn timeline(fields: &[Field], stored: usize) -> Option<String> {
-    let is_usual = |field: &&Field| {
-        let values = if field.values.is_empty() { &field.spans } else { &field.values };
-        2 * values.iter().map(|value| value.texts.len()).sum::<usize>() >= stored
-    };
-    if let Some(by) =
-        fields.iter().filter(is_usual).find_map(|field| Some(field.dates.as_ref()?.timeline(&field.name)))
-    {
-        return Some(by);
+fn timeline(fields: &[Field], stored: usize) -> Option<&Field> {
+    let is_usual = |field: &&Field| 2 * field.texts() >= stored;
+    if let Some(dates) = fields.iter().filter(is_usual).find(|field| field.dates.is_some()) {
+        return Some(dates);
     }
 
     let is_year = |field: &Field| field.name.eq_ignore_ascii_case("year");
-    let numeric = fields.iter().filter(is_usual).filter(|field| {
-        let mut values = field.values.iter().map(|value| value.label.as_str());
-        if is_year(field) {
-            values.all(|value| number_of(value).is_some())
-        } else {
-            positions(values).is_some()
-        }
-    });
-    numeric.min_by_key(|field| !is_year(field)).map(|field| field.name.clone())
+    let numeric =
+        fields.iter().filter(is_usual).filter(|field| field.choices().next().is_some()).filter(|field| {
+            let mut values = field.every().iter().map(|value| value.label.as_str());
+            if is_year(field) {
+                values.all(|value| number_of(value).is_some())
+            } else {
+                positions(values).is_some()
+            }
+        });
+    numeric.min_by_key(|field| !is_year(field))
 }
 
 fn chart(table: &TrendTable, is_smooth: bool, is_share: bool, folder: &Folder) -> Chart {
@@ -349,18 +369,19 @@ fn chart(table: &TrendTable, is_smooth: bool, is_share: bool, folder: &Folder) -
         legend = rows.iter().map(|row| row.word.clone()).collect();
     }
 
-    let title = match rows.len() > LINES_MAX {
-        true => format!(
-            "Frequency of {}",
-            shorten(&rows.iter().map(|row| &*row.word).collect::<Vec<_>>().join(", "), 80)
-        ),
-        false => table.headline.clone(),
-    };
     Chart {
-        title: sentence(title),
+        title: sentence(title(table)),
         caption: caption(table, kind, is_share, &panels),
         content: Content::Multiples(Multiples { kind, legend, panels }),
     }
+}
+
+fn title(table: &TrendTable) -> String {
+    if table.rows.len() <= LINES_MAX {
+        return table.headline.clone();
+    }
+    let words: Vec<&str> = table.rows.iter().map(|row| &*row.word).collect();
+    format!("Frequency of {}", shorten(&words.join(", "), 80))
 }
 
 /// One hit on a title page would be the highest rate.

@@ -12,7 +12,7 @@ use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
 use crate::page::views::texts::Totals;
 use crate::page::widgets::export;
-use crate::page::widgets::hiding_form::filters;
+use crate::page::widgets::hiding_form::{filters, use_waits_for_language};
 use crate::page::widgets::typing::use_typed;
 use node::state_machine::{Job, JobKind, JobState};
 use questions::Answer as _;
@@ -47,18 +47,19 @@ pub fn WordList(props: &Props) -> Html {
     }
     let question = word_list::WordList { prefix: (*prefix).clone(), min: 0, order: Order::Count };
     let fetched = use_asked(options.ask(&question).page(ranking.limit() as u64, "").into_path(), revision);
-    let answer = fetched.map(|fetched| fetched.answer());
+    let waits = use_waits_for_language(fetched.is_some() && prefix.is_empty());
+    let answer = fetched.filter(|_| !waits).map(|fetched| fetched.answer());
 
     let mode = options.common.mode;
     let selected = use_texts(texts, revision);
-    let ids = selected.as_deref().and_then(|selected| selected.as_ref().ok()).map(|texts| texts.ids());
-    let job = ids.and_then(|ids| model.count_of(&ids, (mode, JobKind::Words)));
+    let ids = use_memo(selected, |selected| Some(selected.as_deref()?.as_ref().ok()?.ids()));
+    let job = ids.as_ref().as_ref().and_then(|ids| model.count_of(ids, (mode, JobKind::Words)));
     // The earlier totals stay while new texts are counted.
     let done = use_memo((texts.clone(), mode), |_| Cell::new(None));
     done.update(|done| job.filter(|job| matches!(job.state, JobState::Done(_))).map(|job| job.id).or(done));
     let job = done.get().and_then(|id| model.jobs.get(&id)).or(job);
 
-    let all = job.filter(|_| texts.is_empty() && model.is_class()).map(|job| {
+    let all = job.filter(|_| texts.is_empty() && model.follows_texts()).map(|job| {
         html! { <span class="among">{ format!(" · {}", plural(job.documents.len() as u64, "text", "texts")) }</span> }
     });
     let id = job.map(|job| job.id);

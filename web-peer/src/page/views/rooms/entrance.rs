@@ -1,5 +1,6 @@
 //! What a visitor without a valid link sees: why, a form for the join code, this browser's rooms, and a form for a link.
 
+use super::hand_in::HandIn;
 use super::{list, use_work};
 use crate::bridge::{Connection, Remedy};
 use crate::page::browser::address::{self, RoomAddress};
@@ -9,7 +10,7 @@ use crate::page::browser::{link, person};
 use crate::page::state::model::ModelProps;
 use crate::page::widgets::delay::use_lasting;
 use crate::page::widgets::markup::value_in;
-use api::{JoinRequest, Joined};
+use api::{HandInToken, JoinRequest, Joined};
 use node::wire::fragment::Pass;
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -25,6 +26,9 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
     };
     let is_deleted = use_is_deleted(unexplained.is_some());
     let Some(is_deleted) = is_deleted else { return Html::default() };
+    if let Some(token) = hand_in_token() {
+        return html! { <HandIn {token} /> };
+    }
 
     if let Some(reason) = unexplained
         && !is_deleted
@@ -60,6 +64,11 @@ pub fn Entrance(ModelProps { model }: &ModelProps) -> Html {
             }
         </section>
     }
+}
+
+fn hand_in_token() -> Option<HandInToken> {
+    let pass = link::fragment_of_address().pass.filter(|_| address::is_entrance())?;
+    HandInToken::parse(&pass.to_string())
 }
 
 /// The session protocol has no refusal for a deleted room, but the HTTP API has a code. Returns `None` while it asks.
@@ -118,8 +127,13 @@ fn CodeForm() -> Html {
     let onsubmit = work.on(async move || {
         let [code, name] = fields.map(|field| value_in(&field));
         let request = serde_json::to_string(&JoinRequest { code }).ok();
-        let Joined { room, invitation } = call("POST", "/api/v1/join", request).await?;
+        let Joined { room, invitation, hand_in } = call("POST", "/api/v1/join", request).await?;
         person::set_name(&name).await;
+        if let Some(token) = hand_in {
+            address::replace_address(&format!("/join#{token}"));
+            address::reload();
+            return Ok(());
+        }
         link::open(&room, invitation.as_deref().and_then(Pass::parse)).await
     });
     html! {

@@ -2,6 +2,7 @@
 
 use super::Dialog;
 use super::projector::Projector;
+use super::rounds::Rounds;
 use crate::page::browser::address::{self, Address, RoomAddress};
 use crate::page::state::model::ModelProps;
 use crate::page::state::sharing::{self, use_addresses, use_passes};
@@ -21,7 +22,15 @@ const LIFETIMES: [[&str; 2]; 4] =
 struct Projection {
     /// How often it was asked for. As its key, this reopens a dialog that was closed.
     clicks: u32,
-    with_code: bool,
+    screen: Screen,
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Screen {
+    #[default]
+    Attendance,
+    Code,
+    HandIns,
 }
 
 #[component]
@@ -51,9 +60,8 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
         }
     };
 
-    let Projection { clicks, with_code } = *projection;
-    let project =
-        Callback::from(move |with_code| projection.set(Projection { clicks: clicks + 1, with_code }));
+    let Projection { clicks, screen } = *projection;
+    let project = Callback::from(move |screen| projection.set(Projection { clicks: clicks + 1, screen }));
     html! {
         <>
             <h2>{ "Invite people" }</h2>
@@ -65,12 +73,19 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
             }
             if manages {
                 <p class="choices project">
-                    <button id="project" class="primary" onclick={project.reform(|_| true)}>{ "Show a join code" }</button>
-                    <button id="attendance" onclick={project.reform(|_| false)}>{ "See who has joined" }</button>
+                    <button id="project" class="primary" onclick={project.reform(|_| Screen::Code)}>{ "Show a join code" }</button>
+                    <button id="hand-ins" onclick={project.reform(|_| Screen::HandIns)}>{ "Collect hand-ins" }</button>
+                    <button id="attendance" onclick={project.reform(|_| Screen::Attendance)}>{ "See who has joined" }</button>
                 </p>
             }
             if clicks > 0 {
-                <Dialog key={clicks} id="projector" title={model.room_name()}><Projector opens={with_code} model={model.clone()} origin={address.origin().to_owned()} /></Dialog>
+                <Dialog key={clicks} id="projector" title={model.room_name()}>
+                    if screen == Screen::HandIns {
+                        <Rounds model={model.clone()} origin={address.origin().to_owned()} />
+                    } else {
+                        <Projector opens={screen == Screen::Code} model={model.clone()} origin={address.origin().to_owned()} />
+                    }
+                </Dialog>
             }
             { address_menu(&addresses, chosen) }
             if passes.is_none() {

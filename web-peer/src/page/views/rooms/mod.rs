@@ -1,10 +1,13 @@
-//! The ways into a room: invitations, the join code, the list of rooms, and a new one.
+//! The ways into a room: invitations, the join code, hand-ins, the list of rooms, and a new one.
 
 mod entrance;
+mod hand_in;
 mod invite;
 mod list;
 mod new;
 mod projector;
+mod pupil;
+mod rounds;
 
 use crate::page::browser::address;
 use crate::page::browser::format::{capitalised, sentence};

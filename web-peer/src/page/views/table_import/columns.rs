@@ -1,6 +1,6 @@
 //! Asks which column of a table has the text.
 
-use super::{Dialog, Props, beginning_with, more_files, sample, use_add, waiting};
+use super::{Dialog, Props, beginning_with, interrupted, more_files, sample, use_add, waiting};
 use crate::files::tables::Choice;
 use crate::page::browser::format::{capitalised, count, plural, shorten};
 use crate::page::widgets::markup::value_of;
@@ -11,6 +11,9 @@ use texts::{Column, PreviewedText, Table};
 use yew::prelude::*;
 
 const TITLE_CHARS_MAX: usize = 90;
+
+/// One field of each row names its table.
+const COLUMNS_MAX: usize = FIELDS_MAX - 1;
 
 #[derive(Clone, PartialEq)]
 struct Chosen {
@@ -30,7 +33,7 @@ impl Chosen {
         Chosen {
             table: at,
             column,
-            fields: fields.take(FIELDS_MAX).collect(),
+            fields: fields.take(COLUMNS_MAX).collect(),
             by_row: table.records <= limits::TABLE_TEXTS_MAX,
             has_all_sheets: false,
         }
@@ -94,11 +97,20 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     let headers = |text: &PreviewedText| {
         text.tables.first().map(|table| table.columns.iter().map(|it| it.name.clone()).collect::<Vec<_>>())
     };
-    let add = use_add();
+    let add = use_add(model);
     // Waiting files with the same headers get the same choice.
     let alike = use_memo(model.tables.len(), |_| waiting(model, &|other| headers(other) == headers(text)));
 
-    let state = use_state(|| (!text.tables.is_empty()).then(|| Chosen::new(text, 0, None)));
+    let begun = use_memo((), |()| interrupted(model, pending));
+    let state = use_state(|| {
+        let former = begun.as_deref().and_then(|table| Some(table.source.rsplit_once(", column ")?.1));
+        let columns = &text.tables.first()?.columns;
+        Some(Chosen::new(
+            text,
+            0,
+            columns.iter().position(|it| Some(&*it.name.trim().to_lowercase()) == former),
+        ))
+    });
     let Some(chosen) = &*state else { return Html::default() };
     let table = &text.tables[chosen.table];
     let sheets = chosen.filled_by_sheet(text);
@@ -118,7 +130,7 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     let head = |at: &usize| {
         let name = title(&table.columns[*at]);
         let is_ticked = chosen.fields.contains(at);
-        let is_possible = is_ticked || chosen.fields.len() < FIELDS_MAX && is_field(table, *at);
+        let is_possible = is_ticked || chosen.fields.len() < COLUMNS_MAX && is_field(table, *at);
         html! {
             <th key={at.to_string()} scope="col" class={(*at == chosen.column).then_some("chosen")}>
                 if *at == chosen.column || !chosen.by_row {
@@ -181,6 +193,9 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                 <p class="quiet">{ "The ticked columns become fields, by which you can select and compare the texts. Everyone in this room can see them." }</p>
             } else if table.records > limits::TABLE_TEXTS_MAX {
                 <p class="quiet">{ format!("A room holds at most {} texts, so all rows become one.", count(limits::TABLE_TEXTS_MAX as u64)) }</p>
+            }
+            if let Some(begun) = &*begun {
+                <p>{ format!("An interrupted import has stored {}. With the same column, it continues there.", plural(begun.rows.len() as u64, "row", "rows")) }</p>
             }
             { for text.notes.iter().map(|note| html! { <p class="quiet">{ capitalised(note) }{ "." }</p> }) }
             <p class="choices">

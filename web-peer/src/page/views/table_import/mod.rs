@@ -10,7 +10,10 @@ use crate::page::browser::format::plural;
 use crate::page::browser::reading::InputFile;
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Action, Model, ModelProps, PendingTable};
+use crate::page::state::table_import::Interrupted;
 use crate::page::state::word_rules::use_mode;
+use node::sources::StoredTable;
+use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};
 use web_sys::HtmlDialogElement;
 use words::Mode;
@@ -42,7 +45,8 @@ fn Pending(ModelProps { model }: &ModelProps) -> Html {
     let matched = use_memo(model.uploads.is_empty().then_some(model.documents.len()), |_| {
         metadata::Matched::find(&(*table).as_ref()?.0, model)
     });
-    let is_text = use_state(|| false);
+    // The rows of an interrupted import name texts of the room too.
+    let is_text = use_state(|| model.tables.first().and_then(|table| interrupted(model, table)).is_some());
     let Some((text, table)) = &*table else { return Html::default() };
     let key = table.key;
     let on_close = Callback::from(move |()| controller.dispatch(Action::Answered(key)));
@@ -67,6 +71,12 @@ pub struct Props {
     pub on_close: Callback<()>,
 }
 
+/// The unfinished import of a file with this name.
+fn interrupted(model: &Model, pending: &PendingTable) -> Option<Rc<StoredTable>> {
+    let is_of_file = |table: &Rc<StoredTable>| table.source.starts_with(&format!("{}, ", pending.file.name));
+    model.tables().into_iter().filter(|table| table.import.is_some()).find(is_of_file)
+}
+
 /// The files for which one answer is enough.
 fn waiting(model: &Model, is_alike: &dyn Fn(&PreviewedText) -> bool) -> Vec<PendingTable> {
     model.tables.iter().filter(|table| is_alike(&previewed(table))).cloned().collect()
@@ -80,23 +90,34 @@ fn more_files(alike: &[PendingTable]) -> String {
 }
 
 /// Adds waiting files to the room.
-struct Add(Controller, Mode);
+struct Add {
+    controller: Controller,
+    model: UseReducerHandle<Model>,
+    mode: Mode,
+}
 
 #[hook]
-fn use_add() -> Add {
-    Add(use_controller(), *use_mode())
+fn use_add(model: &UseReducerHandle<Model>) -> Add {
+    Add { controller: use_controller(), model: model.clone(), mode: *use_mode() }
 }
 
 impl Add {
     fn on_click(&self, tables: &[PendingTable], choice: Choice) -> Callback<MouseEvent> {
         let tables = tables.to_vec();
+        let has_rows = choice.by_row;
         let choice = serde_json::to_string(&choice).ok();
-        let mode = self.1;
-        self.0.on_click(move |controller| {
+        let model = self.model.clone();
+        let mode = self.mode;
+        self.controller.on_click(move |controller| {
             controller
                 .dispatch(Action::Batch(tables.iter().map(|table| Action::Answered(table.key)).collect()));
             let file = |table: &PendingTable| InputFile { choice: choice.clone(), ..table.file.clone() };
-            controller.count(tables.iter().map(file).collect(), mode);
+            let files = tables.iter().map(file).collect();
+            if has_rows {
+                controller.import(files, Interrupted::all(&model), mode);
+            } else {
+                controller.count(files, mode);
+            }
         })
     }
 }

@@ -2,7 +2,6 @@
 
 use crate::page::browser::format::plural;
 use crate::page::state::controller::use_controller;
-use crate::page::state::fields::fields_of;
 use crate::page::state::model::ModelProps;
 use crate::page::widgets::markup::{value_of, warning};
 use crate::page::widgets::text_checkboxes::Ticks;
@@ -37,8 +36,9 @@ fn Form(props: &ModelProps) -> Html {
     let outcome = use_state(|| None::<Result<String, String>>);
 
     let texts = props.model.texts();
-    let fields = fields_of(&texts, &props.model.fields);
-    let names: BTreeSet<&str> = fields.iter().map(|field| &*field.name).chain(USUAL).collect();
+    let fields = props.model.fields_of_texts();
+    let names: BTreeSet<&str> =
+        fields.iter().filter(|field| !field.is_table()).map(|field| &*field.name).chain(USUAL).collect();
     let same = fields.iter().find(|field| field.name.to_lowercase() == name.trim().to_lowercase());
 
     let submit = {

@@ -4,6 +4,7 @@ use super::cells::{Cell, Grid, cancel};
 use super::describe::Describe;
 use super::rename::Rename;
 use super::selection::use_selection;
+use super::tables::TableEntry;
 use super::undo::Deleting;
 use super::versions::Versions;
 use crate::page::browser::address;
@@ -11,14 +12,14 @@ use crate::page::browser::format::{bytes, count, plural};
 use crate::page::browser::person::as_typed;
 use crate::page::state::controller::use_controller;
 use crate::page::state::folder::use_folder;
-use crate::page::state::model::{Model, ModelProps, may_change};
+use crate::page::state::model::{Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::sentences;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::naming;
 use crate::page::widgets::typing::use_typed;
 use base::ids::DocumentId;
-use node::sources::{is_own_field, own_fields};
+use node::sources::{StoredTable, is_own_field, own_fields};
 use node::state_machine::{Document, TextFields};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,23 +41,16 @@ pub fn Documents(props: &ModelProps) -> Html {
     let model = &props.model;
     let (wanted, on_search) = use_typed();
     let folder = use_folder();
-    let is_long = model.documents.len() > ROWS_MAX;
+    let tables = model.tables();
+    let is_long = model.documents.len() > ROWS_MAX || !tables.is_empty();
     let permission = address::permission();
     let selection = use_selection(model);
     let mode = use_mode();
     let has_search = is_long || selection.is_open();
     let wanted = if has_search { wanted.to_lowercase() } else { String::new() };
-    let texts = use_memo((model.documents.clone(), model.fields.clone(), wanted), |(.., wanted)| {
-        let mut texts = model.listed();
-        let has_value = |text: &Document| {
-            model
-                .fields
-                .get(&text.id)
-                .is_some_and(|fields| fields.values().any(|it| it.to_lowercase() == *wanted))
-        };
-        texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
-        texts
-    });
+    let is_searching = !wanted.is_empty();
+    let list = use_memo((model.texts_changed, wanted), |(_, wanted)| List::of(model, wanted));
+    let List { texts, columns, is_wide, versioned } = &*list;
     let first = selection.deleting();
     let hidden = selection.hidden();
     let shown = first
@@ -64,11 +58,11 @@ pub fn Documents(props: &ModelProps) -> Html {
         .filter_map(|id| model.documents.get(id))
         .chain(texts.iter().filter(|text| !hidden.contains(&text.id)));
     let more = shown.clone().count().saturating_sub(ROWS_MAX);
-    let columns = Rc::new(columns(model));
-    let words = model.words();
+    let words = use_memo((model.jobs.clone(), texts.is_empty()), |(_, is_empty)| {
+        if *is_empty { BTreeMap::new() } else { model.words() }
+    });
     let latest = Latest(use_mut_ref(|| model.clone()));
     latest.0.replace(model.clone());
-    let versioned: BTreeSet<DocumentId> = model.sources().replaced().into_values().collect();
     let read = if let Some(Question::Read { text, .. }) = &model.asked { Some(text) } else { None };
     let row = |text: &Rc<Document>| {
         let key = text.id.to_string();
@@ -84,31 +78,28 @@ pub fn Documents(props: &ModelProps) -> Html {
         html! {
             <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
                 columns={columns.clone()} fields={own_fields(model.fields.get(&text.id))}
-                may_change={may_change(model, text, permission)} model={latest.clone()} versions={versioned.contains(&text.id).then(|| model.clone())} tick={selection.tick(text.id)}
+                may_change={may_change(model, text, permission)} model={latest.clone()} versions={versioned.contains(&text.id).then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
     };
     let typed =
         Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
-    let bar = selection.bar(&typed.controller, model, &texts);
-    let mut values = model
-        .fields
-        .values()
-        .take(ROWS_MAX)
-        .flatten()
-        .filter(|(name, _)| is_own_field(name))
-        .map(|(_, value)| value);
+    let bar = selection.bar(&typed.controller, model, texts);
     let pasted = typed.clone();
-    let is_wide = columns.len() > 2 || values.any(|value| value.chars().count() > CELL_CHARS_MAX);
+    let table = |table: Rc<StoredTable>| html! { <li key={table.source.clone()}><TableEntry model={model.clone()} table={table.clone()} /></li> };
+    let is_shown = is_searching || !texts.is_empty() || tables.is_empty();
     html! {
         <div class="stored">
+            if !tables.is_empty() {
+                <ul id="tables">{ for tables.iter().cloned().map(table) }</ul>
+            }
             if !address::only_watches() {
                 { bar }
             }
             if has_search {
-                <input type="search" placeholder="Find a text" aria-label="Find a text" autocomplete="off" oninput={on_search} />
+                <input type="search" placeholder={if tables.is_empty() { "Find a text" } else { "Find a text or row" }} aria-label="Find a text" autocomplete="off" oninput={on_search} />
             }
-            <div id="stored-texts" class="scroll" tabindex="0" role="region" aria-label="Stored texts">
+            <div id="stored-texts" hidden={!is_shown} class="scroll" tabindex="0" role="region" aria-label="Stored texts">
                 <table id="documents" class={is_wide.then_some("stacked")} onchange={move |event| _ = typed.change(&event)} onpaste={move |event| _ = pasted.paste(&event)}
                     onkeydown={|event| _ = cancel(&event)}>
                     <thead>
@@ -130,9 +121,41 @@ pub fn Documents(props: &ModelProps) -> Html {
     }
 }
 
-/// The names of all fields, which are not case-sensitive.
-fn columns(model: &Model) -> Vec<String> {
-    let names = model.fields.values().flat_map(TextFields::keys).filter(|name| is_own_field(name));
+/// What the list shows, apart from tables.
+struct List {
+    texts: Rc<Vec<Rc<Document>>>,
+    columns: Rc<Vec<String>>,
+    is_wide: bool,
+    /// The texts that have earlier versions.
+    versioned: BTreeSet<DocumentId>,
+}
+
+impl List {
+    /// A search finds the rows of tables too.
+    fn of(model: &Model, wanted: &str) -> List {
+        let fields_of = |text: &Rc<Document>| model.fields.get(&text.id).into_iter().flatten();
+        let mut texts = model.listed();
+        if wanted.is_empty() {
+            let rows: BTreeSet<DocumentId> =
+                model.tables().iter().flat_map(|table| table.rows.clone()).collect();
+            texts.retain(|text| !rows.contains(&text.id));
+        } else {
+            let has_value =
+                |text: &Rc<Document>| fields_of(text).any(|(_, value)| value.to_lowercase() == wanted);
+            texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
+        }
+
+        let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_own_field(name));
+        let columns = columns(own.clone().map(|(name, _)| name));
+        let is_wide =
+            columns.len() > 2 || own.clone().any(|(_, value)| value.chars().count() > CELL_CHARS_MAX);
+        let versioned = model.sources().replaced().into_values().collect();
+        List { texts: Rc::new(texts), columns: Rc::new(columns), is_wide, versioned }
+    }
+}
+
+/// The distinct names of fields, which are not case-sensitive.
+fn columns<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
     let mut names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     // Empty columns would push a table's own out of sight.
     if !address::only_watches() && names.keys().all(|name| USUAL.contains(&&**name) || name == "group") {
@@ -219,7 +242,9 @@ fn Row(props: &RowProps) -> Html {
                         if let Some(model) = props.versions.clone().filter(|_| open) {
                             <Versions {model} current={id} />
                         }
-                        if !*may_change {
+                        if is_of_folder(document) {
+                            <small>{ "Edit, rename or delete it in its folder." }</small>
+                        } else if !*may_change {
                             <small>{ "To change or delete it, ask the person who invited you." }</small>
                         }
                     }
@@ -257,7 +282,7 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
     html! {
         <span class="actions">
             { action("Count", controller.on_click(move |it| it.count_again(id, mode))) }
-            if *may_change {
+            if *may_change && !is_of_folder(document) {
                 { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
                 { action("Delete", controller.on_click(move |it| it.delete(id, texts()))) }
             }

@@ -1,6 +1,6 @@
 //! A room that has texts: their list next to the questions about them.
 
-use super::{arrival, documents, intake, names, versions};
+use super::{arrival, documents, intake, names, tables, versions};
 use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::state::model::ModelProps;
@@ -13,12 +13,12 @@ use yew::prelude::*;
 pub fn Explorer(props: &ModelProps) -> Html {
     let model = &props.model;
     let is_listed = use_state(|| false);
-    let listed = use_memo((model.documents.clone(), model.texts().len()), |_| model.listed().len());
-    let texts = plural(*listed as u64, "text", "texts");
+    let texts = plural(model.listed().len() as u64, "text", "texts");
     let expanded = *is_listed;
     let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
     html! {
         <div class="split">
+            <style>{ include_str!("texts.css") }</style>
             <div class={classes!("side", expanded.then_some("expanded"))}>
                 // Each text in an editable list has several tab stops.
                 if !address::only_watches() {
@@ -32,7 +32,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     }
                 </div>
                 if !address::only_watches() {
-                    <p class="quiet" id="readers">{ sentences::READERS }{ " " }<span>{ sentences::lifetime(model) }</span></p>
+                    <p class="quiet" id="readers">{ sentences::readers() }{ " " }<span>{ sentences::lifetime(model) }</span></p>
                 }
                 <Later><documents::Documents model={model.clone()} /></Later>
             </div>
@@ -43,6 +43,7 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     <versions::Replacing model={model.clone()} />
                     <names::Suggestion model={model.clone()} />
                 }
+                <tables::Incomplete model={model.clone()} />
                 <hidden_words::Provider model={model.clone()}>
                     <analysis::Provider><Later><Ask model={model.clone()} /></Later></analysis::Provider>
                 </hidden_words::Provider>

@@ -62,18 +62,30 @@ pub fn Intake(props: &Props) -> Html {
 /// Floats above the view, so that nothing moves while files arrive.
 #[component]
 pub fn Uploads(props: &ModelProps) -> Html {
-    let Model { uploads, questions, files_done: done, files_added: all, .. } = &*props.model;
+    let Model { uploads, questions, files_done: done, files_added: all, importing, .. } = &*props.model;
     let controller = use_controller();
     let [done, all] = [*done as u64, *all as u64];
     html! {
         <div class="uploads">
-            if all > 1 {
+            if let Some(table) = importing {
+                { table_progress(table, [done, all]) }
+            } else if all > 1 {
                 { progress_bar("files-progress", format!("Adding file {} of {}", count(done + 1), count(all)).into(), Some([done, all])) }
             }
             { for uploads.iter().take(1).map(upload) }
             { for questions.iter().map(|question| encoding_question(&controller, question)) }
         </div>
     }
+}
+
+fn table_progress(table: &str, [done, all]: [u64; 2]) -> Html {
+    let label = match all {
+        0 => html! { <span>{ "Reading " }<bdi>{ table }</bdi></span> },
+        _ => {
+            html! { <span>{ "Adding " }<bdi>{ table }</bdi>{ format!(": {} of {} rows", count(done), count(all)) }</span> }
+        }
+    };
+    progress_bar("table-progress", label, (all > 0).then_some([done, all]))
 }
 
 fn upload(upload: &Upload) -> Html {

@@ -14,6 +14,7 @@ mod recent_rooms;
 mod rename;
 mod result;
 mod selection;
+mod tables;
 mod undo;
 mod versions;
 
@@ -70,6 +71,7 @@ pub fn Texts(props: &ModelProps) -> Html {
     let wants_rules = use_state_eq(|| false);
     let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
+    let folder = use_memo(model.texts_changed, |_| Folder::of(model.documents.values()));
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
         let controller = controller.clone();
@@ -112,8 +114,8 @@ pub fn Texts(props: &ModelProps) -> Html {
     html! {
         <div id="drop" class={hovered.then_some("over")}
             ondragover={move |event| _ = over(event)} ondragleave={move |event| _ = leave(event)} ondrop={on_drop}>
-            <ContextProvider<Folder> context={Folder::of(model.documents.values())}>{ content }</ContextProvider<Folder>>
-            if model.files_added + model.uploads.len() + model.questions.len() + model.tables.len() > 0 {
+            <ContextProvider<Folder> context={(*folder).clone()}>{ content }</ContextProvider<Folder>>
+            if model.files_added + model.uploads.len() + model.questions.len() + model.tables.len() > 0 || model.importing.is_some() {
                 <Lazy part={Part::Files} model={model.clone()} />
             }
         </div>
@@ -148,7 +150,7 @@ fn welcome(controller: &Controller, model: &UseReducerHandle<Model>, is_joining:
                     <p class="quiet">{ "Word, PDF, EPUB, spreadsheets, chats and plain text all work." }</p>
                     <intake::Intake model={model.clone()} is_compact=false />
                 </div>
-                <p id="readers"><strong>{ sentences::READERS }</strong><br />{ sentences::lifetime(model) }</p>
+                <p id="readers"><strong>{ sentences::readers() }</strong><br />{ sentences::lifetime(model) }</p>
                 if is_for_manager() {
                     if model.kept_as.is_some() {
                         <p>{ "To bring in your class, choose Invite at the top of the page." }</p>

@@ -71,8 +71,11 @@ pub fn Suggestion(props: &ModelProps) -> Html {
     let is_bare = |id| {
         model.fields.get(id).is_none_or(|fields| !fields.keys().any(|name| node::sources::is_own_field(name)))
     };
-    let bare: Vec<_> = model.documents.values().filter(|text| is_bare(&text.id)).cloned().collect();
-    let suggested = use_memo(bare, |bare| {
+    let suggested = use_memo(model.texts_changed, |_| {
+        let rows: std::collections::BTreeSet<_> =
+            model.tables().iter().flat_map(|table| table.rows.clone()).collect();
+        let bare = model.documents.values().filter(|text| is_bare(&text.id) && !rows.contains(&text.id));
+        let bare: Vec<_> = bare.cloned().collect();
         let fields = suggest(&bare.iter().map(|text| text.name.as_str()).collect::<Vec<_>>());
         bare.iter().cloned().zip(fields).filter(|(_, fields)| !fields.is_empty()).collect::<Vec<_>>()
     });

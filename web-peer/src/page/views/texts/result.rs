@@ -12,12 +12,13 @@ use crate::page::state::top_words::{Top, WordCount, use_top};
 use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
-use crate::page::widgets::hiding_form::filters;
+use crate::page::widgets::hiding_form::{filters, use_waits_for_language};
 use crate::page::widgets::markup::{headings, numbers, warning};
 use crate::page::widgets::typing::use_typed;
 use measures::per_million;
 use node::state_machine::{Job, JobResult, JobState};
 use std::rc::Rc;
+use tables::{Cell, Sheet};
 use yew::prelude::*;
 
 /// Texts in the list on the page; `wordraft jobs show` has all.
@@ -143,7 +144,8 @@ fn MostFrequent(props: &TableProps) -> Html {
     let ranking = use_ranking();
     let hidden = if prefix.is_empty() { (*hidden).clone() } else { Hidden::default() };
     let top = use_top(props.job.id, &props.result, &prefix, &hidden, ranking.limit() as u64);
-    let words = match top {
+    let waits = use_waits_for_language(top.is_some() && prefix.is_empty());
+    let words = match top.filter(|_| !waits) {
         None => html! { <p class="quiet">{ "Searching …" }</p> },
         Some(Err(reason)) => warning(&reason),
         Some(Ok(Top { bars, .. })) => {
@@ -153,13 +155,20 @@ fn MostFrequent(props: &TableProps) -> Html {
                 forms: None,
                 bar,
             };
-            ranking.view(
+            let rows = bars
+                .iter()
+                .map(|bar| vec![bar.label.as_str().into(), Cell::Number(bar.value as f64)])
+                .collect();
+            let sheet = Sheet { name: "words", head: vec!["word", "count"], rows };
+            let offer = export::table(&format!("the first {} words", bars.len()), sheet);
+            let list = ranking.view(
                 &(props.name.clone() + &sentences::starting(&prefix, true)),
                 Some(&props.job),
                 &["Per million"],
                 &bars.into_iter().map(entry).collect::<Vec<_>>(),
                 &props.on_word,
-            )
+            );
+            html! { <>{ list }{ offer }</> }
         }
     };
     html! {

@@ -1,16 +1,14 @@
 //! A text that is added again takes the place of its earlier version, which can be restored.
 
 use crate::page::browser::address;
-use crate::page::browser::format::{bytes, plural};
+use crate::page::browser::format::{bytes, day_and_time, plural};
 use crate::page::state::controller::{Controller, use_controller};
-use crate::page::state::model::{Model, ModelProps, may_change};
+use crate::page::state::model::{Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
 use base::ids::DocumentId;
-use base::time::Time;
 use node::program::Level;
-use node::sources::{REPLACED_BY, Replacement};
+use node::sources::{IMPORTING, REPLACED_BY, Replacement};
 use node::state_machine::TextFields;
-use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 fn plan(model: &Model, texts: &[DocumentId]) -> Replacement {
@@ -34,7 +32,8 @@ pub fn Replacing(ModelProps { model }: &ModelProps) -> Html {
     let controller = use_controller();
     let done = use_state(Replacement::default);
     // Only its fields tell whose text it is.
-    let are_known = model.arrived.iter().all(|id| model.documents.contains_key(id))
+    let is_marked = |id| model.fields.get(id).is_some_and(|fields| fields.contains_key(IMPORTING));
+    let are_known = model.arrived.iter().all(|id| model.documents.contains_key(id) && !is_marked(id))
         && model.described.iter().all(|id| model.fields.contains_key(id));
     // The relay of an earlier release would go on counting both versions.
     let is_ready = are_known && model.level() >= Level::LOCALITY;
@@ -107,7 +106,7 @@ pub fn Versions(VersionsProps { model, current }: &VersionsProps) -> Html {
                 { format!("Version of {}, {}", day_and_time(text.added_at), bytes(text.bytes)) }
                 <span class="actions">
                     <button class="link" onclick={controller.on_click(move |it| it.open(Some(Question::reading(id, 0, ""))))}>{ "Read" }</button>
-                    if may_change(model, text, address::permission()) {
+                    if may_change(model, text, address::permission()) && !is_of_folder(text) {
                         <button class="link restore" onclick={restore}>{ "Restore" }</button>
                     }
                 </span>
@@ -115,9 +114,4 @@ pub fn Versions(VersionsProps { model, current }: &VersionsProps) -> Html {
         }
     });
     rows.collect()
-}
-
-fn day_and_time(time: Time) -> String {
-    let date = js_sys::Date::new(&JsValue::from_f64(time.as_micros() as f64 / 1000.0));
-    date.to_locale_string("default", &JsValue::UNDEFINED).into()
 }

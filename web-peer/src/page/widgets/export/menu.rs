@@ -1,5 +1,6 @@
 //! The menu *Export*. Each table and chart on the page has a row in it.
 
+use super::offers::{Offer, Offered, Quotation, use_offers};
 use super::picture::{png_of, svg_of};
 use crate::bridge::Attachment;
 use crate::files::{FromFiles, OwnedSheet, ToFiles};
@@ -11,21 +12,11 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::sharing;
 use crate::page::widgets::markup::value_of;
 use crate::page::widgets::popover::Popover;
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use tables::{Format, Sheet};
 use wasm_bindgen::JsValue;
 use web_sys::{Blob, Element};
-use yew::html::ChildrenProps;
 use yew::platform::spawn_local;
 use yew::prelude::*;
-
-thread_local! {
-    /// Not a context, whose every change would render the answers again.
-    static ROWS: RefCell<BTreeMap<u32, Html>> = const { RefCell::new(BTreeMap::new()) };
-    static ON_CHANGE: RefCell<Callback<()>> = RefCell::default();
-    static NEXT_KEY: Cell<u32> = const { Cell::new(0) };
-}
 
 /// How an answer was made.
 #[derive(Clone, Default, PartialEq, Properties)]
@@ -36,6 +27,8 @@ pub struct About {
     pub filter: Option<String>,
     /// Labels with their values.
     pub facts: Vec<[String; 2]>,
+    /// Lists exactly the texts of the figure.
+    pub texts: Option<Callback<(), OwnedSheet>>,
 }
 
 impl About {
@@ -57,39 +50,26 @@ impl About {
 
 #[component]
 pub fn Menu(about: &About) -> Html {
-    let update = use_force_update();
     let controller = use_controller();
-    ON_CHANGE.set(Callback::from(move |()| update.force_update()));
-    let rows: Vec<Html> = ROWS.with_borrow(|rows| {
-        rows.iter().map(|(key, row)| html! { <li key={*key}>{ row.clone() }</li> }).collect()
-    });
+    let offers = use_offers();
+    let rows: Vec<Html> =
+        offers.into_iter().map(|(key, offer)| html! { <li {key}>{ offer.children }</li> }).collect();
     html! {
         <Popover id="export" label="Export">
             if rows.is_empty() {
                 <p>{ "This view has no table or chart to export." }</p>
             }
-            <ContextProvider<About> context={about.clone()}><ul>{ for rows }</ul></ContextProvider<About>>
+            <ContextProvider<About> context={about.clone()}>
+                <ul>
+                    { for rows }
+                    { about.texts.clone().map(|sheet| html! { <li key="texts"><TableRow name="list of its texts" {sheet} /></li> }) }
+                </ul>
+            </ContextProvider<About>>
             if is_for_manager() {
                 <button class="link" onclick={controller.on_click(|it| it.spawn(download_texts))}>{ "Download all texts (ZIP)" }</button>
             }
         </Popover>
     }
-}
-
-/// Shows its children in the menu instead of here.
-#[component]
-fn InMenu(props: &ChildrenProps) -> Html {
-    let key = *use_memo((), |()| NEXT_KEY.replace(NEXT_KEY.get() + 1));
-    let changed = || ON_CHANGE.with_borrow(Callback::clone).emit(());
-    use_effect_with(props.children.clone(), move |row| {
-        ROWS.with_borrow_mut(|rows| rows.insert(key, row.clone()));
-        changed();
-        move || {
-            ROWS.with_borrow_mut(|rows| rows.remove(&key));
-            changed();
-        }
-    });
-    Html::default()
 }
 
 /// Offers a table as `NAME.xlsx` and `NAME.csv`.
@@ -100,12 +80,15 @@ pub fn table(name: &str, sheet: Sheet<'_>) -> Html {
 /// The same, with a note in the workbook.
 pub fn noted_table(name: &str, note: &str, sheet: Sheet<'_>) -> Html {
     let sheet = OwnedSheet::from(sheet);
-    html! { <InMenu><TableRow name={name.to_owned()} note={note.to_owned()} sheet={Callback::from(move |()| sheet.clone())} /></InMenu> }
+    let sheet = Callback::from(move |()| sheet.clone());
+    let kept = Offered::Table { name: name.to_owned(), sheet: sheet.clone() };
+    html! { <Offer {kept}><TableRow name={name.to_owned()} note={note.to_owned()} {sheet} /></Offer> }
 }
 
-/// Like [`table`], for a table that is too large to build on every render.
-pub fn lazy_table(name: &str, sheet: impl Fn() -> OwnedSheet + 'static) -> Html {
-    html! { <InMenu><TableRow name={name.to_owned()} sheet={Callback::from(move |()| sheet())} /></InMenu> }
+/// Like [`table`], for one that quotes texts. It is built on demand, and a saved answer keeps only where the hits are.
+pub fn quoting_table(name: &str, hits: Vec<Quotation>, sheet: impl Fn() -> OwnedSheet + 'static) -> Html {
+    let kept = Offered::Quotations(hits.into());
+    html! { <Offer {kept}><TableRow name={name.to_owned()} sheet={Callback::from(move |()| sheet())} /></Offer> }
 }
 
 /// Offers a table that the caller saves.
@@ -114,13 +97,14 @@ pub fn files(name: &str, on_format: &Callback<Format>) -> Html {
         .into_iter()
         .zip(Format::ALL)
         .map(|(label, format)| button(label, name, on_format.reform(move |_| format)));
-    html! { <InMenu><span>{ capitalised(name) }</span>{ for buttons }</InMenu> }
+    html! { <Offer><span>{ capitalised(name) }</span>{ for buttons }</Offer> }
 }
 
 /// Offers an `<svg>` as `NAME.png` and `NAME.svg`. It is drawn only once the menu is opened.
 pub fn picture(name: &str, title: &str, caption: &str, chart: Html) -> Html {
     let [name, title, caption] = [name, title, caption].map(str::to_owned);
-    html! { <InMenu><PictureRow key={title.clone()} {name} title={title.clone()} {caption} {chart} /></InMenu> }
+    let kept = Offered::Picture { title: title.clone(), caption: caption.clone(), chart: chart.clone() };
+    html! { <Offer {kept}><PictureRow key={title.clone()} {name} title={title.clone()} {caption} {chart} /></Offer> }
 }
 
 #[derive(PartialEq, Properties)]

@@ -1,7 +1,9 @@
 //! Saves tables as Excel or CSV files, and charts as SVG or PNG.
 
 mod menu;
+mod offers;
 mod picture;
 
-pub use menu::{About, Menu, files, lazy_table, noted_table, picture, table};
-pub use picture::WIDTH;
+pub use menu::{About, Menu, files, noted_table, picture, quoting_table, table};
+pub use offers::{Offered, Quotation, use_offered};
+pub use picture::{WIDTH, svg_of};

@@ -1,0 +1,68 @@
+//! Pupils hand in over plain http, correct their texts, and read the others' only once the teacher reveals them.
+
+use crate::lab::shows;
+use crate::links::scanned;
+use crate::rooms::new_room;
+use testkit::cluster::TIMEOUT;
+use testkit::machine::{Machine, start_all};
+use testkit::{Browser, Tab};
+
+async fn hand_in(pupil: &Tab, name: &str, text: &str) {
+    pupil.type_into("#pupil-name", name).await;
+    pupil.type_into("#pupil-title", "Summer").await;
+    pupil.type_into("#pupil-text", text).await;
+    pupil.click("#send").await;
+    shows(pupil, "#own .essay", text).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_without_ticks() {
+    let [relay] = start_all([Machine::local()]).await;
+    let browser = Browser::start().await;
+    let teacher = new_room(&browser, &relay).await;
+    teacher.joined().await;
+    teacher.click("#invite > summary").await;
+    teacher.click("#hand-ins").await;
+    teacher.type_into("#round-name", "Week 1").await;
+    teacher.has_no_barriers("rounds").await;
+    teacher.click("#open-round").await;
+    let code = teacher.text("#code").await;
+    let link = scanned(&teacher, 0).await;
+
+    let ana = browser.open(&link).await;
+    ana.element("#pupil-text").await;
+    ana.has_no_barriers("hand-in-form").await;
+    hand_in(&ana, "Ana", "We swam in the see.").await;
+    ana.reload().await;
+    ana.click("#correct").await;
+    ana.run("document.querySelector('#pupil-text').value = ''").await;
+    ana.type_into("#pupil-text", "We swam in the sea.").await;
+    ana.click("#send").await;
+    shows(&ana, "#own .essay", "the sea.").await;
+    ana.has_no_barriers("hand-in-receipt").await;
+
+    // Another phone, which types the code.
+    let phone = Browser::start().await;
+    let ben = phone.open(link.split('#').next().unwrap()).await;
+    ben.type_into("#join-code", &format!("{code}\u{e007}")).await;
+    hand_in(&ben, "<b>Ben", "I read in the garden.").await;
+    assert!(!ben.text("body").await.contains("Ana"));
+    shows(&teacher, "#handed-in", "2 handed in").await;
+    teacher.has_no_barriers("round").await;
+
+    teacher.click("#reveal-round").await;
+    ben.click("#others summary").await;
+    shows(&ben, "#others .essay", "We swam in the sea.").await;
+    shows(&ana, "#others summary", "<b>Ben: Summer").await;
+    ben.has_no_barriers("hand-in-revealed").await;
+
+    teacher.click("#explore-round").await;
+    teacher.until("document.querySelector('#total-words')?.textContent == '10'", TIMEOUT).await;
+    teacher.click("#invite > summary").await;
+    teacher.click("#hand-ins").await;
+    teacher.type_into("#round-name", "Week 2\u{e007}").await;
+    shows(&teacher, "#handed-in", "Nobody has handed in yet").await;
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}

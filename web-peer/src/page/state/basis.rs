@@ -1,0 +1,68 @@
+//! What the answer on show rests on: its requests, and its texts if it has left some out.
+
+use base::ids::DocumentId;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use yew::prelude::*;
+
+pub type Ids = Rc<BTreeSet<DocumentId>>;
+
+#[derive(Clone, Default, PartialEq)]
+pub struct Basis {
+    /// Paths below the room's address.
+    pub requests: Vec<String>,
+    pub texts: Option<Ids>,
+}
+
+pub enum Change {
+    Asked(String),
+    Ended(String),
+    Used(Option<Ids>),
+}
+
+/// The context through which answers report it.
+pub type BasisReporter = UseReducerDispatcher<Basis>;
+
+impl Reducible for Basis {
+    type Action = Change;
+
+    fn reduce(self: Rc<Self>, change: Change) -> Rc<Self> {
+        let mut basis = Rc::unwrap_or_clone(self);
+        match change {
+            Change::Asked(path) => basis.requests.push(path),
+            Change::Ended(path) => {
+                if let Some(at) = basis.requests.iter().position(|other| *other == path) {
+                    basis.requests.remove(at);
+                }
+            }
+            Change::Used(texts) => basis.texts = texts,
+        }
+        Rc::new(basis)
+    }
+}
+
+#[hook]
+fn use_reporter() -> BasisReporter {
+    use_context().expect("answers are shown in the view of questions")
+}
+
+/// Reports a request for as long as its answer is shown. An empty path is none.
+#[hook]
+pub fn use_reported_request(path: String) {
+    let reporter = use_reporter();
+    use_effect_with(path, move |path| {
+        let path = Some(path.clone()).filter(|path| !path.is_empty());
+        path.iter().for_each(|path| reporter.dispatch(Change::Asked(path.clone())));
+        move || path.into_iter().for_each(|path| reporter.dispatch(Change::Ended(path)))
+    });
+}
+
+/// Reports exactly which of the selected texts a figure shows.
+#[hook]
+pub fn use_reported_texts(texts: Option<Ids>) {
+    let reporter = use_reporter();
+    use_effect_with(texts, move |texts| {
+        reporter.dispatch(Change::Used(texts.clone()));
+        move || reporter.dispatch(Change::Used(None))
+    });
+}

@@ -1,0 +1,181 @@
+//! Conditions on fields as the filter bar writes them: `rating=1|2 & date>=2020-03`. The relay evaluates the same text for each question;
+//! the page reads it to show the controls, and the number of texts that remain.
+
+use super::fields::{Field, Value, written};
+use base::ids::DocumentId;
+use questions::fields::number_of;
+use std::collections::BTreeSet;
+
+const AND: &str = " & ";
+
+/// What a clause asks of its field.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Test {
+    /// The labels of the values.
+    OneOf(Vec<String>),
+    /// Both ends are included. An empty one is open.
+    Range { from: String, to: String },
+}
+
+/// The condition on one field.
+#[derive(Clone, Debug)]
+pub struct Clause<'a> {
+    pub field: &'a Field,
+    pub test: Test,
+    /// Its label, its text, and the texts that pass it.
+    pub value: Value,
+}
+
+impl<'a> Clause<'a> {
+    /// `None` if the field cannot have such a value or bound.
+    pub fn new(field: &'a Field, test: Test) -> Option<Clause<'a>> {
+        let value = match &test {
+            Test::OneOf(labels) => {
+                let values: Option<Vec<&Value>> = labels.iter().map(|label| field.value(label)).collect();
+                field.union(&values.filter(|values| !values.is_empty())?)
+            }
+            Test::Range { from, to } => range(field, from, to)?,
+        };
+        Some(Clause { field, test, value })
+    }
+
+    /// The values that it names one by one.
+    pub fn values(&self) -> Vec<&'a Value> {
+        let Test::OneOf(labels) = &self.test else { return Vec::new() };
+        labels.iter().filter_map(|label| self.field.value(label)).collect()
+    }
+
+    /// The condition for all other texts, if there is one.
+    pub fn negated(&self) -> Option<String> {
+        let condition = self.value.condition.as_ref().filter(|_| matches!(self.test, Test::OneOf(_)))?;
+        Some(condition.replacen('=', "!=", 1))
+    }
+}
+
+fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
+    // A date is an interval, and a number one without length.
+    let interval = |text: &str, is_bound: bool| match &field.dates {
+        Some(dates) => dates.read_text(text).map(|date| [date.start as f64, date.end as f64]),
+        None if is_bound => text.parse().ok().filter(|number: &f64| number.is_finite()).map(|it| [it; 2]),
+        None => number_of(text).map(|number| [number; 2]),
+    };
+    let start = if from.is_empty() { f64::MIN } else { interval(from, true)?[0] };
+    let end = if to.is_empty() { f64::MAX } else { interval(to, true)?[1] };
+    let is_within =
+        |value: &&Value| interval(&value.label, false).is_some_and(|it| start <= it[0] && it[1] <= end);
+
+    let name = field.name_in_ranges();
+    let (label, condition) = match (from, to) {
+        ("", "") => return None,
+        ("", _) => (format!("up to {to}"), format!("{name}<={to}")),
+        (_, "") => (format!("from {from}"), format!("{name}>={from}")),
+        _ if from == to => (from.to_owned(), format!("{name}>={from}{AND}{name}<={to}")),
+        _ => (format!("{from} to {to}"), format!("{name}>={from}{AND}{name}<={to}")),
+    };
+    Some(Value {
+        label: if field.is_time() { label } else { format!("{label} ({})", field.name) },
+        condition: Some(condition),
+        texts: field.every().iter().filter(is_within).flat_map(|value| value.texts.iter().copied()).collect(),
+    })
+}
+
+/// Splits `NAME>=VALUE` and the like, if it is about one of these fields.
+fn condition_in<'a, 'b>(text: &'b str, fields: &'a [Field]) -> Option<(&'a Field, &'static str, &'b str)> {
+    let (name, rest) = text.split_at(text.find(['=', '<', '>', '!'])?);
+    let sign = ["=", ">=", "<="].into_iter().find(|sign| rest.starts_with(sign))?;
+    let is_named = |field: &&Field| field.name_in_ranges() == name || sign == "=" && field.name == name;
+    Some((fields.iter().find(is_named)?, sign, &rest[sign.len()..]))
+}
+
+/// Returns `None` if only the relay can evaluate the selection.
+pub fn read<'a>(selection: &str, fields: &'a [Field]) -> Option<Vec<Clause<'a>>> {
+    // Smith & Sons are one value.
+    let mut conditions: Vec<String> = Vec::new();
+    for part in selection.split(AND) {
+        match conditions.last_mut() {
+            Some(before) if !part.contains(['=', '<', '>']) => before.extend([AND, part]),
+            _ => conditions.push(part.to_owned()),
+        }
+    }
+
+    let mut tests: Vec<(&Field, Test)> = Vec::new();
+    for condition in &conditions {
+        let (field, sign, value) = condition_in(condition, fields)?;
+        let known = tests.iter_mut().find(|(other, _)| other.name == field.name).map(|(_, test)| test);
+        match (known, sign) {
+            (Some(Test::Range { to, .. }), "<=") if to.is_empty() => value.clone_into(to),
+            (Some(_), _) => return None,
+            (None, ">=") => tests.push((field, Test::Range { from: value.to_owned(), to: String::new() })),
+            (None, "<=") => tests.push((field, Test::Range { from: String::new(), to: value.to_owned() })),
+            (None, _) => tests.push((field, equality(field, value, conditions.len() == 1)?)),
+        }
+    }
+    tests.into_iter().map(|(field, test)| Clause::new(field, test)).collect()
+}
+
+/// Links of version 0.3.0 have `rating=1,rating=2`. Next to other conditions, those commas would end the conjunction.
+fn equality(field: &Field, value: &str, is_alone: bool) -> Option<Test> {
+    let repeated = format!(",{}=", field.name);
+    let readings =
+        [vec![value], value.split('|').collect(), value.split(&repeated).filter(|_| is_alone).collect()];
+    let is_known = |label: &&str| field.value(label).is_some_and(|value| value.condition.is_some());
+    match readings.into_iter().find(|labels| !labels.is_empty() && labels.iter().all(is_known)) {
+        Some(labels) => Some(Test::OneOf(labels.into_iter().map(str::to_owned).collect())),
+        // A period, such as `date=2024-03`.
+        None => field.dates.as_ref().map(|_| Test::Range { from: value.to_owned(), to: value.to_owned() }),
+    }
+}
+
+/// The texts that pass all clauses, or `None` if there are none.
+pub fn passing<'a>(mut values: impl Iterator<Item = &'a Value>) -> Option<BTreeSet<DocumentId>> {
+    let first = values.next()?.texts.clone();
+    Some(values.fold(first, |common, value| &common & &value.texts))
+}
+
+/// The selection of the texts that have all these values. If one has no condition, it lists the texts.
+pub fn all_of(values: &[&Value]) -> String {
+    let conditions: Option<Vec<&str>> = values.iter().map(|value| value.condition.as_deref()).collect();
+    match (conditions, passing(values.iter().copied())) {
+        (Some(conditions), _) => conditions.join(AND),
+        // An empty list would select all texts.
+        (None, Some(texts)) if texts.is_empty() => DocumentId::from_bytes([0; 10]).to_string(),
+        (None, texts) => written(&texts.unwrap_or_default()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::page::state::fields::tests::fields_of_rows;
+    use wasm_bindgen_test::wasm_bindgen_test;
+
+    #[wasm_bindgen_test]
+    fn a_filter_is_read_as_it_was_written() {
+        let rows = [
+            "Smith;1;15.01.2024",
+            "Smith & Sons;2;20.02.2024",
+            "Smith & Sons;5;01.03.2024",
+            "a|b;1;31.03.2025",
+        ];
+        let fields = fields_of_rows("by;stars;date", &rows);
+        let check = |selection: &str, rewritten: &str, expected: &[u8]| {
+            let clauses = read(selection, &fields).expect(selection);
+            let values: Vec<&Value> = clauses.iter().map(|clause| &clause.value).collect();
+            let texts: Vec<u8> =
+                passing(values.iter().copied()).unwrap().iter().map(|id| id.as_bytes()[0]).collect();
+            assert_eq!(texts, expected, "{selection}");
+            assert_eq!(all_of(&values), if rewritten.is_empty() { selection } else { rewritten });
+        };
+        check("by=Smith", "", &[0]);
+        check("by=Smith & Sons & stars=1|2", "", &[1]);
+        check("by=a|b", "", &[3]);
+        check("stars=1,stars=5", "stars=1|5", &[0, 2, 3]);
+        check("stars>=2 & stars<=4.5", "", &[1]);
+        check("date>=2024-02 & date<=2024 & stars<=2", "", &[1]);
+        check("date=2024-03", "date>=2024-03 & date<=2024-03", &[2]);
+
+        for relays_own in ["stars<2", "by=Nobody", "emma.txt", "date>=soon", "stars=1,stars=5 & by=Smith"] {
+            assert!(read(relays_own, &fields).is_none(), "{relays_own}");
+        }
+    }
+}

@@ -1,0 +1,334 @@
+//! Selects the texts of all questions: by values and ranges of their fields, or one by one.
+
+use crate::page::browser::format::{count, shorten};
+use crate::page::state::fields::{Field, Fields, Value, written};
+use crate::page::state::filter::{Clause, Test, all_of, passing};
+use crate::page::state::selection::Chosen;
+use crate::page::state::sentences;
+use crate::page::state::usefulness::is_useful;
+use crate::page::widgets::markup::{value_in, value_of, warning};
+use crate::page::widgets::popover::Popover;
+use crate::page::widgets::text_checkboxes::Ticks;
+use base::ids::DocumentId;
+use node::state_machine::Document;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use web_sys::{Element, HtmlElement, HtmlInputElement};
+use yew::prelude::*;
+
+/// Further fields are behind *More*, until they are used.
+const OFFERED_MAX: usize = 3;
+
+/// More values can be searched, and this many are listed.
+const SEARCHED_FROM: usize = 13;
+const LISTED_MAX: usize = 60;
+
+const LABEL_CHARS_MAX: usize = 28;
+
+/// The context that has the filter, for views that ask further questions.
+#[derive(Clone, Default, PartialEq)]
+pub struct CurrentFilter(pub String);
+
+#[hook]
+pub fn use_filter() -> String {
+    use_context::<CurrentFilter>().unwrap_or_default().0
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub texts: Vec<Rc<Document>>,
+    pub fields: Fields,
+    pub chosen: String,
+    /// The number of texts that remain, if it is known.
+    pub remaining: Option<usize>,
+    pub on_choose: Callback<String>,
+}
+
+#[component]
+pub fn FilterBar(props: &Props) -> Html {
+    let Props { texts, fields, on_choose, .. } = props;
+    let chosen = Chosen::read(&props.chosen, fields);
+    let clauses = chosen.clauses();
+    let added = use_state(Vec::<String>::new);
+    use_effect_with(added.last().cloned(), |name| _ = name.as_deref().and_then(open_menu));
+
+    let is_shown = |(at, field): &(usize, &Field)| {
+        *at < OFFERED_MAX && is_useful(field, texts.len())
+            || added.contains(&field.name)
+            || clauses.iter().any(|clause| clause.field.name == field.name)
+    };
+    let (shown, more): (Vec<_>, Vec<_>) = fields.iter().enumerate().partition(is_shown);
+
+    let menu = |(at, field): (usize, &Field)| {
+        let clause = clauses.iter().find(|clause| clause.field.name == field.name);
+        let label = match clause {
+            Some(clause) => format!("{}: {}", field.title(), shorten(&clause_label(clause), LABEL_CHARS_MAX)),
+            None => field.title(),
+        };
+        html! {
+            <Popover key={field.name.clone()} id={menu_id(&field.name)} class={classes!(clause.map(|_| "chosen"))} {label}>
+                <Menu fields={fields.clone()} {at} chosen={props.chosen.clone()} {on_choose} />
+            </Popover>
+        }
+    };
+    let offer = |(_, field): (usize, &Field)| {
+        let added = added.clone();
+        let name = field.name.clone();
+        let onclick = move |event: MouseEvent| {
+            close_menu(&event);
+            added.set([&added[..], std::slice::from_ref(&name)].concat());
+        };
+        html! { <button {onclick}><bdi>{ field.title() }</bdi></button> }
+    };
+
+    let ticked = if let Chosen::Texts(ids) = &chosen { ids.clone() } else { BTreeSet::new() };
+    html! {
+        <div id="filter" role="group" aria-label="Filter">
+            <span id="remaining" role="status">{ sentences::remaining(&chosen, props.remaining, texts.len()) }</span>
+            if !props.chosen.is_empty() {
+                <button id="clear-filter" class="link" onclick={on_choose.reform(|_| String::new())}>{ "Clear" }</button>
+            }
+            <div class="menus">{ for shown.into_iter().map(menu) }</div>
+            <Popover id="more-filters" label={if fields.is_empty() { "Choose texts" } else { "More" }}>
+                if !more.is_empty() {
+                    <h3>{ "Filter by" }</h3>
+                    <div class="choices">{ for more.into_iter().map(offer) }</div>
+                    <h3>{ "Or choose texts one by one" }</h3>
+                }
+                <Ticks legend="Only in these texts" texts={texts.clone()} {ticked} on_change={on_choose.reform(|texts| written(&texts))} />
+            </Popover>
+        </div>
+    }
+}
+
+fn clause_label(clause: &Clause<'_>) -> String {
+    match &clause.test {
+        Test::OneOf(labels) => {
+            labels.iter().map(|label| clause.field.shown(label)).collect::<Vec<_>>().join(", ")
+        }
+        Test::Range { .. } => {
+            let label = &clause.value.label;
+            label.strip_suffix(&format!(" ({})", clause.field.name)).unwrap_or(label).to_owned()
+        }
+    }
+}
+
+fn menu_id(field: &str) -> String {
+    format!("filter-{}", field.replace(' ', "_"))
+}
+
+fn open_menu(field: &str) -> Option<()> {
+    let menu = web_sys::window()?.document()?.get_element_by_id(&menu_id(field))?;
+    let summary: HtmlElement = wasm_bindgen::JsCast::dyn_into(menu.first_element_child()?).ok()?;
+    summary.click();
+    summary.focus().ok()
+}
+
+/// Closes the menu in which something has happened, and keeps the keyboard's focus near it.
+fn close_menu(event: &Event) -> Option<()> {
+    let menu = event.target_dyn_into::<Element>()?.closest(".popover").ok()??;
+    menu.remove_attribute("open").ok()?;
+    wasm_bindgen::JsCast::dyn_into::<HtmlElement>(menu.first_element_child()?).ok()?.focus().ok()
+}
+
+#[derive(PartialEq, Properties)]
+struct MenuProps {
+    fields: Fields,
+    /// Which of them it is about.
+    at: usize,
+    chosen: String,
+    on_choose: Callback<String>,
+}
+
+/// The controls for one field.
+#[component]
+fn Menu(props: &MenuProps) -> Html {
+    let field = &props.fields[props.at];
+    let chosen = Chosen::read(&props.chosen, &props.fields);
+    let (own, others): (Vec<_>, Vec<_>) =
+        chosen.clauses().iter().partition(|clause| clause.field.name == field.name);
+    let test = own.first().map(|clause| clause.test.clone());
+    let among = passing(others.iter().map(|clause| &clause.value));
+
+    // It answers whether the test makes sense. `None` removes the field's clause.
+    let apply = {
+        let MenuProps { fields, at, chosen, on_choose } = props;
+        let (fields, at, chosen, on_choose) = (fields.clone(), *at, chosen.clone(), on_choose.clone());
+        Callback::from(move |test: Option<Test>| {
+            let new = test.map(|test| Clause::new(&fields[at], test));
+            let chosen = Chosen::read(&chosen, &fields);
+            let others = chosen.clauses().iter().filter(|clause| clause.field.name != fields[at].name);
+            let values: Vec<&Value> =
+                others.chain(new.iter().flatten()).map(|clause| &clause.value).collect();
+            let is_valid = !matches!(new, Some(None));
+            if is_valid {
+                on_choose.emit(all_of(&values));
+            }
+            is_valid
+        })
+    };
+    let preset = |label: String, test: Option<Test>| {
+        let apply = apply.clone();
+        let onclick = move |event: MouseEvent| {
+            apply.emit(test.clone());
+            close_menu(&event);
+        };
+        html! { <button {onclick}>{ label }</button> }
+    };
+
+    let is_ranged = field.dates.is_some() || field.is_numeric();
+    let is_listed = field.dates.is_none() && (!is_ranged || !field.values.is_empty());
+    html! {
+        <>
+            <div class="choices presets">
+                { for presets(field).into_iter().map(|(label, test)| preset(label, Some(test))) }
+                { test.is_some().then(|| preset("All".to_owned(), None)) }
+            </div>
+            if is_ranged {
+                <Range fields={props.fields.clone()} at={props.at} test={test.clone()} apply={&apply} />
+            }
+            if is_listed {
+                <Values fields={props.fields.clone()} at={props.at} {test} among={among.map(Rc::new)} {apply} />
+            }
+        </>
+    }
+}
+
+/// What most people want of a scale, of dates and of years.
+fn presets(field: &Field) -> Vec<(String, Test)> {
+    if let [one, two, .., last_but_one, last] = &field.values[..]
+        && field.ends_of_scale().is_some()
+    {
+        let end = |name: &str, [first, second]: [&Value; 2]| {
+            let labels = vec![first.label.clone(), second.label.clone()];
+            (format!("{name}: {}", labels.join(" and ")), Test::OneOf(labels))
+        };
+        return vec![end("Low", [one, two]), end("High", [last_but_one, last])];
+    }
+
+    let periods = match &field.dates {
+        Some(dates) => dates.recent_periods().into_iter().map(|period| [period.clone(), period]).collect(),
+        None => {
+            let ends = field.spans.iter().filter_map(|span| span.label.split_once(" to "));
+            ends.map(|(from, to)| [from.to_owned(), to.to_owned()]).collect::<Vec<_>>()
+        }
+    };
+    let preset = |[from, to]: [String; 2]| {
+        (if from == to { from.clone() } else { format!("{from}–{to}") }, Test::Range { from, to })
+    };
+    periods.into_iter().map(preset).collect()
+}
+
+#[derive(PartialEq, Properties)]
+struct ControlProps {
+    fields: Fields,
+    at: usize,
+    test: Option<Test>,
+    /// The texts that pass the filters on other fields, if there are any.
+    #[prop_or_default]
+    among: Option<Rc<BTreeSet<DocumentId>>>,
+    apply: Callback<Option<Test>, bool>,
+}
+
+#[component]
+fn Range(props: &ControlProps) -> Html {
+    let field = &props.fields[props.at];
+    let inputs = [use_node_ref(), use_node_ref()];
+    let is_wrong = use_state_eq(|| false);
+    // Set only when the filter changes, so that cluster events do not overwrite typing.
+    use_effect_with((props.test.clone(), inputs.clone()), |(test, inputs)| {
+        let ends = if let Some(Test::Range { from, to }) = test { [&**from, &**to] } else { [""; 2] };
+        for (input, end) in inputs.iter().zip(ends) {
+            input.cast::<HtmlInputElement>().inspect(|input| input.set_value(end));
+        }
+    });
+
+    let onsubmit = {
+        let inputs = inputs.clone();
+        let apply = props.apply.clone();
+        let is_wrong = is_wrong.setter();
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let [from, to] = inputs.each_ref().map(|input| value_in(input).trim().to_owned());
+            let is_open = from.is_empty() && to.is_empty();
+            let is_valid = apply.emit((!is_open).then_some(Test::Range { from, to }));
+            is_wrong.set(!is_valid);
+            if is_valid {
+                close_menu(&event);
+            }
+        }
+    };
+
+    let [lowest, highest] = field.extremes();
+    let [from, to] = inputs;
+    html! {
+        <form class="range" autocomplete="off" {onsubmit}>
+            <label>{ "From" }<input class="from" ref={from} placeholder={lowest} /></label>
+            <label>{ "To" }<input class="to" ref={to} placeholder={highest} /></label>
+            <button>{ "Apply" }</button>
+            if *is_wrong {
+                { warning(if field.dates.is_some() { "Write dates such as 2024, 2024-03 or 2024-03-15." } else { "Write numbers such as 3 or 2.5." }) }
+            }
+        </form>
+    }
+}
+
+#[component]
+fn Values(props: &ControlProps) -> Html {
+    let field = &props.fields[props.at];
+    let wanted = use_state(String::new);
+    // A second click can arrive before the next render.
+    let ticked = use_mut_ref(Vec::new);
+    ticked.replace(if let Some(Test::OneOf(labels)) = &props.test { labels.clone() } else { Vec::new() });
+
+    let texts_of = |value: &Value| match &props.among {
+        Some(among) => value.texts.iter().filter(|id| among.contains(id)).count(),
+        None => value.texts.len(),
+    };
+    let is_ticked = |value: &Value| ticked.borrow().contains(&value.label);
+    let mut values: Vec<(&Value, usize)> = (field.every().iter())
+        .filter(|value| value.label.to_lowercase().contains(&*wanted))
+        .map(|value| (value, texts_of(value)))
+        .filter(|(value, texts)| *texts > 0 || is_ticked(value))
+        .collect();
+    if values.len() > LISTED_MAX {
+        values.sort_by_key(|(value, texts)| (!is_ticked(value), std::cmp::Reverse(*texts)));
+    }
+
+    let tick = |(value, texts): &(&Value, usize)| {
+        let label = value.label.clone();
+        let latest = ticked.clone();
+        let apply = props.apply.clone();
+        let onchange = move |_: Event| {
+            let mut labels = latest.borrow().clone();
+            if labels.extract_if(.., |other| *other == label).count() == 0 {
+                labels.push(label.clone());
+            }
+            latest.replace(labels.clone());
+            apply.emit((!labels.is_empty()).then_some(Test::OneOf(labels)));
+        };
+        html! {
+            <label key={value.label.clone()}>
+                <input type="checkbox" value={value.label.clone()} checked={is_ticked(value)} {onchange} />
+                <bdi>{ field.shown(&value.label) }</bdi>
+                <span class="quiet">{ count(*texts as u64) }</span>
+            </label>
+        }
+    };
+    let search = wanted.setter();
+    html! {
+        <>
+            if field.every().len() >= SEARCHED_FROM && !field.is_numeric() {
+                <input type="search" placeholder="Find a value" aria-label="Find a value" autocomplete="off"
+                    oninput={move |event: InputEvent| search.set(value_of(&event).trim().to_lowercase())} />
+            }
+            <fieldset class="ticks">
+                <legend class="unseen">{ field.title() }</legend>
+                { for values.iter().take(LISTED_MAX).map(tick) }
+            </fieldset>
+            if values.len() > LISTED_MAX {
+                <p class="quiet">{ format!("These are the most frequent of {}.", count(values.len() as u64)) }</p>
+            }
+        </>
+    }
+}

@@ -1,0 +1,178 @@
+//! *Save*: keeps the figures on show, with the versions of their texts.
+
+use super::command::command;
+use super::store::{self, Figures, SAVED_MAX, Summary};
+use super::use_saved;
+use crate::page::browser::address::RoomAddress;
+use crate::page::browser::format::{capitalised, count};
+use crate::page::state::basis::Ids;
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::Model;
+use crate::page::state::question::Question;
+use crate::page::views::ask::about::fingerprint;
+use crate::page::widgets::export::{self, Offered, svg_of};
+use crate::page::widgets::markup::{value_in, warning};
+use base::time::Time;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{Element, HtmlInputElement};
+use yew::prelude::*;
+
+/// Together they fit into the value of a key.
+const CELLS_MAX: usize = 6000;
+const PICTURE_BYTES_MAX: usize = 200_000;
+const VERSIONS_MAX: usize = 3000;
+const QUOTATIONS_MAX: usize = 50;
+
+/// What there is to say about the answer on show, apart from its figures.
+#[derive(Clone, PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub title: String,
+    pub query: String,
+    pub selection: String,
+    pub selected: Option<Ids>,
+    pub citation: String,
+    pub requests: Vec<String>,
+}
+
+#[derive(Clone, PartialEq)]
+enum Stage {
+    Asking,
+    Saving,
+    Saved,
+    Failed(String),
+}
+
+#[component]
+pub fn SaveForm(props: &Props) -> Html {
+    let controller = use_controller();
+    let saved = use_saved();
+    let title = use_node_ref();
+    let frame = use_node_ref();
+    let stage = use_state_eq(|| Stage::Asking);
+    let offered = export::use_offered();
+
+    let headline = offered.iter().find_map(|offer| match offer {
+        Offered::Picture { title, .. } if props.query.contains("trend=") => Some(title.clone()),
+        _ => None,
+    });
+    use_effect_with((headline.unwrap_or_else(|| capitalised(&props.title)), props.query.clone()), {
+        let title = title.clone();
+        let stage = stage.setter();
+        move |(suggested, _)| {
+            title.cast::<HtmlInputElement>().inspect(|input| input.set_value(suggested));
+            stage.set(Stage::Asking);
+        }
+    });
+
+    let onsubmit = {
+        let props = props.clone();
+        let offered = offered.clone();
+        let [title, frame] = [title.clone(), frame.clone()];
+        let stage = stage.setter();
+        let controller = controller.clone();
+        let reload = saved.reload.clone();
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let summary = summary(&props, value_in(&title));
+            let figures = figures(props.clone(), offered.clone(), frame.clone());
+            let stage = stage.clone();
+            let reload = reload.clone();
+            stage.set(Stage::Saving);
+            controller.spawn(async move |controller| {
+                let outcome = store::save(&controller, &summary, &figures.await).await;
+                stage.set(outcome.map_or_else(Stage::Failed, |()| Stage::Saved));
+                reload.emit(());
+            });
+        }
+    };
+
+    if saved.list.len() >= SAVED_MAX {
+        return html! { <p>{ format!("This room has {SAVED_MAX} saved answers. Delete some first.") }</p> };
+    }
+    let is_ready = !offered.is_empty() && props.selected.is_some();
+    let charts = offered.iter().filter_map(|offer| match offer {
+        Offered::Picture { chart, .. } => Some(html! { <div>{ chart.clone() }</div> }),
+        _ => None,
+    });
+    let texts = props.selection.clone();
+    let show = controller
+        .on_click(move |controller| controller.open(Some(Question::Saved { texts: texts.clone() })));
+    html! {
+        <form autocomplete="off" {onsubmit}>
+            <label>{ "Title" }<input id="saved-title" ref={title} required=true maxlength="200" /></label>
+            <p class="quiet">{ "The room keeps these figures, the versions of their texts, and the command that gives them. It will say when the texts have changed." }</p>
+            if *stage == Stage::Saved {
+                <p role="status">{ "✓ Saved. " }<button type="button" id="show-saved" class="link" onclick={show}>{ "Show saved answers" }</button></p>
+            } else {
+                <button id="save-answer" class="primary" disabled={!is_ready || *stage == Stage::Saving}>
+                    { if is_ready { "Save this answer" } else { "There are no figures to save yet" } }
+                </button>
+            }
+            if let Stage::Failed(why) = &*stage {
+                { warning(&format!("The answer is not saved: {why}.")) }
+            }
+            <div hidden=true ref={frame}>{ for charts }</div>
+        </form>
+    }
+}
+
+fn summary(props: &Props, title: String) -> Summary {
+    let now = js_sys::Date::now() as u64;
+    let selected = props.selected.clone().unwrap_or_default();
+    Summary {
+        id: format!("{now:014}-{:04x}", (js_sys::Math::random() * 65536.0) as u16),
+        title,
+        saved_at: Time::from_millis(now),
+        by: props.model.me.as_ref().map(|me| me.name.clone()).unwrap_or_default(),
+        query: props.query.clone(),
+        selection: props.selection.clone(),
+        texts: selected.len(),
+        fingerprint: fingerprint(&props.model, &selected),
+    }
+}
+
+/// `frame` has the drawings of the pictures.
+async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef) -> Figures {
+    let room = RoomAddress::here().map(|place| place.room.to_string()).unwrap_or_default();
+    let mut figures = Figures { citation: props.citation, ..Figures::default() };
+    figures.commands = props.requests.iter().filter_map(|path| command(path, &room)).collect();
+    figures.commands.dedup();
+
+    let selected = props.selected.unwrap_or_default();
+    if selected.len() <= VERSIONS_MAX {
+        figures.versions = selected.iter().map(|id| (*id, props.model.document_name(*id))).collect();
+    } else {
+        figures.left_out.push("the list of the texts, for which their fingerprint stands".to_owned());
+    }
+
+    let first = frame.cast::<Element>().and_then(|frame| frame.first_element_child());
+    let mut drawings = std::iter::successors(first, Element::next_element_sibling);
+    for offer in offered {
+        match offer {
+            Offered::Picture { title, caption, .. } => match svg(drawings.next(), &title, &caption).await {
+                Some(svg) => figures.pictures.push([title, svg]),
+                None => figures.left_out.push(format!("the picture “{title}”")),
+            },
+            Offered::Table { name, sheet } => {
+                let mut sheet = sheet.emit(());
+                let rows = sheet.keep_cells(CELLS_MAX);
+                figures
+                    .left_out
+                    .extend((rows > 0).then(|| format!("{} rows of the {name}", count(rows as u64))));
+                figures.tables.push((name, sheet));
+            }
+            Offered::Quotations(all) => {
+                figures.quotations.extend(all.iter().take(QUOTATIONS_MAX).cloned());
+                let more = all.len().saturating_sub(QUOTATIONS_MAX);
+                figures.left_out.extend((more > 0).then(|| format!("{more} further quotations")));
+            }
+        }
+    }
+    figures
+}
+
+async fn svg(frame: Option<Element>, title: &str, caption: &str) -> Option<String> {
+    let file = svg_of(&frame?.first_element_child()?, [title, caption, ""]).ok()?;
+    JsFuture::from(file.text()).await.ok()?.as_string().filter(|svg| svg.len() <= PICTURE_BYTES_MAX)
+}

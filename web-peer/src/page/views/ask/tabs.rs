@@ -1,0 +1,128 @@
+//! The tabs below the search field, and the question that each opens.
+
+use super::sides::first_comparison;
+use super::{TABLES, keywords};
+use crate::page::browser::address;
+use crate::page::state::model::Model;
+use crate::page::state::question::{BY_PART, BY_TEXT, Question, WINDOWS};
+use crate::page::state::selection::Chosen;
+use crate::page::state::table_questions::Input;
+use node::wire::invitation::Permission;
+
+/// The default length of n-grams.
+const LENGTH: u8 = 3;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Tab {
+    Words,
+    Context,
+    Read,
+    Trend,
+    Keywords,
+    Phrases,
+    Variety,
+    /// One of the registered tables.
+    Table(usize),
+    Rows,
+    Saved,
+}
+
+impl Tab {
+    pub fn of(question: &Question) -> Tab {
+        match question {
+            Question::WordList { .. } => Tab::Words,
+            Question::Word { .. } => Tab::Context,
+            Question::Read { .. } => Tab::Read,
+            Question::Trend { .. } => Tab::Trend,
+            Question::Keywords { .. } | Question::Comparison { .. } => Tab::Keywords,
+            Question::Phrases { .. } => Tab::Phrases,
+            Question::Variety { .. } => Tab::Variety,
+            Question::Table { index, .. } => Tab::Table(*index),
+            Question::Rows { .. } => Tab::Rows,
+            Question::Saved { .. } => Tab::Saved,
+        }
+    }
+
+    pub fn offered(model: &Model, has_saved: bool) -> Vec<Tab> {
+        // A view-only link can neither read texts nor start counts.
+        let may_read = !address::hides_texts();
+        // Pupils are not shown how their vocabulary ranks.
+        let is_pupil = model.kept_as.is_some() && address::permission() == Permission::Contribute;
+        let is_offered = |tab: &Tab| match tab {
+            Tab::Words | Tab::Context | Tab::Trend => true,
+            Tab::Read | Tab::Phrases => may_read,
+            Tab::Keywords => may_read || model.texts().len() > 1 && model.may_count(),
+            Tab::Variety => !is_pupil,
+            Tab::Table(index) => may_read || !TABLES[*index].quotes_texts,
+            Tab::Rows => !model.tables().is_empty(),
+            Tab::Saved => has_saved,
+        };
+        let first =
+            [Tab::Words, Tab::Context, Tab::Read, Tab::Trend, Tab::Keywords, Tab::Phrases, Tab::Variety];
+        let tables = (0..TABLES.len()).map(Tab::Table);
+        first.into_iter().chain(tables).chain([Tab::Rows, Tab::Saved]).filter(is_offered).collect()
+    }
+
+    /// Its id and its label.
+    pub fn names(self) -> (&'static str, &'static str) {
+        match self {
+            Tab::Words => ("words", "Words"),
+            Tab::Context => ("context", "In context"),
+            Tab::Read => ("read", "Read"),
+            Tab::Trend => ("trend", "Trend"),
+            Tab::Keywords => ("keywords", "What sets apart"),
+            Tab::Phrases => ("phrases", "Phrases"),
+            Tab::Variety => ("variety", "Vocabulary"),
+            Tab::Table(index) => (TABLES[index].route, TABLES[index].tab),
+            Tab::Rows => ("rows", "Rows"),
+            Tab::Saved => ("saved", "Saved"),
+        }
+    }
+
+    /// What it asks about the typed words and the chosen texts.
+    pub fn question(self, model: &Model, typed: &str, chosen: &str) -> Question {
+        let texts = chosen.to_owned();
+        let known = model.texts();
+        let fields = model.fields_of_texts();
+        let ids = Chosen::read(chosen, &fields).texts();
+        let mut selected = known.iter().filter(|text| ids.as_ref().is_none_or(|ids| ids.contains(&text.id)));
+        let first = selected.next().map(|text| text.id.to_string()).unwrap_or_default();
+        let is_one = selected.next().is_none();
+
+        match self {
+            Tab::Words => Question::WordList { texts },
+            Tab::Context => Question::Word { phrase: first_of(typed).to_owned(), by: String::new(), texts },
+            Tab::Read => Question::reading(first, 0, first_of(typed)),
+            Tab::Trend => Question::trend(typed, chosen),
+            Tab::Keywords if is_one => Question::Keywords { by: BY_PART.to_owned(), texts },
+            Tab::Keywords if keywords::has_short_essays(model) => {
+                Question::Keywords { by: BY_TEXT.to_owned(), texts }
+            }
+            Tab::Keywords => first_comparison(&known, &fields, chosen),
+            Tab::Phrases => Question::Phrases { length: LENGTH, texts },
+            Tab::Variety => Question::Variety { window: window(model), texts },
+            Tab::Table(index) => {
+                let value = |(_, input): &(_, Input)| {
+                    if matches!(input, Input::List(_)) { typed.to_owned() } else { String::new() }
+                };
+                Question::Table { index, values: TABLES[index].inputs.iter().map(value).collect(), texts }
+            }
+            Tab::Rows => Question::Rows { texts },
+            Tab::Saved => Question::Saved { texts },
+        }
+    }
+}
+
+/// The pattern of the first row.
+pub fn first_of(words: &str) -> &str {
+    let first = questions::list_patterns([words].into_iter(), true).first().copied().unwrap_or_default();
+    questions::named_row(first).map_or(first, |(_, pattern)| pattern)
+}
+
+/// The longest window that fits into the shortest text that has been counted.
+fn window(model: &Model) -> u32 {
+    match model.words().into_values().min() {
+        Some(words) => WINDOWS.into_iter().rfind(|window| u64::from(*window) <= words).unwrap_or(WINDOWS[0]),
+        None => WINDOWS[2],
+    }
+}

@@ -1,0 +1,209 @@
+//! Hand-ins as a teacher sees them: the rounds of the room, and the code and ticks of one for the projector.
+
+use super::use_work;
+use crate::page::browser::address::RoomAddress;
+use crate::page::browser::collation::sort_by_name;
+use crate::page::browser::format::plural;
+use crate::page::browser::http::{call, use_revised};
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::Model;
+use crate::page::state::question::Question;
+use crate::page::widgets::copyable::CopyButton;
+use crate::page::widgets::markup::{value_in, warning};
+use crate::page::widgets::qr::qr_code;
+use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, RoundView};
+use base::ids::DocumentId;
+use gloo_timers::callback::Timeout;
+use node::authorship::author_in;
+use node::wire::session::Kind;
+use web_sys::{Element, HtmlDialogElement};
+use yew::prelude::*;
+
+/// The code may expire, or another manager may change a round.
+const REFRESH_MS: u32 = 5000;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub origin: String,
+}
+
+/// The current texts of a round, each with its author.
+fn handed_in<'a>(model: &'a Model, round: &RoundView) -> Vec<(&'a str, DocumentId)> {
+    let texts = model.texts();
+    let with_fields = texts.iter().filter_map(|text| Some((model.fields.get(&text.id)?, text.id)));
+    let own = with_fields.filter(|(fields, _)| {
+        fields.iter().any(|(name, value)| name.eq_ignore_ascii_case(ROUND_FIELD) && *value == round.name)
+    });
+    let mut people: Vec<_> = own.map(|(fields, id)| (author_in(fields).unwrap_or("No name"), id)).collect();
+    sort_by_name(&mut people, |(name, _)| name);
+    people
+}
+
+fn state_of(round: &RoundView) -> &'static str {
+    match round.state {
+        RoundState::Open => "open",
+        RoundState::Closed => "closed",
+        RoundState::Revealed => "revealed",
+    }
+}
+
+#[component]
+pub fn Rounds(Props { model, origin }: &Props) -> Html {
+    let work = use_work();
+    let name = use_node_ref();
+    let shown = use_state_eq(|| None::<u32>);
+    let refreshes = use_state(|| 0);
+    let list = use_revised::<RoundList>("rounds".to_owned(), *work.ended + *refreshes);
+    use_effect_with(*refreshes, move |&done| {
+        let timer = Timeout::new(REFRESH_MS, move || refreshes.set(done + 1));
+        move || drop(timer)
+    });
+
+    let rounds = match list.as_deref() {
+        Some(Ok(list)) => &list.rounds[..],
+        Some(Err(why)) => return warning(&format!("The rounds can’t be listed: {why}.")),
+        None => return Html::default(),
+    };
+    if let Some(round) = rounds.iter().find(|round| Some(round.round) == *shown) {
+        let back = shown.setter();
+        return html! {
+            <Round model={model.clone()} origin={origin.clone()} round={round.clone()} {work} on_back={move |_| back.set(None)} />
+        };
+    }
+
+    let onsubmit = work.on({
+        let name = name.clone();
+        let shown = shown.setter();
+        async move || {
+            let request = serde_json::to_string(&NewRound { name: value_in(&name) }).ok();
+            let round: RoundView = call("POST", "rounds", request).await?;
+            shown.set(Some(round.round));
+            call::<JoinCode>("PUT", "code", None).await.map(drop)
+        }
+    });
+    let entry = |round: &RoundView| {
+        let number = round.round;
+        let shown = shown.setter();
+        html! {
+            <li key={number}>
+                <button class="link" onclick={move |_| shown.set(Some(number))}><bdi>{ &round.name }</bdi></button>
+                <small>{ format!("{}, {}", plural(handed_in(model, round).len() as u64, "text", "texts"), state_of(round)) }</small>
+            </li>
+        }
+    };
+    html! {
+        <div id="rounds">
+            <form {onsubmit}>
+                <label>
+                    { "Name of the new round" }
+                    <input ref={name} id="round-name" required=true maxlength="60" placeholder="My holidays" autocomplete="off" />
+                    <small>{ "Each pupil hands in one text, and can correct it. They read no other text until you reveal the round." }</small>
+                </label>
+                <button id="open-round" class="primary">{ "Open the round" }</button>
+                { work.problem() }
+            </form>
+            { exposure(model) }
+            if !rounds.is_empty() {
+                <h3>{ "Earlier rounds" }</h3>
+                <ul>{ for rounds.iter().map(entry) }</ul>
+            }
+        </div>
+    }
+}
+
+/// A round hides texts only from those who have nothing but its link.
+fn exposure(model: &Model) -> Html {
+    if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
+        return warning("This relay has no secret, so everyone who can reach it can read the hand-ins.");
+    }
+    let members = model.cluster.iter().flat_map(|view| &view.members);
+    let has_others = members.filter(|it| it.kind == Kind::Tab).any(|it| it.online && !model.is_me(it.node));
+    let text = "Whoever has another link to this room, or its ordinary join code, can read hand-ins at once. If pupils have those, use a new room.";
+    if has_others {
+        warning(text)
+    } else {
+        html! { <p><small>{ text }</small></p> }
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct RoundProps {
+    model: UseReducerHandle<Model>,
+    origin: String,
+    round: RoundView,
+    work: super::Work,
+    on_back: Callback<MouseEvent>,
+}
+
+#[component]
+fn Round(RoundProps { model, origin, round, work, on_back }: &RoundProps) -> Html {
+    let controller = use_controller();
+    let link = format!("{origin}/join#{}", round.token);
+    let people = handed_in(model, round);
+
+    let change = |id: &'static str, label: &'static str, state: RoundState| {
+        let path = format!("rounds/{}", round.round);
+        let onclick = work.on(async move || {
+            let request = serde_json::to_string(&RoundChange { state }).ok();
+            call::<RoundView>("PATCH", &path, request).await.map(drop)
+        });
+        (round.state != state).then(|| html! { <button {id} {onclick}>{ label }</button> })
+    };
+    let new_code = work.on(async || call::<JoinCode>("PUT", "code", None).await.map(drop));
+
+    let value = round.name.clone();
+    let known = model.clone();
+    let explore = move |event: MouseEvent| {
+        let fields = known.fields_of_texts();
+        let field = fields.iter().find(|field| field.name.eq_ignore_ascii_case(ROUND_FIELD));
+        let texts =
+            field.and_then(|field| field.value(&value)).map(|value| value.written()).unwrap_or_default();
+        controller.open(Some(Question::WordList { texts }));
+        let dialog = event.target_unchecked_into::<Element>().closest("dialog").ok().flatten();
+        dialog.inspect(|dialog| wasm_bindgen::JsCast::unchecked_ref::<HtmlDialogElement>(dialog).close());
+    };
+
+    html! {
+        <>
+            <div class="door">
+                if round.state != RoundState::Closed {
+                    { qr_code(&link) }
+                }
+                <div>
+                    <p id="round-title"><bdi>{ &round.name }</bdi></p>
+                    if let Some(code) = &round.code {
+                        <p>{ "Scan this, or open" }</p>
+                        <p id="short-address" translate="no">{ format!("{}/join", origin.trim_start_matches("http://")) }</p>
+                        <p>{ "and enter the code" }</p>
+                        <p id="code" translate="no">{ code }</p>
+                    } else if round.state == RoundState::Open {
+                        <p>{ "Scan this to hand in your text." }</p>
+                        <button id="round-code" onclick={new_code}>{ "Show a code to type" }</button>
+                    } else if round.state == RoundState::Closed {
+                        <p id="round-state">{ "This round is closed. Pupils can still read their own text." }</p>
+                    } else {
+                        <p id="round-state">{ "Pupils can now read all texts of this round." }</p>
+                    }
+                </div>
+            </div>
+            { work.problem() }
+            <div class="title">
+                <h3 id="handed-in" aria-live="polite">
+                    { if people.is_empty() { "Nobody has handed in yet".to_owned() } else { format!("{} handed in ✓", people.len()) } }
+                </h3>
+                <div class="choices">
+                    <CopyButton text={link} what="link for pupils" label="Copy link" />
+                    { change("reopen-round", "Reopen", RoundState::Open) }
+                    { change("close-round", if round.state == RoundState::Open { "Close the round" } else { "Hide the texts" }, RoundState::Closed) }
+                    { change("reveal-round", "Reveal the texts", RoundState::Revealed) }
+                    <button id="explore-round" disabled={people.is_empty()} onclick={explore}>{ "Explore its words" }</button>
+                    <button class="link" onclick={on_back}>{ "All rounds" }</button>
+                </div>
+            </div>
+            <ul class="choices" translate="no">
+                { for people.iter().map(|(name, _)| html! { <li class="added"><bdi>{ *name }</bdi>{ " ✓" }</li> }) }
+            </ul>
+        </>
+    }
+}

@@ -1,0 +1,119 @@
+//! A table is one entry in the list of texts, however many rows it has.
+
+use super::undo::Deleting;
+use crate::page::browser::address;
+use crate::page::browser::dropped::files_of;
+use crate::page::browser::format::{count, plural};
+use crate::page::state::controller::{Controller, use_controller};
+use crate::page::state::fields::table_title;
+use crate::page::state::model::{Model, ModelProps, may_change};
+use crate::page::state::question::Question;
+use crate::page::state::word_rules::use_mode;
+use node::sources::{Import, StoredTable};
+use std::rc::Rc;
+use web_sys::HtmlInputElement;
+use words::Mode;
+use yew::prelude::*;
+
+fn progress(table: &StoredTable, import: &Import) -> String {
+    match import.rows {
+        0 => plural(table.rows.len() as u64, "row so far", "rows so far"),
+        all => {
+            format!("{} of {}", count(table.rows.len().min(all) as u64), plural(all as u64, "row", "rows"))
+        }
+    }
+}
+
+/// The selection of a table's rows. Empty if they are all that the room has.
+fn selection(model: &Model, table: &StoredTable) -> String {
+    let fields = model.fields_of_texts();
+    let value = fields.iter().find(|field| field.is_table()).and_then(|field| field.value(&table.source));
+    value.map(|value| value.written()).unwrap_or_default()
+}
+
+fn delete(controller: &Controller, model: &Model, table: &StoredTable) {
+    // The last row shows the deletion until that is complete.
+    if let Some(last) = table.rows.iter().max() {
+        controller.delete(*last, model.texts_of_rows(&table.rows.iter().copied().collect()));
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    pub table: Rc<StoredTable>,
+}
+
+#[component]
+pub fn TableEntry(Props { model, table }: &Props) -> Html {
+    let controller = use_controller();
+    let Some(last) = table.rows.iter().max().and_then(|id| model.documents.get(id)) else {
+        return Html::default();
+    };
+    if let Some(deletion) = model.deletions.get(&last.id) {
+        let others = table.rows.len() - 1;
+        return html! { <table><Deleting document={last.clone()} deletion={*deletion} {others} columns={1} /></table> };
+    }
+
+    let act = |action: fn(&Controller, &Model, &StoredTable)| {
+        let model = model.clone();
+        let table = table.clone();
+        controller.on_click(move |controller| action(controller, &model, &table))
+    };
+    let title = table_title(&table.source);
+    let size = match &table.import {
+        Some(import) => progress(table, import),
+        None => plural(table.rows.len() as u64, "row", "rows"),
+    };
+    let column = table.source.rsplit_once(", column ").map(|(_, column)| format!(", column {column}"));
+    let notes = model.notes.iter().filter(|(id, _)| table.rows.contains(id)).flat_map(|(_, notes)| notes);
+    html! {
+        <>
+            <button class="name" translate="no" onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ title }</button>
+            <p class="quiet">{ size }<bdi>{ column }</bdi></p>
+            { for notes.map(|note| html! { <p class="quiet">{ note }</p> }) }
+            <span class="actions">
+                <button class="link" aria-label={format!("Words of {title}")}
+                    onclick={act(|it, model, table| it.open(Some(Question::WordList { texts: selection(model, table) })))}>{ "Words" }</button>
+                if !address::only_watches() && may_change(model, last, address::permission()) && model.importing.is_none() {
+                    <button class="link delete" aria-label={format!("Delete {title}")} onclick={act(delete)}>{ "Delete" }</button>
+                }
+            </span>
+        </>
+    }
+}
+
+/// Says above every answer which tables are incomplete.
+#[component]
+pub fn Incomplete(ModelProps { model }: &ModelProps) -> Html {
+    let controller = use_controller();
+    let mode = *use_mode();
+    if model.importing.is_some() {
+        return Html::default();
+    }
+
+    let tables = model.tables();
+    let notice = |table: &Rc<StoredTable>| {
+        let import = table.import.as_ref()?;
+        Some(html! {
+            <div class="suggestion incomplete" role="status">
+                <p>
+                    <strong><bdi>{ table_title(&table.source) }</bdi>{ format!(" is incomplete: {}.", progress(table, import)) }</strong>
+                    { " Its import was interrupted, or is still running elsewhere. Answers lack the other rows." }
+                </p>
+                { (!address::only_watches()).then(|| chooser(&controller, mode)) }
+            </div>
+        })
+    };
+    tables.iter().filter_map(notice).collect()
+}
+
+fn chooser(controller: &Controller, mode: Mode) -> Html {
+    let controller = controller.clone();
+    let onchange = move |event: Event| {
+        let input = event.target_unchecked_into::<HtmlInputElement>();
+        controller.count(files_of(input.files()), mode);
+        input.set_value("");
+    };
+    html! { <label class="button primary">{ "Choose the file to continue" }<input class="unseen" type="file" {onchange} /></label> }
+}
