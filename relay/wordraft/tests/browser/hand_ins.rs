@@ -7,8 +7,7 @@ use testkit::cluster::TIMEOUT;
 use testkit::machine::{Machine, start_all};
 use testkit::{Browser, Tab};
 
-async fn hand_in(pupil: &Tab, name: &str, text: &str) {
-    pupil.type_into("#pupil-name", name).await;
+async fn hand_in(pupil: &Tab, text: &str) {
     pupil.type_into("#pupil-title", "Summer").await;
     pupil.type_into("#pupil-text", text).await;
     pupil.click("#send").await;
@@ -31,9 +30,9 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     let link = scanned(&teacher, 0).await;
 
     let ana = browser.open(&link).await;
-    ana.element("#pupil-text").await;
+    ana.type_into("#pupil-name", "Ana").await;
     ana.has_no_barriers("hand-in-form").await;
-    hand_in(&ana, "Ana", "We swam in the see.").await;
+    hand_in(&ana, "We swam in the see.").await;
     ana.reload().await;
     ana.click("#correct").await;
     ana.run("document.querySelector('#pupil-text').value = ''").await;
@@ -45,8 +44,9 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     // Another phone, which types the code.
     let phone = Browser::start().await;
     let ben = phone.open(link.split('#').next().unwrap()).await;
-    ben.type_into("#join-code", &format!("{code}\u{e007}")).await;
-    hand_in(&ben, "<b>Ben", "I read in the garden.").await;
+    ben.type_into("#join-code", &code).await;
+    ben.type_into("#join-name", "<b>Ben\u{e007}").await;
+    hand_in(&ben, "I read in the garden.").await;
     assert!(!ben.text("body").await.contains("Ana"));
     shows(&teacher, "#handed-in", "2 handed in").await;
     teacher.has_no_barriers("round").await;

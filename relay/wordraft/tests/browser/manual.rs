@@ -3,8 +3,10 @@
 use crate::lab::shows;
 use crate::links::scanned;
 use crate::readme::take_picture;
+use std::path::Path;
+use std::process::Command;
 use testkit::machine::{Machine, start_all};
-use testkit::{Browser, Tab, TestRelay, wordraft};
+use testkit::{Browser, Process, Tab, TestRelay, wordraft};
 
 const TUTORIAL: &str = include_str!("../../../../docs/tutorial.md");
 
@@ -16,7 +18,9 @@ const SELECT_ALL: &str = "\u{e009}a\u{e000}";
 #[ignore = "needs Chromium: cargo xtask test browser"]
 async fn the_tutorial_works_as_written() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
-    let tab = browser.open(&open_example(&relay).await).await;
+    let folder = tempfile::tempdir().unwrap();
+    let (_following, link) = open_example(&relay, folder.path()).await;
+    let tab = browser.open(&link).await;
     let mut bold_names = TUTORIAL.split("**").skip(1).step_by(2);
     let mut next_name = || bold_names.next().expect("the tutorial names another control");
     tab.joined().await;
@@ -90,14 +94,17 @@ async fn a_lesson_pauses_for_a_prediction() {
     take_picture(&tab, "manual-lab", 790).await;
 }
 
-/// Runs the tutorial's first two commands, and returns the printed link.
-async fn open_example(relay: &TestRelay) -> String {
-    let folder = tempfile::tempdir().unwrap();
-    let (path, link) = (folder.path().join("harbour"), relay.link());
-    let texts = path.to_str().unwrap();
-    wordraft(&["sample", "--example", texts], b"").await.output();
-    let open = ["open", texts, "--fields", quoted("year author *"), "--no-browser", "--relay", link.as_str()];
-    wordraft(&open, b"").await.output().trim().to_owned()
+/// Runs the tutorial's first two commands in `folder`. Returns the one that keeps running, and the link that it has printed.
+async fn open_example(relay: &TestRelay, folder: &Path) -> (Process, String) {
+    let texts = folder.join("harbour");
+    wordraft(&["sample", "--example", texts.to_str().unwrap()], b"").await.output();
+
+    let mut open = Command::new(testkit::wordraft_binary());
+    open.args(["open", "--project", "harbour", "--fields", quoted("year author *"), "--no-browser"]);
+    open.current_dir(folder).env("XDG_DATA_HOME", folder).env("WORDRAFT_RELAY", relay.link());
+    let mut process = Process::start("open", open);
+    let link = process.logged("the link", |line| line.starts_with("http").then(|| line.to_owned())).await;
+    (process, link)
 }
 
 /// Returns `text`, which must occur in the tutorial.

@@ -66,7 +66,7 @@ async fn the_commands_of_every_saved_answer_run() {
 
     let answers = [
         ("trend", "#trend .line"),
-        ("words", "#most-frequent"),
+        ("words", "#frequent table"),
         ("context", "#concordance"),
         ("keywords", "#typical-words caption"),
         ("phrases", "#phrases table"),

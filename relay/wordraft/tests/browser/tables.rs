@@ -94,7 +94,7 @@ async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry(
     let tab = open(&browser, &relay).await;
     tab.drop_files("#drop", &[&path]).await;
     tab.click("#use-table").await;
-    tab.until("document.querySelector('#table-progress progress')?.value > 1", TIMEOUT).await;
+    tab.until("document.querySelector('#table-progress')?.value > 1", TIMEOUT).await;
     tab.screenshot("table-progress").await;
     tab.crash().await;
 

@@ -9,6 +9,7 @@ use crate::bridge::{Connection, Notice, Relays, SelfView, StorageView, UploadPro
 use crate::files::TextsOfJob;
 use crate::page::browser::address;
 use crate::page::browser::collation::sort_by_name;
+use crate::page::browser::format::count;
 use crate::page::browser::reading::InputFile;
 use base::ids::{DocumentId, JobId, NodeId};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
@@ -521,9 +522,9 @@ impl Model {
         let folder = Folder::of(job.documents.iter().filter_map(|id| self.documents.get(id)));
         let texts = match (job.documents.len(), folder.name()) {
             (0 | 1, _) => name,
-            (count, Some(folder)) => format!("{folder}, {count} texts"),
-            (count @ 3.., None) if self.is_of_all_texts(job) => format!("All {count} texts"),
-            (count, None) => format!("{name} and {} more", count - 1),
+            (texts, Some(folder)) => format!("{folder}, {} texts", count(texts as u64)),
+            (texts @ 3.., None) if self.is_of_all_texts(job) => format!("All {} texts", count(texts as u64)),
+            (texts, None) => format!("{name} and {} more", count(texts as u64 - 1)),
         };
         job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
     }

@@ -52,7 +52,14 @@ fn kind(field: &Field, texts: usize) -> Kind {
 
 fn telling(field: &Field) -> usize {
     let name = field.name.to_lowercase();
-    TELLING.iter().position(|part| name.contains(part)).unwrap_or(TELLING.len())
+    // A part must begin a word, so that `GroundService` is no round.
+    let begins_word = |at: usize| {
+        let before = name[..at].chars().next_back();
+        !before.is_some_and(char::is_alphabetic)
+            || field.name.get(at..).is_some_and(|rest| rest.starts_with(char::is_uppercase))
+    };
+    let is_in_name = |part: &&str| name.match_indices(part).any(|(at, _)| begins_word(at));
+    TELLING.iter().position(is_in_name).unwrap_or(TELLING.len())
 }
 
 /// The best field of each kind comes first, and then the others by kind.
@@ -103,8 +110,8 @@ mod tests {
         };
         let rows: Vec<String> = (0..60).map(row).collect();
         let rows: Vec<&str> = rows.iter().map(String::as_str).collect();
-        let fields = fields_of_rows("Aircraft;Cabin;Date;OverallRating;Seat;Title", &rows);
+        let fields = fields_of_rows("Aircraft;Ground;Date;OverallRating;Seat;Title", &rows);
         let names: Vec<&str> = fields.iter().map(|field| &*field.name).collect();
-        assert_eq!(names, ["OverallRating", "Date", "Seat", "Cabin", "Title", "Aircraft"]);
+        assert_eq!(names, ["OverallRating", "Date", "Seat", "Ground", "Title", "Aircraft"]);
     }
 }

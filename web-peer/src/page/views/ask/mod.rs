@@ -218,7 +218,12 @@ pub fn Ask(props: &ModelProps) -> Html {
 fn recover_focus() -> Option<()> {
     let document = web_sys::window()?.document()?;
     document.active_element().filter(|element| element.tag_name() == "BODY")?;
-    address::focus("ask")
+    // Focusing would scroll the header out of view.
+    let window = web_sys::window()?;
+    let top = window.scroll_y().ok()?;
+    address::focus("ask")?;
+    window.scroll_to_with_x_and_y(0.0, top);
+    Some(())
 }
 
 /// Selects the texts of a count for the questions that follow from it. Empty for all texts, or too many to list.
