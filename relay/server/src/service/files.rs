@@ -10,12 +10,12 @@ use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
 use futures_util::stream::FuturesOrdered;
-use futures_util::{Stream, StreamExt as _};
+use futures_util::{Stream, StreamExt as _, TryStreamExt as _};
 use node::api::RequestError;
 use node::program::Level;
 use node::sources::{self, IMPORTING, Import, TableNames};
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
 use tokio::sync::{Semaphore, mpsc};
@@ -170,15 +170,34 @@ impl NodeHandle {
         let Some(import) = import else { return self.set_fields(fields).await };
 
         // The marks go last. This import also completes an earlier one that was interrupted.
+        let catalogue = self.catalogue().await?;
+        let sources = catalogue.sources();
+        let own: BTreeSet<DocumentId> = file.texts.iter().map(|text| text.document.id).collect();
+        let member = |text: &Document| text.by.as_ref().map(|by| by.id);
+        let importer = file.texts.first().and_then(|text| member(&text.document));
         let mut last = AllFields::new();
-        for (first, _) in
-            self.catalogue().await?.sources().imports().iter().filter(|(_, it)| it.is_of(&import.table))
-        {
-            let mut own = fields.remove(&first.id).unwrap_or_default();
-            own.insert(IMPORTING.to_owned(), String::new());
-            last.insert(first.id, own);
+        let mut leftovers = BTreeSet::new();
+        for (first, earlier) in sources.imports().iter().filter(|(_, it)| it.is_of(&import.table)) {
+            let mut unmarked = fields.remove(&first.id).unwrap_or_default();
+            unmarked.insert(IMPORTING.to_owned(), String::new());
+            last.insert(first.id, unmarked);
+
+            // The file may have changed since.
+            if !own.contains(&first.id) && member(first) == importer {
+                let rows =
+                    catalogue.texts.iter().filter(|text| sources.is_certainly_imported(text, first, earlier));
+                let rows = rows.filter(|text| !own.contains(&text.id) && member(text) == importer);
+                leftovers.extend(rows.map(|text| text.id));
+            }
         }
         self.set_fields(fields).await?;
+
+        let (marked, others): (Vec<_>, Vec<_>) =
+            leftovers.into_iter().partition(|id| last.remove(id).is_some());
+        for rows in [others, marked] {
+            let deletions = futures_util::stream::iter(rows).map(|row| self.delete_document(row));
+            deletions.buffer_unordered(limits::SMALL_TEXTS_MAX).try_collect::<()>().await?;
+        }
         self.set_fields(last).await
     }
 

@@ -44,14 +44,14 @@ pub struct Arguments {
     #[arg(long)]
     no_browser: bool,
     #[command(flatten)]
-    storing: Storing,
+    options: project::Options,
 }
 
 pub async fn run(global: &Global, mut arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
     // A mistyped name should start nothing.
-    let inputs = arguments.storing.inputs(arguments.files.clone())?;
+    let inputs = arguments.options.storing.inputs(arguments.files.clone())?;
     arguments.project = arguments.project.as_deref().map(project::folder).transpose()?;
-    arguments.storing.check()?;
+    arguments.options.storing.check()?;
     if arguments.project.is_some() && global.search.room.is_some() {
         return Err(Failure::usage("a project has a room of its own").hint("leave out --room or --project"));
     }
@@ -176,7 +176,7 @@ async fn show(
     let mut stored = Vec::new();
     let names = local::document_names(inputs);
     let client = client::of(link)?;
-    let end = documents::store(&client, inputs, names, &arguments.storing, |document| {
+    let end = documents::store(&client, inputs, names, &arguments.options.storing, |document| {
         stored.push(document);
         Ok(())
     })
@@ -215,7 +215,7 @@ async fn follow(
     arguments: &Arguments,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let mut project = Project::open(relay, folder, &arguments.storing).await?;
+    let mut project = Project::open(relay, folder, &arguments.options).await?;
     let update = if project.is_followed_here() { Some(project.update().await) } else { None };
 
     let shown = shown(&project.link, arguments);

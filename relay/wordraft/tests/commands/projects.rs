@@ -119,6 +119,56 @@ async fn a_project_follows_its_folder_and_keeps_the_fields() {
 }
 
 #[tokio::test]
+async fn versions_and_corrected_fields_outlast_renames_damage_and_a_start_without_options() {
+    let user = User::new();
+    let notes = Folder { user: &user, name: "notes" };
+    notes.write("1900 a.txt", "first");
+    let arguments = ["open", "--no-browser", "--project", "notes", "--fields", "year *"];
+    assert!(user.start(&arguments, "Ctrl-C").await.stop().await.success());
+    let mut process = notes.open().await;
+    notes.json(&["documents", "describe", "1900 a.txt", "--field=year=1850", "--room=notes"]).await.unwrap();
+
+    notes.write("1900 a.txt", "second");
+    process.logged("the edit", |line| line.contains("1 updated").then_some(())).await;
+    notes.see_texts(json!([["notes/1900 a.txt", {"year": "1850"}]])).await;
+    fs::rename(notes.path("1900 a.txt"), notes.path("1901 b.txt")).unwrap();
+    notes.see_texts(json!([["notes/1901 b.txt", {"year": "1901"}]])).await;
+    notes.write("1901 b.txt", "\0\u{1}\0\0\u{2}\0\0\0\u{3}");
+    process.logged("the damage", |line| line.contains("1901 b.txt").then_some(())).await;
+
+    let list = notes.json(&["documents", "ls", "--room=notes"]).await.unwrap();
+    let texts = list["documents"].as_array().unwrap();
+    let first = texts.iter().find(|text| text["replaced_by"].is_string()).expect("the earlier version");
+    notes.json(&["documents", "restore", first["id"].as_str().unwrap(), "--room=notes"]).await.unwrap();
+    assert!(process.stop().await.success());
+    let _again = notes.open().await;
+    let words = notes.json(&["words", "--room=notes"]).await.unwrap();
+    assert_eq!(words["words"][0]["word"], "first");
+}
+
+#[tokio::test]
+async fn fields_follow_the_rows_of_an_edited_table() {
+    let user = User::new();
+    let survey = Folder { user: &user, name: "survey" };
+    survey.write("t.csv", "text\ngood\nbad\nfine\n");
+    let arguments = ["open", "--no-browser", "--project", "survey", "--column=text", "--rows"];
+    let _process = user.start(&arguments, "Ctrl-C").await;
+    let rows = survey.texts().await.unwrap();
+    let name = |at: usize| rows[at][0].as_str().unwrap();
+    for (at, note) in ["--field=note=good", "--field=note=bad"].into_iter().enumerate() {
+        survey.json(&["documents", "describe", name(at), note, "--room=survey"]).await.unwrap();
+    }
+
+    survey.write("t.csv", "text\ngood\nnew\nbad\nfine\n");
+    until("the notes on their rows", TIMEOUT, async || {
+        let rows = survey.texts().await?;
+        let notes: Vec<_> = rows.as_array().unwrap().iter().map(|row| row[1]["note"].as_str()).collect();
+        if notes == [Some("good"), None, Some("bad"), None] { Ok(()) } else { Err(rows.to_string()) }
+    })
+    .await;
+}
+
+#[tokio::test]
 #[ignore = "repeats the simulator with real processes: cargo xtask test rounds"]
 async fn a_project_equals_its_folder_after_random_edits_renames_deletions_and_restarts() {
     let number_in = |name, default| std::env::var(name).map_or(default, |number| number.parse().unwrap());

@@ -1,5 +1,6 @@
 //! The rows of a table are stored one by one, so its first row says that the import is under way until the last has its fields.
 
+use super::tables::file_of_row;
 use super::{IMPORTING, Sources, may_be_one_table};
 use crate::state_machine::Document;
 use base::ids::DocumentId;
@@ -90,8 +91,17 @@ impl<'a> Sources<'a> {
         // The latest rows have no fields yet.
         let member = |text: &Document| text.by.as_ref().map(|by| by.id);
         let kind = |text: &'_ Document| text.origin.as_ref().map(|origin| origin.kind.clone());
-        let is_like_first =
-            text.added_at >= first.added_at && member(text) == member(first) && kind(text) == kind(first);
+        let naming = |text: &'_ Document| (file_of_row(text).map(str::to_owned), text.name.contains('.'));
+        let is_like_first = text.added_at >= first.added_at
+            && member(text) == member(first)
+            && kind(text) == kind(first)
+            && naming(text) == naming(first);
         text.id == first.id || fields.is_empty() && is_like_first
+    }
+
+    /// The same, if that is no guess. A row without fields that is named after a cell could be any text.
+    pub fn is_certainly_imported(&self, text: &Document, first: &Document, import: &Import) -> bool {
+        let is_known = !self.fields_of(text).is_empty() || file_of_row(text).is_some();
+        is_known && text.added_at >= first.added_at && self.is_imported(text, first, import)
     }
 }

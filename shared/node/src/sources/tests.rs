@@ -198,6 +198,7 @@ fn an_interrupted_import_gathers_its_rows_even_without_their_fields() {
         room.add("id-3", "e", &[]),
     ];
     room.add("essay", "f", &[("author", "Ana")]);
+    room.add("later.txt", "h", &[]);
     room.add("whole.csv", "g", &[(TABLE, "whole.csv, column text")]);
 
     let tables = Sources::new(&room.texts, &room.fields).tables(room.texts.iter());

@@ -168,7 +168,7 @@ impl<'a> Planner<'a> {
         }
 
         rivals.retain(|rival| self.retire(rival, successor));
-        if let Some(newest) = rivals.last() {
+        if let Some(newest) = rivals.last().or(copies.last()) {
             self.inherit(new, newest, &BTreeSet::new());
         }
     }
@@ -196,6 +196,7 @@ impl<'a> Planner<'a> {
         let pairing = sources.pair_rows(old, new);
         let mut survivor = None;
         for &[old, new] in &pairing.pairs {
+            self.inherit(new, old, &columns);
             if sources.are_identical(old, new) {
                 survivor = Some(old);
                 continue;
@@ -204,7 +205,6 @@ impl<'a> Planner<'a> {
             for row in with_copies(old) {
                 self.retire(row, new);
             }
-            self.inherit(new, old, &columns);
         }
 
         for row in pairing.removed.iter().copied().flat_map(with_copies) {

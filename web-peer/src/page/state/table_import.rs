@@ -24,8 +24,8 @@ pub struct Interrupted {
     import: Import,
     /// The rows that it has stored, by their names and their content.
     rows: BTreeMap<(String, Hash), DocumentId>,
-    /// Those that are certainly its own, since they have their fields.
-    described: BTreeSet<DocumentId>,
+    /// Those that are certainly its own.
+    certain: BTreeSet<DocumentId>,
 }
 
 impl Interrupted {
@@ -43,9 +43,9 @@ impl Interrupted {
             });
             let short = texts.clone().filter(|text| text.blocks.len() == 1);
             let rows = short.map(|text| ((text.name.clone(), text.blocks[0].hash), text.id)).collect();
-            let is_known = |text: &DocumentId| model.fields.contains_key(text);
-            let described = texts.map(|text| text.id).filter(is_known).collect();
-            all.push(Interrupted { import, rows, described });
+            let certain = texts.filter(|text| sources.is_certainly_imported(text, first, &import));
+            let certain = certain.map(|text| text.id).collect();
+            all.push(Interrupted { import, rows, certain });
         }
         all
     }
@@ -142,7 +142,7 @@ impl Controller {
         let mut first = store(first).await?;
         let completion = described(&mut first);
         let mut leftovers: BTreeSet<DocumentId> =
-            earlier.iter().flat_map(|it| it.described.iter().copied()).collect();
+            earlier.iter().flat_map(|it| it.certain.iter().copied()).collect();
         if let Some((id, _)) = &completion {
             // Until its own fields are set, the mark is all that it needs.
             let mark = [(IMPORTING.to_owned(), import.to_string()), (TABLE.to_owned(), String::new())];

@@ -1,7 +1,10 @@
 //! `wordraft open --project`: keeps a room's texts equal to the files of a folder. See `docs/decisions/0019-projects.md`.
 
+mod options;
 mod record;
 mod scan;
+
+pub use options::Options;
 
 use super::client::{self, Client};
 use super::documents::{self, Storing};
@@ -10,13 +13,14 @@ use super::link::Link;
 use super::output::printable;
 use super::reading::check_refused;
 use super::{fields, rooms};
-use api::{AddedDocument, DescribedText, DocumentView};
-use base::ids::Hash;
+use api::client::{Method, Request};
+use api::{AddedDocument, DescribedText, DocumentView, Renaming};
+use base::ids::{DocumentId, Hash};
 use local::Input;
 use node::authorship::FOLDER;
 use node::program::Level;
 use record::{Record, StoredFile};
-use scan::{Scan, Scanner};
+use scan::{Scan, ScannedFile, Scanner};
 use server::api::ClusterView;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -35,11 +39,11 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// An interruption loses the uploads of at most this many files.
 const FILES_PER_STEP: usize = 1000;
 
-pub struct Project<'a> {
+pub struct Project {
     /// The link to its room.
     pub link: Link,
     client: Client,
-    storing: &'a Storing,
+    storing: Storing,
     scanner: Scanner,
     record: Record,
     record_path: PathBuf,
@@ -90,9 +94,9 @@ pub fn latest() -> Option<PathBuf> {
     Some(PathBuf::from(record.folder)).filter(|folder| folder.is_dir())
 }
 
-impl<'a> Project<'a> {
+impl Project {
     /// Finds the folder's room on this relay, or creates one.
-    pub async fn open(relay: &Link, folder: &Path, storing: &'a Storing) -> Result<Project<'a>, Failure> {
+    pub async fn open(relay: &Link, folder: &Path, given: &Options) -> Result<Project, Failure> {
         // One relay on this computer has several names.
         let origin = relay.origin().replace("//localhost:", "//127.0.0.1:");
         let name = Hash::of(&[origin.as_bytes(), b" ", folder.as_os_str().as_encoded_bytes()].concat());
@@ -106,7 +110,7 @@ impl<'a> Project<'a> {
             Failure::input(&record_path.to_string_lossy(), &error)
                 .hint("delete it to give the folder a new room")
         })?;
-        let record = match known {
+        let mut record = match known {
             Some(record) if rooms::exists(relay, &record.room).await? => record,
             _ if lock.is_none() => {
                 return Err(Failure::conflict("another program is opening this folder").hint("try again"));
@@ -117,9 +121,16 @@ impl<'a> Project<'a> {
             }
         };
 
+        if !given.words.is_empty() {
+            record.options.clone_from(&given.words);
+        } else if !record.options.is_empty() {
+            print_message!("The files are read as before, with {}", printable(&record.options.join(" ")));
+        }
+        let storing = Options::parse(&record.options)?.storing;
+
         let link = relay.to_room(record.room.clone());
         let client = client::named(&link, FOLDER)?;
-        let scanner = Scanner::new(folder, storing);
+        let scanner = Scanner::new(folder, &record.options);
         let project =
             Project { link, client, storing, scanner, record, record_path, lock, refused: BTreeMap::new() };
         if project.is_followed_here() {
@@ -213,7 +224,7 @@ impl<'a> Project<'a> {
             Ok(())
         };
         let refused =
-            documents::store_readable(&self.client, &inputs, names_of_texts, self.storing, stored).await?;
+            documents::store_readable(&self.client, &inputs, names_of_texts, &self.storing, stored).await?;
         if let Err(failure) = check_refused(&refused) {
             failure.report(false);
         }
@@ -236,21 +247,47 @@ impl<'a> Project<'a> {
         fields::describe(&self.client, inherited).await?;
         self.client.make_current(files.iter().flat_map(|(_, texts)| texts).copied().collect()).await?;
 
+        let listed = self.list().await?;
         for (name, texts) in files {
             // The upload may have read a later state of the file than the scan.
-            let digest = scan[name].digest.filter(|_| scan[name].is_unchanged());
-            if texts.is_empty() {
-                self.record.files.remove(name);
-                self.refused.extend(digest.map(|digest| (name.to_owned(), digest)));
-            } else {
-                let texts = texts.iter().map(|text| text.id).collect();
-                self.record
-                    .files
-                    .insert(name.to_owned(), StoredFile { digest, content: scan[name].content, texts });
-                self.refused.remove(name);
-            }
+            let file = &scan[name];
+            let digest = file.digest.filter(|_| file.is_unchanged());
+            let texts = match texts[..] {
+                // A damaged file keeps its text.
+                [] => {
+                    self.refused.extend(digest.map(|digest| (name.to_owned(), digest)));
+                    continue;
+                }
+                [text] => {
+                    vec![self.keep_original(name, file, listed.get(&text.id).unwrap_or(text), &listed).await?]
+                }
+                _ => texts.iter().map(|text| text.id).collect(),
+            };
+            let ScannedFile { content, options, .. } = *file;
+            self.record.files.insert(name.to_owned(), StoredFile { digest, content, options, texts });
+            self.refused.remove(name);
         }
         Ok(())
+    }
+
+    /// Returns the text that stands for a file: the `new` one, or its [original](Record::original) with the new name and fields.
+    async fn keep_original(
+        &self,
+        name: &str,
+        file: &ScannedFile,
+        new: &DocumentView,
+        stored: &record::Texts,
+    ) -> Result<DocumentId, Failure> {
+        let Some(old) = self.record.original(name, file, new, stored) else { return Ok(new.id) };
+        if old.name != new.name {
+            let request = Request::new(Method::PATCH, format!("documents/{}", old.id));
+            self.client.fetch::<DocumentView>(request.json(&Renaming { name: new.name.clone() })).await?;
+        }
+        if old.fields != new.fields {
+            let described = DescribedText { text: old.id.to_string(), fields: new.fields.clone() };
+            fields::describe(&self.client, vec![described]).await?;
+        }
+        Ok(old.id)
     }
 
     async fn list(&self) -> Result<record::Texts, Failure> {

@@ -23,6 +23,8 @@ pub type Texts = BTreeMap<DocumentId, DocumentView>;
 pub struct Record {
     pub folder: String,
     pub room: RoomName,
+    /// How its files are read, as on the command line.
+    pub options: Vec<String>,
     /// By the names of the files.
     pub files: BTreeMap<String, StoredFile>,
     /// Files that were edited, renamed or deleted, oldest first.
@@ -34,6 +36,8 @@ pub struct StoredFile {
     /// `None` if it changed while it was read.
     pub digest: Option<Hash>,
     pub content: Option<Hash>,
+    /// Of the options with which it was read.
+    pub options: Hash,
     pub texts: Vec<DocumentId>,
 }
 
@@ -41,6 +45,7 @@ pub struct StoredFile {
 struct FormerFile {
     name: String,
     content: Option<Hash>,
+    options: Hash,
     left_at: Time,
     /// In the order of the file.
     texts: Vec<FormerText>,
@@ -48,9 +53,14 @@ struct FormerFile {
 
 #[derive(Debug, Serialize, Deserialize)]
 struct FormerText {
-    name: String,
-    bytes: u64,
+    id: DocumentId,
     fields: TextFields,
+}
+
+impl FormerFile {
+    fn has_fields(&self) -> bool {
+        self.texts.iter().any(|text| !text.fields.is_empty())
+    }
 }
 
 impl Record {
@@ -58,6 +68,7 @@ impl Record {
         Record {
             folder: folder.to_string_lossy().into_owned(),
             room,
+            options: Vec::new(),
             files: BTreeMap::new(),
             former: Vec::new(),
         }
@@ -81,68 +92,87 @@ impl Record {
                 continue;
             }
             let texts = file.texts.iter().filter_map(|id| stored.get(id));
-            let texts: Vec<FormerText> = texts
-                .map(|text| FormerText {
-                    name: text.name.clone(),
-                    bytes: text.bytes,
-                    fields: text.fields.clone(),
-                })
-                .collect();
-            leaving
-                .insert(name, FormerFile { name: name.clone(), content: file.content, left_at: now, texts });
+            let texts = texts.map(|text| FormerText { id: text.id, fields: text.fields.clone() }).collect();
+            let StoredFile { content, options, .. } = *file;
+            leaving.insert(name, FormerFile { name: name.clone(), content, options, left_at: now, texts });
         }
 
-        self.former
-            .retain(|file| now.since(file.left_at) < FIELDS_KEPT_FOR && !leaving.contains_key(&file.name));
-        let has_fields = |file: &FormerFile| file.texts.iter().any(|text| !text.fields.is_empty());
-        self.former.extend(leaving.into_values().filter(has_fields));
+        // The fields of a table's rows outlast a start with options that read it as one text.
+        let is_superseded =
+            |file: &FormerFile| leaving.get(&file.name).is_some_and(|it| it.options == file.options);
+        self.former.retain(|file| {
+            now.since(file.left_at) < FIELDS_KEPT_FOR && file.has_fields() && !is_superseded(file)
+        });
+        self.former.extend(leaving.into_values());
 
         let before = self.files.len();
         self.files.retain(|name, _| scan.contains_key(name));
         before - self.files.len()
     }
 
-    /// The fields that a file's new `texts` lack, from the file that had its content, or else its name.
+    /// The file that had this content, or else this name. The rows of an edited table may have moved, so the relay pairs those.
+    fn former(&self, name: &str, file: &ScannedFile, texts: usize) -> Option<&FormerFile> {
+        let likeness = |former: &&FormerFile| (former.content == file.content, former.name == name);
+        let fits = |former: &&FormerFile| {
+            let (has_content, has_name) = likeness(former);
+            former.texts.len() == texts && (has_content || has_name && texts == 1)
+        };
+        self.former.iter().filter(fits).max_by_key(likeness)
+    }
+
+    /// The fields that a file's new `texts` get from the former ones.
     pub fn inherited(
         &self,
         name: &str,
         file: &ScannedFile,
         texts: &[&DocumentView],
     ) -> Vec<(DocumentId, TextFields)> {
-        let likeness = |former: &&FormerFile| (former.content == file.content, former.name == name);
-        let former =
-            self.former.iter().filter(|former| likeness(former) != (false, false)).max_by_key(likeness);
-        let Some(former) = former else { return Vec::new() };
+        let Some(former) = self.former(name, file, texts.len()) else { return Vec::new() };
 
-        // The rows of an edited table may have moved. The relay pairs those that have changed.
-        let is_in_order =
-            former.texts.len() == texts.len() && (texts.len() == 1 || former.content == file.content);
-        let unchanged: BTreeMap<_, _> =
-            former.texts.iter().map(|text| ((&text.name, text.bytes), text)).collect();
-        // An empty cell must stay empty.
-        let columns: BTreeSet<String> =
+        // Unless the name and the options give the same values as before, which someone may have corrected, new ones take precedence.
+        let is_corrected = former.name == name && former.options == file.options && texts.len() == 1;
+        let given: BTreeSet<String> =
             texts.iter().flat_map(|text| text.fields.keys()).map(|name| name.to_lowercase()).collect();
 
         let mut inherited = Vec::new();
-        for (at, text) in texts.iter().enumerate() {
-            let old = if is_in_order {
-                former.texts.get(at)
-            } else {
-                unchanged.get(&(&text.name, text.bytes)).copied()
-            };
-            let fields = old.into_iter().flat_map(|old| old.fields.clone());
-            let fields = fields.filter(|(name, _)| !columns.contains(&name.to_lowercase()));
+        for (text, old) in texts.iter().zip(&former.texts) {
+            let (known, more): (TextFields, TextFields) =
+                old.fields.clone().into_iter().partition(|(name, _)| given.contains(&name.to_lowercase()));
             let space = FIELDS_MAX.saturating_sub(text.fields.len() + usize::from(text.table.is_some()));
-            inherited.push((text.id, fields.take(space).collect::<TextFields>()));
+            let known = known.into_iter().filter(|_| is_corrected && text.table.is_none());
+            inherited.push((text.id, known.chain(more.into_iter().take(space)).collect::<TextFields>()));
         }
         inherited.retain(|(_, fields)| !fields.is_empty());
         inherited
     }
 
+    /// The stored text that a file's `new` one only repeats, after a rename or a change that the text does not show. That one stays, with
+    /// its earlier versions.
+    pub fn original<'a>(
+        &self,
+        name: &str,
+        file: &ScannedFile,
+        new: &DocumentView,
+        stored: &'a Texts,
+    ) -> Option<&'a DocumentView> {
+        let former = self
+            .former(name, file, 1)
+            .filter(|former| former.options == file.options || former.name == name)?;
+        let old = stored.get(&former.texts[0].id)?;
+        let is_taken = self.files.iter().any(|(other, file)| other != name && file.texts.contains(&old.id));
+        // Under one name, a text that differs has been replaced by now.
+        let is_equal = old.bytes == new.bytes && (former.content == file.content || old.name == new.name);
+        (is_equal && old.replaced_by.is_none() && new.replaced_by.is_none() && !is_taken).then_some(old)
+    }
+
     /// The folder's texts that no file stands for, such as those of an interrupted upload. Earlier versions come first, or they would count
     /// again in between.
     pub fn surplus(&self, stored: &Texts) -> [BTreeSet<DocumentId>; 2] {
-        let current: BTreeSet<&DocumentId> = self.files.values().flat_map(|file| &file.texts).collect();
+        let mut current: BTreeSet<&DocumentId> = self.files.values().flat_map(|file| &file.texts).collect();
+        // A version that someone has restored counts until its file changes.
+        let restored: Vec<_> = current.iter().filter_map(|id| stored.get(id)?.replaced_by.as_ref()).collect();
+        current.extend(restored);
+
         let mut others: Vec<&DocumentView> = stored
             .values()
             .filter(|text| text.added_by.as_deref() == Some(FOLDER) && !current.contains(&text.id))
@@ -196,7 +226,12 @@ mod tests {
             stored.insert(id(number), text(number, &name, json!({"mark": name})));
             record.files.insert(
                 name,
-                StoredFile { digest: file.digest, content: file.content, texts: vec![id(number)] },
+                StoredFile {
+                    digest: file.digest,
+                    content: file.content,
+                    options: file.options,
+                    texts: vec![id(number)],
+                },
             );
         }
         (record, stored)

@@ -1,6 +1,5 @@
 //! Lists and hashes the files of a project's folder. Polling works on every system, and on network drives too.
 
-use crate::cli::documents::Storing;
 use crate::cli::failure::{Failure, Kind};
 use crate::cli::output::printable;
 use crate::cli::reading::print_notes;
@@ -29,6 +28,7 @@ pub struct ScannedFile {
     pub content: Option<Hash>,
     /// Of the content, and of the options with which it is read.
     pub digest: Option<Hash>,
+    pub options: Hash,
     stamp: Option<Stamp>,
 }
 
@@ -53,7 +53,7 @@ impl ScannedFile {
     #[cfg(test)]
     pub fn with(content: &str) -> ScannedFile {
         let hash = Some(Hash::of(content.as_bytes()));
-        ScannedFile { path: PathBuf::new(), content: hash, digest: hash, stamp: None }
+        ScannedFile { path: PathBuf::new(), content: hash, digest: hash, options: Hash::of(&[]), stamp: None }
     }
 }
 
@@ -66,9 +66,8 @@ pub struct Scanner {
 }
 
 impl Scanner {
-    pub fn new(folder: &Path, storing: &Storing) -> Scanner {
-        // If a later release prints the options differently, it merely reads the files again.
-        let options = Hash::of(format!("{storing:?}").as_bytes());
+    pub fn new(folder: &Path, options: &[String]) -> Scanner {
+        let options = Hash::of(options.join("\n").as_bytes());
         Scanner { folder: folder.to_owned(), options, hashes: BTreeMap::new(), reported: BTreeSet::new() }
     }
 
@@ -92,7 +91,7 @@ impl Scanner {
                 self.hashes.insert(path.clone(), settled);
             }
             let digest = content.map(|content| chained(self.options, content.as_bytes()));
-            scan.insert(name, ScannedFile { path, content, digest, stamp });
+            scan.insert(name, ScannedFile { path, content, digest, options: self.options, stamp });
         }
         Ok(scan)
     }

@@ -37,7 +37,13 @@ pub fn Projector(Props { model, origin, opens }: &Props) -> Html {
     let change = |method| move || async move { call::<JoinCode>(method, "code", None).await.map(drop) };
     let opening = work.clone();
     use_effect_with(*opens, move |opens| opening.run(change(if *opens { "PUT" } else { "GET" })()));
+    // A round of hand-ins opens the door too, and its pupils must not see this code unasked.
+    let is_asked_for = *opens || *work.ended > 1;
     let (door, action) = match answer.as_deref() {
+        Some(Ok(JoinCode { code: Some(_), .. })) if !is_asked_for => {
+            let door = html! { <div><p>{ "The door is open. Those who enter its code can read all texts, also hand-ins." }</p></div> };
+            (door, Some(("Show the code", "GET")))
+        }
         Some(Ok(JoinCode { code: Some(code), until: Some(until) })) => {
             let door = html! {
                 <>
