@@ -44,6 +44,7 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   clippy                       only clippy, for the native code and the page
   tools                        only install the Wasm target, trunk and wasm-bindgen
   page [--dev [--lab]]         only build the released page into dist/, or the unoptimised one, without or with its lab
+  site [--dev]                 build the page, the lab and the manual for a static host, in target/site
   screenshots                  take the pictures of the README and the manual again
   sim [ARGS]                   run a release build of the simulator (for example: sim --seeds 1000)
   upgrade-test [--rounds N]    test a rolling upgrade from the latest release, under load
@@ -123,6 +124,15 @@ fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode>
         ("page", _) if rest == ["--dev"] => page::build_dev(workspace, &[Site::Application])?,
         ("page", _) if rest == ["--dev", "--lab"] => page::build_dev(workspace, &Site::ALL)?,
         ("page", _) => return Ok(usage_error(&format!("page does not take \"{}\"", rest.join(" ")))),
+        ("site", _) if rest.is_empty() || rest == ["--dev"] => {
+            if rest.is_empty() {
+                page::build(workspace)?;
+            } else {
+                page::build_dev(workspace, &Site::ALL)?;
+            }
+            println!("Copy {} to any static host.", page::write_site(workspace)?.display());
+        }
+        ("site", _) => return Ok(usage_error("site takes only --dev")),
         ("trunk-hook", []) => trunk::hook(workspace)?,
         ("screenshots", []) => test::screenshots(workspace)?,
         ("sim", _) => {

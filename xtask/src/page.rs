@@ -55,6 +55,14 @@ pub fn build_dev(workspace: &Workspace, sites: &[Site]) -> anyhow::Result<()> {
     build_sites(workspace, DEV_PROFILE, sites).map(drop)
 }
 
+/// Writes `target/site`, from the page in `dist/`.
+pub fn write_site(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    let site = workspace.emptied("site")?;
+    let tool = os::exe(&workspace.target().join("debug/page"));
+    check(workspace.command(tool).args(["site", "dist"]).arg(&site))?;
+    Ok(site)
+}
+
 fn assembled(workspace: &Workspace, profile: &str) -> PathBuf {
     workspace.target().join(format!("{profile}-files"))
 }

@@ -1,7 +1,5 @@
 //! Embeds the manual and, in release builds, the page.
 
-mod manual;
-
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -14,7 +12,25 @@ fn main() -> io::Result<()> {
     {
         wasm_build::fail(&error);
     }
-    manual::write(&out)
+    embed_manual(&out)
+}
+
+/// Writes two Rust expressions, for texts and for pictures: each file's path below `/manual/`, with its content.
+fn embed_manual(out: &Path) -> io::Result<()> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    println!("cargo::rerun-if-changed={}", root.join("docs").display());
+
+    let mut texts = Vec::new();
+    let mut pictures = String::new();
+    for manual::File { address, source, text } in manual::files(&root)? {
+        println!("cargo::rerun-if-changed={}", source.display());
+        match text {
+            Some(text) => texts.push((address, text)),
+            None => pictures += &format!("({address:?}, include_bytes!({source:?})),"),
+        }
+    }
+    std::fs::write(out.join("pictures.rs"), format!("[{pictures}]"))?;
+    std::fs::write(out.join("manual.rs"), format!("{texts:?}"))
 }
 
 fn embed_page(out: &Path) -> io::Result<()> {

@@ -94,12 +94,26 @@ pub fn set_fragment(link: &str) {
 
 /// The address of a scene, for anyone. It names no room.
 pub fn address(link: &str) -> String {
-    format!("{}/lab#{link}", window().location().origin().unwrap_or_default())
+    format!("{}{}#{link}", window().location().origin().unwrap_or_default(), path())
+}
+
+/// Whether the page comes from a static host, in any folder, instead of a relay.
+pub fn is_site() -> bool {
+    document().get_element_by_id("site").is_some()
+}
+
+pub fn path() -> String {
+    window().location().pathname().ok().filter(|_| is_site()).unwrap_or_else(|| "/lab".to_owned())
+}
+
+/// The manual's page about the lab.
+pub fn manual() -> &'static str {
+    if is_site() { "../manual/lab.html" } else { "/manual/lab" }
 }
 
 /// The address of the room's standalone lab, or without a room, of `/lab`. `query` is empty, or starts with `?`.
 pub fn address_in_room(room: Option<String>, query: &str, token: Option<&str>, link: &str) -> String {
-    let path = room.map_or_else(|| "/lab".to_owned(), |room| format!("/r/{room}/lab/standalone"));
+    let path = room.map_or_else(path, |room| format!("/r/{room}/lab/standalone"));
     format!("{}{path}{query}{}", window().location().origin().unwrap_or_default(), hash(token, link))
 }
 

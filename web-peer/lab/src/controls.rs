@@ -262,7 +262,7 @@ fn as_text(ui: &Ui, player: &Player) -> Html {
             <ol>
                 { for shown.iter().map(|&(number, step)| html! {
                     <li aria-current={(number == player.told).then_some("step")} class={step.caption.as_ref().map(|_| "milestone")}>
-                        <a href={format!("/lab?at={}#{link}", step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
+                        <a href={format!("{}?at={}#{link}", browser::path(), step.at as f64 / 1e3)} onclick={ui.on(move |model, event: MouseEvent| {
                             event.prevent_default();
                             model.navigate(|player| player.go(number));
                         })}>{ millis(step.at) }</a>

@@ -129,7 +129,7 @@ impl Component for App {
                         <p class="brand">{ "word" }<span>{ "raft" }</span></p>
                         <nav aria-label="Lab" class="choices">
                             <a href={browser::href("")}>{ "Lab" }</a>
-                            <a href="/manual/lab" target="_blank">{ "Manual" }</a>
+                            <a href={browser::manual()} target="_blank">{ "Manual" }</a>
                         </nav>
                     </header>
                 }

@@ -21,6 +21,7 @@ pub async fn find_room() {
     let path = browser::window().location().pathname().unwrap_or_default();
     let room = match frame::room().filter(|room| !room.is_empty()) {
         Some(room) => shown_room().await.filter(|shown| *shown == room),
+        None if browser::is_site() => None,
         None => path.strip_prefix("/r/").and_then(|rest| rest.split('/').next()).map(str::to_owned),
     };
     ROOM.get_or_init(|| room);

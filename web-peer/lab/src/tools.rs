@@ -235,7 +235,7 @@ fn editor(ui: &Ui, run: &Run) -> Html {
             }
             <p class="choices">
                 <button id="run" onclick={ui.on(|model, _| model.play_draft())}>{ "Run this text" }</button>
-                <a href="/manual/lab#scenes" target="_blank">{ "Syntax" }</a>
+                <a href={format!("{}#scenes", browser::manual())} target="_blank">{ "Syntax" }</a>
             </p>
         </details>
     }

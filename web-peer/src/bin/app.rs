@@ -12,6 +12,7 @@ fn main() {
             Part::Keys => Render::KEYS,
             Part::Rooms => Render::ROOMS,
             Part::Files => Render::FILES,
+            Part::Site => Render::SITE,
         };
         ready(Some(render)).boxed_local()
     });

@@ -15,6 +15,7 @@ async fn load(part: Part) -> Result<Render, SplitLoaderError> {
         Part::Keys => keys().await,
         Part::Rooms => rooms().await,
         Part::Files => files().await,
+        Part::Site => site().await,
     }
 }
 
@@ -41,4 +42,9 @@ fn rooms() -> Result<Render, SplitLoaderError> {
 #[wasm_split(files, fallible)]
 fn files() -> Result<Render, SplitLoaderError> {
     Ok(Render::FILES)
+}
+
+#[wasm_split(site, fallible)]
+fn site() -> Result<Render, SplitLoaderError> {
+    Ok(Render::SITE)
 }

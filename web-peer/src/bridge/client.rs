@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::rc::Rc;
 use wasm_bindgen::prelude::*;
-use web_sys::{Blob, MessageEvent, Worker};
+use web_sys::{Blob, MessageEvent, MessagePort, Worker};
 
 /// The size of a batch of requests: well below the message limit, but enough to amortise a message.
 const REQUESTS_BYTES_MAX: usize = 1 << 20;
@@ -44,7 +44,7 @@ type Answers = oneshot::Sender<Vec<Result<Reply, RequestError>>>;
 
 struct Inner {
     worker: RefCell<Option<Worker>>,
-    start: Start,
+    start: RefCell<Start>,
     starts: Cell<u32>,
     /// The startup timeout.
     limit: RefCell<Option<Timeout>>,
@@ -72,7 +72,7 @@ impl Client {
     pub fn start(start: Start, on_notice: impl Fn(Notice) + 'static) -> Result<Client, String> {
         let client = Client(Rc::new(Inner {
             worker: RefCell::default(),
-            start,
+            start: RefCell::new(start),
             starts: Cell::new(0),
             limit: RefCell::default(),
             unsent: RefCell::new(Some(Vec::new())),
@@ -194,6 +194,36 @@ impl Client {
         self.stop_by(ToWorker::Close);
     }
 
+    pub fn settings(&self) -> Start {
+        self.0.start.borrow().clone()
+    }
+
+    /// Lets another worker ask the node through this port.
+    pub fn attach(&self, port: MessagePort) {
+        let _torn_down = self.send(ToWorker::Attach, Attachment::Port(port));
+    }
+
+    /// Ends the node at once, as a crash would, which frees its slot. Later requests wait for [`Client::resume`].
+    pub fn suspend(&self) {
+        self.terminate();
+        self.0.unsent.borrow_mut().get_or_insert_default();
+        self.0.calls.borrow_mut().clear();
+        self.0.uploads.borrow_mut().clear();
+        (self.0.on_notice)(Notice::Connection(Connection::Connecting));
+    }
+
+    /// Starts a node in any slot, since another tab may have the former one by now.
+    pub fn resume(&self, hidden: bool) {
+        if self.0.ended.get() || self.0.worker.borrow().is_some() {
+            return;
+        }
+        self.0.start.replace_with(|start| Start { former_slot: None, hidden, ..start.clone() });
+        self.0.starts.set(0);
+        if let Err(message) = self.launch() {
+            self.take(ToPage::Failed { message });
+        }
+    }
+
     pub fn is_closed(&self) -> bool {
         self.0.closed.get()
     }
@@ -293,8 +323,7 @@ fn stopped(is_change: bool) -> RequestError {
     RequestError::stopped(is_change, "this tab's node has stopped", "start it again, or reload the page")
 }
 
-/// The script that loads the node's worker. Absolute, because the page lives under `/r/ROOM`.
-const WORKER_SCRIPT: &str = "/worker_loader.js";
+const WORKER_SCRIPT: &str = "worker_loader.js";
 
 /// Timeouts for loading the worker's script and for opening its files. They grow with each attempt, for slow machines.
 const LOADING_TIME_MAX_MS: u32 = 60_000;
@@ -304,7 +333,7 @@ impl Client {
     /// Starts the worker, replacing one that failed to start.
     fn launch(&self) -> Result<(), String> {
         self.terminate();
-        let worker = Worker::new(WORKER_SCRIPT).map_err(|error| {
+        let worker = Worker::new(&crate::site::url_of(WORKER_SCRIPT)).map_err(|error| {
             format!("the worker that runs this tab's node could not be started: {error:?}")
         })?;
         self.listen(&worker);
@@ -358,7 +387,7 @@ impl Client {
             if data.as_string().as_deref() == Some(READY) {
                 client.limit(OPENING_TIME_MAX_MS);
                 if let Some(worker) = &*client.0.worker.borrow() {
-                    let _torn_down = post(worker, &ToWorker::Start(client.0.start.clone()));
+                    let _torn_down = post(worker, &ToWorker::Start(client.0.start.borrow().clone()));
                 }
                 return;
             }

@@ -5,12 +5,12 @@ use js_sys::{Array, Uint8Array};
 use serde::{Serialize, de::DeserializeOwned};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::Blob;
+use web_sys::{Blob, MessagePort};
 
 /// What a worker posts, as a plain string, once its Wasm runs and listens. Messages before that would be lost.
 pub const READY: &str = "ready";
 
-const BRIDGE_VERSION: u8 = 2;
+const BRIDGE_VERSION: u8 = 3;
 
 /// Tabs and their workers trust each other; this only keeps a mistake from eating all memory.
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
@@ -32,13 +32,14 @@ pub enum Attachment {
     Blob(Blob),
     /// Transferred without a copy. The receiver copies it into Wasm memory only if needed.
     Bytes(Uint8Array),
+    Port(MessagePort),
 }
 
 impl Attachment {
     /// In bytes.
     pub fn size(&self) -> u64 {
         match self {
-            Attachment::None => 0,
+            Attachment::None | Attachment::Port(_) => 0,
             Attachment::Blob(blob) => blob.size() as u64,
             Attachment::Bytes(bytes) => bytes.length().into(),
         }
@@ -48,7 +49,7 @@ impl Attachment {
     pub async fn read(&self, from: u64, bytes_max: usize) -> Result<Vec<u8>, JsValue> {
         let [from, end] = [from, from + bytes_max as u64].map(|at| at.min(self.size()));
         let buffer = match self {
-            Attachment::None => return Ok(Vec::new()),
+            Attachment::None | Attachment::Port(_) => return Ok(Vec::new()),
             Attachment::Bytes(bytes) => return Ok(bytes.subarray(from as u32, end as u32).to_vec()),
             // Slicing is a round trip to another process.
             Attachment::Blob(blob) if end - from == self.size() => blob.array_buffer(),
@@ -74,6 +75,10 @@ pub fn post_with<T: Serialize>(target: &JsValue, message: &T, attachment: Attach
             transfer.push(&bytes.buffer());
             target.post_message(&Array::of2(&head, &bytes), &transfer)
         }
+        Attachment::Port(port) => {
+            transfer.push(&port);
+            target.post_message(&Array::of2(&head, &port), &transfer)
+        }
     }
 }
 
@@ -88,6 +93,7 @@ pub fn from_value<T: DeserializeOwned>(value: &JsValue) -> Result<(T, Attachment
     let attached = pair.get(1);
     let attachment = match attached.dyn_into::<Blob>() {
         Ok(blob) => Attachment::Blob(blob),
+        Err(other) if other.has_type::<MessagePort>() => Attachment::Port(other.unchecked_into()),
         Err(other) => Attachment::Bytes(other.dyn_into().map_err(|_| DecodeError::Malformed)?),
     };
     Ok((decode(&pair.get(0))?, attachment))

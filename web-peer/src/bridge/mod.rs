@@ -22,6 +22,18 @@ use serde::{Deserialize, Serialize};
 /// The root folder of all data in the origin private file system (OPFS).
 pub const FOLDER: &str = "wordraft";
 
+/// Tabs of one browser in one room.
+pub const SLOTS_MAX: u32 = 64;
+
+/// The folder of a slot, in that of its room.
+pub fn slot_folder(slot: u32) -> String {
+    format!("slot-{slot}")
+}
+
+pub fn slot_lock(room: &RoomName, slot: u32) -> String {
+    format!("{FOLDER}/{room}/{}", slot_folder(slot))
+}
+
 /// From the page to the worker. `Start` is sent first, and only once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToWorker {
@@ -54,6 +66,8 @@ pub enum ToWorker {
     Stop,
     /// The page is closing: stop, if the worker outlives it.
     Close,
+    /// A port comes with this message, which takes `Requests` too. Its lists are answered from this node's own state.
+    Attach,
 }
 
 /// From the worker to the page.
@@ -106,6 +120,10 @@ pub struct Start {
     pub former_slot: Option<FormerSlot>,
     /// Whether to record the node's inputs.
     pub record: bool,
+    /// On the static site: the channel of the relay in a tab, which is used instead of `url`.
+    pub channel: Option<String>,
+    /// The slot of a closed tab, whose node this is to be. If that is taken, the worker stops.
+    pub stands_in: Option<u32>,
 }
 
 /// The slot that this tab held before it was reloaded.

@@ -52,6 +52,8 @@ async fn requests_to_a_stopped_node_fail_without_effect() {
         hidden: false,
         former_slot: None,
         record: false,
+        channel: None,
+        stands_in: None,
     };
     let (failed, failure) = oneshot::channel();
     let failed = Cell::new(Some(failed));

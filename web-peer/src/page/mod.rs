@@ -83,6 +83,9 @@ fn App() -> Html {
                             { ended(&controller, end) }
                         }
                         { refusal }
+                        if crate::site::is_site() {
+                            <Lazy part={Part::Site} model={model.clone()} />
+                        }
                         { section(View::Texts, html! { <texts::Texts model={model.clone()} /> }) }
                         { section(View::Cluster, html! { <Lazy part={Part::Cluster} model={model.clone()} /> }) }
                         { section(View::Keys, html! { <Lazy part={Part::Keys} model={model.clone()} is_open={*view == View::Keys && is_usable} /> }) }

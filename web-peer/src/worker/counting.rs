@@ -15,9 +15,9 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Event, MessageEvent, Worker};
 
 /// The scripts that load a counting worker.
-const COUNTER_SCRIPT: &str = "/counter_loader.js";
+const COUNTER_SCRIPT: &str = "counter_loader.js";
 /// Used once a text needs dictionaries.
-const DICTIONARIES_SCRIPT: &str = "/counter_with_dictionaries_loader.js";
+const DICTIONARIES_SCRIPT: &str = "counter_with_dictionaries_loader.js";
 
 const COUNTERS_MAX: u16 = 16;
 

@@ -5,6 +5,7 @@ use super::calls::{Caller, Calls};
 use super::clock::{Alarm, Clock, Turns, scope};
 use super::counting::{Pool, pool_size};
 use super::home::{self, Files, NodeStorage, is_name};
+use super::line::TabRelay;
 use super::recording;
 use super::signal::{Signal, Signals, Usage, watch_usage};
 use super::tell_page;
@@ -19,7 +20,7 @@ use base::limits;
 use base::rng::Rng;
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
-use node::api::{Event, Request};
+use node::api::{Event, Reply, Request};
 use node::recording::Start as NodeStart;
 use node::storage::{LogStore, StorageError};
 use node::wire::invitation::{Credential, Permission};
@@ -72,6 +73,8 @@ pub struct Driver {
     storage: StorageView,
     /// The cluster id stored durably in the log.
     cluster: Option<ClusterId>,
+    /// Grows whenever a text or its fields change, also from one node to the next.
+    texts_version: u64,
 }
 
 /// Writes that the next sync makes durable, and what waits for them.
@@ -108,6 +111,7 @@ impl Driver {
             .map_err(|error| format!("this tab's node cannot start from what it has stored: {error}"))?;
         let credentials = Credentials {
             origin: start.url.split("/ws/").next().unwrap_or(&start.url).replacen("ws", "http", 1),
+            in_tab: start.channel.clone().map(|channel| TabRelay { channel, may_found: home.slot == 0 }),
             room: start.room.clone(),
             token: start.token.clone(),
             identity: home.identity,
@@ -140,6 +144,7 @@ impl Driver {
             view,
             storage: StorageView { place: home.place, used_bytes: 0, quota_bytes: 0, remark },
             cluster,
+            texts_version: at.as_millis() << 16,
         };
         tell_page(&ToPage::Storage(driver.storage.clone()));
         Ok(driver)
@@ -225,6 +230,10 @@ impl Driver {
                     return self.feed(Input::request(id, request));
                 }
             }
+            Signal::Peek { request, reply } => match self.applied(&request) {
+                Some(answer) => _ = reply.send(Ok(answer)),
+                None => return self.take(Signal::Call { request, reply }),
+            },
             Signal::Counter(signal) => self.pool.take(signal, &mut self.blocks),
             Signal::Tell(message) => tell_page(&message),
             Signal::UploadEnded(id) => {
@@ -233,6 +242,24 @@ impl Driver {
             Signal::Usage(usage) => self.show_usage(usage),
         }
         Ok(())
+    }
+
+    /// Answers a request for a list from what this node has applied, which needs no other member.
+    fn applied(&self, request: &Request) -> Option<Reply> {
+        let state = self.node.state();
+        Some(match request {
+            Request::GetTextsVersion => Reply::TextsVersion(self.texts_version),
+            Request::ListDocuments => Reply::Documents(state.documents.values().cloned().collect()),
+            Request::ListJobs => Reply::Jobs(state.jobs.values().cloned().collect()),
+            Request::ListFields { document: None } => {
+                let mut all = BTreeMap::new();
+                for (id, fields) in state.fields.all().iter() {
+                    all.insert(*id, fields.clone());
+                }
+                Reply::Fields(all)
+            }
+            _ => return None,
+        })
     }
 
     /// Passes the page's queued requests to the node.
@@ -272,7 +299,11 @@ impl Driver {
             ToWorker::Recording => recording::hand_over(),
             ToWorker::Leaving(leaving) => return self.feed(Input::Leaving(leaving)),
             ToWorker::Stop => return Err(End::Stopped),
-            ToWorker::Start(_) | ToWorker::Requests { .. } | ToWorker::Hidden(_) | ToWorker::Close => {}
+            ToWorker::Start(_)
+            | ToWorker::Requests { .. }
+            | ToWorker::Hidden(_)
+            | ToWorker::Close
+            | ToWorker::Attach => {}
         }
         Ok(())
     }
@@ -328,6 +359,9 @@ impl Driver {
         events.drain(..).try_for_each(|event| match event {
             Event::Fatal(reason) => Err(End::Fatal(reason)),
             event => {
+                let is_of_texts =
+                    matches!(event, Event::DocumentAdded(_) | Event::DocumentRemoved(_) | Event::Fields(_));
+                self.texts_version += u64::from(is_of_texts);
                 tell_page(&ToPage::Event(event));
                 Ok(())
             }
@@ -420,7 +454,12 @@ fn profile_of(start: &Start, home: &NodeStorage) -> Profile {
         returned: home.returned,
         reserves: true,
         permission: start.token.as_ref().map_or(Permission::Manage, Credential::permission),
-        eligibility: Eligibility::of(start.token.as_ref(), false),
+        // The leader then moves a stand-in's vote to a tab.
+        eligibility: if start.stands_in.is_some() {
+            Eligibility::Never
+        } else {
+            Eligibility::of(start.token.as_ref(), false)
+        },
         ..Profile::new(home.name.clone(), Kind::Tab)
     }
 }

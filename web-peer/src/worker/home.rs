@@ -54,7 +54,7 @@ pub async fn open(
     fresh_seed: [u8; 32],
     on_files: impl FnOnce(),
 ) -> Result<NodeStorage, StorageError> {
-    let Some(slot) = take_slot(&start.room, slots, start.former_slot).await else {
+    let Some(slot) = take_slot(start, slots).await else {
         let reason = match scope().is_secure_context() {
             true => "this browser has no locks to tell its tabs apart",
             false => "browsers allow disk storage only on https addresses",

@@ -9,6 +9,8 @@ mod clock;
 mod counting;
 mod driver;
 mod home;
+mod line;
+mod port;
 mod recording;
 mod signal;
 mod slots;
@@ -19,7 +21,7 @@ mod tests;
 mod transport;
 mod upload;
 
-use crate::bridge::{Attachment, FormerSlot, READY, Start, ToPage, ToWorker, from_value, post};
+use crate::bridge::{Attachment, FormerSlot, READY, SLOTS_MAX, Start, ToPage, ToWorker, from_value, post};
 use crate::failure::report_panics;
 use base::time::Duration;
 use clock::scope;
@@ -28,7 +30,6 @@ use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::StreamExt as _;
 use node::wire::session::Profile;
 use signal::{Signal, Signals};
-use slots::SLOTS_MAX;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
@@ -70,6 +71,7 @@ fn listen(signals: Signals) {
                 let stop = move || signals.send(Signal::Page(ToWorker::Stop, Attachment::None));
                 clock::after(PAGE_CLOSES_WITHIN, stop).forget();
             }
+            Ok((ToWorker::Attach, Attachment::Port(port))) => port::serve(&port, signals.clone()),
             Ok((message, attachment)) => signals.send(Signal::Page(message, attachment)),
             Err(error) => tell_page(&ToPage::Failed {
                 message: format!(
@@ -100,6 +102,9 @@ async fn serve(mut page: UnboundedReceiver<Signal>) -> Result<(), String> {
         let (signals, inbox) = signal::queue();
         let driver = Driver::assemble(&start, &slots, disk_failure.as_deref(), signals).await?;
         let (slot, named) = (driver.slot(), driver.name());
+        if start.stands_in.is_some() && (!driver.has_disk() || slots.start > 0) {
+            return Ok(());
+        }
         // A voter must not silently become a new node: the cluster may need its vote.
         if has_voted && !driver.has_disk() {
             return Err(

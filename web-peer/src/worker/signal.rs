@@ -25,6 +25,11 @@ pub enum Signal {
         request: Request,
         reply: oneshot::Sender<Result<Reply, RequestError>>,
     },
+    /// A request from the worker that answers questions.
+    Peek {
+        request: Request,
+        reply: oneshot::Sender<Result<Reply, RequestError>>,
+    },
     /// An upload's message to the page.
     Tell(ToPage),
     UploadEnded(CallId),

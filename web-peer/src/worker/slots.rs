@@ -3,25 +3,20 @@
 
 use super::clock::scope;
 use super::storage::{OpfsFile, io_error};
-use crate::bridge::{FOLDER, FormerSlot};
+use crate::bridge::{FOLDER, FormerSlot, Start, slot_folder, slot_lock};
 use crate::failure::text_of;
+use crate::locks::{Lock, Wait, lock};
 use base::ids::RoomName;
 use base::time::Duration;
-use futures_channel::oneshot;
-use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
-use js_sys::{Object, Promise, Reflect};
+use js_sys::Promise;
 use std::io;
 use std::ops::Range;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{
-    AbortSignal, FileSystemDirectoryHandle, FileSystemFileHandle, FileSystemGetDirectoryOptions,
-    FileSystemGetFileOptions,
+    FileSystemDirectoryHandle, FileSystemFileHandle, FileSystemGetDirectoryOptions, FileSystemGetFileOptions,
 };
-
-/// Tabs of one browser in one room.
-pub const SLOTS_MAX: u32 = 64;
 
 /// Next to the rooms' directories.
 const BROWSER_FILE: &str = "browser";
@@ -37,82 +32,44 @@ const CLOSED_SLOT_WAIT_MAX: Duration = Duration::from_secs(10);
 const REOPEN_ATTEMPTS_MAX: u32 = 40;
 const REOPEN_INTERVAL_MS: u32 = 50;
 
-#[wasm_bindgen]
-extern "C" {
-    // web-sys keeps its `LockManager` behind a flag for unstable interfaces.
-    #[wasm_bindgen(js_namespace = ["navigator", "locks"], js_name = request, catch)]
-    fn lock_request(name: &str, options: &JsValue, callback: &JsValue) -> Result<Promise, JsValue>;
-}
-
-/// A Web Lock, released when this is dropped or the worker ends in whatever way.
-#[derive(Debug)]
-pub struct Lock {
-    release: js_sys::Function,
-}
-
-impl Drop for Lock {
-    fn drop(&mut self) {
-        let _cannot_fail = self.release.call0(&JsValue::NULL);
-    }
-}
-
-/// Takes a lock, waiting for at most `wait`, or not at all. `None` if it was not released in time.
-async fn lock(name: &str, wait: Option<Duration>) -> Result<Option<Lock>, JsValue> {
-    let options = Object::new();
-    match wait {
-        None => Reflect::set(&options, &"ifAvailable".into(), &JsValue::TRUE)?,
-        Some(wait) => {
-            let signal = AbortSignal::timeout_with_u32(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX));
-            Reflect::set(&options, &"signal".into(), &signal)?
-        }
-    };
-    let (sender, receiver) = oneshot::channel();
-    let callback = Closure::once(move |granted: JsValue| -> JsValue {
-        if granted.is_null() {
-            return JsValue::UNDEFINED;
-        }
-        let mut sender = Some(sender);
-        // The browser holds the lock until this promise is resolved.
-        Promise::new(&mut |release, _| {
-            let _nobody_waits = sender.take().map(|sender| sender.send(Lock { release }));
-        })
-        .into()
-    });
-    let ended = JsFuture::from(lock_request(name, &options, callback.as_ref())?);
-    // The request stays pending while the lock is held, so it ends first only if the lock was refused.
-    let granted = select(receiver, ended).await;
-    drop(callback);
-    Ok(match granted {
-        Either::Left((lock, _)) => lock.ok(),
-        Either::Right(_) => None,
-    })
-}
-
 /// A slot that belongs to this tab until it is dropped.
 #[derive(Debug)]
 pub struct Slot {
     pub number: u32,
     _lock: Lock,
+    /// Says that it is held by a stand-in.
+    _mark: Option<Lock>,
 }
 
 /// Takes `preferred` if it comes free soon, else the lowest free one of these slots. `None`: there are none, or no locks.
-pub async fn take_slot(room: &RoomName, slots: &Range<u32>, preferred: Option<FormerSlot>) -> Option<Slot> {
-    if let Some(FormerSlot { number, is_closed }) = preferred.filter(|slot| slots.contains(&slot.number)) {
+pub async fn take_slot(start: &Start, slots: &Range<u32>) -> Option<Slot> {
+    let take = async |number, wait| {
+        let taken = lock(&slot_lock(&start.room, number), wait).await;
+        taken.map(|taken| Some(Slot { number, _lock: taken?, _mark: None }))
+    };
+    let mark = async |number| lock(&(slot_lock(&start.room, number) + "/stand-in"), Wait::Never).await;
+
+    if let Some(number) = start.stands_in {
+        let slot = take(number, Wait::Never).await.ok()??;
+        return Some(Slot { _mark: mark(number).await.ok()?, ..slot });
+    }
+    if let Some(FormerSlot { number, is_closed }) =
+        start.former_slot.filter(|slot| slots.contains(&slot.number))
+    {
         let wait = if is_closed { CLOSED_SLOT_WAIT_MAX } else { SLOT_WAIT_MAX };
-        if let Ok(Some(lock)) = lock(&lock_name(room, number), Some(wait)).await {
-            return Some(Slot { number, _lock: lock });
+        if let Ok(Some(slot)) = take(number, Wait::For(wait)).await {
+            return Some(slot);
         }
     }
     for number in slots.clone() {
-        if let Some(lock) = lock(&lock_name(room, number), None).await.ok()? {
-            return Some(Slot { number, _lock: lock });
+        // A stand-in gives way to a tab that waits for its slot.
+        let has_stand_in = start.channel.is_some() && mark(number).await.ok()?.is_none();
+        let wait = if has_stand_in { Wait::For(SLOT_WAIT_MAX) } else { Wait::Never };
+        if let Some(slot) = take(number, wait).await.ok()? {
+            return Some(slot);
         }
     }
     None
-}
-
-fn lock_name(room: &RoomName, slot: u32) -> String {
-    format!("wordraft/{room}/slot-{slot}")
 }
 
 /// A directory of the origin's private file system.
@@ -137,7 +94,7 @@ impl Directory {
             name => name,
         };
         let room = Directory::root().await?.directory(name).await?;
-        room.directory(&format!("slot-{}", slot.number)).await
+        room.directory(&slot_folder(slot.number)).await
     }
 
     async fn directory(&self, name: &str) -> Result<Directory, io::Error> {
@@ -168,7 +125,7 @@ impl Directory {
 
 /// The failure domain shared by all tabs of this browser.
 pub async fn browser_domain(fresh: [u8; 8]) -> Result<u64, io::Error> {
-    let lock = lock("wordraft/browser", Some(SLOT_WAIT_MAX)).await;
+    let lock = lock("wordraft/browser", Wait::For(SLOT_WAIT_MAX)).await;
     let file = Directory::root().await?.open(BROWSER_FILE).await?;
     let domain = match file.read_all()?.try_into() {
         Ok(known) => known,

@@ -1,6 +1,7 @@
-//! A WebSocket to the relay. Bulk data is paced and sent in pieces, so that it does not delay control frames.
+//! A WebSocket to the relay, or a line to that of a tab. Bulk data is paced and sent in pieces, so that it does not delay control frames.
 
 use super::clock::after;
+use super::line::{Line, TabRelay};
 use super::signal::{Signal, Signals};
 use super::transport::{LinkEvent, LinkSignal};
 use base::limits;
@@ -11,6 +12,7 @@ use node::wire::cutter::Cutter;
 use node::wire::outbox::{Offered, Outbox};
 use node::wire::pieces::{Arrived, Joiner, PieceError};
 use node::wire::session::{Class, ClientFrame};
+use std::rc::Rc;
 use wasm_bindgen::prelude::*;
 use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
@@ -20,7 +22,7 @@ const PUMP_INTERVAL: Duration = Duration::from_millis(2);
 
 /// A socket that closes when it is dropped.
 pub struct Socket {
-    socket: WebSocket,
+    wire: Wire,
     /// The session version that the relay speaks.
     version: u8,
     connection: u64,
@@ -32,18 +34,21 @@ pub struct Socket {
     held: Option<(f64, usize)>,
     is_too_slow: bool,
     pump: Option<Timeout>,
-    _on_message: Closure<dyn FnMut(MessageEvent)>,
-    _on_close: Closure<dyn FnMut(CloseEvent)>,
 }
 
-impl Socket {
-    pub fn open(url: &str, connection: u64, signals: &Signals) -> Result<Socket, JsValue> {
+enum Wire {
+    Web {
+        socket: WebSocket,
+        _on_message: Closure<dyn FnMut(MessageEvent)>,
+        _on_close: Closure<dyn FnMut(CloseEvent)>,
+    },
+    Tabs(Line),
+}
+
+impl Wire {
+    fn open(url: &str, tell: Rc<dyn Fn(LinkEvent)>) -> Result<Wire, JsValue> {
         let socket = WebSocket::new(&format!("{url}?session={SESSION_VERSION}"))?;
         socket.set_binary_type(BinaryType::Arraybuffer);
-        let tell = {
-            let signals = signals.clone();
-            move |what| signals.send(Signal::Link(LinkSignal { connection, what }))
-        };
         let on_close = {
             let tell = tell.clone();
             Closure::new(move |event: CloseEvent| tell(LinkEvent::Closed { reason: reason_of(&event) }))
@@ -51,8 +56,28 @@ impl Socket {
         let on_message = Closure::new(move |event: MessageEvent| tell(LinkEvent::Message(event.data())));
         socket.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         socket.set_onclose(Some(on_close.as_ref().unchecked_ref()));
+        Ok(Wire::Web { socket, _on_message: on_message, _on_close: on_close })
+    }
+}
+
+impl Socket {
+    /// Connects to `url`, unless there is a relay in a tab.
+    pub fn open(
+        url: &str,
+        in_tab: Option<&TabRelay>,
+        connection: u64,
+        signals: &Signals,
+    ) -> Result<Socket, JsValue> {
+        let tell = {
+            let signals = signals.clone();
+            Rc::new(move |what| signals.send(Signal::Link(LinkSignal { connection, what })))
+        };
+        let wire = match in_tab {
+            Some(relay) => Wire::Tabs(Line::open(relay, tell)?),
+            None => Wire::open(url, tell)?,
+        };
         Ok(Socket {
-            socket,
+            wire,
             version: SESSION_VERSION,
             connection,
             signals: signals.clone(),
@@ -62,8 +87,6 @@ impl Socket {
             held: None,
             is_too_slow: false,
             pump: None,
-            _on_message: on_message,
-            _on_close: on_close,
         })
     }
 
@@ -82,15 +105,18 @@ impl Socket {
     }
 
     fn give(&self, message: &[u8]) {
-        // Fails only on a closing socket, whose close event follows.
-        let _closing = self.socket.send_with_u8_array(message);
+        match &self.wire {
+            // Fails only on a closing socket, whose close event follows.
+            Wire::Web { socket, .. } => _ = socket.send_with_u8_array(message),
+            Wire::Tabs(line) => line.send(message),
+        }
     }
 
     /// Queues a frame. Small control frames are sent immediately, unless they would overtake earlier ones on a fast
     /// connection. Excess bulk data is dropped, as at the relay, and requested again.
     pub fn offer(&mut self, class: Class, bytes: usize, frame: ClientFrame) {
         let is_small = class == Class::Control && bytes <= limits::PIECE_BYTES_MIN;
-        if is_small && self.cutter.lets_pass(&self.outbox) {
+        if is_small && self.cutter.lets_pass(&self.outbox) || matches!(self.wire, Wire::Tabs(_)) {
             return self.send(&frame);
         }
         self.is_too_slow |= self.outbox.offer(class, bytes, frame) == Offered::TooSlow;
@@ -144,15 +170,17 @@ impl Socket {
 
     /// Bytes that the browser has taken and not sent.
     fn unsent_bytes(&self) -> usize {
-        self.socket.buffered_amount() as usize
+        if let Wire::Web { socket, .. } = &self.wire { socket.buffered_amount() as usize } else { 0 }
     }
 }
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        self.socket.set_onmessage(None);
-        self.socket.set_onclose(None);
-        let _closed_already = self.socket.close();
+        if let Wire::Web { socket, .. } = &self.wire {
+            socket.set_onmessage(None);
+            socket.set_onclose(None);
+            let _closed_already = socket.close();
+        }
     }
 }
 
@@ -185,7 +213,7 @@ mod tests {
     fn on_a_fast_connection_control_frames_arrive_in_their_order() {
         js_sys::Function::new_no_args(SLUGGISH).call0(&JsValue::NULL).unwrap();
         let (signals, _inbox) = signal::queue();
-        let mut socket = Socket::open("ws://relay/ws/lobby", 1, &signals).unwrap();
+        let mut socket = Socket::open("ws://relay/ws/lobby", None, 1, &signals).unwrap();
         while socket.cutter.piece_bytes() < limits::PIECE_BYTES_MAX {
             socket.cutter.sent(limits::PIECE_BYTES_MAX, Duration::ZERO);
         }
@@ -196,7 +224,8 @@ mod tests {
             socket.offer(Class::Control, bytes, ClientFrame::Send { to, class: Class::Control, frame });
         }
         while !socket.outbox.is_empty() || socket.pump.is_some() {
-            js_sys::Reflect::set(&socket.socket, &"bufferedAmount".into(), &0.into()).unwrap();
+            let Wire::Web { socket: mock, .. } = &socket.wire else { unreachable!() };
+            js_sys::Reflect::set(mock, &"bufferedAmount".into(), &0.into()).unwrap();
             socket.pump();
         }
         let given = js_sys::Reflect::get(&js_sys::global(), &"given".into()).unwrap();

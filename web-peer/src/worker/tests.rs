@@ -34,6 +34,8 @@ fn start_in(name: &str) -> Start {
         hidden: false,
         former_slot: None,
         record: false,
+        channel: None,
+        stands_in: None,
     }
 }
 

@@ -1,6 +1,7 @@
 //! The connection to a relay: handshake, keep-alives, and reconnection, to another relay if there is one.
 
 use super::clock::{after, scope};
+use super::line::TabRelay;
 use super::signal::{Signal, Signals};
 use super::socket::Socket;
 use crate::bridge::{Connection, Relays, Remedy};
@@ -45,6 +46,8 @@ pub enum LinkEvent {
 pub struct Credentials {
     /// The relay that has served the page.
     pub origin: String,
+    /// On the static site, this takes its place.
+    pub in_tab: Option<TabRelay>,
     pub room: RoomName,
     pub token: Option<Credential>,
     pub identity: Identity,
@@ -179,7 +182,7 @@ impl Link {
         self.connection += 1;
         self.news = Some(Connection::Connecting);
         let url = format!("{}/ws/{}", self.relays.current().replacen("http", "ws", 1), self.credentials.room);
-        match Socket::open(&url, self.connection, &self.signals) {
+        match Socket::open(&url, self.credentials.in_tab.as_ref(), self.connection, &self.signals) {
             Ok(socket) => {
                 let timer = self.timer(self.relays.timeout(), LinkEvent::HandshakeTooSlow);
                 self.state = State::Handshaking(socket, timer);
@@ -198,6 +201,10 @@ impl Link {
 
     /// Probes the relay over HTTP first: after several failed WebSockets, Firefox delays the next by up to a minute.
     fn probe(&mut self) {
+        if self.credentials.in_tab.is_some() {
+            return self.open();
+        }
+
         let timer = self.timer(self.relays.timeout(), LinkEvent::HandshakeTooSlow);
         self.state = State::Waiting(timer);
         let (connection, signals) = (self.connection, self.signals.clone());

@@ -6,6 +6,7 @@ mod compress;
 mod index;
 #[cfg(feature = "release")]
 mod reorder;
+pub mod site;
 #[cfg(feature = "release")]
 mod split;
 

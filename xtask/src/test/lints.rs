@@ -103,16 +103,22 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
 }
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
+    const SERVICE_WORKER: &str = "web-peer/site/offline.js";
     let tool = |name| workspace.command(test_tools::javascript_tool(workspace, name));
     let (biome, package) = (["ci", "--error-on-warnings"], workspace.root().join("bindings/javascript"));
     check(tool("biome").args(biome).current_dir(&package))?;
-    check(
-        tool("biome")
-            .args(biome)
-            .arg("--config-path")
-            .arg(package)
-            .args(["xtask/compatibility/exports.mjs", "web-peer/translation.js"]),
-    )?;
+    check(tool("biome").args(biome).arg("--config-path").arg(package).args([
+        "xtask/compatibility/exports.mjs",
+        "web-peer/translation.js",
+        SERVICE_WORKER,
+    ]))?;
+    check(tool("tsc").args(super::packages::TSC).args([
+        "--allowJs",
+        "--checkJs",
+        "--lib",
+        "es2022,webworker",
+        SERVICE_WORKER,
+    ]))?;
     check(tool("tsc").args(super::packages::TSC).arg("bindings/javascript/lib/index.d.ts"))
 }
 

@@ -354,6 +354,7 @@ impl Shard {
             Page::Released => {
                 run.tally
                     .must("Released page", "optimised for size, and split", || page::build(workspace))?;
+                run.tally.must("Static site", "from that page", || page::write_site(workspace))?;
             }
         }
         let mut tests: Vec<_> = programs.ignored(workspace, Some(self.suite.name)).collect();

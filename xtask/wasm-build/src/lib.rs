@@ -20,12 +20,13 @@ pub const RELEASE_TOOL: [&str; 2] =
     ["--features=page/release", "--config=profile.dev.package.brotli.opt-level=2"];
 pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
 
-const WORKERS: [&str; 3] = ["worker", "counter", "counter_with_dictionaries"];
+const WORKERS: [&str; 6] =
+    ["worker", "counter", "counter_with_dictionaries", "answers", "answers_with_dictionaries", "tab_relay"];
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 /// Debian 12 uses the first name, later releases the second.
 const LINKERS: [&str; 2] = ["wasm-ld-14", "wasm-ld"];
-const PAGE_SOURCES: [&str; 11] = [
+const PAGE_SOURCES: [&str; 12] = [
     ".cargo",
     "Cargo.lock",
     "Cargo.toml",
@@ -34,6 +35,7 @@ const PAGE_SOURCES: [&str; 11] = [
     "proofs/linearizability",
     "proofs/simulation",
     "proofs/simulator",
+    "relay/local",
     "shared",
     "web-peer",
     "xtask/page",

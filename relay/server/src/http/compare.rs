@@ -95,7 +95,7 @@ async fn answer(access: Access, mut ask: Ask<Compare>, sides: Sides) -> ApiResul
     let compare = move |cluster: Blocking| {
         cluster.load_lemmas(&mut ask)?;
         let reference = match list {
-            Some(list) => (list.name().to_owned(), Reference::List(list.read(&cluster)?)),
+            Some(list) => (list.name().to_owned(), Reference::List(cluster.read_list(&list)?)),
             None => (other_name, Reference::Count(StoredCount::new(&cluster, other)?)),
         };
         Ok(ask.compare((name, StoredCount::new(&cluster, target)?), reference, Some(cluster.budget()))?)

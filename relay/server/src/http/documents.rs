@@ -350,13 +350,8 @@ pub async fn content(
 pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange) -> ApiResult<Response> {
     let document = node.document(document).await?;
     let end = range.end.map_or(document.bytes, |end| end.min(document.bytes));
-    let (start, mut next) = (range.start.unwrap_or(0).min(end), 0);
-    let parts = document.blocks.into_iter().filter_map(move |block| {
-        let first = next;
-        next += u64::from(block.bytes);
-        let [from, to] = [start, end].map(|at| (at.clamp(first, next) - first) as usize);
-        (from < to).then_some((block, from..to))
-    });
+    let start = range.start.unwrap_or(0).min(end);
+    let parts: Vec<_> = stored::parts_of(&document.blocks, start..end).collect();
     let read = move |(block, part)| {
         let node = node.clone();
         async move { node.read_block(block).await.map(|bytes| bytes.slice(part)) }

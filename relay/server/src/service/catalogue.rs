@@ -1,32 +1,19 @@
 //! A copy of the list of texts that requests share. In a large room, making one costs more than most questions.
 
-use super::chosen::AllFields;
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
+use base::ids::DocumentId;
 use futures_util::future::try_join;
 use node::api::{Reply, Request};
-use node::sources::Sources;
-use node::state_machine::Document;
+use node::state_machine::{Document, TextFields};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
+use stored::Catalogue;
+use stored::chosen::{AllFields, Stored};
 
 /// A room that nobody queries should not hold its list twice.
 const KEPT_FOR: Duration = Duration::from_secs(60);
-
-/// All texts of a room, sorted by id, and their fields.
-#[derive(Debug)]
-pub struct Catalogue {
-    version: u64,
-    pub texts: Vec<Document>,
-    pub fields: Arc<AllFields>,
-}
-
-impl Catalogue {
-    pub fn sources(&self) -> Sources<'_> {
-        Sources::new(&self.texts, &self.fields)
-    }
-}
 
 #[derive(Debug, Default)]
 pub struct CatalogueCache(Mutex<Option<Arc<Catalogue>>>);
@@ -53,6 +40,27 @@ impl CatalogueCache {
 }
 
 impl NodeHandle {
+    /// The fields of all texts.
+    pub async fn fields(&self) -> ServiceResult<AllFields> {
+        self.list_fields(None).await
+    }
+
+    pub async fn fields_of(&self, document: DocumentId) -> ServiceResult<TextFields> {
+        Ok(self.list_fields(Some(document)).await?.remove(&document).unwrap_or_default())
+    }
+
+    async fn list_fields(&self, document: Option<DocumentId>) -> ServiceResult<AllFields> {
+        unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields) => fields)
+    }
+
+    /// The texts that `which` selects, sorted by name. Commas separate ids, names, and conditions such as
+    /// `author=Jane Austen & year<1815`. `*` selects all texts. An empty string selects the permanent ones, or else the temporary ones.
+    /// Also returns the fields of all texts.
+    pub async fn list_texts(&self, which: &str, stored: Stored) -> ServiceResult<(Vec<Document>, AllFields)> {
+        let catalogue = self.catalogue().await?;
+        Ok((catalogue.choose(which, stored)?.texts, AllFields::clone(&catalogue.fields)))
+    }
+
     /// Has every change that was acknowledged before the call.
     pub(crate) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
         // The version is read first. If the lists turn out newer, it will never be current again.

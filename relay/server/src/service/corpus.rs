@@ -1,66 +1,33 @@
-//! The cluster's stored texts and counts as a [`Corpus`].
+//! The cluster as the [`Source`] of a question's texts and counts.
 //!
 //! Questions are synchronous and CPU-bound, so each runs on a blocking thread, which waits for the node when it needs a block.
 
 use super::ServiceResult;
-use super::chosen::{AllFields, Chosen, Stored, choose_within, no_field};
-use super::sides::is_count_of;
-use super::table::{self, BLOCKS_AHEAD, result_of};
+use super::table::{self, BLOCKS_AHEAD};
 use crate::budget::{self, Interest, QuestionBudget, Queue};
 use crate::driver::{NodeHandle, cores};
-use base::ids::{DocumentId, Hash, JobId};
-use base::limits;
+use base::ids::{DocumentId, JobId};
 use bytes::Bytes;
 use futures_util::future::{OptionFuture, join_all};
-use futures_util::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
-use node::api::{ErrorCode, RequestError};
-use node::authorship;
-use node::sources::own_fields;
-use node::state_machine::{BlockRef, Document, Job, JobKind};
-use parking_lot::Mutex;
-use questions::fields::value_of;
+use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
+use node::api::RequestError;
+use node::state_machine::{BlockRef, Document, Job};
 use questions::survey::{Order, Take};
-use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
-use search::{Segment, Segmenter};
-use std::collections::HashMap;
+use questions::{Budget, Count};
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
+use stored::{CorpusError, Selected, Source, result_of};
 use words::{Entry, Mode, Totals};
 
-/// A node accepts only [`limits::REQUESTS_WAITING_MAX`] requests, and a job can have more texts.
+/// A node accepts only [`base::limits::REQUESTS_WAITING_MAX`] requests, and a job can have more texts.
 const LOOKUPS_AT_ONCE: usize = 512;
 
 /// A scan requests small blocks together, up to this size.
 const BATCH_BYTES: u32 = 128 << 10;
-/// Added to the size of each piece, so that all scans of a room stay below [`limits::STORE_OPERATIONS_MAX`].
-const PIECE_COST: u32 = 4 << 10;
-
-/// The number of words in a text, by content and mode.
-static SIZES: LazyLock<Mutex<HashMap<(Hash, Mode), u64>>> = LazyLock::new(Mutex::default);
-
-/// Why a question about stored texts failed.
-#[derive(Debug)]
-pub struct CorpusError(pub RequestError);
+/// Added to the size of each block, so that all scans of a room stay below [`base::limits::STORE_OPERATIONS_MAX`].
+const BLOCK_COST: u32 = 4 << 10;
 
 type Result<T> = std::result::Result<T, CorpusError>;
-
-impl From<RequestError> for CorpusError {
-    fn from(error: RequestError) -> CorpusError {
-        CorpusError(error)
-    }
-}
-
-impl From<questions::Error> for CorpusError {
-    fn from(error: questions::Error) -> CorpusError {
-        let code = match error.kind {
-            ErrorKind::Invalid => ErrorCode::BadRequest,
-            ErrorKind::NotFound => ErrorCode::NotFound,
-            ErrorKind::TooLarge => ErrorCode::TooLarge,
-        };
-        RequestError { code, message: error.message, hint: error.hint.to_owned() }.into()
-    }
-}
 
 fn aborted(why: impl std::fmt::Display) -> RequestError {
     super::defect(format!("the search ended early: {why}"))
@@ -137,42 +104,13 @@ fn in_parallel<I: Send, T: Send>(
     })
 }
 
-/// The texts and word rules of a question.
-pub struct Selected {
-    pub mode: Mode,
-    pub documents: Vec<Document>,
-    /// Of all texts in the room.
-    fields: Arc<AllFields>,
-    /// Their count, if the question needs one.
-    pub job: Option<Arc<Job>>,
-    /// What was left out.
-    pub warnings: Vec<String>,
-}
-
-impl Selected {
-    /// Replaces names by [`authorship::labels`], and sorts the texts by those.
-    pub fn label(&mut self) {
-        let labels = authorship::labels(self.documents.iter(), &self.fields);
-        if !labels.is_empty() {
-            for text in &mut self.documents {
-                labels.get(&text.id).inspect(|label| text.name.clone_from(label));
-            }
-            self.documents.sort_by_cached_key(|text| super::sort_key(&text.name));
-        }
-    }
-}
-
 impl Blocking {
     /// The texts that `which` selects.
     pub(crate) fn select(&self, which: &str, mode: Mode) -> ServiceResult<Selected> {
-        let which = self.wait(self.node.texts_of_job(which))?;
+        let job = self.wait(OptionFuture::from(which.trim().parse().ok().map(|id| self.node.job(id))))?;
         let catalogue = self.wait(self.node.catalogue())??;
         let mode = self.wait(self.node.mode_in_use(mode))??;
-
-        let fields = catalogue.fields.clone();
-        let Chosen { texts, warnings } =
-            choose_within(&catalogue.texts, &fields, &which, Stored::Once, &|| self.checkpoint())?;
-        Ok(Selected { mode, documents: texts, fields, job: None, warnings })
+        catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())
     }
 }
 
@@ -199,19 +137,7 @@ impl NodeHandle {
         if texts.job.is_some() {
             return Ok(texts.job.clone());
         }
-
-        let ids = texts.documents.iter().map(|text| text.id).collect();
-        let mut jobs = self.jobs().await?;
-        jobs.retain(|job| is_count_of(job, &ids, (texts.mode, JobKind::Words)) && result_of(job).is_ok());
-        Ok(jobs.into_iter().max_by_key(|job| (job.submitted_at, job.id)).map(Arc::new))
-    }
-
-    /// A job's id stands for its texts, whose ids might not fit into a URL. Anything else is returned unchanged.
-    async fn texts_of_job(&self, which: &str) -> String {
-        match OptionFuture::from(which.trim().parse().ok().map(|id| self.job(id))).await {
-            Some(Ok(job)) => job.documents.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
-            _ => which.to_owned(),
-        }
+        Ok(texts.newest_count(&self.jobs().await?).cloned().map(Arc::new))
     }
 
     async fn documents_by_id(&self, ids: &[DocumentId]) -> ServiceResult<Vec<Document>> {
@@ -220,199 +146,40 @@ impl NodeHandle {
     }
 }
 
-pub struct StoredCorpus {
-    cluster: Blocking,
-    selected: Selected,
-    texts: Vec<Text>,
-    /// Of a scan.
-    threads: usize,
-    has_scanned: AtomicBool,
-}
-
-impl StoredCorpus {
-    pub fn new(cluster: Blocking, selected: Selected) -> StoredCorpus {
-        let texts = selected.documents.iter().map(|Document { id, name, .. }| {
-            let fields = Arc::new(own_fields(selected.fields.get(id)));
-            Text { id: id.to_string(), name: name.clone(), fields }
-        });
-        // One of the threads is usually waiting for a block.
-        let threads = cores() + 1;
-        StoredCorpus {
-            cluster,
-            texts: texts.collect(),
-            selected,
-            threads,
-            has_scanned: AtomicBool::new(false),
-        }
-    }
-
-    /// Each thread of a scan holds words or texts of its own. A question that runs out of memory therefore starts over with fewer, so
-    /// that a machine with more cores refuses no more.
-    pub fn answer<T>(mut self, ask: impl Fn(&StoredCorpus) -> Result<T>) -> Result<T> {
-        loop {
-            let answer = ask(&self);
-            let is_too_large =
-                matches!(&answer, Err(CorpusError(error)) if error.code == ErrorCode::TooLarge);
-            if !is_too_large || self.threads == 1 || !self.has_scanned.load(Relaxed) {
-                return answer;
-            }
-            self.threads = self.threads.div_ceil(4);
-        }
-    }
-
-    fn size_key(&self, text: usize) -> (Hash, Mode) {
-        let blocks = self.selected.documents[text].blocks.iter();
-        (Hash::of(&blocks.flat_map(|block| *block.hash.as_bytes()).collect::<Vec<_>>()), self.mode())
-    }
-
-    /// Streams the blocks from a text and byte on. It starts one block early, for the left context of a hit.
-    fn pieces(&self, (first, at): (usize, u64)) -> BoxStream<'_, Result<Piece<Bytes>>> {
-        let mut pieces = Vec::new();
-        for (text, document) in self.selected.documents.iter().enumerate().skip(first) {
-            let (mut offset, last) = (0, document.blocks.len().saturating_sub(1));
-            for index in 0..=last {
-                let block = document.blocks.get(index).copied();
-                pieces.push(Piece { text, offset, block, is_last: index == last });
-                offset += block.map_or(0, |block| u64::from(block.bytes));
-            }
-        }
-        let begun = pieces.partition_point(|piece| piece.text == first && piece.offset <= at);
-        let read = move |Piece { text, offset, block, is_last }: Piece<BlockRef>| async move {
-            let block = OptionFuture::from(block.map(|block| self.cluster.node.read_block(block))).await;
-            Ok(Piece { text, offset, block: block.transpose()?, is_last })
-        };
-        let batches = batches(&pieces[begun.saturating_sub(2)..]);
-        let batches = stream::iter(batches).map(move |batch| join_all(batch.into_iter().map(read)));
-        batches.buffered(BLOCKS_AHEAD).flat_map(stream::iter).boxed()
-    }
-}
-
-/// Groups pieces that are requested together: one large block, or many small ones.
-fn batches(pieces: &[Piece<BlockRef>]) -> Vec<Vec<Piece<BlockRef>>> {
-    let mut filled = 0;
-    let batches = pieces.chunk_by(|piece, _| {
-        filled += PIECE_COST + piece.block.map_or(0, |block| block.bytes);
-        filled = if filled < BATCH_BYTES { filled } else { 0 };
-        filled > 0
-    });
-    batches.map(<[_]>::to_vec).collect()
-}
-
-#[derive(Clone)]
-struct Piece<B> {
-    text: usize,
-    offset: u64,
-    /// `None` if the text is empty.
-    block: Option<B>,
-    is_last: bool,
-}
-
-impl Corpus for StoredCorpus {
-    type Error = CorpusError;
+impl Source for Blocking {
     type Count = StoredCount;
-    const LIMITS_MEMORY: bool = true;
-
-    fn mode(&self) -> Mode {
-        self.selected.mode
-    }
 
     fn budget(&self) -> &dyn Budget {
-        self.cluster.budget()
+        &*self.budget
     }
 
-    fn texts(&self) -> Option<&[Text]> {
-        Some(&self.texts)
+    /// One of them is usually waiting for a block.
+    fn threads(&self) -> usize {
+        cores() + 1
     }
 
-    /// Threads take segments in turn, across texts. The last thread to release a text's state ends that text.
-    fn scan<S: Send + Sync, T: Send>(
-        &self,
-        scan: &Scan,
-        begin: impl Fn(Option<usize>) -> S + Sync,
-        add: impl Fn(&S, &Segment) -> std::result::Result<(), questions::Error> + Sync,
-        end: impl Fn(S) -> std::result::Result<T, questions::Error> + Sync,
-    ) -> Result<Vec<(Text, T)>> {
-        let source = Mutex::new((self.pieces(scan.start), None));
-        let next = || -> Result<_> {
-            let (pieces, current) = &mut *source.lock();
-            while !scan.stop.load(Relaxed)
-                && let Some(piece) = self.cluster.wait(pieces.next())?
-            {
-                let Piece { text, offset, block, is_last } = piece?;
-                let block = block.unwrap_or_default();
-                let (state, segmenter) = current.get_or_insert_with(|| {
-                    (Arc::new(begin(Some(text))), Segmenter::from_position(&scan.query, scan.span, offset))
-                });
-                if is_last {
-                    let last = current
-                        .take()
-                        .map(|(state, rest)| rest.finish_with(&block).map(|segment| (text, state, segment)));
-                    return Ok(last.transpose().map_err(questions::Error::from)?);
-                }
-                if let Some(segment) = segmenter.push(&block).map_err(questions::Error::from)? {
-                    return Ok(Some((text, state.clone(), segment)));
-                }
-            }
-            Ok(None)
-        };
-
-        let work = || -> Result<_> {
-            let mut results = Vec::new();
-            while let Some((text, state, segment)) = next()? {
-                // Stop before releasing the state, or another thread could end an incomplete text.
-                add(&state, &segment).inspect_err(|_| scan.stop.store(true, Relaxed))?;
-                if let Some(state) = Arc::into_inner(state).filter(|_| !scan.stop.load(Relaxed)) {
-                    results.push((text, end(state)?));
-                }
-            }
-            Ok(results)
-        };
-
-        self.has_scanned.store(true, Relaxed);
-        let results =
-            in_parallel(0..self.threads, &|_| work().inspect_err(|_| scan.stop.store(true, Relaxed)))?;
-        let mut results: Vec<_> = results.into_iter().flatten().collect();
-        results.sort_unstable_by_key(|(text, _)| *text);
-        Ok(results.into_iter().map(|(text, result)| (self.texts[text].clone(), result)).collect())
+    fn on_threads<T: Send>(&self, threads: usize, work: impl Fn() -> Result<T> + Sync) -> Result<Vec<T>> {
+        in_parallel(0..threads, &|_| work())
     }
 
-    fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool> {
-        Ok(super::survey::survey(&self.cluster, &self.selected.documents, order, take)?)
+    fn read(&self, blocks: Vec<BlockRef>) -> impl Iterator<Item = ServiceResult<Bytes>> + Send {
+        let read =
+            |batch: Vec<BlockRef>| join_all(batch.into_iter().map(|block| self.node.read_block(block)));
+        let mut blocks = stream::iter(stored::batches(&blocks, BATCH_BYTES, BLOCK_COST))
+            .map(read)
+            .buffered(BLOCKS_AHEAD)
+            .flat_map(stream::iter)
+            .boxed();
+        std::iter::from_fn(move || self.wait(blocks.next()).unwrap_or_else(|ended| Some(Err(ended))))
     }
 
-    fn field(&self, name: &str) -> Result<Vec<Option<String>>> {
-        let values: Vec<_> = self.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
-        if !values.is_empty() && values.iter().all(Option::is_none) {
-            let message = format!("none of these texts has the field \"{name}\"");
-            return Err(no_field(self.selected.fields.values(), &message).into());
-        }
-        Ok(values)
+    fn survey(&self, texts: &[Document], order: &Order, take: Take<'_>) -> Result<bool> {
+        Ok(super::survey::survey(self, texts, order, take)?)
     }
 
-    fn values_everywhere(&self, name: &str) -> Vec<String> {
-        self.selected.fields.values().filter_map(|fields| value_of(fields, name).cloned()).collect()
-    }
-
-    fn bytes(&self) -> Option<u64> {
-        Some(self.selected.documents.iter().map(|text| text.bytes).sum())
-    }
-
-    fn finished_count(&self) -> Result<Option<StoredCount>> {
-        let job = self.cluster.wait(self.cluster.node.count_of(&self.selected))??;
-        job.map(|job| StoredCount::new(&self.cluster, job)).transpose()
-    }
-
-    fn cached_size(&self, text: usize) -> Option<u64> {
-        let key = self.size_key(text);
-        SIZES.lock().get(&key).copied()
-    }
-
-    fn cache_size(&self, text: usize, words: u64) {
-        let (key, mut sizes) = (self.size_key(text), SIZES.lock());
-        if sizes.len() >= limits::SIZES_KNOWN_MAX {
-            sizes.clear();
-        }
-        sizes.insert(key, words);
+    fn finished_count(&self, texts: &Selected) -> Result<Option<StoredCount>> {
+        let job = self.wait(self.node.count_of(texts))??;
+        job.map(|job| StoredCount::new(self, job)).transpose()
     }
 }
 

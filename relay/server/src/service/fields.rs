@@ -1,8 +1,6 @@
 //! Sets the fields (metadata) of stored texts, resolving names and paths to documents.
 
 use super::ServiceResult;
-use super::chosen::{AllFields, refusal, unknown};
-use super::names::Names;
 use crate::driver::NodeHandle;
 use api::OtherVersions;
 use base::ids::DocumentId;
@@ -11,6 +9,8 @@ use node::sources::{Sources, TABLE};
 use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
 use questions::fields::{normalised, value_of};
 use std::collections::{BTreeMap, BTreeSet};
+use stored::chosen::{AllFields, refusal, unknown};
+use stored::names::Names;
 
 impl NodeHandle {
     /// Sets fields of the texts with these names or ids. An empty value removes a field. Returns the number of texts.
@@ -140,8 +140,8 @@ fn resolve(
 
 #[cfg(test)]
 mod tests {
-    use super::super::chosen::tests::{document, files};
     use super::*;
+    use stored::samples::{document, files};
 
     #[test]
     fn texts_are_described_by_name_or_id_and_none_if_one_is_unknown() {

@@ -1,7 +1,5 @@
 //! Stores the texts of an uploaded file while it is being read.
 
-use super::chosen::AllFields;
-use super::names::some_of;
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use crate::intake::{self, Event, Extracted, Extraction, Preview, Refusal, Task, Unreadable};
@@ -18,6 +16,8 @@ use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fie
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
+use stored::chosen::AllFields;
+use stored::names::some_of;
 use tokio::sync::{Semaphore, mpsc};
 
 /// The capacity of the channel to the reader.

@@ -4,12 +4,10 @@
 
 mod archive;
 mod catalogue;
-mod chosen;
 mod corpus;
 mod fields;
 mod files;
 mod keys;
-mod names;
 mod one_text;
 mod report;
 mod requests;
@@ -21,13 +19,11 @@ mod upload;
 mod word_lists;
 
 pub(crate) use catalogue::CatalogueCache;
-pub use chosen::Stored;
 pub(crate) use corpus::Admitted;
-pub use corpus::{Blocking, CorpusError, Selected, StoredCorpus, StoredCount};
+pub use corpus::{Blocking, StoredCount};
 pub use files::{StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
 pub use local::{stop_list, stop_lists};
-pub use names::some_of;
 pub use questions::fields::value_of;
 #[doc(hidden)] // The released names.
 pub use questions::{
@@ -37,15 +33,13 @@ pub use questions::{
 pub use report::report;
 pub(crate) use rounds::Round;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
-pub use table::{StoredTable, deleted_result, result_of};
+pub use stored::chosen::Stored;
+pub use stored::names::some_of;
+pub(crate) use stored::request_error;
+pub use stored::{CorpusError, Selected, ServiceResult, StoredCorpus, deleted_result, result_of};
+pub use table::StoredTable;
 
 use node::api::{ErrorCode, RequestError};
-
-pub type ServiceResult<T> = Result<T, RequestError>;
-
-pub(crate) fn request_error(code: ErrorCode, message: impl Into<String>, hint: &str) -> RequestError {
-    RequestError { code, message: message.into(), hint: hint.to_owned() }
-}
 
 pub(crate) fn defect(message: impl Into<String>) -> RequestError {
     request_error(ErrorCode::Internal, message, "this is a bug in wordraft: please report it")

@@ -1,6 +1,5 @@
 //! Rounds of hand-ins. A round is a key, and its texts are ordinary ones with the field `round`. See `docs/decisions/0018-hand-ins.md`.
 
-use super::chosen::AllFields;
 use super::{ServiceResult, if_found, request_error};
 use crate::driver::NodeHandle;
 use api::{HandInView, HandedIn, ROUND_FIELD, ROUNDS_MAX, RoundState};
@@ -12,6 +11,7 @@ use node::sources::{REPLACED_BY, own_fields};
 use node::state_machine::{Author, Condition, Document, FIELDS_MAX, Key, TextFields};
 use questions::fields::{ValueKey, normalised, value_of};
 use serde::{Deserialize, Serialize};
+use stored::chosen::AllFields;
 
 const KEY_PREFIX: &str = "wordraft/rounds/";
 

@@ -1,33 +1,15 @@
 //! Finds or starts the counts that questions need. Concurrent questions about the same texts share one job.
 
-use super::catalogue::Catalogue;
-use super::chosen::{Stored, choose_within};
-use super::table::result_of;
 use super::{Blocking, ServiceResult, request_error};
 use crate::budget::Queue;
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::try_join;
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{Document, Job, JobKind, JobOptions, JobState, mode_at};
-use questions::selection::has_condition;
-use std::collections::BTreeSet;
+use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
 use std::sync::Arc;
+use stored::sides::{Counted, TOP, common_rules, is_count_of, mode_in_use, refusal, sides};
 use words::Mode;
-
-/// The length of the summary of such a count, the same as the page requests.
-const TOP: u32 = 50;
-
-struct Side {
-    name: String,
-    counted: Counted,
-}
-
-enum Counted {
-    Job(Arc<Job>),
-    /// Sorted by name. That is usually their order on disk too, so a count reads them sequentially.
-    Texts(Vec<DocumentId>),
-}
 
 impl NodeHandle {
     /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
@@ -43,24 +25,12 @@ impl NodeHandle {
         let select = move |cluster: Blocking| {
             let (catalogue, jobs) =
                 cluster.wait(try_join(cluster.node.catalogue(), cluster.node.jobs()))??;
-            ServiceResult::Ok((sides(&cluster, &catalogue, &jobs, &a, &b)?, jobs))
+            ServiceResult::Ok((sides(&catalogue, &jobs, &a, &b, &|| cluster.checkpoint())?, jobs))
         };
         let (sides, jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
         let mode = self.mode_in_use(mode).await?;
 
-        // Texts are counted as the job on the other side was.
-        let mut rules = sides.iter().filter_map(|side| match &side.counted {
-            Counted::Job(job) => Some((job.options.mode, job.kind)),
-            Counted::Texts(_) => None,
-        });
-        let (mode, kind) = rules.next().unwrap_or((mode, JobKind::Words));
-        if let Some((other, _)) = rules.find(|other| (other.0.current(), other.1) != (mode.current(), kind)) {
-            let message = match other.current() == mode.current() {
-                true => "one count is of words, and the other of phrases".to_owned(),
-                false => format!("one count is in the mode {mode}, and the other in {other}"),
-            };
-            return Err(refusal(message, "count the texts of one of them again"));
-        }
+        let (mode, kind) = common_rules(&sides, mode)?;
         let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
@@ -73,10 +43,8 @@ impl NodeHandle {
         Ok([(name_a, a), (name_b, b)])
     }
 
-    /// The mode with its earlier rules, as long as the cluster counts with those. Searches then agree with word lists.
     pub(super) async fn mode_in_use(&self, wanted: Mode) -> ServiceResult<Mode> {
-        let counted = mode_at(self.cluster().await?.level, wanted);
-        Ok(if counted.is_words() { counted } else { wanted })
+        Ok(mode_in_use(self.cluster().await?.level, wanted))
     }
 
     /// The count of exactly these texts. If there is none, it is made now, provided that the client `may_count`.
@@ -144,71 +112,4 @@ impl NodeHandle {
             Err(error) => Err(error),
         }
     }
-}
-
-/// Whether it counts each of these texts once, and no other.
-pub(super) fn is_count_of(job: &Job, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> bool {
-    (job.options.mode, job.kind) == rules
-        && job.documents.len() == documents.len()
-        && job.documents.iter().copied().collect::<BTreeSet<_>>() == *documents
-}
-
-fn sides(
-    cluster: &Blocking,
-    catalogue: &Catalogue,
-    jobs: &[Job],
-    a: &str,
-    b: &str,
-) -> ServiceResult<[Side; 2]> {
-    if a.trim().is_empty() {
-        return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
-    }
-    let a = side(cluster, catalogue, jobs, a)?;
-    if !b.trim().is_empty() {
-        return Ok([a, side(cluster, catalogue, jobs, b)?]);
-    }
-    let mut named: BTreeSet<DocumentId> = match &a.counted {
-        Counted::Job(job) => job.documents.iter().copied().collect(),
-        Counted::Texts(documents) => documents.iter().copied().collect(),
-    };
-    named.extend(catalogue.sources().copies_of(&named).into_keys());
-    let others = choose(cluster, catalogue, "")?;
-    let others: Vec<&Document> = others.iter().filter(|document| !named.contains(&document.id)).collect();
-    let name = match others.as_slice() {
-        [] => return Err(refusal("there are no other texts", "add one to compare with")),
-        [one] => one.name.clone(),
-        several => format!("{} other texts", several.len()),
-    };
-    let others = others.iter().map(|document| document.id).collect();
-    Ok([a, Side { name, counted: Counted::Texts(others) }])
-}
-
-fn side(cluster: &Blocking, catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side> {
-    let id = named.trim().parse::<JobId>().ok();
-    if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
-        result_of(job)?;
-        let first = catalogue.texts.iter().find(|document| job.documents.first() == Some(&document.id));
-        let first = first.map_or("a text that was deleted", |document| &document.name);
-        let name = and_more(first, job.documents.len());
-        return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
-    }
-    let texts = choose(cluster, catalogue, named)?;
-    let first = texts.first().ok_or_else(|| refusal("there are no texts", "add some"))?;
-    let name =
-        if has_condition(named) { named.trim().to_owned() } else { and_more(&first.name, texts.len()) };
-    Ok(Side { name, counted: Counted::Texts(texts.iter().map(|text| text.id).collect()) })
-}
-
-fn choose(cluster: &Blocking, catalogue: &Catalogue, which: &str) -> ServiceResult<Vec<Document>> {
-    Ok(choose_within(&catalogue.texts, &catalogue.fields, which, Stored::Once, &|| cluster.checkpoint())?
-        .texts)
-}
-
-/// `novel.txt and 2 more`.
-fn and_more(first: &str, count: usize) -> String {
-    if count > 1 { format!("{first} and {} more", count - 1) } else { first.to_owned() }
-}
-
-fn refusal(message: impl Into<String>, hint: &str) -> RequestError {
-    request_error(ErrorCode::BadRequest, message, hint)
 }

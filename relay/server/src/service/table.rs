@@ -1,13 +1,13 @@
 //! Reads the word list of a finished job from the cluster, a few blocks at a time: it may be larger than memory.
 
-use super::{Blocking, ServiceResult, request_error};
+use super::{Blocking, ServiceResult};
 use crate::driver::{NodeHandle, cores};
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
-use node::api::{ErrorCode, RequestError};
-use node::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState, TablePart};
+use node::state_machine::{JobResult, TablePart};
 use questions::word_list::{Selected, Selection};
 use std::ops::ControlFlow;
+use stored::damaged;
 use words::{CountedWord, DecodeError, Entry, Merge, Stream, SummaryWord, TableReader, Top, WordRange};
 
 /// The number of blocks to read ahead.
@@ -96,35 +96,6 @@ impl<'a> StoredTable<'a> {
         }
         Err(damaged(DecodeError::Truncated("table")))
     }
-}
-
-/// Blocks are verified by their hashes, so this would be a bug in the writer.
-pub fn damaged(error: DecodeError) -> RequestError {
-    let message = format!("the table of the result cannot be read: {error}");
-    request_error(ErrorCode::Internal, message, "count the documents again")
-}
-
-pub fn deleted_result(deleted: &DeletedResult) -> RequestError {
-    let (why, hint) = match deleted.why {
-        Deletion::WithText(_) => ("with one of its texts", "add the text again, and count it"),
-        Deletion::ForSpace => ("because members needed the space", "count the documents again"),
-    };
-    request_error(ErrorCode::NotFound, format!("the result was deleted {why}"), hint)
-}
-
-/// The result of a job, or why it has none.
-pub fn result_of(job: &Job) -> ServiceResult<&JobResult> {
-    let (code, message, hint) = match &job.state {
-        JobState::Done(result) => return Ok(result),
-        JobState::Running => {
-            (ErrorCode::Conflict, "the job is still running", "GET jobs/ID/events reports when it is done")
-        }
-        JobState::Failed { .. } | JobState::Cancelled { .. } => {
-            (ErrorCode::NotFound, "the job ended without a result", "count the documents again")
-        }
-        JobState::Deleted(deleted) => return Err(deleted_result(deleted)),
-    };
-    Err(request_error(code, message, hint))
 }
 
 /// Splits the words into one range per core, of about equal size.

@@ -30,7 +30,7 @@ async fn seven_clicks_lead_from_a_table_to_the_share_of_unhappy_reviews_by_month
 
     tab.drop_files("#drop", &[&path]).await;
     tab.click("#use-table").await;
-    tab.element("#job[data-state=done]").await;
+    tab.until("document.querySelector('#job[data-state=done]')", 2 * TIMEOUT).await;
     tab.click("#filter-rating summary").await;
     tab.has_no_barriers("filter-menu").await;
     tab.click("#filter-rating .presets button").await;

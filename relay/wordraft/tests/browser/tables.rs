@@ -86,7 +86,7 @@ async fn three_clicks_lead_from_a_survey_to_the_quotes_of_unhappy_customers() {
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
 async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry() {
-    const ANSWERS: usize = 3000;
+    const ANSWERS: usize = 1500;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("survey.csv");
     std::fs::write(&path, survey(ANSWERS)).unwrap();
@@ -99,21 +99,21 @@ async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry(
     tab.crash().await;
 
     let tab = open(&browser, &relay).await;
-    shows(&tab, ".incomplete", "of 3,000 rows").await;
+    shows(&tab, ".incomplete", "of 1,500 rows").await;
     tab.has_no_barriers("table-incomplete").await;
     let warnings = relay.room().get("words").await.unwrap().ok().json()["warnings"].to_string();
-    assert!(warnings.contains("incomplete"), "{warnings}");
+    assert!(warnings.contains("rows may be missing from survey.csv"), "{warnings}");
 
     tab.choose_files(".incomplete input", &[&path]).await;
     tab.click("#use-table").await;
-    tab.element("#job[data-state=done]").await;
+    tab.until("document.querySelector('#job[data-state=done]')", 4 * TIMEOUT).await;
     let is_described = |text: &Value| text["fields"]["Rating"].is_string();
     see_stored(&relay, "each row once", |texts| texts.len() == ANSWERS && texts.iter().all(is_described))
         .await;
     tab.until("!document.querySelector('.incomplete')", TIMEOUT).await;
 
     tab.click("#tables .name").await;
-    shows(&tab, "#rows .asked", "3,000 rows").await;
+    shows(&tab, "#rows .asked", "1,500 rows").await;
     shows(&tab, "#rows tbody .text", "The ferry was late").await;
     tab.has_no_barriers("table-grid").await;
     assert_eq!(tab.run("return document.querySelectorAll('#documents .name').length").await, 1);

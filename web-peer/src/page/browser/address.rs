@@ -3,12 +3,15 @@
 use super::navigation::View;
 use super::{link, relays};
 use crate::bridge::FormerSlot;
+use crate::site::{self, is_site};
 use base::ids::{Hash, NodeId, RoomName};
+use futures_util::future::LocalBoxFuture;
 use node::friendly_name;
 use node::wire::fragment::{Fingerprint, Fragment, Pass};
 use node::wire::host::is_loopback;
 use node::wire::invitation::{Credential, Invitation, Permission};
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortSignal, Headers, HtmlElement, RequestInit, Response, window};
@@ -35,6 +38,14 @@ thread_local! {
     static VOTES: Cell<bool> = const { Cell::new(false) };
 }
 
+/// Has this tab answer a request to the room's API. `None` if it cannot.
+pub type OwnAnswers = Rc<dyn Fn(&str, Option<&AbortSignal>) -> LocalBoxFuture<'static, Option<Response>>>;
+
+thread_local! {
+    /// It is set by the parts of the page that ask, which keeps its code out of the first download.
+    pub static OWN_ANSWERS: RefCell<Option<OwnAnswers>> = const { RefCell::new(None) };
+}
+
 /// Local storage: the theme that was chosen.
 const THEME_KEY: &str = "wordraft theme";
 
@@ -57,11 +68,12 @@ impl RoomAddress {
         let text = |part: Result<String, _>| part.map_err(|_| "the address cannot be read".to_owned());
         let path = text(location.pathname())?;
         let room = match path.strip_prefix("/r/").map(|path| View::split(path).0) {
+            _ if is_site() => site::ROOM.parse().map_err(|error| format!("{error}"))?,
             Some(room) => room.parse().map_err(|error| format!("{error}"))?,
             None => RoomName::default(),
         };
         let record = has_flag("record");
-        let fragment = link::fragment();
+        let fragment = if is_site() { Fragment::default() } else { link::fragment() };
         Ok(RoomAddress { origin: text(location.origin())?, room, record, fragment })
     }
 
@@ -116,7 +128,8 @@ impl RoomAddress {
 
     /// An unused room on the same relay. An invitation is for its own room only.
     pub fn link_to_new_room(&self) -> Option<String> {
-        self.invitation().is_none().then(|| self.address_of(&self.relay(), &unused_room()).link(self.pass()))
+        (self.invitation().is_none() && !is_site())
+            .then(|| self.address_of(&self.relay(), &unused_room()).link(self.pass()))
     }
 
     /// Another room on the same relay.
@@ -130,6 +143,9 @@ impl RoomAddress {
 
     /// The view *Cluster* of this room, for a tab that asks to lead: see [`take_request_to_lead`].
     pub fn link_to_leading_tab(&self) -> String {
+        if is_site() {
+            return format!("{}&{LEAD_FLAG}", View::Cluster.path());
+        }
         self.address_of(&self.relay(), &format!("{}/cluster?{LEAD_FLAG}", self.room)).link(self.pass())
     }
 
@@ -152,11 +168,29 @@ impl RoomAddress {
     pub async fn fetch(&self, path: &str, stop: Option<&AbortSignal>) -> Result<Response, JsValue> {
         let request = RequestInit::new();
         request.set_signal(stop);
+        let own = OWN_ANSWERS.with_borrow(Clone::clone).filter(|_| !path.starts_with('/'));
+        let ask_tab = async || own.as_ref()?(path, stop).await;
+
+        if is_site() {
+            let file = path.strip_prefix('/').map(site::url_of);
+            let Some(file) = file else { return ask_tab().await.ok_or(JsValue::NULL) };
+            return JsFuture::from(window().ok_or(JsValue::NULL)?.fetch_with_str(&file)).await?.dyn_into();
+        }
+        if relays::is_away()
+            && let Some(answer) = ask_tab().await
+        {
+            return Ok(answer);
+        }
         self.send(path, request).await
     }
 
     /// The token is sent in a header, because URLs get logged.
     pub async fn send(&self, path: &str, request: RequestInit) -> Result<Response, JsValue> {
+        // The static host must not see what people ask.
+        if is_site() {
+            return Err(JsValue::NULL);
+        }
+
         let headers = Headers::new()?;
         if let Some(token) = self.token() {
             headers.set("authorization", &format!("Bearer {}", token.to_text()))?;
@@ -237,9 +271,7 @@ fn has_flag(flag: &str) -> bool {
 /// Whether this tab was opened in order to lead. The address then forgets it, so that a reload causes no election.
 pub fn take_request_to_lead() -> bool {
     let Some(window) = window().filter(|_| has_flag(LEAD_FLAG)) else { return false };
-    let path = window.location().pathname();
-    let hash = window.location().hash();
-    replace_address(&(path.unwrap_or_default() + &hash.unwrap_or_default()));
+    replace_address(&(View::Cluster.path() + &window.location().hash().unwrap_or_default()));
     true
 }
 
@@ -267,13 +299,16 @@ pub fn is_operator() -> bool {
 
 /// Whether only this computer can reach the room. A relay for others always has a secret.
 pub fn is_alone() -> bool {
-    RoomAddress::here()
-        .is_ok_and(|place| place.pass().is_none() && place.at(&place.relay()).is_of_this_machine())
+    is_site()
+        || RoomAddress::here()
+            .is_ok_and(|place| place.pass().is_none() && place.at(&place.relay()).is_of_this_machine())
 }
 
 /// Whether this is the page at which people enter a join code.
 pub fn is_entrance() -> bool {
-    window().is_some_and(|window| window.location().pathname().is_ok_and(|path| path.starts_with("/join")))
+    !is_site()
+        && window()
+            .is_some_and(|window| window.location().pathname().is_ok_and(|path| path.starts_with("/join")))
 }
 
 pub fn confirm(question: &str) -> bool {
@@ -357,9 +392,14 @@ pub fn focus(id: &str) -> Option<()> {
     window()?.document()?.get_element_by_id(id)?.dyn_ref::<HtmlElement>()?.focus().ok()
 }
 
+/// The address of the page, without a room.
+pub fn home() -> &'static str {
+    if is_site() { "./" } else { "/" }
+}
+
 pub fn go_home() {
     if let Some(window) = window() {
-        let _gone = window.location().replace("/");
+        let _gone = window.location().replace(home());
     }
 }
 

@@ -25,7 +25,9 @@ pub async fn send(
     let request = web_sys::RequestInit::new();
     request.set_method(method);
     request.set_body(&body.into());
-    let answer = place.send(path, request).await.map_err(|_| LOST)?;
+    let answer =
+        if method == "GET" { place.fetch(path, None).await } else { place.send(path, request).await };
+    let answer = answer.map_err(|_| LOST)?;
     if answer.ok() { Ok(answer) } else { Err(reason_of(&answer).await) }
 }
 

@@ -101,19 +101,24 @@ pub fn watch(client: Client) {
     }
 }
 
-/// A tab on mobile data, or whose user saves data, takes no working copies.
+/// Whether the tab is on mobile data, or its user saves data.
+pub fn is_metered() -> bool {
+    let network = window().and_then(|window| window.navigator().unchecked_into::<Navigator>().connection());
+    network.is_some_and(|it| it.saves_data() == Some(true) || it.kind().as_deref() == Some("cellular"))
+}
+
+/// A tab on a metered link takes no working copies.
 fn watch_network(tab: Rc<Tab>, network: Network) {
-    let target = network.clone();
     let mut was_metered = false;
     let mut look = move || {
-        let metered = network.saves_data() == Some(true) || network.kind().as_deref() == Some("cellular");
+        let metered = is_metered();
         if std::mem::replace(&mut was_metered, metered) != metered {
             let tab = tab.clone();
             spawn_local(async move { _ = tab.client.request(Request::SetMetered { metered }).await });
         }
     };
     look();
-    listen(&target, &["change"], look);
+    listen(&network, &["change"], look);
 }
 
 /// Reloads when the user enters another link. Browsers do not reload if only the fragment changes.

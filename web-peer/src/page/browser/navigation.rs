@@ -1,9 +1,11 @@
-//! The page's four views, and their addresses: `/r/ROOM`, `/r/ROOM/cluster`, `/r/ROOM/keys` and `/r/ROOM/lab`.
+//! The page's four views, and their addresses: `/r/ROOM`, `/r/ROOM/cluster`, `/r/ROOM/keys` and `/r/ROOM/lab`. A static host has
+//! no such paths, so there they are `?view=cluster` and so on.
 //!
 //! Switching views must not load a page, since that would stop the tab's node.
 
 use super::address::{self, RoomAddress};
 use super::{lifecycle, link};
+use crate::site::is_site;
 use node::wire::host::split_view;
 use web_sys::window;
 use yew::prelude::*;
@@ -45,12 +47,22 @@ impl View {
     }
 
     fn of_address() -> View {
+        if is_site() {
+            let search = window().and_then(|window| window.location().search().ok()).unwrap_or_default();
+            return View::ALL
+                .into_iter()
+                .find(|view| search.starts_with(&view.path()[2..]) && *view != View::Texts)
+                .unwrap_or_default();
+        }
         let path = window().and_then(|window| window.location().pathname().ok()).unwrap_or_default();
         let step = step().filter(|_| link::leaves_no_history());
         View::split(step.as_deref().or(path.strip_prefix("/r/")).unwrap_or_default()).1
     }
 
     pub fn path(self) -> String {
+        if is_site() {
+            return format!("./{}", self.suffix().replace('/', "?view="));
+        }
         RoomAddress::here()
             .map_or_else(|_| "/".to_owned(), |place| format!("/r/{}{}", place.room, self.suffix()))
     }
@@ -65,7 +77,8 @@ impl View {
             let step = format!("{}{}", View::split(&step().unwrap_or_default()).0, self.suffix());
             return history.push_state(&step.into(), "").ok();
         }
-        let address = format!("{}{}{}", self.path(), location.search().ok()?, location.hash().ok()?);
+        let search = if is_site() { String::new() } else { location.search().ok()? };
+        let address = format!("{}{search}{}", self.path(), location.hash().ok()?);
         history.push_state_with_url(&history.state().ok()?, "", Some(&address)).ok()
     }
 }

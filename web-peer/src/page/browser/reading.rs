@@ -12,7 +12,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Blob, MessageEvent, Worker};
 
 /// The script that loads the worker for files.
-const FILES_SCRIPT: &str = "/files_loader.js";
+const FILES_SCRIPT: &str = "files_loader.js";
 const NOT_DOWNLOADED: &str = "the download failed";
 
 const SLICE_BYTES: usize = 1 << 20;
@@ -199,7 +199,7 @@ impl Drop for Files {
 impl Files {
     /// The error says why it could not be loaded.
     pub async fn start() -> Result<Files, String> {
-        let worker = Worker::new(FILES_SCRIPT).map_err(|thrown| text_of(&thrown))?;
+        let worker = Worker::new(&crate::site::url_of(FILES_SCRIPT)).map_err(|thrown| text_of(&thrown))?;
         let (sender, told) = unbounded();
         let broken = sender.clone();
         // The receiver may have been dropped.

@@ -1,7 +1,8 @@
 //! Values that this browser stores for the page and can delete without a trace. Web storage is a log on disk, in which deleted values
 //! remain for a while. Files of the origin private file system are deleted at once, but only secure contexts have it.
 
-use crate::bridge::FOLDER;
+use crate::bridge::{FOLDER, SLOTS_MAX, slot_folder};
+use base::ids::RoomName;
 use js_sys::Reflect;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
@@ -79,6 +80,17 @@ async fn folder() -> Result<FileSystemDirectoryHandle, JsValue> {
     Ok(JsFuture::from(root.get_directory_handle_with_options(FOLDER, &create)).await?.unchecked_into())
 }
 
+/// The slots in which this browser has stored a node of the room.
+pub async fn slots(room: &RoomName) -> Result<Vec<u32>, JsValue> {
+    let room = JsFuture::from(folder().await?.get_directory_handle(room.as_str())).await?;
+    let room: FileSystemDirectoryHandle = room.unchecked_into();
+    let mut slots = Vec::new();
+    for slot in 0..SLOTS_MAX {
+        slots.extend(JsFuture::from(room.get_directory_handle(&slot_folder(slot))).await.ok().map(|_| slot));
+    }
+    Ok(slots)
+}
+
 /// Deletes the data of all rooms, for users of shared computers. Fails if another tab has files open.
 pub async fn erase() -> Result<(), JsValue> {
     let window = window().ok_or(JsValue::NULL)?;
@@ -94,7 +106,7 @@ pub async fn erase() -> Result<(), JsValue> {
         removed.map(drop).or_else(|error| if is_missing(&error) { Ok(()) } else { Err(error) })?;
     }
     // Remove the room's name from the address too.
-    window.history()?.replace_state_with_url(&JsValue::NULL, "", Some("/"))
+    window.history()?.replace_state_with_url(&JsValue::NULL, "", Some(super::address::home()))
 }
 
 fn is_missing(error: &JsValue) -> bool {

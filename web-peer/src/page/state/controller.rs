@@ -10,6 +10,7 @@ use crate::files::TextsOfJob;
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::saving::save;
 use crate::page::browser::{http, lifecycle, person, relays, storage};
+use crate::site::is_site;
 use base::ids::{DocumentId, JobId};
 use futures_util::future::{join3, select};
 use gloo_timers::callback::Timeout;
@@ -124,6 +125,8 @@ impl Controller {
             hidden: address::is_hidden(),
             former_slot: address::former_slot(),
             record: place.record,
+            channel: is_site().then(tabs_channel),
+            stands_in: None,
         };
         let controller = self.clone();
         Client::start(start, move |notice| controller.hear(notice.into()))
@@ -138,12 +141,17 @@ impl Controller {
                 );
             }
             Action::Notice(Notice::Relays(now)) => relays::set_current(&now.current),
-            Action::Notice(Notice::Connection(Connection::Connected)) => address::is_up_to_date(),
+            Action::Notice(Notice::Connection(Connection::Connected)) => {
+                address::is_up_to_date();
+                relays::set_away(false);
+            }
+            Action::Notice(Notice::Connection(Connection::Waiting { .. })) => relays::set_away(true),
             Action::Notice(Notice::Connection(Connection::Refused { remedy: Remedy::NewPage, .. })) => {
                 address::reload_outdated();
             }
             Action::Notice(Notice::Stopped | Notice::Failed(_)) => {
                 address::remember_voting(false);
+                address::OWN_ANSWERS.take();
                 self.0.loading.take();
                 self.deletions().clear();
             }
@@ -361,6 +369,11 @@ impl Controller {
     }
 }
 
+/// Outside secure contexts there are no locks to choose one relay, so each tab has its own.
+fn tabs_channel() -> String {
+    format!("wordraft/relay-{}", if address::is_secure() { 0 } else { crate::channel::random_number() })
+}
+
 /// A count of these texts together. Members that submit the same `job` share it.
 pub fn counting(job: Option<JobId>, documents: Vec<DocumentId>, mode: Mode, kind: JobKind) -> Request {
     Request::SubmitJob { job, documents, options: JobOptions { mode, top: TOP, verify: 1 }, kind }
@@ -370,6 +383,9 @@ pub fn describe(error: &RequestError) -> String {
     let status = match error.code {
         ErrorCode::NoQuorum | ErrorCode::NotReady => 503,
         ErrorCode::Timeout | ErrorCode::UnknownOutcome => 504,
+        ErrorCode::StorageFull if is_site() => {
+            return "this browser has no room for more: delete some texts, or free space on this device. Those that you have added are safe".to_owned();
+        }
         ErrorCode::StorageFull => 507,
         _ => 400,
     };

@@ -20,9 +20,12 @@ pub enum Part {
     Rooms,
     /// The controls that add texts: the form for pasting, the detection of formats, progress, and the preview of tables.
     Files,
+    /// What only the static site needs. It shows nothing.
+    Site,
 }
 
 impl Part {
+    /// Those of a page that a relay has served.
     pub const ALL: [Part; 5] = [Part::Texts, Part::Cluster, Part::Keys, Part::Rooms, Part::Files];
 }
 

@@ -246,6 +246,9 @@ pub enum Action {
 
 impl Model {
     pub fn room_name(&self) -> String {
+        if crate::site::is_site() {
+            return "My texts".to_owned();
+        }
         let id = || address::RoomAddress::here().ok().map(|place| place.room.to_string());
         self.kept_as.clone().or_else(id).unwrap_or_default()
     }

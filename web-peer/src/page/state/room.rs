@@ -2,6 +2,7 @@
 
 use super::controller::Controller;
 use super::model::{Action, Model, votes};
+use crate::bridge::{StoragePlace, StorageView};
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::lifecycle::Listener;
 use crate::page::browser::person;
@@ -65,6 +66,8 @@ pub fn has_last_copy(model: &Model) -> bool {
     let is_alone =
         !members.any(|member| member.online && member.kind == Kind::Tab && !model.is_me(member.node));
     is_alone
+        && (!crate::site::is_site()
+            || matches!(model.storage, Some(StorageView { place: StoragePlace::Memory { .. }, .. })))
         && is_in_browsers(model)
         && model.me.is_some()
         && model.end.is_none()

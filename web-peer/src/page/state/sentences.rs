@@ -7,11 +7,12 @@ use super::selection::Chosen;
 use crate::bridge::{Connection, StoragePlace, StorageView};
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::{self, bytes, count, figure, plural, seconds, shorten};
+use crate::site::is_site;
 use node::api::{ClusterView, IncompleteView, MemberView, QuorumView, TroubleCode};
 use node::state_machine::{DeletedResult, Deletion, Job, JobState};
 use node::wire::invitation::Invitation;
 use node::wire::peer::{JobProgress, Stage};
-use node::wire::session::Kind;
+use node::wire::session::{Eligibility, Kind};
 use node::{NoVote, VotingStatus};
 use questions::dispersion::SpreadList;
 use words::Mode;
@@ -20,9 +21,11 @@ use words::Mode;
 pub fn connection(model: &Model) -> String {
     // People read this as the number of people, so servers do not count.
     let members = model.cluster.iter().flat_map(|view| &view.members);
-    let here = members.filter(|member| member.online && member.kind == Kind::Tab).count();
+    let is_stand_in = |member: &MemberView| is_site() && member.eligibility == Some(Eligibility::Never);
+    let here = members.filter(|it| it.online && it.kind == Kind::Tab && !is_stand_in(it)).count();
     match &model.connection {
         _ if model.end.is_some() => "stopped".to_owned(),
+        Some(Connection::Connected) if here > 0 && is_site() => plural(here as u64, "tab", "tabs"),
         Some(Connection::Connected) if here > 0 => format!("{here} here"),
         Some(Connection::Connected) if address::only_watches() => "connected".to_owned(),
         None | Some(Connection::Connecting | Connection::Connected) => "connecting".to_owned(),
@@ -62,7 +65,9 @@ pub const UNTIL_ADMITTED: &str =
 
 /// Who can read added texts.
 pub fn readers() -> &'static str {
-    if address::is_alone() {
+    if is_site() {
+        "Your texts never leave this browser."
+    } else if address::is_alone() {
         "Your texts stay on this computer."
     } else {
         "Everyone in this room can read your texts."
@@ -76,6 +81,15 @@ pub fn lifetime(model: &Model) -> &'static str {
     match is_on_disk {
         None => "\u{A0}",
         Some(false) => "They’re lost when everyone has closed this page.",
+        _ if is_site()
+            && model
+                .storage
+                .as_ref()
+                .is_some_and(|it| it.place == StoragePlace::Disk { persistent: true }) =>
+        {
+            "It keeps them until you delete them or clear its data."
+        }
+        _ if is_site() => "It may delete them when it needs space, so keep your files.",
         _ if room::is_in_browsers(model) => {
             "Only the browsers in this room store them, so keep your own copy."
         }

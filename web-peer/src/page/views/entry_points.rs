@@ -2,6 +2,8 @@
 
 use super::{cluster, keys, texts};
 use crate::page::state::loading::Render;
+use crate::page::state::model::ModelProps;
+use crate::page::state::upkeep::use_upkeep;
 use yew::prelude::*;
 
 impl Render {
@@ -11,4 +13,11 @@ impl Render {
         Render(|props| html! { <cluster::Cluster model={props.model.clone()} /> }, None);
     pub const KEYS: Render = Render(|props| html! { <keys::Keys is_open={props.is_open} /> }, None);
     pub const ROOMS: Render = Render(|props| props.panel.view(&props.model), None);
+    pub const SITE: Render = Render(|props| html! { <Site model={props.model.clone()} /> }, None);
+}
+
+#[component]
+fn Site(ModelProps { model }: &ModelProps) -> Html {
+    use_upkeep(model);
+    Html::default()
 }

@@ -15,6 +15,7 @@ use crate::page::widgets::lazy::Lazy;
 use crate::page::widgets::markup::value_of;
 use crate::page::widgets::popover::Popover;
 use crate::page::widgets::view_link::ViewLink;
+use crate::site::is_site;
 use node::wire::invitation::Permission;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
@@ -89,21 +90,26 @@ fn Menu(props: &ModelProps) -> Html {
                 <NameField key={me.name.clone()} />
             }
             <Theme />
-            if manages {
-                <button id="create-room" onclick={controller.show(Panel::New)}>{ "New room" }<small>{ "For a class or a project" }</small></button>
-            }
-            <button id="list-rooms" onclick={controller.show(Panel::List)}>
-                { "My rooms" }{ manages.then(|| html! { <small>{ "Open, download or delete" }</small> }) }
-            </button>
-            { outside("/manual/page", "Manual") }
-            if address::is_operator() {
-                { outside("/api/docs", "API") }
-            }
-            if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
-                { outside("/metrics", "Metrics") }
-            } else if address::is_operator() {
-                // A link cannot send the room's secret.
-                <button onclick={|_| spawn_local(async { _ = save_metrics().await })}>{ "Download metrics" }</button>
+            if is_site() {
+                <button id="list-rooms" onclick={controller.show(Panel::List)}>{ "Storage and download" }</button>
+                { outside("manual/site.html", "Manual") }
+            } else {
+                if manages {
+                    <button id="create-room" onclick={controller.show(Panel::New)}>{ "New room" }<small>{ "For a class or a project" }</small></button>
+                }
+                <button id="list-rooms" onclick={controller.show(Panel::List)}>
+                    { "My rooms" }{ manages.then(|| html! { <small>{ "Open, download or delete" }</small> }) }
+                </button>
+                { outside("/manual/page", "Manual") }
+                if address::is_operator() {
+                    { outside("/api/docs", "API") }
+                }
+                if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
+                    { outside("/metrics", "Metrics") }
+                } else if address::is_operator() {
+                    // A link cannot send the room's secret.
+                    <button onclick={|_| spawn_local(async { _ = save_metrics().await })}>{ "Download metrics" }</button>
+                }
             }
             if model.end.is_none() {
                 <button id="stop" onclick={leave}>{ "Leave" }{ manages.then(|| html! { <small>{ "The others continue without this tab" }</small> }) }</button>

@@ -9,6 +9,7 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Action, Model, ModelProps, Problem};
 use crate::page::state::sentences;
 use crate::page::widgets::delay::use_lasting;
+use crate::site::is_site;
 use gloo_timers::callback::Interval;
 use node::api::{ClusterView, Reply, Request, TroubleCode};
 use node::wire::session::Kind;
@@ -28,7 +29,7 @@ pub fn Notices(props: &ModelProps) -> Html {
     let concerns_reader =
         |view: &&Rc<ClusterView>| is_for_manager() || view.trouble_code != Some(TroubleCode::TurnedAway);
     let trouble = view.filter(|view| view.trouble.is_some()).filter(concerns_reader);
-    let warning = view.and_then(|view| view.warning.clone()).filter(|_| is_for_manager());
+    let warning = view.and_then(|view| view.warning.clone()).filter(|_| is_for_manager() && !is_site());
     let is_troubled = use_lasting(trouble.is_some(), SHOWN_AFTER_MS);
     let is_warned = use_lasting(warning.is_some(), SHOWN_AFTER_MS);
     let controller = use_controller();
@@ -62,7 +63,7 @@ fn NoRelay(ModelProps { model }: &ModelProps) -> Html {
     let is_trying = (model.me.is_some() || address::only_watches())
         && model.end.is_none()
         && matches!(model.connection, Some(Connection::Connecting | Connection::Waiting { .. }));
-    if !use_lasting(is_trying, SHOWN_AFTER_MS) {
+    if !use_lasting(is_trying, SHOWN_AFTER_MS) || is_site() {
         return Html::default();
     }
     if !is_for_manager() {
@@ -109,6 +110,10 @@ fn Trouble(props: &TroubleProps) -> Html {
     let new_room = use_new_room();
     let missing = use_missing(view.trouble_code == Some(TroubleCode::NotLetIn));
     let (trouble, remedy) = match view.trouble_code {
+        Some(TroubleCode::NotLetIn | TroubleCode::NoMajority) if is_site() => {
+            let remedy = "If this lasts, close the other tabs of this site: one of them may be asleep.";
+            (Some("Opening the texts of your other tabs …".to_owned()), Some(remedy.to_owned()))
+        }
         code if !is_for_manager() => sentences::trouble(code).map(|text| Some(text.to_owned())).into(),
         Some(TroubleCode::NotLetIn) => {
             (Some(sentences::not_admitted(view, &missing)), Some(sentences::UNTIL_ADMITTED.to_owned()))

@@ -176,7 +176,10 @@ pub fn Ask(props: &ModelProps) -> Html {
                         <Controls model={model.clone()} />
                     }
                     <div class="share">
-                        <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
+                        // Others could not open a link to the static site.
+                        if !crate::site::is_site() {
+                            <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
+                        }
                         if has_figures && address::is_for_manager() {
                             <Popover id="save" label="Save">
                                 <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} />

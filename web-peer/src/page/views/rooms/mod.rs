@@ -8,12 +8,14 @@ mod new;
 mod projector;
 mod pupil;
 mod rounds;
+mod site;
 
 use crate::page::browser::address;
 use crate::page::browser::format::{capitalised, sentence};
 use crate::page::state::loading::Panel;
 use crate::page::state::model::Model;
 use crate::page::widgets::markup::warning;
+use crate::site::is_site;
 use web_sys::HtmlDialogElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -21,6 +23,10 @@ use yew::prelude::*;
 impl Panel {
     pub fn view(self, model: &UseReducerHandle<Model>) -> Html {
         let content = match self {
+            Panel::Invite if is_site() => html! { <site::Sharing model={model.clone()} /> },
+            Panel::List if is_site() => {
+                html! { <Dialog id="rooms" title="Storage and download"><site::Storage model={model.clone()} /></Dialog> }
+            }
             Panel::Invite => html! { <invite::Invite model={model.clone()} /> },
             Panel::Entrance => html! { <entrance::Entrance model={model.clone()} /> },
             Panel::List => {

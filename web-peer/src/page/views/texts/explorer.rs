@@ -4,6 +4,7 @@ use super::{arrival, documents, intake, names, tables, versions};
 use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::state::model::ModelProps;
+use crate::page::state::own_answers::use_own_answers;
 use crate::page::state::{analysis, hidden_words, sentences};
 use crate::page::views::ask::Ask;
 use crate::page::widgets::delay::Later;
@@ -12,6 +13,7 @@ use yew::prelude::*;
 #[component]
 pub fn Explorer(props: &ModelProps) -> Html {
     let model = &props.model;
+    use_own_answers(model.is_connected());
     let is_listed = use_state(|| false);
     let texts = plural(model.listed().len() as u64, "text", "texts");
     let expanded = *is_listed;

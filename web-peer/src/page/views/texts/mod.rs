@@ -37,6 +37,7 @@ use crate::page::widgets::delay::{Later, use_lasting};
 use crate::page::widgets::lazy::Lazy;
 use crate::page::widgets::rules_form::Rules;
 use crate::page::widgets::view_link::ViewLink;
+use crate::site::is_site;
 use recent_rooms::Recent;
 use web_sys::DragEvent;
 use words::Mode;
@@ -142,7 +143,7 @@ fn welcome(controller: &Controller, model: &UseReducerHandle<Model>, is_joining:
                     <h2>{ "Explore your texts" }</h2>
                     <p class="lede">{ "Add essays, books or speeches. See which words they use, read each word in context, and compare authors and years." }</p>
                 }
-                if model.kept_as.is_none() {
+                if model.kept_as.is_none() && !is_site() {
                     <Recent />
                 }
                 <div class="drop">
@@ -154,14 +155,14 @@ fn welcome(controller: &Controller, model: &UseReducerHandle<Model>, is_joining:
                 if is_for_manager() {
                     if model.kept_as.is_some() {
                         <p>{ "To bring in your class, choose Invite at the top of the page." }</p>
-                    } else {
+                    } else if !is_site() {
                         <p class="choices">
                             { "For a class or a project:" }
                             <button onclick={controller.show(Panel::New)}>{ "New room" }</button>
                             <button onclick={controller.show(Panel::List)}>{ "My rooms" }</button>
                         </p>
                     }
-                    <p>{ "The browsers and servers in this room store the texts and count them together. " }<ViewLink to={View::Cluster}>{ "See how" }</ViewLink></p>
+                    <p>{ if is_site() { "Open more tabs, and they count together. " } else { "The browsers and servers in this room store the texts and count them together. " } }<ViewLink to={View::Cluster}>{ "See how" }</ViewLink></p>
                     { rules }
                 }
             </div>

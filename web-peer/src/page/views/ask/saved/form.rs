@@ -12,6 +12,7 @@ use crate::page::state::question::Question;
 use crate::page::views::ask::about::fingerprint;
 use crate::page::widgets::export::{self, Offered, svg_of};
 use crate::page::widgets::markup::{value_in, warning};
+use crate::site::is_site;
 use base::time::Time;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Element, HtmlInputElement};
@@ -134,7 +135,12 @@ fn summary(props: &Props, title: String) -> Summary {
 
 /// `frame` has the drawings of the pictures.
 async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef) -> Figures {
-    let room = RoomAddress::here().map(|place| place.room.to_string()).unwrap_or_default();
+    let room = RoomAddress::here()
+        .ok()
+        .filter(|_| !is_site())
+        .map(|place| place.room)
+        .unwrap_or_default()
+        .to_string();
     let mut figures = Figures { citation: props.citation, ..Figures::default() };
     figures.commands = props.requests.iter().filter_map(|path| command(path, &room)).collect();
     figures.commands.dedup();

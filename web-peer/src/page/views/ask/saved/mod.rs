@@ -208,6 +208,9 @@ fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
             <h4>{ "Citation" }</h4>
             <Copyable text={figures.citation.clone()} what="citation" />
             <h4>{ "In a terminal" }</h4>
+            if crate::site::is_site() {
+                <p class="quiet">{ "First download your texts, and give that file to " }<code>{ "wordraft open" }</code>{ "." }</p>
+            }
             <div class="commands">{ for figures.commands.iter().map(|command| html! { <Copyable text={command.clone()} what="command" /> }) }</div>
         </div>
     }

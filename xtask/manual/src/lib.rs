@@ -2,9 +2,9 @@
 
 use pulldown_cmark::{Event, HeadingLevel, Options, Parser, Tag, TagEnd, html};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-const FRAME: &str = include_str!("manual.html");
+const FRAME: &str = include_str!("frame.html");
 
 /// The table of contents. Its headings and links make the sidebar.
 const CONTENTS: &str = "docs/README.md";
@@ -12,10 +12,17 @@ const CONTENTS: &str = "docs/README.md";
 /// The folders with documents, relative to the repository.
 const FOLDERS: [&str; 3] = ["", "docs/", "docs/decisions/"];
 
-/// Writes two Rust expressions, for texts and for pictures: each file's path below `/manual/`, with its content.
-pub fn write(out: &Path) -> io::Result<()> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    println!("cargo::rerun-if-changed={}", root.join("docs").display());
+/// A page or picture of the manual. Links begin with `/manual/`.
+pub struct File {
+    /// Its path below `/manual/`. That of a page has no extension.
+    pub address: String,
+    pub source: PathBuf,
+    /// `None` for a picture, which is the same as its source.
+    pub text: Option<String>,
+}
+
+/// Renders the documents of the repository at `root`.
+pub fn files(root: &Path) -> io::Result<Vec<File>> {
     let mut paths = Vec::new();
     for folder in FOLDERS {
         for entry in std::fs::read_dir(root.join(folder))? {
@@ -23,27 +30,22 @@ pub fn write(out: &Path) -> io::Result<()> {
             if path.ends_with(".md")
                 || !folder.is_empty() && [".svg", ".yaml", ".png"].iter().any(|ending| path.ends_with(ending))
             {
-                println!("cargo::rerun-if-changed={}", root.join(&path).display());
                 paths.push(path);
             }
         }
     }
     paths.sort();
+
     let contents = contents(&std::fs::read_to_string(root.join(CONTENTS))?, &paths);
-    let (mut files, mut pictures) = (Vec::new(), String::new());
+    let mut files = Vec::new();
     for path in &paths {
-        if path.ends_with(".png") {
-            pictures += &format!("({:?}, include_bytes!({:?})),", address(path), root.join(path));
-            continue;
-        }
-        let text = std::fs::read_to_string(root.join(path))?;
-        files.push((
-            address(path),
-            if path.ends_with(".md") { render(path, &text, &paths, &contents) } else { text },
-        ));
+        let source = root.join(path);
+        let text = (!path.ends_with(".png")).then(|| std::fs::read_to_string(&source)).transpose()?;
+        let text = text
+            .map(|text| if path.ends_with(".md") { render(path, &text, &paths, &contents) } else { text });
+        files.push(File { address: address(path).to_owned(), source, text });
     }
-    std::fs::write(out.join("pictures.rs"), format!("[{pictures}]"))?;
-    std::fs::write(out.join("manual.rs"), format!("{files:?}"))
+    Ok(files)
 }
 
 /// `docs/keys.md` is at `keys`, and the README is the first page.

@@ -1,6 +1,6 @@
 //! Looks up texts by name or path suffix.
 
-use super::{ServiceResult, request_error};
+use crate::{ServiceResult, request_error};
 use base::paths::{are_alike, is_end, last_part};
 use node::api::ErrorCode;
 use node::state_machine::Document;

@@ -1,17 +1,16 @@
 //! Selects stored texts by id, by name, or by conditions on their fields.
 
-use super::names::{Names, some_of};
-use super::{CorpusError, ServiceResult, request_error, sort_key, unpack};
-use crate::driver::NodeHandle;
+use crate::names::{Names, some_of};
+use crate::{CorpusError, ServiceResult, request_error};
 use base::ids::DocumentId;
-use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::api::{ErrorCode, RequestError};
 use node::sources::{Sources, is_own_field};
 use node::state_machine::{Document, TextFields};
 use questions::fields::value_of;
 use questions::report::counted;
 use questions::selection::{Condition, Selection};
+use search::collation::name_key;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 
@@ -26,40 +25,6 @@ pub enum Stored {
     WithCopies,
 }
 
-impl NodeHandle {
-    /// The fields of all texts.
-    pub async fn fields(&self) -> ServiceResult<AllFields> {
-        self.list_fields(None).await
-    }
-
-    pub async fn fields_of(&self, document: DocumentId) -> ServiceResult<TextFields> {
-        Ok(self.list_fields(Some(document)).await?.remove(&document).unwrap_or_default())
-    }
-
-    async fn list_fields(&self, document: Option<DocumentId>) -> ServiceResult<AllFields> {
-        unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields) => fields)
-    }
-
-    /// The texts that `which` selects, sorted by name. Commas separate ids, names, and conditions such as
-    /// `author=Jane Austen & year<1815`. `*` selects all texts. An empty string selects the permanent ones, or else the temporary ones.
-    /// Also returns the fields of all texts.
-    pub async fn list_texts(&self, which: &str, stored: Stored) -> ServiceResult<(Vec<Document>, AllFields)> {
-        let (texts, fields) = self.chosen_texts(which, stored).await?;
-        Ok((texts, Arc::unwrap_or_clone(fields)))
-    }
-
-    /// Like [`NodeHandle::list_texts`], without copying the fields.
-    pub(crate) async fn chosen_texts(
-        &self,
-        which: &str,
-        stored: Stored,
-    ) -> ServiceResult<(Vec<Document>, Arc<AllFields>)> {
-        let catalogue = self.catalogue().await?;
-        let texts = catalogue.choose(which, stored)?.texts;
-        Ok((texts, catalogue.fields.clone()))
-    }
-}
-
 /// A selection can test thousands of conditions on each text, so a question passes its checkpoints meanwhile.
 pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
 
@@ -67,12 +32,6 @@ pub struct Chosen {
     pub texts: Vec<Document>,
     /// The copies and earlier versions that were left out, and the tables that are incomplete.
     pub warnings: Vec<String>,
-}
-
-impl super::catalogue::Catalogue {
-    pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
-        choose_within(&self.texts, &self.fields, which, stored, &|| Ok(()))
-    }
 }
 
 pub fn choose_within(
@@ -103,7 +62,7 @@ pub fn choose_within(
             return Err(refusal(ErrorCode::NotFound, format!("only earlier versions of texts have {which}")));
         }
     }
-    texts.sort_by_cached_key(|text| (sort_key(&text.name), text.id));
+    texts.sort_by_cached_key(|text| (name_key(&text.name), text.id));
     Ok(Chosen { texts: texts.into_iter().cloned().collect(), warnings })
 }
 
@@ -238,7 +197,7 @@ pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str)
     RequestError { code: ErrorCode::NotFound, message: message.to_owned(), hint }
 }
 
-pub(super) fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {
+pub fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {
     let [only] = missing else {
         let message = format!("{} texts were not found: {}", missing.len(), some_of(missing.iter().copied()));
         return refusal(ErrorCode::NotFound, message);
@@ -250,17 +209,15 @@ pub(super) fn unknown(names: &Names<'_>, missing: &[&str]) -> RequestError {
     }
 }
 
-pub(super) fn refusal(code: ErrorCode, message: String) -> RequestError {
+pub fn refusal(code: ErrorCode, message: String) -> RequestError {
     let hint = "`wordraft documents ls` and GET documents show the name, the id and the fields of each text";
     request_error(code, message, hint)
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
     use super::*;
-    use base::ids::Hash;
-    use base::time::Time;
-    use node::state_machine::BlockRef;
+    use crate::samples::{document, files};
 
     fn list(
         all: &[Document],
@@ -269,32 +226,6 @@ pub(super) mod tests {
         stored: Stored,
     ) -> ServiceResult<Vec<Document>> {
         Ok(choose_within(all, fields, which, stored, &|| Ok(()))?.texts)
-    }
-
-    pub fn document(id: u8, name: &str, text: &str) -> Document {
-        let block = BlockRef { hash: Hash::of(text.as_bytes()), bytes: text.len() as u32 };
-        Document {
-            id: DocumentId::from_bytes([id; 10]),
-            name: name.to_owned(),
-            bytes: text.len() as u64,
-            blocks: vec![block],
-            added_at: Time::from_millis(u64::from(id)),
-            // Those with even numbers were only counted.
-            expires_at: id.is_multiple_of(2).then_some(Time::from_millis(1000)),
-            origin: None,
-            by: None,
-        }
-    }
-
-    /// Texts whose names are paths.
-    pub fn files() -> [Document; 5] {
-        [
-            document(1, "novels/emma.txt", "a"),
-            document(3, "licences/GPL-2.txt", "b"),
-            document(5, "GPL-2.txt", "b"),
-            document(7, "a/notes.txt", "c"),
-            document(9, "b/notes.txt", "d"),
-        ]
     }
 
     /// The numbers of those that are chosen.

@@ -1,0 +1,55 @@
+// The static site's service worker. It serves one version of all files, and a new version waits until no tab uses the old one.
+
+/** @type {{ version: string, files: string[] }} */
+const { version, files } = JSON.parse("{release}");
+
+const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
+
+// Other folders of the same host can have other copies of the site.
+const family = `wordraft ${worker.registration.scope} `;
+const cacheName = family + version;
+
+worker.addEventListener("install", (event) => event.waitUntil(install()));
+worker.addEventListener("activate", (event) => event.waitUntil(activate()));
+worker.addEventListener("fetch", (event) => event.respondWith(answer(event.request)));
+
+/** A version is saved whole or not at all. After a failure, the browser tries again at the next visit. */
+async function install() {
+  const cache = await caches.open(cacheName);
+  try {
+    for (const file of files) {
+      await cache.put(file, await download(file));
+    }
+  } catch (error) {
+    await caches.delete(cacheName);
+    throw error;
+  }
+}
+
+/** @param {string} file */
+async function download(file) {
+  // A file in the version's folder never changes. The others may be stale in a cache, or newer than this script.
+  const isFixed = file.startsWith(version);
+  const response = await fetch(file, { cache: isFixed ? "default" : "reload" });
+  const isOtherVersion = file.endsWith("/") && !(await response.clone().text()).includes(version);
+  if (!response.ok || isOtherVersion) {
+    throw new Error(`the host lacks ${file} of version ${version}`);
+  }
+  // A page refuses a response that was redirected, as by hosts that drop ".html".
+  return new Response(response.body, response);
+}
+
+async function activate() {
+  for (const name of await caches.keys()) {
+    if (name.startsWith(family) && name !== cacheName) {
+      await caches.delete(name);
+    }
+  }
+  await worker.clients.claim();
+}
+
+/** @param {Request} request */
+async function answer(request) {
+  const url = request.url.replace(/[?#].*/, "").replace(/\/index\.html$/, "/");
+  return (await caches.match(url, { cacheName })) ?? fetch(request);
+}

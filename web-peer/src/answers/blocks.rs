@@ -1,0 +1,90 @@
+//! The blocks that questions read. They are kept outside the Wasm memory, which never shrinks.
+
+use super::link::{NodeLink, unexpected};
+use base::ids::Hash;
+use bytes::Bytes;
+use js_sys::Uint8Array;
+use node::api::{ErrorCode, Reply, Request};
+use node::state_machine::BlockRef;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use stored::{ServiceResult, request_error};
+
+/// The texts of one question, and all that are kept.
+pub const BYTES_MAX: u64 = 1 << 30;
+
+/// A batch of reads must not hold up the node.
+const BATCH_BYTES: u32 = 4 << 20;
+/// Added to the size of each block, so that a batch stays below [`base::limits::STORE_OPERATIONS_MAX`].
+const BLOCK_COST: u32 = 16 << 10;
+
+struct Block {
+    bytes: Uint8Array,
+    lacks_dictionaries: bool,
+}
+
+thread_local! {
+    static KEPT: RefCell<BTreeMap<Hash, Block>> = const { RefCell::new(BTreeMap::new()) };
+}
+
+pub fn clear() {
+    KEPT.take();
+}
+
+/// Frees the blocks that are not `wanted`.
+pub fn retain(wanted: &BTreeSet<Hash>) {
+    KEPT.with_borrow_mut(|kept| kept.retain(|hash, _| wanted.contains(hash)));
+}
+
+pub fn has(block: &BlockRef) -> bool {
+    KEPT.with_borrow(|kept| kept.contains_key(&block.hash))
+}
+
+pub fn lacks_dictionaries(block: &BlockRef) -> bool {
+    KEPT.with_borrow(|kept| kept.get(&block.hash).is_some_and(|block| block.lacks_dictionaries))
+}
+
+pub fn read(block: BlockRef) -> ServiceResult<Bytes> {
+    let bytes = KEPT.with_borrow(|kept| Some(kept.get(&block.hash)?.bytes.to_vec()));
+    let missing = || {
+        request_error(
+            ErrorCode::NotFound,
+            "this tab does not hold that part",
+            "try again when the room is back",
+        )
+    };
+    bytes.map(Bytes::from).ok_or_else(missing)
+}
+
+/// Fetches those that are not kept. One that no connected member has stays missing.
+pub async fn fetch(node: &mut NodeLink, mut blocks: Vec<BlockRef>) -> ServiceResult<()> {
+    let wanted: BTreeSet<Hash> = blocks.iter().map(|block| block.hash).collect();
+    blocks.retain(|block| !has(block));
+    if blocks.is_empty() {
+        return Ok(());
+    }
+
+    let kept: u64 = KEPT.with_borrow(|kept| kept.values().map(|block| u64::from(block.bytes.length())).sum());
+    if kept + blocks.iter().map(|block| u64::from(block.bytes)).sum::<u64>() > BYTES_MAX {
+        retain(&wanted);
+    }
+
+    for batch in stored::batches(&blocks, BATCH_BYTES, BLOCK_COST) {
+        let replies = node.ask_all(batch.iter().map(|&block| Request::ReadBlock { block }).collect()).await;
+        for (block, reply) in batch.iter().zip(replies) {
+            match reply {
+                Ok(Reply::Block(bytes)) => {
+                    let kept = Block {
+                        bytes: bytes[..].into(),
+                        lacks_dictionaries: words::lacks_dictionaries(&bytes),
+                    };
+                    KEPT.with_borrow_mut(|all| all.insert(block.hash, kept));
+                }
+                Ok(_) => return Err(unexpected()),
+                Err(error) if error.code == ErrorCode::Busy => return Err(error),
+                Err(_) => {}
+            }
+        }
+    }
+    Ok(())
+}

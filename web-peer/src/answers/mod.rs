@@ -1,0 +1,141 @@
+//! The worker that answers the page's requests to the HTTP API where no server does: on the static site, and while the relay is away.
+//!
+//! Questions block while they read, and a worker cannot wait for another. It therefore fetches a question's blocks from the tab's node
+//! first, and keeps them for the next.
+
+mod blocks;
+mod link;
+mod room;
+mod routes;
+
+use crate::bridge::{Attachment, READY, from_value, post, post_with};
+use crate::failure::report_panics;
+use futures_channel::mpsc::{UnboundedReceiver, unbounded};
+use futures_util::StreamExt as _;
+use futures_util::future::{Either, select};
+use gloo_timers::future::TimeoutFuture;
+use link::NodeLink;
+use node::api::{ErrorCode, RequestError};
+use room::Room;
+use serde::{Deserialize, Serialize};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::spawn_local;
+use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
+
+/// An idle worker frees the blocks after this time.
+const BLOCKS_KEPT_MS: u32 = 5 * 60 * 1000;
+
+#[derive(Serialize, Deserialize)]
+pub enum ToAnswers {
+    /// The first message. A port to the node comes with it.
+    Attach,
+    /// A path below the room's address.
+    Get { id: u32, path: String },
+    /// Nobody waits for the answer any more.
+    Cancel { id: u32 },
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum FromAnswers {
+    /// The body comes with this message.
+    Answer {
+        id: u32,
+        status: u16,
+    },
+    /// Only a server has this route.
+    Unknown {
+        id: u32,
+    },
+    /// The texts or the question need dictionaries, which this worker lacks.
+    NeedsDictionaries,
+    Crashed {
+        message: String,
+    },
+}
+
+/// Why a request gets no answer.
+enum Failure {
+    Refused(RequestError),
+    UnknownRoute,
+    NeedsDictionaries,
+}
+
+impl<E: Into<stored::CorpusError>> From<E> for Failure {
+    fn from(error: E) -> Failure {
+        Failure::Refused(error.into().0)
+    }
+}
+
+/// The requests for which the page still waits.
+type Awaited = Rc<RefCell<BTreeSet<u32>>>;
+
+/// Installs the message handler for the lifetime of the worker.
+pub fn run() {
+    report_panics(|message| tell_page(&FromAnswers::Crashed { message }));
+
+    let (queue, requests) = unbounded();
+    let mut requests = Some(requests);
+    let awaited = Awaited::default();
+    let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
+        match from_value(&event.data()).expect("the page and its worker are of one version") {
+            (ToAnswers::Attach, attachment) => {
+                if let (Attachment::Port(port), Some(requests)) = (attachment, requests.take()) {
+                    spawn_local(serve(Room::new(NodeLink::new(port)), requests, awaited.clone()));
+                }
+            }
+            (ToAnswers::Get { id, path }, _) => {
+                awaited.borrow_mut().insert(id);
+                let _never_closed = queue.unbounded_send((id, path));
+            }
+            (ToAnswers::Cancel { id }, _) => _ = awaited.borrow_mut().remove(&id),
+        }
+    });
+
+    let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
+    scope.set_onmessage(Some(on_message.into_js_value().unchecked_ref()));
+    let _torn_down = scope.post_message(&READY.into());
+}
+
+async fn serve(mut room: Room, mut requests: UnboundedReceiver<(u32, String)>, awaited: Awaited) {
+    loop {
+        let Either::Left((Some((id, path)), _)) =
+            select(requests.next(), TimeoutFuture::new(BLOCKS_KEPT_MS)).await
+        else {
+            blocks::clear();
+            continue;
+        };
+
+        // While this waits for the node, cancellations arrive.
+        let refreshed = room.refresh().await;
+        if !awaited.borrow_mut().remove(&id) {
+            continue;
+        }
+        let outcome = match refreshed {
+            Ok(()) => routes::answer(&mut room, &path).await,
+            Err(error) => Err(error.into()),
+        };
+        match outcome {
+            Ok(body) => respond(id, 200, body),
+            Err(Failure::Refused(error)) => refuse(id, error),
+            Err(Failure::UnknownRoute) => tell_page(&FromAnswers::Unknown { id }),
+            Err(Failure::NeedsDictionaries) => return tell_page(&FromAnswers::NeedsDictionaries),
+        }
+    }
+}
+
+/// The page shows the message, and tells only a few statuses apart.
+fn refuse(id: u32, RequestError { code, message, hint }: RequestError) {
+    let status = if matches!(code, ErrorCode::NotReady | ErrorCode::NoQuorum) { 503 } else { 400 };
+    respond(id, status, routes::json(&api::ErrorResponse { error: api::Error::new("", message, hint) }));
+}
+
+fn respond(id: u32, status: u16, body: Attachment) {
+    let _torn_down = post_with(&js_sys::global(), &FromAnswers::Answer { id, status }, body);
+}
+
+fn tell_page(message: &FromAnswers) {
+    let _torn_down = post(&js_sys::global(), message);
+}

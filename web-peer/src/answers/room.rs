@@ -1,0 +1,195 @@
+//! The room as this tab's node has it, and as the [`Source`] of questions.
+
+use super::link::{NodeLink, unexpected};
+use super::{Failure, blocks};
+use base::ids::JobId;
+use bytes::Bytes;
+use node::api::{ErrorCode, Reply, Request};
+use node::program::Level;
+use node::state_machine::{BlockRef, Document, Job, JobKind, JobOptions};
+use questions::Budget;
+use questions::report::counted;
+use std::sync::Arc;
+use stored::sides::{TOP, is_count_of, mode_in_use};
+use stored::{
+    Catalogue, CorpusError, Selected, ServiceResult, Source, StoredList, damaged, request_error, result_of,
+};
+use words::{Mode, Table};
+
+const ALONE: &str = "this tab has answered from the texts that it holds, because the rest of the room is away. They may be incomplete or out of date";
+
+pub struct Room {
+    pub node: NodeLink,
+    pub catalogue: Arc<Catalogue>,
+    level: Level,
+    has_leader: bool,
+    /// The word list that was read last.
+    table: Option<(JobId, Arc<Table>)>,
+}
+
+impl Room {
+    pub fn new(node: NodeLink) -> Room {
+        Room { node, catalogue: Arc::default(), level: Level::FIRST, has_leader: false, table: None }
+    }
+
+    pub async fn refresh(&mut self) -> ServiceResult<()> {
+        let replies = self.node.ask_all(vec![Request::Cluster, Request::GetTextsVersion]).await;
+        let replies: Vec<Reply> = replies.into_iter().collect::<Result<_, _>>()?;
+        let [Reply::Cluster(view), Reply::TextsVersion(version)] = &replies[..] else {
+            return Err(unexpected());
+        };
+        self.level = view.level;
+        self.has_leader =
+            view.leader.is_some() && view.trouble_code != Some(node::api::TroubleCode::NotConnected);
+        if *version == self.catalogue.version {
+            return Ok(());
+        }
+
+        // Together they might not fit into one message.
+        let Reply::Documents(texts) = self.node.ask(Request::ListDocuments).await? else {
+            return Err(unexpected());
+        };
+        let Reply::Fields(fields) = self.node.ask(Request::ListFields { document: None }).await? else {
+            return Err(unexpected());
+        };
+        blocks::retain(&texts.iter().flat_map(|text| &text.blocks).map(|block| block.hash).collect());
+        self.table = None;
+        self.catalogue = Arc::new(Catalogue { version: *version, texts, fields: Arc::new(fields) });
+        Ok(())
+    }
+
+    pub async fn jobs(&mut self) -> ServiceResult<Vec<Job>> {
+        let Reply::Jobs(jobs) = self.node.ask(Request::ListJobs).await? else { return Err(unexpected()) };
+        Ok(jobs)
+    }
+
+    pub fn mode_in_use(&self, wanted: Mode) -> Mode {
+        mode_in_use(self.level, wanted)
+    }
+
+    /// The warning that every answer needs, if any.
+    pub fn warning(&self) -> Option<String> {
+        (!self.has_leader).then(|| ALONE.to_owned())
+    }
+
+    /// Fetches the texts of a question, and leaves out those that cannot be had.
+    pub async fn load(&mut self, texts: &mut Selected) -> Result<(), Failure> {
+        if texts.documents.iter().map(|text| text.bytes).sum::<u64>() > blocks::BYTES_MAX {
+            let message =
+                format!("a tab answers questions about at most {} GiB of texts", blocks::BYTES_MAX >> 30);
+            let hint = "select fewer texts, or open them with the program wordraft";
+            return Err(request_error(ErrorCode::TooLarge, message, hint).into());
+        }
+        blocks::fetch(&mut self.node, blocks_of(&texts.documents)).await?;
+
+        let missing = texts.documents.extract_if(.., |text| !text.blocks.iter().all(blocks::has)).count();
+        if missing > 0 && texts.documents.is_empty() {
+            let message = "this tab holds none of these texts";
+            return Err(request_error(ErrorCode::NotFound, message, "ask again when the room is back").into());
+        }
+        if missing > 0 {
+            texts
+                .warnings
+                .push(format!("left out: {} that this tab does not hold", counted(missing as u64, "text")));
+        }
+        if blocks_of(&texts.documents).iter().any(blocks::lacks_dictionaries) {
+            return Err(Failure::NeedsDictionaries);
+        }
+        Ok(())
+    }
+
+    pub async fn read_list(&mut self, list: &StoredList) -> Result<String, Failure> {
+        blocks::fetch(&mut self.node, list.document().blocks.clone()).await?;
+        let content = list.read(blocks::read)?;
+        if words::lacks_dictionaries(content.as_bytes()) {
+            Err(Failure::NeedsDictionaries)
+        } else {
+            Ok(content)
+        }
+    }
+
+    /// The word list of a finished job.
+    pub async fn table(&mut self, job: &Job) -> ServiceResult<Arc<Table>> {
+        let result = result_of(job)?;
+        if let Some((_, table)) = self.table.as_ref().filter(|(id, _)| *id == job.id) {
+            return Ok(table.clone());
+        }
+
+        blocks::fetch(&mut self.node, result.table.clone()).await?;
+        let mut words = Vec::new();
+        for part in result.parts_from(b"", 0) {
+            let mut reader = part.reader();
+            for &block in part.blocks {
+                reader.push(&blocks::read(block)?);
+                while let Some(entry) = reader.next_entry().map_err(damaged)? {
+                    words.push((entry.word.to_vec(), entry.count));
+                }
+            }
+        }
+        let table = Arc::new(Table::of_counts(job.options.mode, words));
+        Ok(self.table.insert((job.id, table)).1.clone())
+    }
+
+    /// The count of exactly these texts, if the cluster has one that can be read.
+    pub async fn finished_count(&mut self, texts: &Selected, jobs: &[Job]) -> Option<Arc<Table>> {
+        self.table(texts.newest_count(jobs)?).await.ok()
+    }
+
+    /// Has the cluster count these texts together, as a server's word list does. The page shows the totals of that job.
+    pub fn start_count(&self, texts: &Selected, jobs: &[Job]) {
+        let ids = texts.documents.iter().map(|text| text.id).collect();
+        let rules = (texts.mode, JobKind::Words);
+        if !self.has_leader
+            || texts.documents.is_empty()
+            || jobs.iter().any(|job| is_count_of(job, &ids, rules))
+        {
+            return;
+        }
+        self.node.send(Request::SubmitJob {
+            job: Some(Job::common_id(&ids, texts.mode, JobKind::Words)),
+            documents: texts.documents.iter().map(|text| text.id).collect(),
+            options: JobOptions { mode: texts.mode, top: TOP, verify: 1 },
+            kind: JobKind::Words,
+        });
+    }
+}
+
+pub fn blocks_of(texts: &[Document]) -> Vec<BlockRef> {
+    texts.iter().flat_map(|text| &text.blocks).copied().collect()
+}
+
+/// What has been fetched for a question.
+pub struct Fetched {
+    pub count: Option<Arc<Table>>,
+}
+
+/// A question has the worker to itself.
+impl Budget for Fetched {}
+
+impl Source for Fetched {
+    type Count = Table;
+
+    fn budget(&self) -> &dyn Budget {
+        self
+    }
+
+    fn threads(&self) -> usize {
+        1
+    }
+
+    fn on_threads<T: Send>(
+        &self,
+        _: usize,
+        work: impl Fn() -> Result<T, CorpusError> + Sync,
+    ) -> Result<Vec<T>, CorpusError> {
+        Ok(vec![work()?])
+    }
+
+    fn read(&self, wanted: Vec<BlockRef>) -> impl Iterator<Item = ServiceResult<Bytes>> + Send {
+        wanted.into_iter().map(blocks::read)
+    }
+
+    fn finished_count(&self, _: &Selected) -> Result<Option<Table>, CorpusError> {
+        Ok(self.count.as_deref().cloned())
+    }
+}

@@ -1,0 +1,320 @@
+//! The routes of the HTTP API that the page needs for its answers, with the parameters that it uses.
+
+use super::room::{Fetched, Room, blocks_of};
+use super::{Failure, blocks};
+use crate::bridge::Attachment;
+use base::limits;
+use js_sys::{Array, Uint8Array};
+use node::api::ErrorCode;
+use node::state_machine::{Job, JobKind};
+use questions::keywords::{Compare, Reference};
+use questions::selection::Selection;
+use questions::word_list::{self, Order};
+use questions::{Analysis, Answered, Ask, Common, Listing, Question, Registry, Subject};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::io::{self, BufWriter, Write};
+use std::sync::Arc;
+use stored::chosen::Stored;
+use stored::sides::{Counted, common_rules, sides};
+use stored::{Archive, Selected, ServiceResult, StoredCorpus, request_error};
+use web_sys::Blob;
+use words::{Mode, ReportWord, Table, lacks_dictionaries, prefix_as_counted};
+
+type Outcome = Result<Attachment, Failure>;
+
+/// Of a download.
+const PIECE_BYTES: usize = 4 << 20;
+
+pub async fn answer(room: &mut Room, path: &str) -> Outcome {
+    let (route, query) = path.split_once('?').unwrap_or((path, ""));
+    match route.split('/').collect::<Vec<_>>()[..] {
+        ["documents"] => list(room, parse(query)?),
+        ["documents", text, "content"] => content(room, text, parse(query)?).await,
+        ["jobs", job, "words"] => words_of_job(room, job, query).await,
+        ["stop-words"] => Ok(stop_words(parse(query)?)),
+        ["compare"] => compare(room, query).await,
+        ["download"] => download(room).await,
+        _ => {
+            let Search { found, .. } = questions::register(Search { name: route, found: None });
+            ask(room, found.ok_or(Failure::UnknownRoute)?, query).await
+        }
+    }
+}
+
+pub fn json(value: &impl Serialize) -> Attachment {
+    Attachment::Bytes(serde_json::to_vec(value).expect("answers are JSON")[..].into())
+}
+
+fn parse<T: DeserializeOwned>(query: &str) -> ServiceResult<T> {
+    serde_urlencoded::from_str(query).map_err(|error| {
+        request_error(ErrorCode::BadRequest, format!("the parameters cannot be read: {error}"), "")
+    })
+}
+
+/// The options that questions share, with the list of lemmas that they name.
+async fn shared_options(
+    room: &mut Room,
+    query: &str,
+    takes_analysis: bool,
+) -> Result<(Common, Analysis), Failure> {
+    let common: Common = parse(query)?;
+    let mut analysis: Analysis = if takes_analysis { parse(query)? } else { Analysis::default() };
+
+    let typed: Vec<(String, String)> = parse(query)?;
+    let languages = common.stop_words.split(',').chain(analysis.forms.as_deref());
+    let is_unspaced = |words: &str| lacks_dictionaries(words.as_bytes());
+    if typed.iter().any(|(_, value)| is_unspaced(value))
+        || languages.filter_map(local::stop_list).any(is_unspaced)
+    {
+        return Err(Failure::NeedsDictionaries);
+    }
+
+    if let Some(which) = &analysis.lemmas {
+        let list = room.catalogue.word_list(which)?;
+        analysis.lemma_list = Some(room.read_list(&list).await?);
+    }
+    Ok((common, analysis))
+}
+
+fn request<Q: Subject>(query: &str, (common, analysis): (Common, Analysis)) -> Result<Ask<Q>, Failure> {
+    Ok(Ask::new(parse(query)?, common, analysis, local::stop_words)?)
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Presentation {
+    limit: Option<u64>,
+    cursor: Option<String>,
+    labels: bool,
+}
+
+/// A registered question. Only its last step depends on its type, which keeps the worker small.
+struct Registered {
+    takes_analysis: bool,
+    needs_count: bool,
+    answer: fn(&str, (Common, Analysis), Selected, Fetched) -> Outcome,
+}
+
+struct Search<'a> {
+    name: &'a str,
+    found: Option<Registered>,
+}
+
+impl Registry for Search<'_> {
+    fn add<Q: Question>(mut self) -> Self {
+        if Q::NAME == self.name {
+            let takes_analysis = !Q::SIGNATURE.analysis.is_empty();
+            self.found = Some(Registered { takes_analysis, needs_count: Q::NEEDS_COUNT, answer: run::<Q> });
+        }
+        self
+    }
+}
+
+async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
+    let options = shared_options(room, query, question.takes_analysis).await?;
+    let Common { documents, mode, .. } = &options.0;
+    let which = documents.as_ref().map_or("", Selection::as_str);
+    let jobs = room.jobs().await?;
+    let mut texts = room.catalogue.select(which, named(&jobs, which), room.mode_in_use(*mode), &|| Ok(()))?;
+    if question.needs_count {
+        room.start_count(&texts, &jobs);
+    }
+    if parse::<Presentation>(query)?.labels {
+        texts.label();
+    }
+
+    room.load(&mut texts).await?;
+    texts.warnings.extend(room.warning());
+    let count = room.finished_count(&texts, &jobs).await;
+    (question.answer)(query, options, texts, Fetched { count })
+}
+
+fn run<Q: Question>(query: &str, options: (Common, Analysis), texts: Selected, fetched: Fetched) -> Outcome {
+    let Presentation { limit, cursor, .. } = parse(query)?;
+    let mut ask = request::<Q>(query, options)?;
+    ask.limit = Q::PAGING.map(|paging| limit.unwrap_or(paging.page));
+    ask.cursor = cursor;
+    ask.check()?;
+
+    let warnings = texts.warnings.clone();
+    let mut answer = StoredCorpus::new(fetched, texts).answer(|corpus| ask.answer(corpus))?;
+    answer.warn(warnings);
+    Ok(json(&answer))
+}
+
+fn named<'a>(jobs: &'a [Job], id: &str) -> Option<&'a Job> {
+    let id = id.trim().parse().ok()?;
+    jobs.iter().find(|job| job.id == id)
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Sides {
+    a: String,
+    b: String,
+    top: u64,
+    reference_list: Option<String>,
+}
+
+async fn compare(room: &mut Room, query: &str) -> Outcome {
+    let Sides { a, b, top, reference_list } = parse(query)?;
+    let mut ask = request::<Compare>(query, shared_options(room, query, true).await?)?;
+    ask.limit = Some(top);
+    ask.analysed.analysis.check(ask.common.mode)?;
+
+    let jobs = room.jobs().await?;
+    let b = if reference_list.is_some() { &a } else { &b };
+    let both = sides(&room.catalogue, &jobs, &a, b, &|| Ok(()))?;
+    let rules = common_rules(&both, room.mode_in_use(ask.common.mode))?;
+    let [a, b] = both;
+
+    let mut warnings = Vec::from_iter(room.warning());
+    let target = (a.name, count(room, a.counted, &jobs, rules, &mut warnings).await?);
+    let reference = match reference_list {
+        Some(which) => {
+            let list = room.catalogue.word_list(&which)?;
+            (list.name().to_owned(), Reference::List(room.read_list(&list).await?))
+        }
+        None => (b.name, Reference::Count(count(room, b.counted, &jobs, rules, &mut warnings).await?)),
+    };
+
+    let mut answer = ask.compare(target, reference, None)?;
+    answer.warn(warnings);
+    Ok(json(&answer))
+}
+
+/// The word list of one side. Texts that the cluster has not counted together are counted here.
+async fn count(
+    room: &mut Room,
+    side: Counted,
+    jobs: &[Job],
+    (mode, kind): (Mode, JobKind),
+    warnings: &mut Vec<String>,
+) -> Result<Table, Failure> {
+    let ids = match side {
+        Counted::Job(job) => return Ok(Arc::unwrap_or_clone(room.table(&job).await?)),
+        Counted::Texts(ids) if kind == JobKind::Words => ids,
+        Counted::Texts(_) => {
+            return Err(
+                stored::sides::refusal("only one side is a count of phrases", "compare two counts").into()
+            );
+        }
+    };
+
+    let all = &room.catalogue.texts;
+    let documents = ids.iter().filter_map(|id| all.binary_search_by_key(id, |text| text.id).ok());
+    let documents = documents.map(|at| all[at].clone()).collect();
+    let mut texts = Selected { mode, documents, fields: Arc::default(), job: None, warnings: Vec::new() };
+    if let Some(table) = room.finished_count(&texts, jobs).await {
+        return Ok(Arc::unwrap_or_clone(table));
+    }
+
+    room.load(&mut texts).await?;
+    warnings.append(&mut texts.warnings);
+    Ok(StoredCorpus::new(Fetched { count: None }, texts).count()?)
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct WordsOfJob {
+    prefix: String,
+    min: u64,
+    limit: Option<u64>,
+}
+
+async fn words_of_job(room: &mut Room, job: &str, query: &str) -> Outcome {
+    let WordsOfJob { prefix, min, limit } = parse(query)?;
+    let mut ask = request::<Listing>(query, shared_options(room, query, false).await?)?;
+    let jobs = room.jobs().await?;
+    let unknown = || request_error(ErrorCode::NotFound, "there is no such count", "count the texts again");
+    let job = named(&jobs, job).ok_or_else(unknown)?;
+
+    let mode = job.options.mode;
+    ask.common.mode = mode;
+    let prefix = prefix_as_counted(mode, &prefix);
+    let selection = word_list::Selection {
+        prefix,
+        min,
+        order: Order::Count,
+        after: None,
+        only: None,
+        hidden: ask.hidden(mode),
+    };
+    let limit = limit.unwrap_or(limits::WORDS_PAGE_DEFAULT) as usize;
+    let (found, last) = selection.uncollated(&*room.table(job).await?, limit)?;
+
+    let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
+    let list = api::WordList { words, cursor: last.map(|last| last.to_string()) };
+    Ok(json(&Answered::plain(list, ask.option_warnings())))
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Which {
+    documents: String,
+}
+
+/// The page reads only the ids, of one copy of each text.
+fn list(room: &Room, Which { documents }: Which) -> Outcome {
+    let texts = room.catalogue.choose(&documents, Stored::Once)?.texts;
+    let ids: Vec<_> = texts.iter().map(|text| serde_json::json!({ "id": text.id })).collect();
+    Ok(json(&serde_json::json!({ "documents": ids })))
+}
+
+#[derive(Deserialize)]
+struct ByteRange {
+    start: u64,
+    end: u64,
+}
+
+async fn content(room: &mut Room, id: &str, ByteRange { start, end }: ByteRange) -> Outcome {
+    let texts = &room.catalogue.texts;
+    let at = id.parse().ok().and_then(|id| texts.binary_search_by_key(&id, |text| text.id).ok());
+    let deleted = || request_error(ErrorCode::NotFound, "there is no such text", "it may have been deleted");
+    let parts: Vec<_> = stored::parts_of(&texts[at.ok_or_else(deleted)?].blocks, start..end).collect();
+    blocks::fetch(&mut room.node, parts.iter().map(|(block, _)| *block).collect()).await?;
+
+    let mut bytes = Vec::new();
+    for (block, part) in parts {
+        bytes.extend_from_slice(&blocks::read(block)?[part]);
+    }
+    Ok(Attachment::Bytes(bytes[..].into()))
+}
+
+#[derive(Deserialize)]
+struct Sample {
+    words: Option<String>,
+}
+
+fn stop_words(Sample { words }: Sample) -> Attachment {
+    json(&stored::stop_word_lists(words.as_deref(), local::stop_lists(), local::stop_list))
+}
+
+/// It has no limit of its own, since it is the way out for texts that are too large for questions.
+async fn download(room: &mut Room) -> Outcome {
+    let archive = Archive::new(room.catalogue.texts.clone(), (*room.catalogue.fields).clone())?;
+    blocks::fetch(&mut room.node, blocks_of(&archive.texts)).await?;
+
+    let pieces = Array::new();
+    let written = archive.write(blocks::read, true, BufWriter::with_capacity(PIECE_BYTES, Pieces(&pieces)));
+    let file = written.ok().and_then(|()| Blob::new_with_blob_sequence(&pieces).ok());
+    let full =
+        || request_error(ErrorCode::TooLarge, "the browser has no room for the download", "close other tabs");
+    Ok(Attachment::Blob(file.ok_or_else(full)?))
+}
+
+/// Collects blobs, which the browser can move to disk.
+struct Pieces<'a>(&'a Array);
+
+impl Write for Pieces<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let piece = Blob::new_with_u8_array_sequence(&Array::of1(&Uint8Array::from(bytes)));
+        self.0.push(&piece.map_err(|_| io::ErrorKind::OutOfMemory)?.into());
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
