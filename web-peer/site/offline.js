@@ -50,6 +50,8 @@ async function activate() {
 
 /** @param {Request} request */
 async function answer(request) {
-  const url = request.url.replace(/[?#].*/, "").replace(/\/index\.html$/, "/");
-  return (await caches.match(url, { cacheName })) ?? fetch(request);
+  const url = request.url.replace(/[?#].*/, "");
+  const alias = url.endsWith("/") ? `${url}index.html` : url.replace(/\/index\.html$/, "/");
+  const saved = (await caches.match(url, { cacheName })) ?? (await caches.match(alias, { cacheName }));
+  return saved ?? fetch(request);
 }

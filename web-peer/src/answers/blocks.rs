@@ -56,19 +56,19 @@ pub fn read(block: BlockRef) -> ServiceResult<Bytes> {
     bytes.map(Bytes::from).ok_or_else(missing)
 }
 
+/// Frees the other blocks if these would exceed the limit.
+pub fn make_room_for(wanted: &[BlockRef]) {
+    let missing: u64 = wanted.iter().filter(|block| !has(block)).map(|block| u64::from(block.bytes)).sum();
+    let kept =
+        || KEPT.with_borrow(|kept| kept.values().map(|block| u64::from(block.bytes.length())).sum::<u64>());
+    if missing > 0 && kept() + missing > BYTES_MAX {
+        retain(&wanted.iter().map(|block| block.hash).collect());
+    }
+}
+
 /// Fetches those that are not kept. One that no connected member has stays missing.
 pub async fn fetch(node: &mut NodeLink, mut blocks: Vec<BlockRef>) -> ServiceResult<()> {
-    let wanted: BTreeSet<Hash> = blocks.iter().map(|block| block.hash).collect();
     blocks.retain(|block| !has(block));
-    if blocks.is_empty() {
-        return Ok(());
-    }
-
-    let kept: u64 = KEPT.with_borrow(|kept| kept.values().map(|block| u64::from(block.bytes.length())).sum());
-    if kept + blocks.iter().map(|block| u64::from(block.bytes)).sum::<u64>() > BYTES_MAX {
-        retain(&wanted);
-    }
-
     for batch in stored::batches(&blocks, BATCH_BYTES, BLOCK_COST) {
         let replies = node.ask_all(batch.iter().map(|&block| Request::ReadBlock { block }).collect()).await;
         for (block, reply) in batch.iter().zip(replies) {

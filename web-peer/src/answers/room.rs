@@ -6,7 +6,7 @@ use base::ids::JobId;
 use bytes::Bytes;
 use node::api::{ErrorCode, Reply, Request};
 use node::program::Level;
-use node::state_machine::{BlockRef, Document, Job, JobKind, JobOptions};
+use node::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, JobState};
 use questions::Budget;
 use questions::report::counted;
 use std::sync::Arc;
@@ -80,7 +80,9 @@ impl Room {
             let hint = "select fewer texts, or open them with the program wordraft";
             return Err(request_error(ErrorCode::TooLarge, message, hint).into());
         }
-        blocks::fetch(&mut self.node, blocks_of(&texts.documents)).await?;
+        let wanted = blocks_of(&texts.documents);
+        blocks::make_room_for(&wanted);
+        blocks::fetch(&mut self.node, wanted).await?;
 
         let missing = texts.documents.extract_if(.., |text| !text.blocks.iter().all(blocks::has)).count();
         if missing > 0 && texts.documents.is_empty() {
@@ -139,14 +141,16 @@ impl Room {
     pub fn start_count(&self, texts: &Selected, jobs: &[Job]) {
         let ids = texts.documents.iter().map(|text| text.id).collect();
         let rules = (texts.mode, JobKind::Words);
-        if !self.has_leader
-            || texts.documents.is_empty()
-            || jobs.iter().any(|job| is_count_of(job, &ids, rules))
-        {
+        let is_alive = |job: &&Job| matches!(job.state, JobState::Running | JobState::Done(_));
+        let is_counted = jobs.iter().filter(is_alive).any(|job| is_count_of(job, &ids, rules));
+        if !self.has_leader || texts.documents.is_empty() || is_counted {
             return;
         }
+
+        // A job that has failed or was cancelled keeps its id.
+        let common = Job::common_id(&ids, texts.mode, JobKind::Words);
         self.node.send(Request::SubmitJob {
-            job: Some(Job::common_id(&ids, texts.mode, JobKind::Words)),
+            job: Some(common).filter(|id| jobs.iter().all(|job| job.id != *id)),
             documents: texts.documents.iter().map(|text| text.id).collect(),
             options: JobOptions { mode: texts.mode, top: TOP, verify: 1 },
             kind: JobKind::Words,

@@ -111,7 +111,7 @@ impl Driver {
             .map_err(|error| format!("this tab's node cannot start from what it has stored: {error}"))?;
         let credentials = Credentials {
             origin: start.url.split("/ws/").next().unwrap_or(&start.url).replacen("ws", "http", 1),
-            in_tab: start.channel.clone().map(|channel| TabRelay { channel, may_found: home.slot == 0 }),
+            in_tab: TabRelay::of(start, home.slot).await,
             room: start.room.clone(),
             token: start.token.clone(),
             identity: home.identity,

@@ -69,6 +69,12 @@ pub async fn open(
             home.files._slot = Some(slot);
             Ok(home)
         }
+        // On the static site, an empty node would hide the only copy of the texts.
+        Err(DiskError::Io(error))
+            if start.channel.is_some() && error.kind() == io::ErrorKind::ResourceBusy =>
+        {
+            Err(error.into())
+        }
         Err(error) => in_memory(start, fresh_seed, Some(slot), &error.to_string()),
     }
 }

@@ -1,6 +1,8 @@
 //! A connection to the [relay in one of this browser's tabs](crate::tab_relay).
 
+use super::slots::is_stored;
 use super::transport::LinkEvent;
+use crate::bridge::Start;
 use crate::channel::{Announcement, Channel, line_name, random_number};
 use crate::locks::{Lock, Wait, lock};
 use std::cell::OnceCell;
@@ -11,8 +13,25 @@ use wasm_bindgen_futures::spawn_local;
 #[derive(Clone)]
 pub struct TabRelay {
     /// The name of the common channel.
-    pub channel: String,
-    pub may_found: bool,
+    channel: String,
+    /// When this node may found the room, by the wall clock in milliseconds.
+    founds_from: f64,
+}
+
+/// If the first slot has lost its log, stand-ins bring the room back from the others in this time.
+const FOUNDING_DELAY_MS: f64 = 10_000.0;
+
+impl TabRelay {
+    /// `None` unless the page is the static site.
+    pub async fn of(start: &Start, slot: u32) -> Option<TabRelay> {
+        let channel = start.channel.clone()?;
+        let founds_from = match slot {
+            0 if is_stored(&start.room, 1).await => js_sys::Date::now() + FOUNDING_DELAY_MS,
+            0 => 0.0,
+            _ => f64::INFINITY,
+        };
+        Some(TabRelay { channel, founds_from })
+    }
 }
 
 /// It closes when it is dropped.
@@ -29,7 +48,7 @@ impl Line {
     pub fn open(to: &TabRelay, tell: Rc<dyn Fn(LinkEvent)>) -> Result<Line, JsValue> {
         let channels = Rc::new(Channels::default());
         let weak = Rc::downgrade(&channels);
-        let may_found = to.may_found;
+        let may_found = js_sys::Date::now() >= to.founds_from;
         let mut current = None;
         let common = Channel::open_common(&to.channel, move |announcement| {
             let Announcement::Here { relay } = announcement else { return };

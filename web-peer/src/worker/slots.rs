@@ -53,9 +53,10 @@ pub async fn take_slot(start: &Start, slots: &Range<u32>) -> Option<Slot> {
         let slot = take(number, Wait::Never).await.ok()??;
         return Some(Slot { _mark: mark(number).await.ok()?, ..slot });
     }
-    if let Some(FormerSlot { number, is_closed }) =
-        start.former_slot.filter(|slot| slots.contains(&slot.number))
-    {
+    // On the static site, only the first slot founds the room.
+    let is_founded = start.channel.is_none() || is_stored(&start.room, 0).await;
+    let former = start.former_slot.filter(|slot| is_founded && slots.contains(&slot.number));
+    if let Some(FormerSlot { number, is_closed }) = former {
         let wait = if is_closed { CLOSED_SLOT_WAIT_MAX } else { SLOT_WAIT_MAX };
         if let Ok(Some(slot)) = take(number, Wait::For(wait)).await {
             return Some(slot);
@@ -70,6 +71,12 @@ pub async fn take_slot(start: &Start, slots: &Range<u32>) -> Option<Slot> {
         }
     }
     None
+}
+
+pub async fn is_stored(room: &RoomName, slot: u32) -> bool {
+    let Ok(root) = Directory::root().await else { return false };
+    let Ok(room) = root.directory(room.as_str()).await else { return false };
+    JsFuture::from(room.0.get_directory_handle(&slot_folder(slot))).await.is_ok()
 }
 
 /// A directory of the origin's private file system.

@@ -197,7 +197,12 @@ pub static SUITES: [Suite; 21] = [
     },
     Suite {
         name: "firefox",
-        inputs: &["index.html", "relay/wordraft/tests/browser/firefox.rs", "web-peer/src/worker"],
+        inputs: &[
+            "index.html",
+            "relay/wordraft/tests/browser/firefox.rs",
+            "web-peer/site",
+            "web-peer/src/worker",
+        ],
         minutes: 8,
         install: &[install::firefox],
         steps: Steps::Tests(Page::Released, "joining, counting, asking and reloading"),

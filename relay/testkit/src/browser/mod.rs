@@ -91,9 +91,23 @@ impl Browser {
         Browser::launch(&[], json!({ "profile.default_content_setting_values.cookies": 2 }), None).await
     }
 
+    /// With the profile that [`Browser::close`] has returned.
+    pub async fn start_with(profile: TempDir) -> Browser {
+        Browser::launch_with(profile, &[], json!({}), None).await
+    }
+
     async fn launch(excluded_switches: &[&str], preferences: Value, switch: Option<String>) -> Browser {
-        require_page("index.html");
         let profile = tempfile::tempdir().expect("a directory for a test can be made");
+        Browser::launch_with(profile, excluded_switches, preferences, switch).await
+    }
+
+    async fn launch_with(
+        profile: TempDir,
+        excluded_switches: &[&str],
+        preferences: Value,
+        switch: Option<String>,
+    ) -> Browser {
+        require_page("index.html");
         let mut command = Command::new(program("CHROMEDRIVER", &["chromedriver"]));
         // Given port 0, it picks one for IPv6, and exits if that is taken for IPv4.
         command.arg(format!("--port={}", crate::reserve_port()));
@@ -105,17 +119,19 @@ impl Browser {
 
     /// Firefox has neither the console log nor the DevTools protocol that some methods use.
     pub async fn start_firefox() -> Browser {
+        Browser::start_firefox_with(tempfile::tempdir().expect("a directory for a test can be made")).await
+    }
+
+    /// With the profile that [`Browser::close`] has returned.
+    pub async fn start_firefox_with(profile: TempDir) -> Browser {
         require_page("index.html");
-        let profile = tempfile::tempdir().expect("a directory for a test can be made");
         let (mut command, port) =
             (Command::new(program("GECKODRIVER", &["geckodriver"])), crate::reserve_port());
-        command
-            .args(["--port", &port.to_string(), "--websocket-port", "0", "--profile-root"])
-            .arg(profile.path());
+        command.args(["--port", &port.to_string(), "--websocket-port", "0"]);
         let mut driver = Process::start("geckodriver", command);
         driver.logged("that it listens", |line| line.contains("Listening on").then_some(())).await;
         let binary = program("FIREFOX", &["firefox", "firefox-esr"]);
-        let options = json!({ "binary": binary, "args": ["-headless", "--width=1280", "--height=900"] });
+        let options = json!({ "binary": binary, "args": ["-headless", "--width=1280", "--height=900", "-profile", profile.path()] });
         Browser::connect(
             driver,
             port,

@@ -13,6 +13,7 @@ mod kit;
 #[path = "../servers/peer.rs"]
 mod peer;
 
+mod away;
 mod barriers;
 mod class;
 mod cluster;
@@ -42,6 +43,7 @@ mod relays;
 mod restored;
 mod rooms;
 mod saved;
+mod site;
 mod size;
 mod stores;
 mod tables;

@@ -168,7 +168,10 @@ impl RoomAddress {
     pub async fn fetch(&self, path: &str, stop: Option<&AbortSignal>) -> Result<Response, JsValue> {
         let request = RequestInit::new();
         request.set_signal(stop);
-        let own = OWN_ANSWERS.with_borrow(Clone::clone).filter(|_| !path.starts_with('/'));
+        let is_here = RoomAddress::here().is_ok_and(|here| here.room == self.room);
+        // A download could not say that it may be out of date.
+        let is_answerable = is_here && !path.starts_with('/') && (is_site() || !path.starts_with("download"));
+        let own = OWN_ANSWERS.with_borrow(Clone::clone).filter(|_| is_answerable);
         let ask_tab = async || own.as_ref()?(path, stop).await;
 
         if is_site() {

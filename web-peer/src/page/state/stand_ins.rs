@@ -4,7 +4,7 @@
 use super::model::votes;
 use crate::bridge::{Client, Notice, Start, slot_lock};
 use crate::locks;
-use crate::page::browser::storage;
+use crate::page::browser::{address, storage};
 use node::api::{ClusterView, ProblemCode};
 use node::wire::session::Eligibility;
 use std::cell::{Cell, RefCell};
@@ -19,6 +19,9 @@ const LOOKS_BEFORE_START: u32 = 3;
 const LOOKS_BEFORE_STOP: u32 = 12;
 /// A node erases a deleted text within a minute.
 const LOOKS_FOR_ERASING: u32 = 180;
+
+/// Local storage: the erasure has not finished, so the next visit repeats it.
+const ERASING_KEY: &str = "wordraft erasing";
 
 const NAME: &str = "Stand-in for a closed tab";
 
@@ -43,18 +46,21 @@ fn relies_on_stand_ins(view: &ClusterView) -> bool {
 
 impl StandIns {
     pub fn new(start: Start) -> StandIns {
+        let is_erasing =
+            address::local().is_some_and(|local| matches!(local.get_item(ERASING_KEY), Ok(Some(_))));
         StandIns {
             start,
             running: Rc::default(),
             needed: Cell::new(0),
             idle: Cell::new(0),
-            erasing: Cell::new(0),
+            erasing: Cell::new(if is_erasing { LOOKS_FOR_ERASING } else { 0 }),
         }
     }
 
     /// Closed tabs have copies of a deleted text too.
     pub fn erase(&self) {
         self.erasing.set(LOOKS_FOR_ERASING);
+        address::local().map(|local| local.set_item(ERASING_KEY, ""));
     }
 
     pub fn stop_all(&self) {
@@ -70,7 +76,9 @@ impl StandIns {
         self.needed.update(|looks| if is_needed { looks + 1 } else { 0 });
         self.idle
             .update(|looks| if is_needed || view.is_some_and(relies_on_stand_ins) { 0 } else { looks + 1 });
-        self.erasing.update(|looks| looks.saturating_sub(1));
+        if self.erasing.replace(self.erasing.get().saturating_sub(1)) == 1 {
+            address::local().map(|local| local.remove_item(ERASING_KEY));
+        }
 
         let is_wanted = self.needed.get() >= LOOKS_BEFORE_START || self.erasing.get() > 0;
         if !is_wanted && self.idle.get() >= LOOKS_BEFORE_STOP {

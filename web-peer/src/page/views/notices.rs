@@ -19,6 +19,11 @@ use yew::prelude::*;
 /// A healthy cluster admits a new tab and elects leaders in less time: until then nothing is wrong.
 const SHOWN_AFTER_MS: u32 = 3000;
 
+/// On the static site, whose stand-ins solve everything else.
+const OPENING: &str = "Your texts are being opened.";
+const CLOSE_OTHERS: &str =
+    "If this lasts, close the other tabs of this site, and reload: one of them may be asleep.";
+
 #[component]
 pub fn Notices(props: &ModelProps) -> Html {
     let Model { cluster, connection, end, problems, relays, .. } = &*props.model;
@@ -63,8 +68,11 @@ fn NoRelay(ModelProps { model }: &ModelProps) -> Html {
     let is_trying = (model.me.is_some() || address::only_watches())
         && model.end.is_none()
         && matches!(model.connection, Some(Connection::Connecting | Connection::Waiting { .. }));
-    if !use_lasting(is_trying, SHOWN_AFTER_MS) || is_site() {
+    if !use_lasting(is_trying, SHOWN_AFTER_MS) {
         return Html::default();
+    }
+    if is_site() {
+        return html! { <div class="trouble" id="no-relay"><p><strong>{ OPENING }</strong>{ " " }{ CLOSE_OTHERS }</p></div> };
     }
     if !is_for_manager() {
         let advice = "Keep this page open: it keeps trying. If this lasts, check your connection, or tell the person who invited you.";
@@ -111,8 +119,7 @@ fn Trouble(props: &TroubleProps) -> Html {
     let missing = use_missing(view.trouble_code == Some(TroubleCode::NotLetIn));
     let (trouble, remedy) = match view.trouble_code {
         Some(TroubleCode::NotLetIn | TroubleCode::NoMajority) if is_site() => {
-            let remedy = "If this lasts, close the other tabs of this site: one of them may be asleep.";
-            (Some("Opening the texts of your other tabs …".to_owned()), Some(remedy.to_owned()))
+            (Some(OPENING.to_owned()), Some(CLOSE_OTHERS.to_owned()))
         }
         code if !is_for_manager() => sentences::trouble(code).map(|text| Some(text.to_owned())).into(),
         Some(TroubleCode::NotLetIn) => {

@@ -11,7 +11,7 @@ use yew::prelude::*;
 #[component]
 pub fn Sharing(ModelProps { model }: &ModelProps) -> Html {
     html! {
-        <>
+        <div id="sharing">
             <h2>{ "Sharing needs a relay" }</h2>
             <p>{ "Your texts are only in this browser, so a link would show others nothing. A relay is a small program that keeps a room for several people." }</p>
             <ol>
@@ -19,7 +19,7 @@ pub fn Sharing(ModelProps { model }: &ModelProps) -> Html {
                 <li>{ "Download your texts here, and drop the file on the relay’s page." }</li>
             </ol>
             <Download model={model.clone()} />
-        </>
+        </div>
     }
 }
 
