@@ -309,8 +309,17 @@ fn parts(text: &[u8], mut starts: Vec<(usize, String)>) -> Vec<Part> {
     }
     let ends = starts.iter().skip(1).map(|(at, _)| *at).chain([text.len()]);
     let mut seen = BTreeMap::new();
+    let mut volume = 1;
     let parts = starts.iter().zip(ends).map(|((start, title), end)| {
-        let times = *seen.entry(title).and_modify(|times| *times += 1).or_insert(1);
+        let times = seen.entry(title).or_insert(0);
+        *times += 1;
+        // A chapter that only the second volume has still belongs to that.
+        match series::number_in(title) {
+            Some(1) => volume = *times,
+            Some(_) => *times = volume.max(*times),
+            None => {}
+        }
+        let times = *times;
         Part {
             title: if times > 1 { format!("{title} ({times})") } else { title.clone() },
             bytes: *start..end,

@@ -8,10 +8,6 @@ use stored::{ServiceResult, request_error};
 use wasm_bindgen::prelude::*;
 use web_sys::{MessageEvent, MessagePort};
 
-/// That of requests whose reply nobody waits for.
-const UNHEARD: CallId = CallId(0);
-const AWAITED: CallId = CallId(1);
-
 pub struct NodeLink {
     port: MessagePort,
     replies: UnboundedReceiver<Vec<ServiceResult<Reply>>>,
@@ -21,7 +17,7 @@ impl NodeLink {
     pub fn new(port: MessagePort) -> NodeLink {
         let (queue, replies) = unbounded();
         let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
-            if let Ok((ToPage::Replies { id: AWAITED, results }, _)) = from_value(&event.data()) {
+            if let Ok((ToPage::Replies { results, .. }, _)) = from_value(&event.data()) {
                 let _never_closed = queue.unbounded_send(results);
             }
         });
@@ -30,16 +26,12 @@ impl NodeLink {
     }
 
     pub async fn ask_all(&mut self, requests: Vec<Request>) -> Vec<ServiceResult<Reply>> {
-        let _torn_down = post(&self.port, &ToWorker::Requests { id: AWAITED, requests });
+        let _torn_down = post(&self.port, &ToWorker::Requests { id: CallId(0), requests });
         self.replies.next().await.unwrap_or_default()
     }
 
     pub async fn ask(&mut self, request: Request) -> ServiceResult<Reply> {
         self.ask_all(vec![request]).await.pop().ok_or_else(unexpected)?
-    }
-
-    pub fn send(&self, request: Request) {
-        let _torn_down = post(&self.port, &ToWorker::Requests { id: UNHEARD, requests: vec![request] });
     }
 }
 

@@ -4,6 +4,7 @@
 //! first, and keeps them for the next.
 
 mod blocks;
+mod count;
 mod link;
 mod room;
 mod routes;

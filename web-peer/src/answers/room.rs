@@ -1,9 +1,10 @@
 //! The room as this tab's node has it, and as the [`Source`] of questions.
 
+use super::count::LoadedCount;
 use super::link::{NodeLink, unexpected};
 use super::{Failure, blocks};
-use base::ids::JobId;
 use bytes::Bytes;
+use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
 use node::program::Level;
 use node::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, JobState};
@@ -18,13 +19,16 @@ use words::{Mode, Table};
 
 const ALONE: &str = "this tab has answered from the texts that it holds, because the rest of the room is away. They may be incomplete or out of date";
 
+const COUNT_TIME_MAX_MS: f64 = 60_000.0;
+const COUNT_POLL_MS: u32 = 30;
+
 pub struct Room {
     pub node: NodeLink,
     pub catalogue: Arc<Catalogue>,
     level: Level,
     has_leader: bool,
     /// The word list that was read last.
-    table: Option<(JobId, Arc<Table>)>,
+    table: Option<LoadedCount>,
 }
 
 impl Room {
@@ -111,9 +115,9 @@ impl Room {
     }
 
     /// The word list of a finished job.
-    pub async fn table(&mut self, job: &Job) -> ServiceResult<Arc<Table>> {
+    pub async fn table(&mut self, job: &Job) -> ServiceResult<LoadedCount> {
         let result = result_of(job)?;
-        if let Some((_, table)) = self.table.as_ref().filter(|(id, _)| *id == job.id) {
+        if let Some(table) = self.table.as_ref().filter(|table| table.job == Some(job.id)) {
             return Ok(table.clone());
         }
 
@@ -129,32 +133,51 @@ impl Room {
             }
         }
         let table = Arc::new(Table::of_counts(job.options.mode, words));
-        Ok(self.table.insert((job.id, table)).1.clone())
+        Ok(self.table.insert(LoadedCount { table, job: Some(job.id) }).clone())
     }
 
     /// The count of exactly these texts, if the cluster has one that can be read.
-    pub async fn finished_count(&mut self, texts: &Selected, jobs: &[Job]) -> Option<Arc<Table>> {
+    pub async fn finished_count(&mut self, texts: &Selected, jobs: &[Job]) -> Option<LoadedCount> {
         self.table(texts.newest_count(jobs)?).await.ok()
     }
 
-    /// Has the cluster count these texts together, as a server's word list does. The page shows the totals of that job.
-    pub fn start_count(&self, texts: &Selected, jobs: &[Job]) {
-        let ids = texts.documents.iter().map(|text| text.id).collect();
-        let rules = (texts.mode, JobKind::Words);
-        let is_alive = |job: &&Job| matches!(job.state, JobState::Running | JobState::Done(_));
-        let is_counted = jobs.iter().filter(is_alive).any(|job| is_count_of(job, &ids, rules));
-        if !self.has_leader || texts.documents.is_empty() || is_counted {
-            return;
+    /// The cluster's count of exactly these texts. As on a server, it is made now if there is none: the page shows its totals, and selects
+    /// texts by its id. `None` if the cluster cannot count.
+    pub async fn count_together(&mut self, texts: &Selected, jobs: &[Job]) -> Option<LoadedCount> {
+        if texts.newest_count(jobs).is_some() || !self.has_leader || texts.documents.is_empty() {
+            return self.finished_count(texts, jobs).await;
         }
 
-        // A job that has failed or was cancelled keeps its id.
-        let common = Job::common_id(&ids, texts.mode, JobKind::Words);
-        self.node.send(Request::SubmitJob {
-            job: Some(common).filter(|id| jobs.iter().all(|job| job.id != *id)),
-            documents: texts.documents.iter().map(|text| text.id).collect(),
-            options: JobOptions { mode: texts.mode, top: TOP, verify: 1 },
-            kind: JobKind::Words,
-        });
+        let ids = texts.documents.iter().map(|text| text.id).collect();
+        let is_running = |job: &&Job| {
+            job.state == JobState::Running && is_count_of(job, &ids, (texts.mode, JobKind::Words))
+        };
+        let job = match jobs.iter().find(is_running) {
+            Some(running) => running.id,
+            None => {
+                // A job that has failed or was cancelled keeps its id.
+                let common = Job::common_id(&ids, texts.mode, JobKind::Words);
+                let request = Request::SubmitJob {
+                    job: Some(common).filter(|id| jobs.iter().all(|job| job.id != *id)),
+                    documents: texts.documents.iter().map(|text| text.id).collect(),
+                    options: JobOptions { mode: texts.mode, top: TOP, verify: 1 },
+                    kind: JobKind::Words,
+                };
+                let Ok(Reply::Job(job)) = self.node.ask(request).await else { return None };
+                job.id
+            }
+        };
+
+        // A count can wait for long, as for a member, and other questions wait for this one.
+        let deadline = js_sys::Date::now() + COUNT_TIME_MAX_MS;
+        while js_sys::Date::now() < deadline {
+            let Ok(Reply::Job(job)) = self.node.ask(Request::GetJob { job }).await else { return None };
+            if job.state != JobState::Running {
+                return self.table(&job).await.ok();
+            }
+            TimeoutFuture::new(COUNT_POLL_MS).await;
+        }
+        None
     }
 }
 
@@ -164,14 +187,14 @@ pub fn blocks_of(texts: &[Document]) -> Vec<BlockRef> {
 
 /// What has been fetched for a question.
 pub struct Fetched {
-    pub count: Option<Arc<Table>>,
+    pub count: Option<LoadedCount>,
 }
 
 /// A question has the worker to itself.
 impl Budget for Fetched {}
 
 impl Source for Fetched {
-    type Count = Table;
+    type Count = LoadedCount;
 
     fn budget(&self) -> &dyn Budget {
         self
@@ -193,7 +216,7 @@ impl Source for Fetched {
         wanted.into_iter().map(blocks::read)
     }
 
-    fn finished_count(&self, _: &Selected) -> Result<Option<Table>, CorpusError> {
-        Ok(self.count.as_deref().cloned())
+    fn finished_count(&self, _: &Selected) -> Result<Option<LoadedCount>, CorpusError> {
+        Ok(self.count.clone())
     }
 }

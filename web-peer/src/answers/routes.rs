@@ -1,5 +1,6 @@
 //! The routes of the HTTP API that the page needs for its answers, with the parameters that it uses.
 
+use super::count::LoadedCount;
 use super::room::{Fetched, Room, blocks_of};
 use super::{Failure, blocks};
 use crate::bridge::Attachment;
@@ -19,7 +20,7 @@ use stored::chosen::Stored;
 use stored::sides::{Counted, common_rules, sides};
 use stored::{Archive, Selected, ServiceResult, StoredCorpus, request_error};
 use web_sys::Blob;
-use words::{Mode, ReportWord, Table, lacks_dictionaries, prefix_as_counted};
+use words::{Mode, ReportWord, lacks_dictionaries, prefix_as_counted};
 
 type Outcome = Result<Attachment, Failure>;
 
@@ -117,16 +118,17 @@ async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     let which = documents.as_ref().map_or("", Selection::as_str);
     let jobs = room.jobs().await?;
     let mut texts = room.catalogue.select(which, named(&jobs, which), room.mode_in_use(*mode), &|| Ok(()))?;
-    if question.needs_count {
-        room.start_count(&texts, &jobs);
-    }
     if parse::<Presentation>(query)?.labels {
         texts.label();
     }
 
     room.load(&mut texts).await?;
     texts.warnings.extend(room.warning());
-    let count = room.finished_count(&texts, &jobs).await;
+    let count = if question.needs_count {
+        room.count_together(&texts, &jobs).await
+    } else {
+        room.finished_count(&texts, &jobs).await
+    };
     (question.answer)(query, options, texts, Fetched { count })
 }
 
@@ -184,16 +186,16 @@ async fn compare(room: &mut Room, query: &str) -> Outcome {
     Ok(json(&answer))
 }
 
-/// The word list of one side. Texts that the cluster has not counted together are counted here.
+/// The word list of one side. Texts that the cluster cannot count are counted here.
 async fn count(
     room: &mut Room,
     side: Counted,
     jobs: &[Job],
     (mode, kind): (Mode, JobKind),
     warnings: &mut Vec<String>,
-) -> Result<Table, Failure> {
+) -> Result<LoadedCount, Failure> {
     let ids = match side {
-        Counted::Job(job) => return Ok(Arc::unwrap_or_clone(room.table(&job).await?)),
+        Counted::Job(job) => return Ok(room.table(&job).await?),
         Counted::Texts(ids) if kind == JobKind::Words => ids,
         Counted::Texts(_) => {
             return Err(
@@ -207,12 +209,15 @@ async fn count(
     let documents = documents.map(|at| all[at].clone()).collect();
     let mut texts = Selected { mode, documents, fields: Arc::default(), job: None, warnings: Vec::new() };
     if let Some(table) = room.finished_count(&texts, jobs).await {
-        return Ok(Arc::unwrap_or_clone(table));
+        return Ok(table);
     }
 
     room.load(&mut texts).await?;
     warnings.append(&mut texts.warnings);
-    Ok(StoredCorpus::new(Fetched { count: None }, texts).count()?)
+    if let Some(count) = room.count_together(&texts, jobs).await {
+        return Ok(count);
+    }
+    Ok(LoadedCount { table: Arc::new(StoredCorpus::new(Fetched { count: None }, texts).count()?), job: None })
 }
 
 #[derive(Default, Deserialize)]
@@ -242,7 +247,7 @@ async fn words_of_job(room: &mut Room, job: &str, query: &str) -> Outcome {
         hidden: ask.hidden(mode),
     };
     let limit = limit.unwrap_or(limits::WORDS_PAGE_DEFAULT) as usize;
-    let (found, last) = selection.uncollated(&*room.table(job).await?, limit)?;
+    let (found, last) = selection.uncollated(&room.table(job).await?, limit)?;
 
     let words = found.iter().map(|(word, rank)| ReportWord::new(word, rank.count)).collect();
     let list = api::WordList { words, cursor: last.map(|last| last.to_string()) };

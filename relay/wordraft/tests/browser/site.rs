@@ -104,7 +104,7 @@ async fn ask_every_question(tab: &Tab, files: &Path) {
     tab.until(&format!("{lines} == {}", ferry["count"]), TIMEOUT).await;
     let answers = [
         ("trend", "#trend svg"),
-        ("keywords", "#typical-words table, .cards"),
+        ("keywords", "#typical-words .charts, .cards"),
         ("phrases", "#phrases table"),
         ("variety", "#variety table"),
         ("frequencies", ".answers table"),

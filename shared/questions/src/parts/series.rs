@@ -194,6 +194,11 @@ fn ascending<'a>(lines: &[&'a Numbered]) -> Vec<&'a Numbered> {
     if best.score >= 2 * series.len() as i64 { series } else { Vec::new() }
 }
 
+/// The number in a title.
+pub fn number_in(title: &str) -> Option<u64> {
+    Numbered::read(0, title).map(|it| it.number.into())
+}
+
 /// The first two titles between which a number is missing.
 pub fn gap<'a>(titles: impl Iterator<Item = &'a str>) -> Option<[&'a str; 2]> {
     let titles: Vec<_> = titles.map(|title| (title, Numbered::read(0, title))).collect();

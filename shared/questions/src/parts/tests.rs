@@ -26,6 +26,7 @@ fn headings_are_found_in_the_styles_that_books_have() {
         ),
         ("Erstes Kapitel@Zweites Kapitel@3. Kapitel@", "Erstes Kapitel|Zweites Kapitel|3. Kapitel"),
         ("I.@II.@M. Homais@I.@", "I|II|I (2)"),
+        ("I@II@I@II@III@I@II@III@", "I|II|I (2)|II (2)|III (2)|I (3)|II (3)|III (3)"),
         ("第一章 雾@第二章 海@", "第一章 雾|第二章 海"),
         (
             "CHAP. I.\nCHAP. II.\nCHAP. III.@CHAP. I.@CHAP. II.@CHAP. III.@",

@@ -384,7 +384,7 @@ pub fn describe(error: &RequestError) -> String {
         ErrorCode::NoQuorum | ErrorCode::NotReady => 503,
         ErrorCode::Timeout | ErrorCode::UnknownOutcome => 504,
         ErrorCode::StorageFull if is_site() => {
-            return "this browser has no room for more: delete some texts, or free space on this device. Those that you have added are safe".to_owned();
+            return "This browser has no room for more. Delete some texts, or free space on this device. Those that you have added are safe.".to_owned();
         }
         ErrorCode::StorageFull => 507,
         _ => 400,
