@@ -112,6 +112,9 @@ pub struct TextsOfJob {
 /// A text is handed to the browser in parts: this worker's memory never shrinks.
 const PART_BYTES: usize = 4 << 20;
 
+/// A text of this size stays out of blobs. Each costs round trips to another process, and a table can have 100,000 rows.
+const SHORT_TEXT_BYTES: usize = 4 << 10;
+
 /// The size of one read.
 const SLICE_BYTES: f64 = (1 << 20) as f64;
 
@@ -170,14 +173,11 @@ fn read(
         if let Some(json) =
             preview.ok().filter(has_choice).and_then(|preview| serde_json::to_string(&preview).ok())
         {
-            sink.messages = vec![(FromFiles::Preview(json), None)];
+            sink.messages = vec![(FromFiles::Preview(json), Attachment::None)];
         }
     }
     for (message, text) in sink.messages {
-        match text {
-            Some(text) => post_with(target, &message, Attachment::Blob(text))?,
-            None => post(target, &message)?,
-        }
+        post_with(target, &message, text)?;
     }
     post(target, &FromFiles::Done)
 }
@@ -224,7 +224,7 @@ struct PageSink<'a> {
     text: Option<PendingText>,
     tables: Option<TableNames>,
     choice: &'a Choice,
-    messages: Vec<(FromFiles, Option<Blob>)>,
+    messages: Vec<(FromFiles, Attachment)>,
     /// Whether all texts so far are tables.
     is_table: Option<bool>,
 }
@@ -278,8 +278,7 @@ impl TextSink for PageSink<'_> {
 
     fn end(&mut self, about: Metadata) -> io::Result<()> {
         let Some(mut text) = self.text.take() else { return Ok(()) };
-        text.hand_over()?;
-        let blob = blob_of(&text.parts)?;
+        let content = text.content()?;
         // Interviews are often typed into a table.
         let [cells, lines] = text.cells_and_lines;
         let is_table = cells * 3 > lines * 2 || about.notes.iter().any(tables::asks_for_column);
@@ -305,7 +304,7 @@ impl TextSink for PageSink<'_> {
             fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
         }
         let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields };
-        self.messages.push((FromFiles::Text(extracted), Some(blob)));
+        self.messages.push((FromFiles::Text(extracted), content));
         Ok(())
     }
 
@@ -316,12 +315,20 @@ impl TextSink for PageSink<'_> {
             hint: why.hint().to_owned(),
             wants_encoding: matches!(why, Refusal::UnclearEncoding { .. }),
         };
-        self.messages.push((FromFiles::Refused(refused), None));
+        self.messages.push((FromFiles::Refused(refused), Attachment::None));
         Ok(())
     }
 }
 
 impl PendingText {
+    fn content(&mut self) -> io::Result<Attachment> {
+        if self.parts.length() == 0 && self.waiting.len() <= SHORT_TEXT_BYTES {
+            return Ok(Attachment::Bytes(self.waiting.as_slice().into()));
+        }
+        self.hand_over()?;
+        blob_of(&self.parts).map(Attachment::Blob)
+    }
+
     fn hand_over(&mut self) -> io::Result<()> {
         let part = Array::of1(&Uint8Array::from(self.waiting.as_slice()));
         self.parts.push(&blob_of(&part)?.into());

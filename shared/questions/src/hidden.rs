@@ -4,7 +4,7 @@ use crate::{Syntax, list};
 use search::Query;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use words::{Mode, NgramLength, WordOptions, as_counted, for_each_token};
+use words::{Mode, NgramLength, WordOptions, as_counted, for_each_token, lacks_dictionaries};
 
 /// The stop words that reverse a statement, in the languages that have a list. English ones with `n't` are recognised by that.
 const NEGATIONS: &str = "no not nor never nothing none cannot nicht nichts kein keine keinen keinem keiner keines nie ne pas jamais rien \
@@ -151,7 +151,10 @@ impl Hidden {
     /// Shows the negations among the words that were added so far. They are often what sets complaints apart.
     pub fn show_negations(&mut self, mode: Mode) {
         let mut negations = Hidden::default();
-        NEGATIONS.split(' ').for_each(|word| negations.insert(mode, &as_counted(mode, word)));
+        // A browser that has not loaded the dictionaries has no stop words that need them.
+        for word in NEGATIONS.split(' ').filter(|word| !lacks_dictionaries(word.as_bytes())) {
+            negations.insert(mode, &as_counted(mode, word));
+        }
         self.entries
             .retain(|word| !negations.entries.contains(word) && !word.to_ascii_lowercase().ends_with(b"n't"));
     }

@@ -202,6 +202,7 @@ async fn a_download_leads_to_a_relay_and_back() {
     see_total(&tab, 7696).await;
     tab.click("#filter-author summary").await;
     tab.click("#filter-author [value=Flett]").await;
+    tab.click("#filter-author summary").await;
     see_total(&tab, flett["total"].as_u64().unwrap()).await;
     let errors = other.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");

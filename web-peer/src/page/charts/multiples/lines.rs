@@ -16,7 +16,8 @@ const LABEL_CHARS_MAX: usize = 15;
 fn ceiling(marks: &[Mark]) -> f64 {
     let mut values: Vec<f64> = marks.iter().map(|mark| mark.value).filter(|value| *value > 0.0).collect();
     values.sort_by(f64::total_cmp);
-    let usual = if values.len() < 8 { f64::MAX } else { values[values.len() * 9 / 10 - 1] };
+    let shows_all = values.len() < 8 || marks.iter().any(|mark| mark.is_share);
+    let usual = if shows_all { f64::MAX } else { values[values.len() * 9 / 10 - 1] };
     values.into_iter().rfind(|value| value / 2.0 <= usual).unwrap_or(1.0)
 }
 
@@ -262,6 +263,13 @@ mod tests {
     fn the_scale_leaves_out_an_outlier_but_not_the_top_of_a_rise() {
         assert_eq!(ceiling(&marks(|at| if at == 9.0 { 500.0 } else { at })), 29.0);
         assert_eq!(ceiling(&marks(|at| at * at)), 29.0 * 29.0);
+    }
+
+    #[wasm_bindgen_test]
+    fn the_scale_covers_every_share() {
+        let mut shares = marks(|at| if at == 9.0 { 100.0 } else { at });
+        shares.iter_mut().for_each(|mark| mark.is_share = true);
+        assert_eq!(ceiling(&shares), 100.0);
     }
 
     #[wasm_bindgen_test]

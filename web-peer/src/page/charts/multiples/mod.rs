@@ -30,6 +30,8 @@ pub struct Mark {
     pub at: f64,
     pub weight: f64,
     pub value: f64,
+    /// A share is at most 100, so it is never an outlier.
+    pub is_share: bool,
     /// Whether chance may explain a bar.
     pub is_doubtful: bool,
     /// The exact figures, for a tooltip.

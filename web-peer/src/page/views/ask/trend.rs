@@ -347,6 +347,7 @@ fn chart(table: &TrendTable, is_smooth: bool, is_share: bool, folder: &Folder) -
                 value,
                 detail: format!("{} in {label}{group}: {figures}", row.word),
                 label,
+                is_share,
                 is_doubtful: false,
             }
         });
