@@ -35,7 +35,7 @@ pub enum ToAnswers {
     Attach,
     /// A path below the room's address.
     Get { id: u32, path: String },
-    /// Nobody waits for the answer any more.
+    /// The page no longer waits for the answer.
     Cancel { id: u32 },
 }
 

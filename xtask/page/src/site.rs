@@ -7,6 +7,10 @@ use std::path::Path;
 
 const SOURCES: &str = "web-peer/site";
 
+/// What the page says until its application has loaded.
+const READERS_WITH_A_RELAY: &str = "Everyone in this room can read your texts.";
+const READERS: &str = "Your texts never leave this browser.";
+
 /// Contents by their paths.
 type Files = BTreeMap<String, Vec<u8>>;
 
@@ -74,7 +78,7 @@ fn url_of(path: &str) -> &str {
 /// Points a page to the version's folder. `root` leads from the page to the site.
 fn relocated(html: &str, head: &str, root: &str, version: &str) -> String {
     let files = format!("{}{version}/", if root.is_empty() { "./" } else { root });
-    let mut html = html.to_owned();
+    let mut html = html.replace(READERS_WITH_A_RELAY, READERS);
     for before in ["href=\"", "src=\"", "download(\"", "from \""] {
         html = html.replace(&format!("{before}/"), &format!("{before}{files}"));
     }

@@ -37,7 +37,7 @@ pub struct Arguments {
     /// Files, directories, or patterns such as 'docs/**/*.txt'
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Give this folder a room of its own, and follow its edits, renames and deletions until you press Ctrl-C
+    /// Give this folder its own room, and follow its edits, renames and deletions until you press Ctrl-C
     #[arg(long, value_name = "FOLDER")]
     project: Option<PathBuf>,
     /// Only print the link, including its secret

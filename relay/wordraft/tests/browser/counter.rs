@@ -19,7 +19,8 @@ use testkit::{Browser, Tab, TestRelay};
 use words::sample::{Sample, SampleOptions};
 use words::{Chunker, Mode};
 
-const BRIDGE_VERSION: u8 = 2;
+/// As `web-peer/src/bridge` has it. The page is no dependency of these tests.
+const BRIDGE_VERSION: u8 = 3;
 
 /// As `web-peer/src/counter.rs` has it.
 #[derive(Serialize)]

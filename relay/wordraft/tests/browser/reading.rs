@@ -64,6 +64,7 @@ async fn a_picture_has_a_line_for_each_group_and_says_what_it_shows() {
     tab.has_no_barriers("groups").await;
     tab.click("#filter-author summary").await;
     tab.click("#filter-author [value=Flett]").await;
+    tab.click("#filter-author summary").await;
     tab.until("document.querySelectorAll('#trend .line').length == 3", TIMEOUT).await;
     tab.click("#export summary").await;
     tab.type_into("#export input", " <mine>").await;

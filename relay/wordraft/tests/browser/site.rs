@@ -134,6 +134,7 @@ async fn work_online_and_offline(start: impl AsyncFn(TempDir) -> Browser) {
         write("survey.csv", "stars,answer\n1,The ferry never came at all\n5,A calm and pleasant crossing\n");
     let mut host = Host::start().await;
     let browser = start(tempfile::tempdir().unwrap()).await;
+    assert!(fs::read_to_string(host.file("index.html")).unwrap().contains("never leave this browser"));
 
     let tab = open(&browser, &host.link()).await;
     shows(&tab, "#readers", "never leave this browser").await;

@@ -10,7 +10,7 @@ const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     (&["index.html", "style-", "icon-"], [11, 15]),
     // With the first group, this is what every visitor loads: at most 1 MB.
     (&["app-", "worker", "translation"], [987, 1330]),
-    (&PARTS, [730, 920]),
+    (&PARTS, [730, 910]),
     (&["counter.js", "counter_bg", "counter_loader"], [225, 295]),
 ];
 

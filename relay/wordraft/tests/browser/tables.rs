@@ -116,7 +116,10 @@ async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry(
     shows(&tab, "#rows .asked", "1,500 rows").await;
     shows(&tab, "#rows tbody .text", "The ferry was late").await;
     tab.has_no_barriers("table-grid").await;
-    assert_eq!(tab.run("return document.querySelectorAll('#documents .name').length").await, 1);
+    assert_eq!(
+        tab.run("return document.querySelectorAll('#tables .name, #documents .name').length").await,
+        1
+    );
 
     tab.click("#tables .delete").await;
     tab.click("#tables .undo + button").await;

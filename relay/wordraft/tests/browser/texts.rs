@@ -122,11 +122,11 @@ async fn a_text_added_twice_is_listed_once_and_its_bars_become_a_picture() {
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
 async fn files_are_taken_before_the_application_has_loaded() {
-    const BOXES: &str =
-        "return ['h2', '.lede', '.drop', '.drop h3', '.drop .quiet', 'strong'].map((part) => {
+    // The shell cannot know that its visitor is alone, so the line about readers only keeps its place.
+    const BOXES: &str = "return ['h2', '.lede', '.drop', '.drop h3', '.drop .quiet'].map((part) => {
         const element = document.querySelector('.welcome ' + part);
         return [element.innerText.split('\\n')[0], element.getBoundingClientRect()];
-    })";
+    }).concat(document.querySelector('.welcome strong').getBoundingClientRect().top)";
     let folder = tempfile::tempdir().unwrap();
     let [dropped, chosen] = ["dropped.txt", "chosen.txt"].map(|name| folder.path().join(name));
     for file in [&dropped, &chosen] {

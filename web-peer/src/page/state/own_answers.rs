@@ -16,7 +16,7 @@ use wasm_bindgen::JsCast as _;
 use web_sys::{AbortSignal, MessageChannel, MessageEvent, Response, ResponseInit, Worker};
 use yew::prelude::*;
 
-/// The worker comes from the relay, so it is loaded while that is there, but after what the page needs first.
+/// The worker comes from the relay, so it is loaded while the relay is up, but after what the page needs first.
 const PRELOAD_AFTER_MS: u32 = 5000;
 
 #[derive(Default)]

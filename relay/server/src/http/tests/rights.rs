@@ -22,6 +22,23 @@ async fn refusal(server: &Server, method: &str, path: &str, shown: Option<&str>)
     Some(error_of(answer).await.1).filter(|code| code != "no_chaos")
 }
 
+/// A new route is added here, by somebody who has thought about what it gives away.
+const ROUTES_BY_PERMISSION: [&str; 6] = [
+    "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, \
+     get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
+     patch versions, post count, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
+    "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
+     delete cluster/relays/{relay}, delete code, delete kv/{key}, get backup, get cluster/faults, get code, get download, \
+     get rounds, get rounds/{round}/texts, get rounds/{round}/texts/{document}, patch rounds/{round}, post cluster/faults, post cluster/transfer, \
+     post lab/faults, post lab/voters, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}",
+    "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz, post /api/v1/join",
+    "read: get collocates, get documents/{document}/content, get find, get parts, get passage",
+    "secret: get /api/v1/rooms, post /api/v1/rooms",
+    "view: get /api/v1/rooms/{room}, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
+     get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
+     get keywords, get mentions, get stop-words, get trend, get variety, get words",
+];
+
 #[tokio::test]
 async fn every_route_requires_its_documented_permission() {
     let token = RoomToken::member("correct horse");
@@ -77,25 +94,7 @@ async fn every_route_requires_its_documented_permission() {
     }
     needed.values_mut().for_each(|routes| routes.sort());
     let needed = needed.iter().map(|(asks, routes)| format!("{asks}: {}", routes.join(", ")));
-    // A new route is added here, by somebody who has thought about what it gives away.
-    assert_eq!(
-        needed.collect::<Vec<_>>(),
-        [
-            "contribute: delete documents/{document}, delete jobs/{job}, get /metrics, \
-             get keys/changes, get keys/events, get kv, get kv/{key}, get lab, get links, get uploads/{upload}, patch documents, patch documents/{document}, \
-             patch versions, post count, post documents, post jobs, post lab/predictions, post preview, put uploads/{upload}",
-            "manage: delete /api/v1/rooms/{room}, delete cluster/members/{node}, delete cluster/members/{node}/quarantine, \
-             delete cluster/relays/{relay}, delete code, delete kv/{key}, get backup, get cluster/faults, get code, get download, \
-             get rounds, get rounds/{round}/texts, get rounds/{round}/texts/{document}, patch rounds/{round}, post cluster/faults, post cluster/transfer, \
-             post lab/faults, post lab/voters, post rounds, post rounds/{round}/texts, put cluster/members/{node}/policy, put code, put kv/{key}",
-            "nothing: get /api/docs, get /api/openapi.json, get /livez, get /readyz, post /api/v1/join",
-            "read: get collocates, get documents/{document}/content, get find, get parts, get passage",
-            "secret: get /api/v1/rooms, post /api/v1/rooms",
-            "view: get /api/v1/rooms/{room}, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
-             get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
-             get keywords, get mentions, get stop-words, get trend, get variety, get words",
-        ]
-    );
+    assert_eq!(needed.collect::<Vec<_>>(), ROUTES_BY_PERMISSION);
 }
 
 #[tokio::test]

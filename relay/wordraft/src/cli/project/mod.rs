@@ -84,7 +84,7 @@ fn records() -> Result<PathBuf, Failure> {
     Ok(directory.join("projects"))
 }
 
-/// The folder of the project that was opened last, if it is there.
+/// The folder of the project that was opened last, if it still exists.
 #[cfg(windows)]
 pub fn latest() -> Option<PathBuf> {
     let paths = fs::read_dir(records().ok()?).ok()?.flatten().map(|entry| entry.path());

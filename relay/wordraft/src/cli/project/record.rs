@@ -84,7 +84,7 @@ impl Record {
         readable.filter(|(name, file)| !is_current(name, file)).map(|(name, _)| name.as_str()).collect()
     }
 
-    /// Remembers the fields of the files that are gone or `outdated`, and forgets those that are gone. Returns their number.
+    /// Remembers the fields of the deleted and `outdated` files, and forgets the deleted files. Returns their number.
     pub fn retire(&mut self, scan: &Scan, outdated: &[&str], stored: &Texts, now: Time) -> usize {
         let mut leaving = BTreeMap::new();
         for (name, file) in &self.files {

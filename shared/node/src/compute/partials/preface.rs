@@ -81,7 +81,7 @@ mod tests {
             let stored = with_preface(&table, &partial);
             let blocks = &mut InMemory(&stored);
             let reader = PartialReader::open_table(name, blocks).unwrap();
-            assert_eq!(reader.listed_pairs.is_some(), pairs < 38, "{pairs} pairs");
+            assert_eq!(reader.listed_pairs.is_some(), pairs <= 36, "{pairs} pairs");
             assert!(reader.partial_at <= PREFACE_BYTES_MAX);
             assert_eq!(reader.pairs(blocks).unwrap(), plain.pairs(&mut InMemory(&partial)).unwrap());
             assert_eq!(reader.partial(blocks).unwrap(), partial);

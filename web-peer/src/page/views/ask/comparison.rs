@@ -35,13 +35,15 @@ pub struct Props {
     pub is_list: bool,
     /// Of groups, as people call them.
     pub names: [Option<String>; 2],
+    /// How the filter has narrowed the sides, which a slide must say too.
+    pub remark: Option<String>,
     /// With the word, and its side: that side's selection, or else its count.
     pub on_word: Callback<(String, String, Option<JobId>)>,
 }
 
 #[component]
 pub fn Comparison(props: &Props) -> Html {
-    let Props { a, b, is_list, names, on_word } = props;
+    let Props { a, b, is_list, names, remark, on_word } = props;
     let folder = use_folder();
     let mut options = use_options("");
     options.common.keep_negations = true;
@@ -71,7 +73,7 @@ pub fn Comparison(props: &Props) -> Html {
                 if report.mode != options.common.mode {
                     <p class="quiet">{ sentences::other_rules(report.mode) }</p>
                 }
-                { chart(report, names, &folder, &sides) }
+                { chart(report, names, remark.as_deref(), &folder, &sides) }
                 <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
                 { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
             </>
@@ -121,7 +123,13 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> 
     Some((table.columns.len() as u64, texts.collect()))
 }
 
-fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder, sides: &[Side]) -> Html {
+fn chart(
+    report: &ComparisonReport,
+    names: &[Option<String>; 2],
+    remark: Option<&str>,
+    folder: &Folder,
+    sides: &[Side],
+) -> Html {
     let names =
         [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
     let is_list = report.texts[1].job.is_none();
@@ -157,7 +165,8 @@ fn chart(report: &ComparisonReport, names: &[Option<String>; 2], folder: &Folder
     let chart = Rc::new(Chart {
         title: format!("What sets {} apart from {}", names[0], names[1]),
         caption: format!(
-            "The figures are the strength of the evidence (G2). Pale bars may well be chance{}.",
+            "{}The figures are the strength of the evidence (G2). Pale bars may well be chance{}.",
+            remark.map(|remark| format!("{remark} ")).unwrap_or_default(),
             if is_list {
                 ", or are words that the list lacks"
             } else if sides.iter().all(|side| side.spread.is_some()) {

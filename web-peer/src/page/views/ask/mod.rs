@@ -392,8 +392,7 @@ fn Answers(props: &AnswersProps) -> Html {
                     if is_alone {
                         <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>
                     } else {
-                        <p id="narrowed" class="quiet" hidden={remark.is_none()}>{ remark.clone() }</p>
-                        <comparison::Comparison a={first} b={second} {is_list} {names} {on_word} />
+                        <comparison::Comparison a={first} b={second} {is_list} {names} {remark} {on_word} />
                     }
                 </>
             }

@@ -3,13 +3,14 @@
 use super::command::command;
 use super::store::{self, Figures, SAVED_MAX, Summary};
 use super::use_saved;
-use crate::page::browser::address::RoomAddress;
+use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::{capitalised, count};
 use crate::page::state::basis::Ids;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
 use crate::page::views::ask::about::fingerprint;
+use crate::page::views::ask::filter_bar::use_filter;
 use crate::page::widgets::export::{self, Offered, svg_of};
 use crate::page::widgets::markup::{value_in, warning};
 use crate::site::is_site;
@@ -52,6 +53,10 @@ pub fn SaveForm(props: &Props) -> Html {
     let frame = use_node_ref();
     let stage = use_state_eq(|| Stage::Asking);
     let offered = export::use_offered();
+    let filter = use_filter();
+
+    // The button that had the focus is gone.
+    use_effect_with(*stage == Stage::Saved, |is_saved| _ = is_saved.then(|| address::focus("show-saved")));
 
     let headline = offered.iter().find_map(|offer| match offer {
         Offered::Picture { title, .. } if props.query.contains("trend=") => Some(title.clone()),
@@ -96,9 +101,8 @@ pub fn SaveForm(props: &Props) -> Html {
         Offered::Picture { chart, .. } => Some(html! { <div>{ chart.clone() }</div> }),
         _ => None,
     });
-    let texts = props.selection.clone();
     let show = controller
-        .on_click(move |controller| controller.open(Some(Question::Saved { texts: texts.clone() })));
+        .on_click(move |controller| controller.open(Some(Question::Saved { texts: filter.clone() })));
     html! {
         <form autocomplete="off" {onsubmit}>
             <label>{ "Title" }<input id="saved-title" ref={title} required=true maxlength="200" /></label>
