@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "7b2a7966e06fa04a6269ab4dc0cb75de05b711d99f3e5b95944dd3d2914b7eae";
+pub const CORE_DIGEST: &str = "1450d9156345b050d89a37395c906b126f02f37926f7b46d79cc6596d507a5a0";

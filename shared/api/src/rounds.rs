@@ -35,6 +35,7 @@ pub struct RoundView {
     pub round: u32,
     /// The value of its texts' field `round`.
     pub name: String,
+    /// Whether pupils can hand in, or read each other's texts.
     pub state: RoundState,
     /// The token for pupils. Their link is `/join#TOKEN`.
     pub token: String,
@@ -65,6 +66,7 @@ pub struct NewRound {
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RoundChange {
+    /// The round's new state.
     pub state: RoundState,
 }
 
@@ -74,6 +76,7 @@ pub struct RoundChange {
 pub struct HandInView {
     /// The round's name.
     pub name: String,
+    /// Whether the pupil can hand in, or read the other texts.
     pub state: RoundState,
     /// The text that was handed in with the same `wordraft-client-key`.
     pub own: Option<HandedIn>,
@@ -87,8 +90,11 @@ pub struct HandInView {
 pub struct HandedIn {
     /// It changes with each correction.
     pub id: DocumentId,
+    /// The title that the pupil gave it.
     pub title: String,
+    /// The name that the pupil typed.
     pub author: String,
+    /// When it was handed in, or last corrected.
     pub added_at: Time,
 }
 

@@ -115,7 +115,8 @@ fn a_count_reads_only_the_texts_that_were_never_counted() {
         let first = room.count(&[0, 1, 2, 3]);
         room.texts_read();
 
-        assert_eq!(room.count(&[3, 2, 1, 0]).table, first.table);
+        // Its ranges may be joined, so its blocks can differ.
+        assert_eq!(room.count(&[3, 2, 1, 0]).summary, first.summary);
         let read = room.cluster.take_reads();
         assert!(
             read.iter().all(|name| first.table.iter().any(|block| BlockName::of_ref(block) == *name)),
