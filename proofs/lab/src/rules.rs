@@ -217,7 +217,7 @@ pub static RULES: [Rule; 43] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        92,
+        80,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
@@ -329,7 +329,7 @@ pub static RULES: [Rule; 43] = [
         "copies-ignored",
         "Call it safe to wipe a machine while copies are missing",
         "redundancy",
-        5,
+        28,
         "New members get their votes before their copies. The operator then empties the machine that has the last ones.",
     ),
     simulated(
@@ -350,7 +350,7 @@ pub static RULES: [Rule; 43] = [
         "links-unrecorded",
         "Link a new relay before it has recorded its own cluster",
         "linearizability",
-        45,
+        17,
         "The operator restores a backup on one machine. That is cut off just after linking, and the empty ones found a cluster.",
     ),
     simulated(
@@ -371,7 +371,7 @@ pub static RULES: [Rule; 43] = [
         "leftovers-stay",
         "Keep the blocks found at startup until a node has run for hours",
         "liveness",
-        2,
+        1,
         "An essay is deleted in a kept room that has slept. The room sleeps again, and the essay stays on the disks.",
     ),
     simulated(
@@ -392,7 +392,7 @@ pub static RULES: [Rule; 43] = [
         "writes-alone",
         "Let a room with one voter accept writes among three relays",
         "kept rooms",
-        10,
+        15,
         "A room has not yet given votes to the other relays. Its only voter acknowledges an essay.",
     ),
     simulated(
@@ -406,7 +406,7 @@ pub static RULES: [Rule; 43] = [
         "trusts-other-cluster",
         "Accept the deletions of a relay that has another cluster",
         "kept rooms",
-        51,
+        8,
         "The operator recovers a machine by mistake, and deletes a room there. Then its links return.",
     ),
     simulated(
