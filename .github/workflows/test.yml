@@ -60,8 +60,11 @@ jobs:
           - columnar
           - stems
           - rounds
-          - rooms
-          - operations
+          - rooms:1
+          - rooms:2
+          - rooms:3
+          - operations:1
+          - operations:2
           - api
           - trunk
           - wasm

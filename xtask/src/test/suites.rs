@@ -16,10 +16,10 @@ const WASM_TEST_SECONDS: &str = "180";
 /// The benchmark packages that have tests. Clippy checks the rest, whose dependencies take minutes to build.
 const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
 
-/// A longer suite is split, so that each shard fits into one run of CI on a slow machine.
-const SHARD_MINUTES_MAX: u64 = 8;
+/// A suite whose tests take longer is split, since a slow machine has only minutes left for it in CI.
+const SHARD_MINUTES_MAX: u64 = 2;
 /// Each shard of a suite has to build its page.
-const RELEASED_PAGE_MINUTES: u64 = 6;
+const RELEASED_PAGE_MINUTES: u64 = 18;
 
 pub struct Suite {
     pub name: &'static str,
@@ -191,7 +191,7 @@ pub static SUITES: [Suite; 21] = [
     Suite {
         name: "browser",
         inputs: &["index.html", "proofs/lab", "relay/wordraft/tests/browser", "web-peer", "xtask/page"],
-        minutes: 20,
+        minutes: 32,
         install: &[chromium, |workspace| install::axe(workspace).map(drop)],
         steps: Steps::Tests(Page::Released, "every view and the lab, with accessibility checks"),
     },
@@ -203,7 +203,7 @@ pub static SUITES: [Suite; 21] = [
             "web-peer/site",
             "web-peer/src/worker",
         ],
-        minutes: 8,
+        minutes: 20,
         install: &[install::firefox],
         steps: Steps::Tests(Page::Released, "joining, counting, asking and reloading"),
     },
@@ -295,7 +295,7 @@ impl Suite {
     pub fn shards(&'static self) -> impl Iterator<Item = Shard> {
         let setup = self.setup_minutes();
         let count = match self.steps {
-            Steps::Tests(..) => (self.minutes - setup).div_ceil(SHARD_MINUTES_MAX - setup) as usize,
+            Steps::Tests(..) => (self.minutes - setup).div_ceil(SHARD_MINUTES_MAX) as usize,
             Steps::Other(_) => 1,
         };
         (0..count).map(move |index| Shard { suite: self, index, count })

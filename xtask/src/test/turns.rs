@@ -7,23 +7,27 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// CI's hour, less a reserve for suites that take longer than expected.
-const CI_TIME: Duration = Duration::from_mins(56);
+const CI_TIME: Duration = Duration::from_mins(57);
 /// How long CI takes before the turns, on a machine that needs [`Shard::minutes`] for them.
-const CI_TIME_BEFORE: Duration = Duration::from_mins(20);
+const CI_TIME_BEFORE: Duration = Duration::from_mins(25);
 /// The suites that `.ci/run` always runs.
 const ALWAYS: [&str; 2] = ["lint", "compatibility"];
 
-/// Runs shards until the next one would not fit. The first always runs and none is passed over, so none can starve.
+/// Runs shards until the next one would not fit. Only a shard that would not even fit as the first is passed over.
 pub fn run(run: &mut Run, elapsed: Duration) -> anyhow::Result<()> {
     let started = Instant::now();
     let bookmark = bookmark(run.workspace);
     let saved = std::fs::read_to_string(&bookmark).unwrap_or_default();
-    let shards = in_turn(saved.trim(), commit_number(run.workspace));
+    let (shards, too_long): (Vec<Shard>, Vec<Shard>) = in_turn(saved.trim(), commit_number(run.workspace))
+        .into_iter()
+        .partition(|shard| fits(shard.minutes(), elapsed, Duration::ZERO));
+    if !too_long.is_empty() {
+        run.tally.remark(format!("Too long for an hour on this machine: {}", command_for(&too_long)));
+    }
 
     for (position, shard) in shards.iter().enumerate() {
         if position > 0 && !fits(shard.minutes(), elapsed, started.elapsed()) {
-            let rest: Vec<String> = shards[position..].iter().map(Shard::to_string).collect();
-            run.tally.remark(format!("Next in turn: cargo xtask test {}", rest.join(" ")));
+            run.tally.remark(format!("Next in turn: {}", command_for(&shards[position..])));
             break;
         }
 
@@ -36,6 +40,11 @@ pub fn run(run: &mut Run, elapsed: Duration) -> anyhow::Result<()> {
         save(&bookmark, shards[(position + 1) % shards.len()])?;
     }
     Ok(())
+}
+
+fn command_for(shards: &[Shard]) -> String {
+    let names: Vec<String> = shards.iter().map(Shard::to_string).collect();
+    format!("cargo xtask test {}", names.join(" "))
 }
 
 /// The file that names the next shard. It is outside the clone, which CI makes afresh.
@@ -93,6 +102,13 @@ mod tests {
             next = shards[1].to_string();
         }
         assert_eq!(have_run, all);
+    }
+
+    #[test]
+    fn every_shard_fits_into_the_hour_on_a_fast_machine() {
+        for shard in in_turn("", 0) {
+            assert!(fits(shard.minutes(), CI_TIME_BEFORE, Duration::ZERO), "{shard}");
+        }
     }
 
     #[test]
