@@ -368,6 +368,7 @@ fn Answers(props: &AnswersProps) -> Html {
             let names = [&a, &b].map(|side| label(side).or_else(|| Chosen::read(side, &fields).groups()));
             let narrowing::Narrowed { sides: [first, second], remark } =
                 narrowing::narrowed(model, [&a, &b], &filter);
+            let is_narrowed = first != a || second != b;
             let [name, other] = names;
             let names = [
                 name,
@@ -387,7 +388,7 @@ fn Answers(props: &AnswersProps) -> Html {
             html! {
                 <>
                     if !address::only_watches() {
-                        <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {on_ask} />
+                        <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {is_narrowed} {on_ask} />
                     }
                     if is_alone {
                         <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>

@@ -24,6 +24,8 @@ pub struct Props {
     pub fields: Fields,
     pub a: String,
     pub b: String,
+    /// Whether the filter leaves fewer texts on the sides than their groups have.
+    pub is_narrowed: bool,
     pub on_ask: Callback<Question>,
 }
 
@@ -57,7 +59,13 @@ pub fn Sides(props: &Props) -> Html {
             is_offered.set(is_offered.get() || selected);
             html! { <option key={id.clone()} translate="no" value={id} {selected}>{ name }</option> }
         };
-        let group = |value: &Value| option(value.written(), sentences::group(value, value.texts.len()));
+        let group = |value: &Value| {
+            if props.is_narrowed {
+                option(value.written(), value.label.clone())
+            } else {
+                option(value.written(), sentences::group(value, value.texts.len()))
+            }
+        };
         let listed =
             texts.iter().enumerate().filter(|(at, text)| *at < SINGLES_MAX || text.id.to_string() == chosen);
         let singles: Html = listed.map(|(_, text)| option(text.id.to_string(), text.name.clone())).collect();

@@ -92,13 +92,13 @@ pub fn HandIn(props: &Props) -> Html {
         <section class="notice rooms" id="hand-in">
             <div><h2><bdi>{ &round.name }</bdi></h2><p id="round-state" role="status">{ state }</p></div>
             <div>{ trouble }</div>
-            { own }
             if !round.others.is_empty() {
                 <div id="others">
                     <h3>{ plural(round.others.len() as u64, "other text", "other texts") }</h3>
                     { for round.others.iter().map(|text| html! { <Other key={text.id.to_string()} pupil={pupil.clone()} text={text.clone()} /> }) }
                 </div>
             }
+            { own }
         </section>
     }
 }
