@@ -65,7 +65,8 @@ jobs:
           - rooms:3
           - operations:1
           - operations:2
-          - api
+          - api:1
+          - api:2
           - trunk
           - wasm
           - browser:1

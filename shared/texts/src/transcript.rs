@@ -1,6 +1,6 @@
 //! Reads transcripts: texts in which a few labels recur at the starts of paragraphs. Times are optional.
 //!
-//! [`opening`] parses a line, and [`speakers`] judges the text. No rule belongs to a single program, apart from its notices.
+//! [`opening()`] parses a line, and [`speakers`] judges the text. No rule belongs to a single program, apart from its notices.
 
 mod candidates;
 mod names;

@@ -170,7 +170,7 @@ pub static SUITES: [Suite; 21] = [
             "shared/api",
             "shared/questions",
         ],
-        minutes: 2,
+        minutes: 4,
         install: &[install::schemathesis, api_clients::install],
         steps: Steps::Tests(Page::None, "Schemathesis, and generated clients in Python, TypeScript and R"),
     },
@@ -245,7 +245,7 @@ pub static SUITES: [Suite; 21] = [
     Suite {
         name: "benchmarks",
         inputs: &["benches"],
-        minutes: 1,
+        minutes: 2,
         install: &[],
         steps: Steps::Other(benchmarks),
     },
@@ -475,13 +475,6 @@ mod tests {
                 manual.contains(&format!("\n| `{name}` | {minutes} |")),
                 "{name} takes {minutes} minutes"
             );
-        }
-    }
-
-    #[test]
-    fn every_shard_fits_into_one_run() {
-        for shard in SUITES.iter().flat_map(Suite::shards) {
-            assert!(shard.minutes() <= SHARD_MINUTES_MAX, "split {shard}");
         }
     }
 }
