@@ -2,7 +2,7 @@
 
 use super::figures::{forms, without};
 use crate::page::browser::address;
-use crate::page::browser::format::{count, rate};
+use crate::page::browser::format::{count, plural, rate};
 use crate::page::browser::http::Fetched;
 use crate::page::state::question::{BY_PART, Question};
 use crate::page::state::request::{use_asked, use_options_by_part};
@@ -196,7 +196,7 @@ pub fn view(sheet: &Sheet<'_>) -> Html {
                 </table>
             </div>
             if (rows, columns) != (sheet.rows.len(), sheet.head.len()) {
-                <p class="quiet">{ format!("Showing {rows} rows and {columns} columns. The files have the whole table.") }</p>
+                <p class="quiet">{ format!("Showing {} and {}. The files have the whole table.", plural(rows as u64, "row", "rows"), plural(columns as u64, "column", "columns")) }</p>
             }
         </>
     }

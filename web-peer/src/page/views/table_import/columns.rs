@@ -190,7 +190,10 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
             </div>
             { sample(table, &order, order.iter().map(head).collect(), chosen.column) }
             if chosen.by_row && order.len() > 1 {
-                <p class="quiet">{ "The ticked columns become fields, by which you can select and compare the texts. Everyone in this room can see them." }</p>
+                <p class="quiet">
+                    { "The ticked columns become fields, by which you can select and compare the texts." }
+                    if !crate::site::is_site() { { " Everyone in this room can see them." } }
+                </p>
             } else if table.records > limits::TABLE_TEXTS_MAX {
                 <p class="quiet">{ format!("A room holds at most {} texts, so all rows become one.", count(limits::TABLE_TEXTS_MAX as u64)) }</p>
             }
