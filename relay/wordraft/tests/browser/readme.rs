@@ -124,7 +124,7 @@ async fn the_first_five_minutes_work_as_written() {
     shows(&first, "#trend .asked", "“sail” falls from 1870 to 1930").await;
     shows(&first, ".side h2", "30 texts").await;
     let answer = first.text("#trend .asked").await;
-    take_picture(&first, "readme-answer", 790).await;
+    take_picture(&first, "readme-answer", 920).await;
     reader.click(&first).await;
     shows(&first, "#concordance .place", "sail").await;
 
