@@ -3,9 +3,9 @@
 use super::blocks::{Blocks, Outcome, Work};
 use super::calls::replies;
 use super::home::{self, NodeStorage};
-use super::slots::{Directory, SLOTS_MAX, take_slot};
+use super::slots::{Directory, Slot, take_slot};
 use super::storage::BlockFiles;
-use crate::bridge::{CallId, FormerSlot, Start, StoragePlace, ToPage, fits};
+use crate::bridge::{CallId, FormerSlot, SLOTS_MAX, Start, StoragePlace, ToPage, fits};
 use base::ids::{ClusterId, Hash, NodeId, RoomName};
 use base::limits;
 use bytes::Bytes;
@@ -37,6 +37,10 @@ fn start_in(name: &str) -> Start {
         channel: None,
         stands_in: None,
     }
+}
+
+async fn slot_in(room: &str, former_slot: Option<FormerSlot>) -> Slot {
+    take_slot(&Start { former_slot, ..start_in(room) }, &(0..SLOTS_MAX)).await.expect("a slot")
 }
 
 /// As a duplicated tab remembers it.
@@ -73,7 +77,7 @@ fn random_texts_have_the_tables_that_they_have_natively() {
 
 #[wasm_bindgen_test]
 async fn a_file_reads_back_its_bytes_and_nothing_beyond_its_end() {
-    let slot = take_slot(&room("file"), &(0..SLOTS_MAX), None).await.expect("a slot");
+    let slot = slot_in("file", None).await;
     let file = Directory::of_slot(&room("file"), &slot).await.unwrap().open("file").await.unwrap();
     file.clear().unwrap();
     let disk = file.backend();
@@ -88,7 +92,7 @@ async fn a_file_reads_back_its_bytes_and_nothing_beyond_its_end() {
 
 #[wasm_bindgen_test]
 async fn a_log_survives_its_store() {
-    let slot = take_slot(&room("log"), &(0..SLOTS_MAX), None).await.expect("a slot");
+    let slot = slot_in("log", None).await;
     let directory = Directory::of_slot(&room("log"), &slot).await.unwrap();
     let me = NodeId::from_bytes(*b"log-member");
     let file = directory.open("log.journal").await.unwrap();
@@ -113,7 +117,7 @@ async fn block_files(directory: &Directory) -> BlockFiles {
 
 #[wasm_bindgen_test]
 async fn blocks_are_written_in_groups_read_in_order_and_found_again() {
-    let slot = take_slot(&room("blocks"), &(0..SLOTS_MAX), None).await.expect("a slot");
+    let slot = slot_in("blocks", None).await;
     let directory = Directory::of_slot(&room("blocks"), &slot).await.unwrap();
     let files = block_files(&directory).await;
     files.index.clear().unwrap();
@@ -183,31 +187,27 @@ fn put_all(blocks: &mut Blocks, texts: &[&'static [u8]]) -> Vec<Result<BlockOutc
 
 #[wasm_bindgen_test]
 async fn the_lowest_free_slot_is_taken_and_a_held_one_never() {
-    let room = room("slots");
-    let first = take_slot(&room, &(0..SLOTS_MAX), None).await.expect("a slot");
-    let second = take_slot(&room, &(0..SLOTS_MAX), None).await.expect("a slot");
+    let room = "slots";
+    let first = slot_in(room, None).await;
+    let second = slot_in(room, None).await;
     assert_eq!((first.number, second.number), (0, 1));
     drop(first);
     // Locks are released asynchronously, so wait for this slot.
-    let again = take_slot(&room, &(0..SLOTS_MAX), open_elsewhere(0)).await.expect("a slot");
+    let again = slot_in(room, open_elsewhere(0)).await;
     assert_eq!(again.number, 0);
     drop((again, second));
-    let preferred = take_slot(&room, &(0..SLOTS_MAX), open_elsewhere(5)).await.expect("a slot");
+    let preferred = slot_in(room, open_elsewhere(5)).await;
     assert_eq!(preferred.number, 5);
 }
 
 #[wasm_bindgen_test]
 async fn a_reloaded_tab_waits_for_its_slot_and_a_copy_gets_another() {
-    let room = room("reload");
-    let former = take_slot(&room, &(0..SLOTS_MAX), None).await.expect("a slot");
+    let room = "reload";
+    let former = slot_in(room, None).await;
     let (back, ()) =
-        futures_util::future::join(take_slot(&room, &(0..SLOTS_MAX), open_elsewhere(0)), async {
-            drop(former)
-        })
-        .await;
-    let back = back.expect("a slot");
+        futures_util::future::join(slot_in(room, open_elsewhere(0)), async { drop(former) }).await;
     assert_eq!(back.number, 0);
-    let copy = take_slot(&room, &(0..SLOTS_MAX), open_elsewhere(0)).await.expect("a slot");
+    let copy = slot_in(room, open_elsewhere(0)).await;
     assert_eq!(copy.number, 1, "the original is still there");
 }
 
@@ -223,7 +223,7 @@ async fn a_node_keeps_its_id_unless_its_log_is_lost() {
     assert_eq!(back.remark, None);
     drop(back);
 
-    let slot = take_slot(&start.room, &(0..SLOTS_MAX), open_elsewhere(0)).await.expect("a slot");
+    let slot = take_slot(&start, &(0..SLOTS_MAX)).await.expect("a slot");
     let directory = Directory::of_slot(&start.room, &slot).await.unwrap();
     directory.open("log.journal").await.unwrap().clear().unwrap();
     drop(slot);
