@@ -30,7 +30,7 @@ use yew::prelude::*;
 /// Shows the page, which starts this tab's node.
 pub fn run(loader: Loader) {
     loading::LOADER.get_or_init(|| loader);
-    state::table_questions::REGISTERED.get_or_init(|| views::ask::TABLES);
+    state::table_questions::REGISTERED.get_or_init(|| &views::ask::LINKS);
     spawn_local(async {
         // It needs to see the link before that leaves the address bar.
         person::recall().await;

@@ -6,9 +6,9 @@ use std::sync::OnceLock;
 use yew::Html;
 
 /// The views define the tables, and the page sets this before it reads its address.
-pub static REGISTERED: OnceLock<&[Table]> = OnceLock::new();
+pub static REGISTERED: OnceLock<&[Link]> = OnceLock::new();
 
-pub fn registered() -> &'static [Table] {
+pub fn registered() -> &'static [Link] {
     REGISTERED.get().copied().unwrap_or_default()
 }
 
@@ -23,6 +23,13 @@ pub struct Table {
     pub inputs: &'static [(&'static str, Input)],
     /// Shows the answer.
     pub view: fn(&Fetched) -> Html,
+}
+
+/// What the page's address needs of a [`Table`]. The whole table would bring its view into the first load.
+#[derive(Clone, Copy)]
+pub struct Link {
+    pub route: &'static str,
+    pub inputs: &'static [(&'static str, Input)],
 }
 
 pub enum Input {
@@ -40,6 +47,12 @@ impl Table {
         matches!(self.inputs.first(), Some((_, Input::List(_))))
     }
 
+    pub const fn link(&self) -> Link {
+        Link { route: self.route, inputs: self.inputs }
+    }
+}
+
+impl Link {
     /// A query string of `others` and the inputs.
     pub fn query(&self, others: &[(&str, &str)], values: &[String]) -> String {
         let own = self.inputs.iter().zip(values).map(|((name, _), value)| (*name, value.as_str()));

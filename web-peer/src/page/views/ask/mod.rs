@@ -29,7 +29,8 @@ mod variety;
 mod word;
 mod word_list;
 
-pub use tabular::TABLES;
+pub use tabular::LINKS;
+use tabular::TABLES;
 
 use super::texts::Jobs;
 use crate::page::browser::{address, lifecycle};

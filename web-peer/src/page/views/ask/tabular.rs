@@ -6,7 +6,7 @@ use crate::page::browser::format::{count, plural, rate};
 use crate::page::browser::http::Fetched;
 use crate::page::state::question::{BY_PART, Question};
 use crate::page::state::request::{use_asked, use_options_by_part};
-use crate::page::state::table_questions::{Input, Table};
+use crate::page::state::table_questions::{Input, Link, Table};
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, warning};
@@ -26,6 +26,16 @@ pub const TABLES: &[Table] = &[table::<Frequencies>(
         ("counts", Input::Flag("Show counts")),
     ],
 )];
+
+pub const LINKS: [Link; TABLES.len()] = {
+    let mut links = [TABLES[0].link(); TABLES.len()];
+    let mut index = 1;
+    while index < links.len() {
+        links[index] = TABLES[index].link();
+        index += 1;
+    }
+    links
+};
 
 const fn table<Q: questions::Question>(
     tab: &'static str,
@@ -117,7 +127,7 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
 
     let own: Vec<_> =
         values.iter().map(|value| if value == BY_PART { String::new() } else { value.clone() }).collect();
-    let request = options.request(table.route, table.signature).encoded_query(&table.query(&[], &own));
+    let request = options.request(table.route, table.signature).encoded_query(&table.link().query(&[], &own));
     let is_complete = !table.has_list() || !values[0].is_empty();
     let fetched = use_asked(if is_complete { request.into_path() } else { String::new() }, 0);
     // A large table is not built again at each event of the cluster.
