@@ -53,11 +53,15 @@ enum Event {
 
 type Events = UnboundedSender<Event>;
 
-/// The worker has the name of the common channel.
-pub fn run() {
+/// The name of the common channel, if this worker was started as a relay. A node's worker has no name.
+pub fn channel() -> Option<String> {
+    let name = js_sys::global().unchecked_into::<DedicatedWorkerGlobalScope>().name();
+    (!name.is_empty()).then_some(name)
+}
+
+pub fn run(name: String) {
     crate::failure::report_panics(drop);
-    spawn_local(async {
-        let name = js_sys::global().unchecked_into::<DedicatedWorkerGlobalScope>().name();
+    spawn_local(async move {
         let (events, mut inbox) = unbounded();
         let announced = events.clone();
         let common =

@@ -74,8 +74,10 @@ fn build_sites(workspace: &Workspace, profile: &str, sites: &[Site]) -> anyhow::
     let (built, dist) = (assembled(workspace, profile), workspace.root().join("dist"));
     for site in sites {
         let step = Step::begin("Page", &format!("compiling the {} to Wasm, into dist/", site.name()));
-        check(&mut workspace.wasm_cargo(&target, &site.build_modules(profile)))
-            .context("the page's code could not be built")?;
+        for arguments in site.builds(profile) {
+            check(&mut workspace.wasm_cargo(&target, &arguments))
+                .context("the page's code could not be built")?;
+        }
         assemble(workspace, profile, *site, &built).context("the page's files could not be assembled")?;
         mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
         step.done();
@@ -153,7 +155,8 @@ mod tests {
             assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
             String::from_utf8_lossy(&output.stdout).contains("mutations")
         };
-        assert_eq!(Site::ALL.map(|site| has_mutations(site.build_modules(RELEASE_PROFILE))), [false, true]);
+        let found = Site::ALL.map(|site| site.builds(RELEASE_PROFILE).into_iter().any(has_mutations));
+        assert_eq!(found, [false, true]);
     }
 
     #[test]

@@ -323,7 +323,7 @@ fn stopped(is_change: bool) -> RequestError {
     RequestError::stopped(is_change, "this tab's node has stopped", "start it again, or reload the page")
 }
 
-const WORKER_SCRIPT: &str = "worker_loader.js";
+pub const WORKER_SCRIPT: &str = "worker_loader.js";
 
 /// Timeouts for loading the worker's script and for opening its files. They grow with each attempt, for slow machines.
 const LOADING_TIME_MAX_MS: u32 = 60_000;

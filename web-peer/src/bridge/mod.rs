@@ -8,7 +8,7 @@ mod message;
 #[cfg(all(test, target_arch = "wasm32"))]
 mod tests;
 
-pub use client::{Client, Notice};
+pub use client::{Client, Notice, WORKER_SCRIPT};
 pub use message::{Attachment, READY, fits, from_value, in_pieces, post, post_with};
 
 use base::ids::{DocumentId, NodeId, RoomName};

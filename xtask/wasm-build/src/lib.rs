@@ -20,8 +20,11 @@ pub const RELEASE_TOOL: [&str; 2] =
     ["--features=page/release", "--config=profile.dev.package.brotli.opt-level=2"];
 pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
 
-const WORKERS: [&str; 6] =
-    ["worker", "counter", "counter_with_dictionaries", "answers", "answers_with_dictionaries", "tab_relay"];
+const WORKERS: [&str; 5] =
+    ["worker", "counter", "counter_with_dictionaries", "answers", "answers_with_dictionaries"];
+/// LLVM inlines any function that has one caller, by a bonus of 15,000, which this nearly cancels. Instances of a generic function then
+/// stay alike, and the node's download is a tenth smaller. Only its link-time step gets this, so the hot loops are still inlined.
+const LESS_INLINING: &str = "-Cllvm-args=-inline-threshold=-14900";
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 /// Debian 12 uses the first name, later releases the second.
@@ -135,18 +138,27 @@ impl Site {
         }
     }
 
-    /// Cargo's arguments to compile the modules.
-    pub fn build_modules(self, profile: &str) -> Vec<&str> {
-        let mut build = vec!["build", "--locked", "--target", WASM_TARGET, "--profile", profile];
+    /// The arguments of each cargo call that compiles the modules.
+    pub fn builds(self, profile: &str) -> Vec<Vec<&str>> {
         // The lab selects `web-peer` too, so that the dependencies keep their features and are not compiled again.
-        build.extend(["--package", "web-peer"]);
-        build.extend(self.modules(profile).into_iter().flat_map(|binary| ["--bin", binary]));
-        build.extend(match self {
+        let common = ["--locked", "--target", WASM_TARGET, "--profile", profile, "--package", "web-peer"];
+        let mut together = [&["build"][..], &common].concat();
+        together.extend(match self {
             Site::Application => &[][..],
             Site::Lab if profile == RELEASE_PROFILE => &["--package", "web-lab", "--features=web-lab/split"],
             Site::Lab => &["--package", "web-lab"],
         });
-        build
+
+        let mut builds = Vec::new();
+        for binary in self.modules(profile) {
+            if profile == RELEASE_PROFILE && binary == "worker" {
+                builds.push([&["rustc"][..], &common, &["--bin", binary, "--", LESS_INLINING]].concat());
+            } else {
+                together.extend(["--bin", binary]);
+            }
+        }
+        builds.insert(0, together);
+        builds
     }
 
     pub fn modules(self, profile: &str) -> Vec<&'static str> {
@@ -212,9 +224,11 @@ fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
         std::fs::remove_dir_all(&page)?;
     }
     for site in Site::ALL {
-        let mut compile = Command::new(target.cargo());
-        target.prepare(&mut compile);
-        run_nested(compile.args(site.build_modules(RELEASE_PROFILE)), &build)?;
+        for arguments in site.builds(RELEASE_PROFILE) {
+            let mut compile = Command::new(target.cargo());
+            target.prepare(&mut compile);
+            run_nested(compile.args(arguments), &build)?;
+        }
         let mut assemble = Command::new(current_cargo());
         assemble.args(["run", "--locked", "--package", "page"]).args(RELEASE_TOOL).args(["--", site.name()]);
         run_nested(assemble.arg(build.join(WASM_TARGET).join(RELEASE_PROFILE)).arg(&page), &build)?;

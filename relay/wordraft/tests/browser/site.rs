@@ -60,14 +60,18 @@ impl Host {
             self.process.log().into_iter().filter(|line| line.contains("HTTP/1")).collect();
         assert!(requests.len() > 20, "{requests:?}");
         for request in requests {
-            let path =
-                request.split_once(&format!("\"GET /{FOLDER}/")).and_then(|(_, rest)| rest.split(' ').next());
+            let path = path_in(&request);
             assert!(
                 path.is_some_and(|path| path.starts_with("?view=") || self.file(path).exists()),
                 "{request}"
             );
         }
     }
+}
+
+/// The file of the site that a line of the host's log asks for.
+fn path_in(request: &str) -> Option<&str> {
+    request.split_once(&format!("\"GET /{FOLDER}/")).and_then(|(_, rest)| rest.split(' ').next())
 }
 
 async fn open(browser: &Browser, link: &str) -> Tab {
@@ -170,6 +174,34 @@ async fn chromium_answers_every_question_and_again_without_the_host() {
 #[ignore = "needs Firefox: cargo xtask test firefox"]
 async fn firefox_answers_every_question_and_again_without_the_host() {
     work_online_and_offline(Browser::start_firefox_with).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn the_first_load_is_below_one_megabyte_with_brotli() {
+    let host = Host::start().await;
+    let browser = Browser::start().await;
+    // The service worker would add all other files.
+    fs::remove_file(host.file("offline.js")).unwrap();
+    let tab = open(&browser, &host.link()).await;
+    tab.element("#example-words").await;
+    // What the page asks for once it has joined counts too.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+
+    let dist = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dist");
+    let mut names = Vec::new();
+    let mut bytes = 0;
+    for request in host.process.log().iter().filter(|line| line.contains("\" 200 ")) {
+        let path = path_in(request).map(|path| if path.is_empty() { "index.html" } else { path }).unwrap();
+        let name = path.rsplit('/').next().unwrap();
+        let packed = fs::metadata(dist.join(format!("{name}.br")));
+        bytes += packed.or_else(|_| fs::metadata(host.file(path))).unwrap().len();
+        names.push(name.to_owned());
+    }
+
+    println!("the site's first load: {} kB", bytes / 1000);
+    assert!(names.contains(&"worker_bg.wasm".to_owned()), "{names:?}");
+    assert!(bytes < 1_000_000, "{bytes} bytes in {names:?}");
 }
 
 #[tokio::test]
@@ -291,13 +323,17 @@ async fn a_count_survives_the_leading_tab() {
     let mut tabs = vec![first, second, third];
     tabs[0].click("#slow-count").await;
     tabs[0].until("document.querySelector('#parts[data-state=running] .done')", 4 * TIMEOUT).await;
-    for at in 0..tabs.len() {
-        if tabs[at].run("return document.title.startsWith('★')").await == true {
-            tabs.remove(at).close().await;
-            break;
+    // The new tabs ask to lead, and no tab has the star during a transfer.
+    let leader = testkit::until("a tab to lead", TIMEOUT, async || {
+        for (at, tab) in tabs.iter().enumerate() {
+            if tab.run("return document.title.startsWith('★')").await == true {
+                return Ok(at);
+            }
         }
-    }
-    assert_eq!(tabs.len(), 2, "one of them was the leader");
+        Err("none has the star")
+    })
+    .await;
+    tabs.remove(leader).close().await;
     tabs[0].until("document.querySelector('#parts[data-state=done]')", 4 * TIMEOUT).await;
     shows(&tabs[0], "#parts h3", "2,637,171 words").await;
     tabs[0].screenshot("site-election").await;

@@ -8,9 +8,9 @@ use testkit::{Browser, TestRelay};
 const BUDGETS: [(&[&str], [usize; 2]); 4] = [
     // The page takes files once these have arrived.
     (&["index.html", "style-", "icon-"], [11, 15]),
-    // With the first group, this is what every visitor loads: at most 1 MB.
-    (&["app-", "worker", "translation"], [987, 1330]),
-    (&PARTS, [730, 910]),
+    // With the first group and the static site's part, this is the first load: at most 1 MB.
+    (&["app-", "worker", "translation"], [955, 1250]),
+    (&PARTS, [770, 960]),
     (&["counter.js", "counter_bg", "counter_loader"], [225, 295]),
 ];
 

@@ -80,7 +80,8 @@ pub fn use_room(model: &Model, controller: &Controller) {
     use_effect_with(
         (controller.clone(), model.is_connected(), person::name()),
         |(controller, is_connected, _)| {
-            if *is_connected {
+            // No relay keeps the static site's room, and asking would load the worker for questions.
+            if *is_connected && !crate::site::is_site() {
                 controller.spawn(async |controller| _ = look_up(controller).await);
             }
         },

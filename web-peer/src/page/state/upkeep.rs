@@ -4,7 +4,7 @@ use super::controller::{Controller, use_controller};
 use super::model::Model;
 use super::own_answers::{self, use_own_answers};
 use super::stand_ins::{LOOK_INTERVAL_MS, StandIns};
-use crate::bridge::Start;
+use crate::bridge::{Start, WORKER_SCRIPT};
 use crate::page::browser::address;
 use crate::page::browser::lifecycle::Listener;
 use crate::site::url_of;
@@ -75,7 +75,7 @@ impl Upkeep {
         options.set_name(&self.channel);
         let mut relay = self.relay.borrow_mut();
         if relay.is_none() {
-            *relay = Worker::new_with_options(&url_of("tab_relay_loader.js"), &options).ok();
+            *relay = Worker::new_with_options(&url_of(WORKER_SCRIPT), &options).ok();
         }
     }
 
