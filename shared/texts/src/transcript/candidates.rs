@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 
 /// The turns beyond these would not change the judgement.
 const TURNS_SEEN: usize = 20_000;
+/// Whoever asks may add a few sentences before the answer.
+const AFTER_QUESTION_BYTES_MAX: usize = 500;
 
 /// An opening, and the text up to the next.
 pub struct Turn<'a> {
@@ -23,22 +25,28 @@ impl Turn<'_> {
 #[derive(Clone, Copy, Default)]
 pub struct Speech {
     pub bytes: usize,
-    pub has_question: bool,
+    /// The bytes from its last question mark to its end.
+    after_question: Option<usize>,
     /// Whether it ends a sentence, or breaks one off.
     pub is_finished: bool,
 }
 
 impl Speech {
     fn of(line: &str) -> Speech {
-        let has_question = line.contains('?') || !line.is_ascii() && line.contains(['？', '؟', '\u{37E}']);
+        let mark = if line.is_ascii() { line.rfind('?') } else { line.rfind(['?', '？', '؟', '\u{37E}']) };
+        let after_question = mark.map(|at| line.len() - at);
         let is_finished = ends_sentence(line) || line.ends_with(['…', '-', '–', '—', ')', '#']);
-        Speech { bytes: line.len(), has_question, is_finished }
+        Speech { bytes: line.len(), after_question, is_finished }
+    }
+
+    pub fn awaits_answer(&self) -> bool {
+        self.after_question.is_some_and(|bytes| bytes <= AFTER_QUESTION_BYTES_MAX)
     }
 
     fn add(&mut self, more: Speech) {
         if more.bytes > 0 {
             self.bytes += more.bytes;
-            self.has_question |= more.has_question;
+            self.after_question = more.after_question.or(self.after_question.map(|bytes| bytes + more.bytes));
             self.is_finished = more.is_finished;
         }
     }

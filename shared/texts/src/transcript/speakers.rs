@@ -186,7 +186,10 @@ fn sounds_spoken(turns: &[Turn<'_>], names: &BTreeMap<&str, usize>, are_bare: bo
     let finished = turns.iter().filter(|turn| turn.text.is_finished).count();
     let are_sentences = is_share(finished, 60, turns.len());
 
-    let questions = turns.iter().filter(|turn| turn.text.has_question).count();
+    // A dictionary quotes questions too, but nobody answers them.
+    let is_answered =
+        |pair: &&[Turn<'_>]| pair[0].text.awaits_answer() && pair[0].opening.name != pair[1].opening.name;
+    let questions = turns.windows(2).filter(is_answered).count();
     let has_questions = is_share(questions, if are_bare { 10 } else { 5 }, turns.len());
     let are_people =
         turns.len() >= MANY_TURNS && names.len() <= FEW && names.keys().all(|name| name.contains(' '));

@@ -115,6 +115,22 @@ fn prose_with_colons_stays_prose() {
 }
 
 #[test]
+fn a_dictionary_that_quotes_a_question_stays_prose() {
+    let entry = "1. A boat that crosses a river.\nSyn: barge, punt.\nAnt: bridge, ford.\n".repeat(2);
+    let quotation = "2. As in: who pays the ferryman?\n";
+    let senses = "3. A place where boats land.\n".repeat(30);
+    for text in [
+        format!("{entry}{quotation}"),
+        format!("{entry}{quotation}{senses}{entry}"),
+        format!("{entry}{quotation}Ant: tunnel.\n{entry}"),
+    ] {
+        for (name, file) in files(&text) {
+            assert_eq!(extract(name, file, "", false, None).unwrap().notes, [], "{text} in {name}");
+        }
+    }
+}
+
+#[test]
 fn a_play_keeps_its_names_unless_the_speech_is_asked_for() {
     let play: String = (0..40).map(|turn| format!("LORD {}: Who comes?\n", turn % 20)).collect();
     for (name, file) in files(&play) {
