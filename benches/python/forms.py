@@ -51,6 +51,8 @@ def documents_of(source: Path) -> list[str]:
     text = re.sub(r"(?<=\w)[.,:;'](?=\w)|-(?= ?\n)", " ", text)
     # Only wordraft would remove the HTML tags and entities that a dictionary of computing quotes.
     text = re.sub(r"[<&](?=[\w/#])", r"\g<0> ", text)
+    # It would also leave out the speakers' names in the dialogues of The Devil's Dictionary.
+    text = re.sub(r"(?<=[A-Za-z]):", " ", text)
     text = re.sub(r"\s*\n\s*", "\n", re.sub(" +", " ", text))
     return re.findall(rf"(?s).{{{DOCUMENT_BYTES}}}[^\n]*\n", text)
 
