@@ -1,24 +1,43 @@
 //! An answer as every interface passes it on.
 
 use crate::Answer;
-use crate::forms::WithForms;
+use crate::forms::{Forms, WithForms};
 use crate::matches::Matches;
 use serde::{Deserialize, Serialize};
 use tables::Sheet;
 
 /// The answer to an [`Ask`](crate::Ask).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "Flat<A>")]
 #[non_exhaustive]
 pub struct Answered<A> {
     /// The rows and figures.
     #[serde(flatten)]
     pub found: WithForms<A>,
     /// What was guessed or left out.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// What each search pattern matched, if that was looked up.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub searches: Vec<Matches>,
+}
+
+/// An [`Answered`] as it is read. Serde would copy all rows once more for a `flatten` inside another.
+#[derive(Deserialize)]
+struct Flat<A> {
+    #[serde(flatten)]
+    answer: A,
+    forms: Option<Forms>,
+    #[serde(default)]
+    warnings: Vec<String>,
+    #[serde(default)]
+    searches: Vec<Matches>,
+}
+
+impl<A> From<Flat<A>> for Answered<A> {
+    fn from(Flat { answer, forms, warnings, searches }: Flat<A>) -> Answered<A> {
+        Answered { found: WithForms { answer, forms }, warnings, searches }
+    }
 }
 
 impl<A> Answered<A> {
