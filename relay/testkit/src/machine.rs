@@ -163,22 +163,10 @@ pub async fn start_all<const N: usize>(mut machines: [Machine; N]) -> [Machine; 
 
 /// Waits until all machines are linked, vote, have caught up and agree on a leader. Returns the leader's index.
 pub async fn leader(machines: &[Machine]) -> usize {
-    let is_complete = |view: &Value| {
-        let is_current =
-            |member: &&Value| member["kind"] != "tab" && member["online"] == true && member["lag"] == 0;
-        let is_linked = |relay: &&Value| relay["state"] == "here" || relay["state"] == "linked";
-        let Value::Array(relays) = &view["relays"] else { return false };
-        let quorum = &view["quorum"];
-        quorum["healthy"] == true
-            && quorum["online"] == quorum["voters"]
-            && quorum["machines"] == machines.len()
-            && members(view).iter().filter(is_current).count() >= machines.len()
-            && relays.iter().filter(is_linked).count() == machines.len()
-    };
     loop {
         let mut views = Vec::new();
         for machine in machines {
-            views.push(machine.cluster().see("a complete cluster", is_complete).await);
+            views.push(see_complete(&machine.cluster(), machines.len()).await);
         }
         assert!(
             views.iter().all(|view| view["cluster"] == views[0]["cluster"]),
@@ -188,4 +176,29 @@ pub async fn leader(machines: &[Machine]) -> usize {
             return views.iter().position(|view| view["node"] == view["leader"]).expect("a machine leads");
         }
     }
+}
+
+/// Members report at intervals, so under steady writes some lag may always be shown. A member has therefore caught up once it has
+/// applied an entry that was written after all were online.
+async fn see_complete(cluster: &Cluster, machines: usize) -> Value {
+    let is_online = |member: &&Value| member["kind"] != "tab" && member["online"] == true;
+    let is_linked = |relay: &&Value| relay["state"] == "here" || relay["state"] == "linked";
+    let is_complete = |view: &Value| {
+        let Value::Array(relays) = &view["relays"] else { return false };
+        let quorum = &view["quorum"];
+        quorum["healthy"] == true
+            && quorum["online"] == quorum["voters"]
+            && quorum["machines"] == machines
+            && members(view).iter().filter(is_online).count() >= machines
+            && relays.iter().filter(is_linked).count() == machines
+    };
+    let first = cluster.see("a complete cluster", is_complete).await;
+
+    let leader = members(&first).iter().find(|member| member["node"] == first["leader"]);
+    let last = leader.and_then(|leader| leader["last"].as_u64()).unwrap_or(u64::MAX);
+    let is_current = |member: &&Value| member["lag"] == 0 || member["applied"].as_u64() > Some(last);
+    let has_caught_up = |view: &Value| {
+        is_complete(view) && members(view).iter().filter(is_online).filter(is_current).count() >= machines
+    };
+    cluster.see("the end of all lag", has_caught_up).await
 }
