@@ -20,7 +20,8 @@ pub fn split(module: &[u8], name: &str, scratch: &Path, out: &Path) -> anyhow::R
         let part = path.file_name().unwrap_or_default().to_string_lossy();
         source = source.replace(&format!("\"./{part}\""), &format!("\"./{name}-{part}\""));
         // Encoding it again removes the symbols, and the padding that the linker leaves for relocations.
-        parse(&path)?.emit_wasm_file(out.join(format!("{name}-{part}")))?;
+        let encoded = parse(&path)?.emit_wasm();
+        std::fs::write(out.join(format!("{name}-{part}")), reorder::sorted(&encoded)?)?;
     }
     std::fs::write(out.join(loader), compacted(&source))?;
     Ok(main)

@@ -14,6 +14,9 @@ use std::sync::LazyLock;
 
 type Hash = [u8; 32];
 
+/// From this level on, zlib-rs searches for longer matches, which saves 1%. Level 9 takes twice as long for little more.
+const LEVEL: Compression = Compression::new(7);
+
 static PACKED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
 
 /// Whether the client accepts a content coding (RFC 9110, 12.5.3).
@@ -33,7 +36,7 @@ pub async fn gzip(file: File) -> Option<Bytes> {
     }
     let data = file.data;
     let pack = move || {
-        let mut packed = GzEncoder::new(Vec::new(), Compression::default());
+        let mut packed = GzEncoder::new(Vec::new(), LEVEL);
         packed.write_all(&data)?;
         packed.finish()
     };
