@@ -97,8 +97,8 @@ pub use codec::{DecodeError, ENCODING_VERSION};
 pub use cut::{Chunker, is_cut, safe_cut};
 pub use edges::{CountError, Edges};
 pub use engine::{
-    CharacterCounts, InstructionSet, Pool, SINGLE_THREAD, Sums, Task, Tokenizer, Unsorted, WordCounts,
-    WordMap, count_by, next_hidden,
+    CharacterCounts, InstructionSet, Pool, Probe, SINGLE_THREAD, Sums, Task, Tokenizer, Unsorted, WordCounts,
+    WordMap, count_by, next_hidden, skip_to_probes,
 };
 pub use extract::{Extract, TextWords};
 pub use hyphens::{HyphenatedWords, hyphenated_words, is_pair};

@@ -3,6 +3,7 @@
 //! The engine counts raw UAX #29 segments, or runs of them, and normalises each distinct one once at the end. The
 //! cost therefore depends on the vocabulary, not on the length of the text.
 
+use super::engine::may_be_unspaced;
 use super::engine::{Class, Kind};
 use super::formulas::{Formulas, is_script_digit};
 use super::mode::Mode;
@@ -10,7 +11,7 @@ use super::offsets::{Visitor, within};
 use super::options::WordOptions;
 use super::tokens::{has_uppercase, lowercase};
 use super::unicode::push_lowercase;
-use super::unspaced::{is_plain_ideograph, is_unspaced, may_be_unspaced, runs, split_ideographs, split_run};
+use super::unspaced::{is_plain_ideograph, is_unspaced, runs, split_ideographs, split_run};
 use std::ops::Range;
 use std::sync::LazyLock;
 use unicode_normalization::char::canonical_combining_class;

@@ -3,6 +3,7 @@
 //! The dictionaries take megabytes, so they are linked into a Wasm module only if it calls [`load_dictionaries`].
 //! Like the Unicode version, their version is part of the definition of the mode `words`.
 
+use super::engine::may_be_unspaced;
 use super::ideographs::{Bigrams, Ideographs};
 use super::mode::Mode;
 use super::segment::segments;
@@ -141,24 +142,6 @@ const fn is_letter(letter: char) -> bool {
         | '\u{3005}'..='\u{3007}' | '\u{3400}'..='\u{4dbf}' | '\u{4e00}'..='\u{9fff}' | '\u{f900}'..='\u{faff}'
         | '\u{20000}'..='\u{3ffff}'
     )
-}
-
-/// Whether the text may contain an unspaced script, judging by the first two bytes of each character.
-pub(super) fn may_be_unspaced(text: &[u8]) -> bool {
-    const PART_BYTES: usize = 4096;
-    let is_one = |first: u8, second: u8| {
-        (0xe3..=0xe9).contains(&first)
-            | (first == 0xe0) & (0xb8..=0xbb).contains(&second)
-            | (first == 0xe1) & ((second <= 0x82) | (0x9e..=0x9f).contains(&second))
-            | (first == 0xef) & (second >= 0xa4)
-            | (first == 0xf0) & (second >= 0xa0)
-    };
-    // The loop has no early exit, so that the compiler can vectorise it.
-    let has_one = |start| {
-        let part: &[u8] = &text[start..text.len().min(start + PART_BYTES + 1)];
-        part.windows(2).fold(false, |found, pair| found | is_one(pair[0], pair[1]))
-    };
-    (0..text.len()).step_by(PART_BYTES).any(has_one)
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ mod hidden;
 mod keys;
 mod kinds;
 mod lists;
+mod probes;
 #[cfg(any(
     target_arch = "x86_64",
     target_arch = "aarch64",
@@ -45,6 +46,8 @@ pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;
 pub(super) use keys::{AHEAD, INITIAL_FACTOR, Key, Keys};
 pub(super) use kinds::{Class, Kind};
+pub(super) use probes::may_be_unspaced;
+pub use probes::{Probe, skip_to_probes};
 pub use simd::InstructionSet;
 pub(super) use simd::{Job, Simd};
 use std::borrow::Cow;

@@ -65,7 +65,13 @@ pub trait Block: Copy {
     fn lower(self) -> Self;
 
     /// Sets the case bit (0x20) in every byte, so that one range check finds all ASCII letters.
-    fn folded(self) -> Self;
+    #[inline(always)]
+    fn folded(self) -> Self {
+        self.with(0x20)
+    }
+
+    /// Sets these bits in every byte.
+    fn with(self, bits: u8) -> Self;
 }
 
 /// A set of ASCII bytes with distinct low nibbles, so that one 16-entry shuffle tests membership.
@@ -221,7 +227,7 @@ impl Block for [u8; LANES] {
     }
 
     #[inline(always)]
-    fn folded(self) -> [u8; LANES] {
-        self.map(|byte| byte | 0x20)
+    fn with(self, bits: u8) -> [u8; LANES] {
+        self.map(|byte| byte | bits)
     }
 }

@@ -83,8 +83,8 @@ impl Block for Register {
     }
 
     #[inline(always)]
-    fn folded(self) -> Register {
-        unsafe { Register(_mm512_or_si512(self.0, _mm512_set1_epi8(0x20))) }
+    fn with(self, bits: u8) -> Register {
+        unsafe { Register(_mm512_or_si512(self.0, _mm512_set1_epi8(bits.cast_signed()))) }
     }
 }
 

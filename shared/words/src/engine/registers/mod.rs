@@ -149,9 +149,9 @@ impl<R: Register, const N: usize> Block for Registers<R, N> {
     }
 
     #[inline(always)]
-    fn folded(mut self) -> Self {
+    fn with(mut self, bits: u8) -> Self {
         for register in &mut self.0 {
-            *register = unsafe { register.or(R::all(0x20)) };
+            *register = unsafe { register.or(R::all(bits)) };
         }
         self
     }
