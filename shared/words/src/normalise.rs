@@ -3,8 +3,7 @@
 //! The engine counts raw UAX #29 segments, or runs of them, and normalises each distinct one once at the end. The
 //! cost therefore depends on the vocabulary, not on the length of the text.
 
-use super::engine::may_be_unspaced;
-use super::engine::{Class, Kind};
+use super::engine::{Class, Kind, may_be_unspaced};
 use super::formulas::{Formulas, is_script_digit};
 use super::mode::Mode;
 use super::offsets::{Visitor, within};
