@@ -7,12 +7,22 @@ use std::ops::Range;
 /// Tests the byte at an offset from a position: it must equal `value` once the bits of `mask` are set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Probe {
-    /// From the position.
-    pub offset: usize,
-    /// The bits to ignore.
-    pub mask: u8,
-    /// With these bits set.
-    pub value: u8,
+    offset: usize,
+    mask: u8,
+    value: u8,
+}
+
+impl Probe {
+    /// The bits of `mask` must be set in `value` too.
+    #[inline]
+    pub fn new(offset: usize, mask: u8, value: u8) -> Probe {
+        Probe { offset, mask, value }
+    }
+
+    #[inline(always)]
+    fn test<S: Simd>(self, simd: S, text: &[u8], at: usize) -> u64 {
+        block(simd, text, text.len().min(at + self.offset)).with(self.mask).is(self.value)
+    }
 }
 
 /// Skips whole blocks of 64 positions in which none passes all probes. Returns the first position that was not skipped.
@@ -41,13 +51,6 @@ impl Job for Skip<'_> {
             at += LANES;
         }
         at
-    }
-}
-
-impl Probe {
-    #[inline(always)]
-    fn test<S: Simd>(self, simd: S, text: &[u8], at: usize) -> u64 {
-        block(simd, text, text.len().min(at + self.offset)).with(self.mask).is(self.value)
     }
 }
 
