@@ -25,6 +25,14 @@ const SLICE_BYTES: usize = 1 << 20;
 const ATTEMPTS_MAX: u32 = 600;
 const ATTEMPT_INTERVAL_MS: u32 = 500;
 
+/// A new cluster needs about a second to reach its protocol level.
+const LEVEL_POLLS_MAX: u32 = 30;
+const LEVEL_POLL_MS: u32 = 100;
+
+thread_local! {
+    static HAS_AWAITED_LEVEL: Cell<bool> = const { Cell::new(false) };
+}
+
 /// A handle to a running upload. Dropping it has no effect; cancelling stops the upload at the next chunk.
 pub struct Upload {
     cancelled: Rc<Cell<bool>>,
@@ -69,11 +77,30 @@ impl Work {
                 return Err(error);
             }
         };
+
+        self.await_level().await;
         let origin = origin.map(|origin| origin.counted_by(&chunker));
         match self.ask(Request::FinishUpload { upload, origin }).await? {
             Reply::Document(document) => Ok(document.id),
             other => Err(unexpected(&other)),
         }
+    }
+
+    /// A text that arrives before a new cluster has reached its level lacks its origin, and is counted by earlier word rules.
+    async fn await_level(&self) {
+        for _ in 0..LEVEL_POLLS_MAX {
+            if HAS_AWAITED_LEVEL.get() || !self.is_level_rising().await {
+                break;
+            }
+            TimeoutFuture::new(LEVEL_POLL_MS).await;
+        }
+        HAS_AWAITED_LEVEL.set(true);
+    }
+
+    async fn is_level_rising(&self) -> bool {
+        let Ok(Reply::Cluster(view)) = self.ask_once(Request::Cluster).await else { return false };
+        let next = view.level.next();
+        view.members.iter().all(|member| member.program.as_ref().is_some_and(|program| program.speaks(next)))
     }
 
     /// Returns the chunker, which has counted the text's words and characters.
