@@ -3,6 +3,7 @@
 use super::count::LoadedCount;
 use super::link::{NodeLink, unexpected};
 use super::{Failure, blocks};
+use base::ids::DocumentId;
 use bytes::Bytes;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
@@ -13,7 +14,8 @@ use questions::report::counted;
 use std::sync::Arc;
 use stored::sides::{TOP, is_count_of, mode_in_use};
 use stored::{
-    Catalogue, CorpusError, Selected, ServiceResult, Source, StoredList, damaged, request_error, result_of,
+    Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, damaged,
+    request_error, result_of,
 };
 use words::{Mode, Table};
 
@@ -29,11 +31,25 @@ pub struct Room {
     has_leader: bool,
     /// The word list that was read last.
     table: Option<LoadedCount>,
+    own_count: Option<OwnCount>,
+}
+
+/// The last word list that this worker has made itself.
+struct OwnCount {
+    texts: Vec<DocumentId>,
+    count: LoadedCount,
 }
 
 impl Room {
     pub fn new(node: NodeLink) -> Room {
-        Room { node, catalogue: Arc::default(), level: Level::FIRST, has_leader: false, table: None }
+        Room {
+            node,
+            catalogue: Arc::default(),
+            level: Level::FIRST,
+            has_leader: false,
+            table: None,
+            own_count: None,
+        }
     }
 
     pub async fn refresh(&mut self) -> ServiceResult<()> {
@@ -58,6 +74,7 @@ impl Room {
         };
         blocks::retain(&texts.iter().flat_map(|text| &text.blocks).map(|block| block.hash).collect());
         self.table = None;
+        self.own_count = None;
         self.catalogue = Arc::new(Catalogue { version: *version, texts, fields: Arc::new(fields) });
         Ok(())
     }
@@ -141,6 +158,27 @@ impl Room {
         self.table(texts.newest_count(jobs)?).await.ok()
     }
 
+    /// Counts loaded texts without the cluster, and keeps the result for the next question.
+    pub fn count_alone(&mut self, texts: &Selected) -> Result<LoadedCount, CorpusError> {
+        if let Some(count) = self.own_count(texts) {
+            return Ok(count);
+        }
+
+        let documents = texts.documents.clone();
+        let copy =
+            Selected { mode: texts.mode, documents, fields: Arc::default(), job: None, warnings: Vec::new() };
+        let table = StoredCorpus::new(Fetched { count: None }, copy).count()?;
+        let count = LoadedCount { table: Arc::new(table), job: None };
+        self.own_count = Some(OwnCount { texts: ids_of(texts), count: count.clone() });
+        Ok(count)
+    }
+
+    /// The last result of [`Room::count_alone`], if it is of exactly these texts.
+    pub fn own_count(&self, texts: &Selected) -> Option<LoadedCount> {
+        let own = self.own_count.as_ref()?;
+        (own.count.table.mode() == texts.mode && own.texts == ids_of(texts)).then(|| own.count.clone())
+    }
+
     /// The cluster's count of exactly these texts. As on a server, it is made now if there is none: the page shows its totals, and selects
     /// texts by its id. `None` if the cluster cannot count.
     pub async fn count_together(&mut self, texts: &Selected, jobs: &[Job]) -> Option<LoadedCount> {
@@ -159,7 +197,7 @@ impl Room {
                 let common = Job::common_id(&ids, texts.mode, JobKind::Words);
                 let request = Request::SubmitJob {
                     job: Some(common).filter(|id| jobs.iter().all(|job| job.id != *id)),
-                    documents: texts.documents.iter().map(|text| text.id).collect(),
+                    documents: ids_of(texts),
                     options: JobOptions { mode: texts.mode, top: TOP, verify: 1 },
                     kind: JobKind::Words,
                 };
@@ -179,6 +217,10 @@ impl Room {
         }
         None
     }
+}
+
+fn ids_of(texts: &Selected) -> Vec<DocumentId> {
+    texts.documents.iter().map(|text| text.id).collect()
 }
 
 pub fn blocks_of(texts: &[Document]) -> Vec<BlockRef> {

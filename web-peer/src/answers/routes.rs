@@ -9,6 +9,7 @@ use js_sys::{Array, Uint8Array};
 use node::api::ErrorCode;
 use node::state_machine::{Job, JobKind};
 use questions::keywords::{Compare, Reference};
+use questions::matches::Listed;
 use questions::selection::Selection;
 use questions::word_list::{self, Order};
 use questions::{Analysis, Answered, Ask, Common, Listing, Question, Registry, Subject};
@@ -114,7 +115,7 @@ impl Registry for Search<'_> {
 
 async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     let options = shared_options(room, query, question.takes_analysis).await?;
-    let Common { documents, mode, .. } = &options.0;
+    let Common { documents, mode, matches, .. } = &options.0;
     let which = documents.as_ref().map_or("", Selection::as_str);
     let jobs = room.jobs().await?;
     let mut texts = room.catalogue.select(which, named(&jobs, which), room.mode_in_use(*mode), &|| Ok(()))?;
@@ -126,8 +127,13 @@ async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     texts.warnings.extend(room.warning());
     let count = if question.needs_count {
         room.count_together(&texts, &jobs).await
+    } else if let Some(count) = room.finished_count(&texts, &jobs).await {
+        Some(count)
+    } else if *matches == Listed::Always {
+        // Otherwise each search would count all texts to list the words that it matched.
+        room.count_alone(&texts).ok()
     } else {
-        room.finished_count(&texts, &jobs).await
+        room.own_count(&texts)
     };
     (question.answer)(query, options, texts, Fetched { count })
 }
@@ -217,7 +223,7 @@ async fn count(
     if let Some(count) = room.count_together(&texts, jobs).await {
         return Ok(count);
     }
-    Ok(LoadedCount { table: Arc::new(StoredCorpus::new(Fetched { count: None }, texts).count()?), job: None })
+    Ok(room.count_alone(&texts)?)
 }
 
 #[derive(Default, Deserialize)]

@@ -2,6 +2,7 @@
 
 use crate::lab::shows;
 use base::rng::Rng;
+use node::program::Level;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -174,6 +175,46 @@ async fn chromium_answers_every_question_and_again_without_the_host() {
 #[ignore = "needs Firefox: cargo xtask test firefox"]
 async fn firefox_answers_every_question_and_again_without_the_host() {
     work_online_and_offline(Browser::start_firefox_with).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_file_dropped_while_the_room_starts_is_counted_by_the_current_word_rules() {
+    let host = Host::start().await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("recipe.txt");
+    fs::write(&file, "_Salt_ and H₂O").unwrap();
+    let browser = Browser::start().await;
+    let tab = browser.open(&host.link()).await;
+    tab.element("#drop").await;
+    tab.drop_files("#drop", &[&file]).await;
+    shows(&tab, "#job[data-state=done] #total-words", "3").await;
+
+    // Only a count by the rules of the cluster's level gives a word its rank.
+    tab.load_cluster_view().await;
+    shows(&tab, "#level", &format!("level {}", Level::NEWEST)).await;
+    tab.type_into("#phrase", "salt\u{e007}").await;
+    shows(&tab, "#headline", "Rank1 of 3").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn near_misses_are_found_in_texts_that_were_not_counted_together() {
+    let host = Host::start().await;
+    let folder = tempfile::tempdir().unwrap();
+    let browser = Browser::start().await;
+    let tab = open(&browser, &host.link()).await;
+
+    for number in 1..=3 {
+        let file = folder.path().join(format!("day{number}.txt"));
+        fs::write(&file, format!("On day {number} the cafe was a café")).unwrap();
+        tab.drop_files("#drop", &[&file]).await;
+        shows(&tab, "#job[data-state=done] #job-title", &format!("day{number}")).await;
+
+        tab.run("document.querySelector('#phrase').value = ''").await;
+        tab.type_into("#phrase", "cafe\u{e007}").await;
+        shows(&tab, "#warnings .missed", &format!("{number} more in café")).await;
+    }
 }
 
 #[tokio::test]

@@ -15,6 +15,7 @@ pub mod lists;
 pub mod loading;
 pub mod model;
 pub mod own_answers;
+pub mod preloading;
 pub mod question;
 pub mod request;
 pub mod room;

@@ -8,6 +8,7 @@ use super::reader::{Start, use_first_hit};
 use super::saved::use_saved;
 use super::tabs::{Tab, first_of};
 use crate::page::state::model::Model;
+use crate::page::state::preloading::use_preloading;
 use crate::page::state::question::{Question, filter_of_address};
 use crate::page::state::selection::still_there;
 use crate::page::widgets::markup::value_in;
@@ -65,6 +66,7 @@ pub fn Search(props: &Props) -> Html {
     let remaining = use_selected(model, chosen, model.texts_changed).map(|ids| ids.len());
     let read_hit = use_first_hit(on_ask.clone(), true);
     let saved = use_saved().count();
+    let preload = use_preloading(model, chosen);
     let words = match &model.asked {
         Some(Question::Word { phrase: words, .. } | Question::Trend { words, .. }) => Some(words.clone()),
         Some(Question::Read { phrase, .. }) if !phrase.is_empty() => Some(phrase.clone()),
@@ -165,7 +167,7 @@ pub fn Search(props: &Props) -> Html {
             <div class="search">
                 <form id="ask-word" role="search" onsubmit={submit}>
                     <input id="phrase" type="search" placeholder="e.g. sea, ship*, go|went" aria-label="A word or phrase, or several with commas"
-                        autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} />
+                        autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} onfocus={preload.reform(drop)} />
                     <button type="submit" class="link">{ "Search" }</button>
                 </form>
             </div>
