@@ -53,6 +53,7 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         "browser" => browser(workspace, options)?,
         "python" => python(workspace, options)?,
         "scale" => scale(workspace, options)?,
+        "site" => site(workspace, options)?,
         "storage" => {
             check(harness(workspace, "storage").args(options).env("TMPDIR", folder(workspace, DATA)?))?
         }
@@ -161,6 +162,19 @@ fn scale(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     ]);
     python.arg(workspace.target().join("scale.svg")).args(options);
     check(python.envs(chromium.variables()).env("TMPDIR", folder(workspace, DATA)?))
+}
+
+/// Compares searches on the static site with the same commands on one native thread.
+fn site(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+    let text = download(workspace, "english", 100_000_000)?;
+    let chromium = test_tools::chromium(workspace)?;
+    let build = ["build", "--release", "--locked", "--package", "wordraft"];
+    check(&mut page::cargo_with_page(workspace, &build)?)?;
+    let site = page::write_site(workspace)?;
+
+    let mut python = workspace.command("python3");
+    python.arg("benches/python/search.py").args([workspace.target().join("release/wordraft"), site, text]);
+    check(python.args(options).envs(chromium.variables()).env("TMPDIR", folder(workspace, DATA)?))
 }
 
 /// Compares a counting worker of the page with native code, by running a browser test on real corpora.

@@ -99,7 +99,7 @@ fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let mut mypy = tool("mypy");
     mypy.args(["--strict", "--cache-dir"]).arg(workspace.target().join("mypy"));
     mypy.args(["bindings/python/wordraft", "xtask/compatibility"]);
-    check(mypy.args(["benches/python/forms.py", "benches/python/on_dask.py", "benches/python/scale.py"]))
+    check(mypy.args(["forms", "on_dask", "scale", "search"].map(|name| format!("benches/python/{name}.py"))))
 }
 
 fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
