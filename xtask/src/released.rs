@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 
 /// The latest commit that counts as released.
-const LATEST: &str = "7be82918";
+const LATEST: &str = "4eac04f5";
 const DRIVER_TEST: &str = "relay/raft-driver/tests/stores.rs";
 
 /// Repeatedly upgrades a cluster from the latest release to the working tree.

@@ -7,7 +7,7 @@ use testkit::cluster::TIMEOUT;
 use testkit::machine::{Machine, start_all};
 use testkit::{Browser, Tab};
 
-async fn hand_in(pupil: &Tab, text: &str) {
+pub async fn hand_in(pupil: &Tab, text: &str) {
     pupil.type_into("#pupil-title", "Summer").await;
     pupil.type_into("#pupil-text", text).await;
     pupil.click("#send").await;

@@ -4,7 +4,7 @@ use crate::lab::shows;
 use testkit::cluster::TIMEOUT;
 use testkit::{Browser, Tab, TestRelay};
 
-async fn save(tab: &Tab) {
+pub async fn save(tab: &Tab) {
     tab.click("#save summary").await;
     tab.click("#save-answer:enabled").await;
     tab.click("#show-saved").await;

@@ -1,9 +1,11 @@
 //! What a tab of an earlier release stored opens whole: `tests/stores/tabs` has the files of one for each release, and what its page said.
 //!
 //! `tests/stores/visitors` has what a browser remembers of a kept room: the room, the person's name and a draft.
+//! `tests/stores/classes` has a room with saved answers, and the browser of a pupil who has handed in a text there.
 //!
 //! `cargo xtask store COMMIT` makes the next one.
 
+use crate::lab::shows;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use testkit::cluster::TIMEOUT;
@@ -117,6 +119,67 @@ async fn the_rooms_the_name_and_the_draft_of_every_release_are_remembered() {
         tab.until(&format!("document.querySelector('#pasted')?.value == '{DRAFT}'"), TIMEOUT).await;
         tab.until("document.querySelector('.paste input').value == 'Zoë'", TIMEOUT).await;
     }
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn the_saved_answers_and_a_pupils_hand_in_of_every_release_are_shown() {
+    let browser = Browser::start().await;
+    for store in archives("classes") {
+        let (relay, tab, paths) = restore(&browser, &store, 1).await;
+        let url = |whose: &str| relay.http().url(paths[whose].as_str().expect("a path"));
+        tab.goto(&url("pupil")).await;
+        shows(&tab, "#own .essay", DRAFT).await;
+
+        let teacher = browser.open(&url("teacher")).await;
+        teacher.click("#tab-saved").await;
+        teacher.until("document.querySelectorAll('#saved article').length == 2", TIMEOUT).await;
+        teacher.element("#saved .same").await;
+        shows(&teacher, "#saved .quotations", DRAFT).await;
+    }
+}
+
+/// A pupil has handed in a text, and the teacher has saved its word list and a concordance.
+#[tokio::test]
+#[ignore = "it makes a store: cargo xtask store COMMIT"]
+async fn a_store_is_made_by_a_class() {
+    const PATH: &str = "return location.pathname + location.search";
+    let relay = TestRelay::start_program(&archive::released_program(), 1, &[]).await;
+    let rooms = async |verb| {
+        testkit::wordraft(&["rooms", verb, "Español 7b", "--json", "--relay", &relay.link()], b"")
+            .await
+            .json()
+    };
+    rooms("create").await;
+    let link = rooms("link").await["link"].as_str().expect("a link").to_owned();
+    let fragment = |link: &str| link[link.find('#').unwrap_or(link.len())..].to_owned();
+
+    let laptop = Browser::start().await;
+    let teacher = laptop.open(&link).await;
+    teacher.joined().await;
+    teacher.click("#invite > summary").await;
+    teacher.click("#hand-ins").await;
+    teacher.type_into("#round-name", "Week 1\u{e007}").await;
+    teacher.element("#code").await;
+    let invitation = crate::links::scanned(&teacher, 0).await;
+
+    let phone = Browser::start().await;
+    let pupil = phone.open(&invitation).await;
+    pupil.type_into("#pupil-name", "Zoë").await;
+    crate::hand_ins::hand_in(&pupil, DRAFT).await;
+
+    teacher.click("#explore-round").await;
+    teacher.element("#frequent table").await;
+    crate::saved::save(&teacher).await;
+    teacher.type_into("#phrase", "verano\u{e007}").await;
+    shows(&teacher, "#concordance", "largo").await;
+    crate::saved::save(&teacher).await;
+
+    let path =
+        async |tab: &Tab, link| tab.run(PATH).await.as_str().expect("a path").to_owned() + &fragment(link);
+    let paths = json!({ "teacher": path(&teacher, &link).await, "pupil": path(&pupil, &invitation).await });
+    laptop.close().await;
+    save(relay, &pupil, paths, "classes").await;
 }
 
 /// A pupil who has joined a kept room by its code, and has begun to type.

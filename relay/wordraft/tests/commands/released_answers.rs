@@ -124,11 +124,19 @@ impl Session {
 
     /// Returns the answer, without the values that differ between runs.
     async fn run(&mut self, line: &str) -> Value {
+        if let Some(script) = line.strip_prefix("$ ") {
+            let mut shell = tokio::process::Command::new("sh");
+            let status = shell.args(["-c", script]).current_dir(&self.folder).status().await.unwrap();
+            assert!(status.success(), "{line}");
+            return json!({ "command": line });
+        }
+
         let words = crate::manual::split(line.trim_end_matches('&'));
         let keeps_running = line.ends_with('&');
         let mut command = tokio::process::Command::new(wordraft_binary());
         command.args(words.iter().map(|word| self.variables.get(word).map_or(*word, String::as_str)));
         command.current_dir(&self.folder).env("WORDRAFT_RELAY", self.relay.link());
+        command.env("XDG_DATA_HOME", self.folder.path());
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.kill_on_drop(true).spawn().unwrap();
 
@@ -136,6 +144,8 @@ impl Session {
         if keeps_running {
             let first = BufReader::new(child.stdout.take().unwrap()).lines().next_line().await.unwrap();
             answer["stdout"] = parsed_lines(first.unwrap_or_default().as_bytes()).into();
+            // The next command may need its locks.
+            child.kill().await.unwrap();
         } else {
             let output = child.wait_with_output().await.unwrap();
             answer["exit"] = output.status.code().into();
@@ -144,15 +154,23 @@ impl Session {
             answer["stderr"] = parsed_lines(&output.stderr).into_iter().filter(Value::is_object).collect();
         }
 
-        for (variable, field) in [("JOB", "job"), ("NODE", "node")] {
-            if let Some(id) = answer["stdout"][0][field].as_str() {
-                self.variables.insert(variable, id.to_owned());
-            }
-        }
+        self.remember_ids(&answer["stdout"][0]);
         for stream in ["stdout", "stderr"] {
             mask(&mut answer[stream], words[0]);
         }
         answer
+    }
+
+    fn remember_ids(&mut self, output: &Value) {
+        let mut listed = output["documents"].as_array().into_iter().flatten();
+        let earlier = listed.find(|text| text["replaced_by"].is_string()).unwrap_or(&Value::Null);
+        for (variable, id) in
+            [("JOB", &output["job"]), ("NODE", &output["node"]), ("EARLIER", &earlier["id"])]
+        {
+            if let Some(id) = id.as_str() {
+                self.variables.insert(variable, id.to_owned());
+            }
+        }
     }
 }
 

@@ -1,11 +1,12 @@
 //! What earlier releases stored opens whole: `tests/stores/servers` has a small cluster of each, made by its own commands, with questions and
 //! the answers that it gave, and from 4b76708 on with a backup. `tests/stores/relays` has linked relays, and invitations to their room.
-//! `tests/stores/rooms` has kept rooms.
+//! `tests/stores/rooms` has kept rooms, and `tests/stores/sources` a project with tables, versions and rounds of hand-ins.
 //!
 //! `cargo xtask store COMMIT` makes the next one.
 
 mod relays;
 mod rooms;
+mod sources;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -29,6 +30,13 @@ const BACKUP: &str = "cluster.backup";
 struct Question {
     command: Vec<String>,
     output: String,
+}
+
+impl Question {
+    async fn ask(link: &str, program: &Path, command: &[&str]) -> Question {
+        let output = ask(link, program, command).await;
+        Question { command: command.iter().map(|word| (*word).to_owned()).collect(), output }
+    }
 }
 
 /// The stores of one kind, by their file names.
@@ -160,10 +168,10 @@ async fn a_store_is_made() {
 
     let mut questions = Vec::new();
     let mut note = async |command: &[&str]| {
-        let output = run(command).await;
-        let command = command.iter().map(|word| (*word).to_owned()).collect();
-        questions.push(Question { command, output: output.clone() });
-        serde_json::from_str::<Value>(&output).unwrap_or_default()
+        let question = Question::ask(&link, &program, command).await;
+        let answer: Value = serde_json::from_str(&question.output).unwrap_or_default();
+        questions.push(question);
+        answer
     };
     let documents = note(&["documents", "ls", "--json"]).await;
     for document in documents["documents"].as_array().expect("a list") {

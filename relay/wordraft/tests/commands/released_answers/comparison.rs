@@ -20,10 +20,14 @@ const TOLERANCE: f64 = 1e-9;
 pub fn mask(value: &mut Value, parent: &str) {
     match value {
         Value::String(text) if text.parse::<base::ids::JobId>().is_ok() => *value = "<id>".into(),
+        // The id of the project's room ends in random letters.
+        Value::String(text) if parent == "room" && text.starts_with("letters-") => {
+            *text = "letters-<id>".into()
+        }
         Value::Array(items) => {
             // Texts are listed by their ids, which are random.
             if parent == "documents" {
-                items.sort_by_key(|text| text["name"].to_string());
+                items.sort_by_key(|text| (text["name"].to_string(), text["bytes"].as_u64()));
             }
             for item in items {
                 mask(item, parent);

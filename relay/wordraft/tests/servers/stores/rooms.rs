@@ -29,7 +29,7 @@ impl Notes {
     }
 }
 
-async fn start(program: &Path, data: &Path) -> Machine {
+pub async fn start(program: &Path, data: &Path) -> Machine {
     let mut relay = Machine::local_in(data);
     relay.program = program.to_owned();
     relay.start_alone();
@@ -37,7 +37,7 @@ async fn start(program: &Path, data: &Path) -> Machine {
     relay
 }
 
-fn link(relay: &Machine, room: &str, pass: &str) -> String {
+pub fn link(relay: &Machine, room: &str, pass: &str) -> String {
     format!("http://{}/r/{room}#{pass}", relay.address)
 }
 
@@ -161,8 +161,7 @@ async fn fill(link: &str, program: &Path) -> Vec<Question> {
         &["jobs", "words", report["job"].as_str().unwrap(), "--csv"],
         &["kv", "get", "week"],
     ] {
-        let output = run(command).await;
-        questions.push(Question { command: command.iter().map(|word| (*word).to_owned()).collect(), output });
+        questions.push(Question::ask(link, program, command).await);
     }
     questions
 }
