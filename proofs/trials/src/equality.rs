@@ -27,6 +27,9 @@ pub const DIGESTS: [(u64, [&str; 2]); 2] = [
 /// The same for the option `social`, with 100 texts.
 const SOCIAL_DIGEST: &str = "d648deb48d31aaddb5923c752410bb8515a875ae9a5a5b2093425e3c8b16dd2b";
 
+/// The same for the rules of 4eac04f5, which keep characters whole, with 100 texts.
+const WHOLE_CHARACTERS_DIGEST: &str = "e66c05a24537effbf1b78d385bbe9b58ba4ea3f3bb7a238db50c0b129f110eda";
+
 /// Counts random texts in every mode, and compares each table with the reference and their hash with [`DIGESTS`].
 pub fn check_digest(texts: u64) {
     load_dictionaries();
@@ -34,12 +37,22 @@ pub fn check_digest(texts: u64) {
     println!("{texts} texts: {digests:?}");
     let pinned = DIGESTS.into_iter().find(|(count, _)| *count == texts);
     assert!(pinned.is_none_or(|(_, pinned)| digests == pinned), "{texts} texts give {digests:?}");
-    let social = (0..100).flat_map(|seed| {
+
+    let social = [Mode::WordsWith(WordOptions::SOCIAL).former()];
+    assert_eq!(digest_of(&social, " #Ferry @mira https://a.org/B 👍🏽"), SOCIAL_DIGEST);
+    let current: Vec<Mode> = WordOptions::each().map(Mode::WordsWith).chain([Mode::Words]).collect();
+    assert_eq!(digest_of(&current, " #Ferry เฟซบุ๊กโพสต์ ហ្វេសប៊ុក ເຟສບຸກ ဖေ့စ်ဘွတ်"), WHOLE_CHARACTERS_DIGEST);
+}
+
+/// The hash of the tables of 100 texts with this `ending`, which take the `modes` in turn.
+fn digest_of(modes: &[Mode], ending: &str) -> String {
+    let mut hashes = Vec::new();
+    for (seed, mode) in (0..100).zip(modes.iter().cycle()) {
         let mut rng = Rng::from_u64(seed);
-        let text = [&texts::text(&mut rng), " #Ferry @mira https://a.org/B 👍🏽".as_bytes()].concat();
-        *Hash::of(check(Mode::WordsWith(WordOptions::SOCIAL).former(), &text, &mut rng).as_bytes()).as_bytes()
-    });
-    assert_eq!(Hash::of(&social.collect::<Vec<u8>>()).to_string(), SOCIAL_DIGEST);
+        let text = [&texts::text(&mut rng), ending.as_bytes()].concat();
+        hashes.extend(*Hash::of(check(*mode, &text, &mut rng).as_bytes()).as_bytes());
+    }
+    Hash::of(&hashes).to_string()
 }
 
 /// The hashes of all tables with the legacy rules, and of those with the former rules. Each text also takes one option in turn.

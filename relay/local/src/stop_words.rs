@@ -89,6 +89,22 @@ pub fn stop_words(language: &str) -> Result<&'static str, Error> {
 mod tests {
     use super::*;
 
+    /// Published figures depend on these lists, so a corrected list needs a new name.
+    #[test]
+    fn every_list_has_its_released_words() {
+        let mut digests = String::new();
+        for name in stop_list_names() {
+            let mut words: Vec<&str> = stop_list(name).unwrap().lines().collect();
+            words.sort();
+            digests +=
+                &format!("{name} {:.16}\n", base::ids::Hash::of(words.join("\n").as_bytes()).to_string());
+        }
+        assert!(
+            digests.lines().eq(include_str!("stop_words.digests").lines()),
+            "the lists now have:\n{digests}"
+        );
+    }
+
     #[test]
     fn every_list_has_common_words_of_its_language() {
         let lists: Vec<_> = stop_lists().collect();

@@ -183,7 +183,7 @@ impl Rules {
     }
 }
 
-fn algorithm_of(language: &str) -> Result<Algorithm, Error> {
+pub(super) fn algorithm_of(language: &str) -> Result<Algorithm, Error> {
     match STEMMERS.iter().find(|(name, _)| name.eq_ignore_ascii_case(language.trim())) {
         Some((_, algorithm)) => Ok(*algorithm),
         None => Err(ErrorKind::Invalid.error(format!("there is no stemmer for \"{language:.40}\""), CHOICES)),

@@ -120,6 +120,55 @@ fn stems_agree_with_the_published_vocabularies() {
     }
 }
 
+/// The consonants and vowels of a language, or at least those of its endings.
+fn letters_of(language: &str) -> [&'static str; 2] {
+    match language {
+        "arabic" => ["بتسفكلمنهة", "اوي"],
+        "danish" | "norwegian" | "swedish" => ["dghklmnrstv", "aeioåøö"],
+        "finnish" => ["hjklmnpst", "aeiouäö"],
+        "french" => ["cdlmnqrstvxz", "aeiouéè"],
+        "greek" => ["δθκμνρστς", "αεηιουωά"],
+        "hungarian" => ["bgjklmnrstvz", "aeiouáéö"],
+        "italian" | "portuguese" | "spanish" => ["bcdlmnrstvz", "aeiouáí"],
+        "romanian" => ["clmnrstzșț", "aeiouă"],
+        "russian" => ["вгйлмнстхшщ", "аеиоуыьюя"],
+        "tamil" => ["கடதனபமயரலளவ", "்ாிுேை"],
+        "turkish" => ["cdklmnrstyzş", "aeiuıü"],
+        _ => ["cdghklmnrstz", "aeiouy"],
+    }
+}
+
+/// Published figures depend on the groups of forms, so a corrected stemmer needs a new name.
+#[test]
+fn every_stemmer_gives_its_released_stems() {
+    let mut digests = String::new();
+    for language in languages() {
+        let rules = rules_of(language);
+        let letters = letters_of(language).map(|letters| Vec::from_iter(letters.chars()));
+        let mut rng = base::rng::Rng::from_u64(1);
+        let mut stems = Vec::new();
+        let mut changed = 0;
+        for _ in 0..10_000 {
+            let mut word = String::new();
+            for _ in 0..3 + rng.below(8) {
+                let kind = &letters[rng.below(2) as usize];
+                word.push(kind[rng.below(kind.len() as u64) as usize]);
+            }
+            let stem = rules.key(word.as_bytes());
+            changed += usize::from(stem != word.as_bytes());
+            stems.push(stem);
+        }
+        assert!(changed > 500, "the words of {language} have too few endings: {changed}");
+
+        stems.extend(irregular::list(rules::algorithm_of(language).unwrap()).map(String::into_bytes));
+        digests += &format!("{language} {:.16}\n", base::ids::Hash::of(&stems.join(&b' ')).to_string());
+    }
+    assert!(
+        digests.lines().eq(include_str!("stemmers.digests").lines()),
+        "the stemmers now have:\n{digests}"
+    );
+}
+
 #[test]
 fn spanish_plurals_join_their_singular() {
     let rules = rules_of("spanish");
