@@ -2,6 +2,7 @@
 
 use data_encoding::{Encoding, HEXLOWER, Specification};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::LazyLock;
@@ -52,11 +53,16 @@ macro_rules! text_in_json {
     };
 }
 
+/// Sorts like the bytes. Ids are the keys of most maps, and comparing arrays would call `memcmp` at each step.
+fn sort_key(&[high @ .., ninth, tenth]: &[u8; 10]) -> (u64, u8, u8) {
+    (u64::from_be_bytes(high), ninth, tenth)
+}
+
 /// A random 80-bit identifier, written as 16 characters of base 32.
 macro_rules! short_id {
     ($(#[$doc:meta])* $name:ident, $kind:literal) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
         #[cfg_attr(feature = "schema", schema(value_type = String, pattern = "^[a-z2-7]{16}$"))]
         pub struct $name([u8; 10]);
@@ -75,6 +81,18 @@ macro_rules! short_id {
             /// Generates a random id.
             pub fn random(rng: &mut crate::rng::Rng) -> Self {
                 Self(rng.bytes())
+            }
+        }
+
+        impl Ord for $name {
+            fn cmp(&self, other: &Self) -> Ordering {
+                sort_key(&self.0).cmp(&sort_key(&other.0))
+            }
+        }
+
+        impl PartialOrd for $name {
+            fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+                Some(self.cmp(other))
             }
         }
 
@@ -254,6 +272,14 @@ impl fmt::Display for Kind {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ids_sort_like_their_bytes() {
+        let all = (0..1 << 10).map(|bits: u16| std::array::from_fn(|at| 200 * (bits >> at & 1) as u8));
+        let mut ids: Vec<NodeId> = all.map(NodeId::from_bytes).collect();
+        ids.sort();
+        assert!(ids.is_sorted_by(|one, next| one < next && one.as_bytes() < next.as_bytes()));
+    }
 
     #[test]
     fn ids_round_trip_in_either_case() {
