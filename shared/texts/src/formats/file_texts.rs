@@ -10,6 +10,9 @@ use crate::{DetectedEncoding, Kind, Metadata, Note, Reader, Refusal, Request, Te
 use std::cell::Cell;
 use std::io::Read;
 
+/// Boxed, so that the code around it is compiled once, and not for each format.
+type ReadRecords<'a> = Box<dyn FnOnce(&mut Records<'_>) -> Result<(), Refusal> + 'a>;
+
 /// Where the texts of one file go.
 pub struct Destination<'a> {
     pub name: &'a str,
@@ -173,7 +176,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         read: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
         self.is_column_used = true;
-        let Some(notes) = self.read_records(self.column(), read)? else { return Ok(()) };
+        let Some(notes) = self.read_records(self.column(), Box::new(read))? else { return Ok(()) };
         self.reader.request.preview.iter().for_each(|(found, _)| found.borrow_mut().is_table = true);
         self.whole_with(true, |_, _| Ok(notes))
     }
@@ -188,7 +191,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             return self.records(read);
         }
         let read = |records: &mut Records<'_>| read(records).map(|()| records.note_other_columns());
-        self.read_records(Some(&Name::new(default)), read).map(drop)
+        self.read_records(Some(&Name::new(default)), Box::new(read)).map(drop)
     }
 
     /// Reads a column of a document's [`Structure`] or of its tables, or else its text.
@@ -231,7 +234,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         text: impl FnOnce(&mut TextWriter<'_>) -> Result<Vec<Note>, Refusal>,
     ) -> Result<(), Refusal> {
         if self.wants_records() {
-            match self.read_records(self.column(), records) {
+            match self.read_records(self.column(), Box::new(records)) {
                 Ok(None) => return Ok(()),
                 Ok(Some(_)) => self.is_column_used = true,
                 Err(Refusal::NoColumn { .. }) => {}
@@ -245,7 +248,7 @@ impl<'a, 'b> FileTexts<'a, 'b> {
     fn read_records(
         &mut self,
         column: Option<&Name>,
-        read: impl FnOnce(&mut Records<'_>) -> Result<(), Refusal>,
+        read: ReadRecords<'_>,
     ) -> Result<Option<Vec<Note>>, Refusal> {
         let Reader { request, texts, permit, .. } = &mut *self.reader;
         let (Request { sheet, by_row, preview, workers, .. }, encoding, others) =
