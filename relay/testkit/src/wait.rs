@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 /// Long enough for a busy two-core machine.
 pub const TIMEOUT: Duration = Duration::from_secs(30);
 
-const POLL_INTERVAL: Duration = Duration::from_millis(25);
+/// Each question costs the test and its servers time, so the interval grows to a tenth of the wait so far, within these bounds.
+const POLL_INTERVAL_MIN: Duration = Duration::from_millis(25);
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(100);
 
 /// Asks until the answer is `Ok`, and returns what is in it. Gives up after `patience` and says what was wrong last.
 ///
@@ -33,7 +35,8 @@ pub async fn until<T, E: Debug>(
             Ok(Err(wrong)) => last = format!("{wrong:?}"),
             Err(_) => break,
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        tokio::time::sleep((time_max.saturating_sub(left) / 10).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL_MAX))
+            .await;
     }
     panic!("waited {time_max:?} in vain for {what}; last: {last}");
 }

@@ -3,6 +3,7 @@
 use node::recording::ReadError;
 use simulator::{Options, run};
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use trace::Process;
 use trace::recordings::{Error, Loader, Recording, merge};
 
@@ -12,15 +13,21 @@ fn load(bytes: &[u8]) -> Result<Recording, Error> {
     loader.finish()
 }
 
-fn files(seed: u64) -> Vec<Vec<u8>> {
-    let verdict = run(Options { seed, record: true, ..Options::default() });
-    verdict.recordings.into_iter().map(|recording| recording.bytes).collect()
+const SEEDS: usize = 8;
+
+/// The tests share these runs.
+fn files(seed: usize) -> &'static [Vec<u8>] {
+    static FILES: [OnceLock<Vec<Vec<u8>>>; SEEDS] = [const { OnceLock::new() }; SEEDS];
+    FILES[seed - 1].get_or_init(|| {
+        let verdict = run(Options { seed: seed as u64, record: true, ..Options::default() });
+        verdict.recordings.into_iter().map(|recording| recording.bytes).collect()
+    })
 }
 
 #[test]
 fn recordings_with_different_clocks_share_a_timeline() {
     let has_inputs = |loaded: &Result<_, _>| !matches!(loaded, Err(Error::Read(ReadError::NoStart)));
-    for seed in 1..=8 {
+    for seed in 1..=SEEDS {
         let recordings: Vec<Recording> =
             files(seed).iter().map(|bytes| load(bytes)).filter(has_inputs).map(Result::unwrap).collect();
         let trace = merge(&recordings);
@@ -51,15 +58,15 @@ fn clocks_that_are_minutes_apart_are_aligned() {
     let length = transcript.lines().rev().find_map(time_of).unwrap();
 
     // In this run they differ by up to 40 minutes. A process that exchanged no message could not be placed.
-    let talkative = files(5).into_iter().filter(|bytes| bytes.len() > 20_000);
-    let recordings: Vec<Recording> = talkative.map(|bytes| load(&bytes).unwrap()).collect();
+    let talkative = files(5).iter().filter(|bytes| bytes.len() > 20_000);
+    let recordings: Vec<Recording> = talkative.map(|bytes| load(bytes).unwrap()).collect();
     let seconds = merge(&recordings).steps.last().unwrap().at / 1_000_000;
     assert!(recordings.len() > 2 && (length - 3..length + 9).contains(&seconds), "{seconds} of {length} s");
 }
 
 #[test]
 fn a_recording_that_breaks_off_opens_and_a_damaged_one_does_not() {
-    let longest = files(5).into_iter().max_by_key(Vec::len).unwrap();
+    let longest = files(5).iter().max_by_key(|bytes| bytes.len()).unwrap();
     let trace = merge(&[load(&longest[..longest.len() / 2]).unwrap()]);
     let last = trace.steps.last().unwrap();
     assert!(last.text.ends_with("it breaks off, as after a crash."), "{}", last.text);
