@@ -2,6 +2,7 @@
 # The program needs only glibc.
 FROM debian:13-slim
 COPY wordraft /wordraft
+COPY LICENSE-* /usr/share/doc/wordraft/
 RUN ln -s /wordraft /usr/local/bin/wordraft
 COPY --chown=65532:65532 data /data
 USER 65532:65532

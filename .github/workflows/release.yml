@@ -28,6 +28,9 @@ jobs:
         with:
           python-version: "3.13"
       - run: rustup update stable --no-self-update
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.system }}
       - run: cargo xtask release
       - uses: actions/upload-artifact@v7
         with:

@@ -1,4 +1,5 @@
-# Publishes the static site on GitHub Pages. In the repository's settings, choose "GitHub Actions" as the source of Pages.
+# Publishes the static site on GitHub Pages. In the repository's settings, choose "GitHub Actions" as the source of Pages, and
+# allow the tags v* under Environments > github-pages > Deployment branches and tags. By default, only the default branch may deploy.
 # This workflow has not run yet: it has only been checked with actionlint.
 name: Site
 
@@ -22,8 +23,9 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup update stable --no-self-update
+      - uses: Swatinem/rust-cache@v2
       - run: cargo xtask site
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: target/site
 
@@ -38,4 +40,4 @@ jobs:
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

@@ -30,6 +30,9 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup update stable --no-self-update
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref_name == 'main' }}
       - run: cargo xtask test
 
   # Ubuntu has Chromium for ARM64 only as a snap.
@@ -44,6 +47,9 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup component add rustfmt
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref_name == 'main' }}
       - run: cargo xtask test
 
   suite:
@@ -69,6 +75,7 @@ jobs:
           - api:2
           - trunk
           - wasm
+          - released-page
           - browser:1
           - browser:2
           - browser:3
@@ -97,6 +104,11 @@ jobs:
           node-version: 22
       - run: git config --global --add safe.directory "$PWD"
       - run: rustup component add clippy rustfmt
+      # A repository has 10 GB of caches, so the suites share one. Only the released page has other dependencies.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          shared-key: ${{ matrix.suite == 'released-page' && 'released-page' || 'suites' }}
+          save-if: ${{ github.ref_name == 'main' && (matrix.suite == 'released-page' || matrix.suite == 'browser:1') }}
       - run: cargo xtask test ${{ matrix.suite }}
 
   oldest-rust:
@@ -107,6 +119,9 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref_name == 'main' }}
       - run: cargo check --locked --package wordraft
       - run: cargo xtask page --dev --lab
       - run: cargo test --locked

@@ -3,7 +3,7 @@
 //! Nodes and relays find each other on a common channel. Each connection then has its own, a *line*, which carries the session protocol.
 //! The node holds a lock of that name, so the relay learns at once when it has gone.
 
-use crate::bridge::{from_value, post};
+use bridge::{from_value, post};
 use js_sys::Uint8Array;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::prelude::*;

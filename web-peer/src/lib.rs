@@ -1,13 +1,9 @@
-//! A browser tab as a member of the cluster: the page on the main thread, the node in a worker, and counting in
-//! further workers.
+//! A browser tab as a member of the cluster: the page on the main thread, and the node in a worker. The workers that count, read
+//! files and answer questions are the crates next to `src`.
 
-pub mod answers;
-pub mod bridge;
 mod channel;
-pub mod counter;
+mod client;
 mod example;
-mod failure;
-pub mod files;
 mod locks;
 pub mod page;
 mod site;

@@ -60,7 +60,7 @@ pub fn channel() -> Option<String> {
 }
 
 pub fn run(name: String) {
-    crate::failure::report_panics(drop);
+    bridge::failure::report_panics(drop);
     spawn_local(async move {
         let (events, mut inbox) = unbounded();
         let announced = events.clone();

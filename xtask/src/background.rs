@@ -1,4 +1,4 @@
-//! Runs a build at the lowest priority and without output, while tests or the user leave the processors idle.
+//! Runs a build at a low priority and without output, alongside another build, tests or the user.
 
 use crate::os;
 use crate::workspace::{Workspace, shown};
@@ -25,12 +25,17 @@ pub fn xtask(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<Comman
 
 impl Background {
     /// The output goes to `target/NAME.log`.
-    pub fn start(workspace: &Workspace, name: &str, mut command: Command) -> anyhow::Result<Background> {
+    pub fn start(
+        workspace: &Workspace,
+        name: &str,
+        mut command: Command,
+        priority: os::Priority,
+    ) -> anyhow::Result<Background> {
         let log = workspace.target().join(format!("{name}.log"));
         let file = File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
         let started = Instant::now();
         command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
-        let mut child = os::spawn_at_lowest_priority(&mut command)?;
+        let mut child = os::spawn_at(priority, &mut command)?;
         let pid = child.id();
         let waiter = Some(std::thread::spawn(move || (child.wait(), started.elapsed())));
         Ok(Background { shown: shown(&command), pid, waiter, log })

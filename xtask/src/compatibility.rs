@@ -2,17 +2,23 @@
 //!
 //! The commands, their answers and the HTTP API are compared by ordinary tests, whose names contain [`TESTS`].
 
+mod additions;
 mod exhaustive;
 mod listing;
 mod rust_api;
 mod rust_program;
 mod rust_syntax;
 
+pub use rust_api::can_list as can_list_additions;
+
 use crate::test::{filters, lints};
 use crate::workspace::{self, Workspace, note, output_of, printed_by};
 use anyhow::{Error, bail, ensure};
 use listing::Listing;
 use std::path::PathBuf;
+
+/// The promise does not cover modules of this name.
+const INTERNAL: &str = "internal";
 
 const TESTS: &str = "of_the_last_release_are_kept";
 
@@ -23,6 +29,14 @@ pub fn check(workspace: &Workspace) -> anyhow::Result<()> {
         results.into_iter().filter_map(Result::err).map(|it| format!("{it:#}")).collect();
     ensure!(errors.is_empty(), "{}", errors.join("\n\n"));
     Ok(())
+}
+
+/// Fails if a crate has a new public item that `additions.txt` does not list.
+pub fn check_additions(workspace: &Workspace) -> anyhow::Result<()> {
+    let libraries = rust_program::libraries(&lints::clippy_native(workspace)?);
+    let released = Listing::read(&file(workspace, "rust.txt")).map_err(Error::msg)?;
+    let listed = std::fs::read_to_string(file(workspace, additions::FILE))?;
+    additions::check(&rust_api::list(workspace, &libraries)?, &released, &listed)
 }
 
 /// Replaces all listings with those of `commit`, which must be checked out, and must not break the previous release.
@@ -49,6 +63,7 @@ pub fn record(workspace: &Workspace, commit: &str) -> anyhow::Result<()> {
     python(workspace, Some(commit))?;
     javascript(workspace, Some(commit))?;
     rust(workspace, Some(commit))?;
+    std::fs::write(file(workspace, additions::FILE), additions::NONE)?;
     note("the listings are in xtask/compatibility");
     Ok(())
 }
@@ -74,7 +89,7 @@ fn javascript(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()>
         .map_err(Error::msg)
 }
 
-/// The lines of this listing must still compile. Only recording needs rustdoc's JSON, whose format is unstable.
+/// The lines of this listing must still compile. That needs nothing of rustdoc's JSON, whose format is unstable.
 fn rust(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
     let messages = lints::clippy_native(workspace)?;
     exhaustive::list(&messages).guard(&file(workspace, "exhaustive.txt"), commit).map_err(Error::msg)?;

@@ -3,7 +3,7 @@
 use crate::cross::Target;
 use crate::test_tools::python;
 use crate::workspace::{Step, Workspace, check, note, output_of, printed_by};
-use crate::{packages, page, tools};
+use crate::{licences, packages, page, tools};
 use anyhow::{Context, bail};
 use std::path::{Path, PathBuf};
 
@@ -75,6 +75,8 @@ fn fill(workspace: &Workspace, target: Target, program: &Path, directory: &Path)
     for file in ARCHIVE_FILES.iter().chain(LINUX_FILES.iter().filter(|_| target.has_glibc())) {
         copy_into(&workspace.root().join(file), directory)?;
     }
+    licences::write(workspace, &["wordraft", licences::PAGE], directory)?;
+    licences::check_package(workspace, directory)?;
     if target.is_windows() {
         return Ok(());
     }
@@ -105,7 +107,9 @@ fn debian_package(workspace: &Workspace, target: Target, directory: &Path) -> an
     tools::CARGO_DEB.ensure(workspace)?;
     // `relay/wordraft/Cargo.toml` names this folder.
     let assets = workspace.emptied("package/wordraft")?;
-    ["man", "completions"].iter().try_for_each(|inner| copy_into(&directory.join(inner), &assets))?;
+    ["man", "completions", licences::FILE]
+        .iter()
+        .try_for_each(|inner| copy_into(&directory.join(inner), &assets))?;
     let mut command = workspace.cargo(&["deb", "--no-build", "--no-strip", "--package", "wordraft"]);
     command.args(["--target", target.0, "--profile", "dist", "--output"]).arg(packages::folder(workspace));
     Ok(printed_by(&mut command)?.lines().last().context("cargo-deb did not print the package's path")?.into())
@@ -154,4 +158,21 @@ pub fn tag(workspace: &Workspace) -> anyhow::Result<()> {
     note(&format!("git push origin {name}    publishes it"));
     note(&format!("cargo install --locked --git URL --tag {name} wordraft    installs it"));
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn packages_optimise_every_crate_that_an_installation_does_not() {
+        let overrides = |profile: &str| {
+            let heading = format!("[profile.{profile}.package]");
+            let lines = include_str!("../../Cargo.toml").lines().skip_while(move |line| *line != heading);
+            lines.take_while(|line| !line.is_empty()).filter_map(|line| line.split_once(" = { opt-level = "))
+        };
+
+        assert!(overrides("release").count() > 0);
+        for (name, _) in overrides("release") {
+            assert!(overrides("dist").any(|undone| undone == (name, "3 }")), "{name}");
+        }
+    }
 }

@@ -11,6 +11,7 @@ mod dist;
 mod example;
 mod fuzz;
 mod http;
+mod licences;
 mod os;
 mod packages;
 mod page;
@@ -26,7 +27,7 @@ mod workspace;
 use anyhow::bail;
 use std::process::ExitCode;
 use test::Selection;
-use wasm_build::Site;
+use wasm_build::Part;
 use workspace::Workspace;
 
 const USAGE: &str = "\
@@ -39,7 +40,8 @@ Outside CI, commands ask before they install a system package. --yes allows it i
   test --changed [COMMIT]      only what the changes since COMMIT can affect (default: uncommitted changes)
   test SUITE...                only these slow suites, or shards such as browser:2; docs/testing.md lists them
   test --all                   the first tier and all slow suites
-  test --turn --elapsed S      for CI, S seconds after its start: the slow suites whose turn it is
+  test --turn --elapsed S [--warm]
+                               for CI, S seconds after its start, with a kept build folder if warm: the suites whose turn it is
   check                        static checks only: format, linters, compatibility, documentation, dependencies
   clippy                       only clippy, for the native code and the page
   tools                        only install the Wasm target, trunk and wasm-bindgen
@@ -122,16 +124,13 @@ fn dispatch(arguments: &[String], may_install: bool) -> anyhow::Result<ExitCode>
             tools::ensure(workspace)?;
         }
         ("page", []) => drop(page::build(workspace)?),
-        ("page", _) if rest == ["--dev"] => page::build_dev(workspace, &[Site::Application])?,
-        ("page", _) if rest == ["--dev", "--lab"] => page::build_dev(workspace, &Site::ALL)?,
+        ("page", _) if rest == ["--dev"] => page::build_dev(workspace, &Part::WITHOUT_LAB)?,
+        ("page", _) if rest == ["--dev", "--lab"] => page::build_dev(workspace, &Part::ALL)?,
         ("page", _) => return Ok(usage_error(&format!("page does not take \"{}\"", rest.join(" ")))),
-        ("site", _) if rest.is_empty() || rest == ["--dev"] => {
-            if rest.is_empty() {
-                page::build(workspace)?;
-            } else {
-                page::build_dev(workspace, &Site::ALL)?;
-            }
-            println!("Copy {} to any static host.", page::write_site(workspace)?.display());
+        ("site", []) => println!("Copy {} to any static host.", page::build_site(workspace)?.display()),
+        ("site", _) if rest == ["--dev"] => {
+            page::build_dev(workspace, &Part::ALL)?;
+            println!("The unoptimised site is in {}.", page::write_site(workspace)?.display());
         }
         ("site", _) => return Ok(usage_error("site takes only --dev")),
         ("trunk-hook", []) => trunk::hook(workspace)?,

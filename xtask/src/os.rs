@@ -2,13 +2,24 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::process::Child;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 #[cfg(unix)]
 pub use unix::*;
 #[cfg(windows)]
 pub use windows::*;
+
+/// The values are those of `nice`.
+#[derive(Clone, Copy)]
+pub enum Priority {
+    /// About half the share of an ordinary process.
+    Lower = 3,
+    /// Only what others leave.
+    Lowest = 19,
+}
 
 /// The path of a compiled program, with `.exe` on Windows.
 pub fn exe(path: &Path) -> PathBuf {
@@ -59,6 +70,27 @@ pub fn catch_termination() -> io::Result<Arc<AtomicBool>> {
     Ok(flag)
 }
 
+/// Waits until a child has ended, without reaping it. Returns its processor time, with that of the processes that it has waited for.
+#[cfg(target_os = "linux")]
+pub fn processor_time_at_exit(child: &Child) -> Option<Duration> {
+    use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
+    /// Linux's `USER_HZ` is 100.
+    const TICK: Duration = Duration::from_millis(10);
+
+    waitid(WaitId::Pid(Pid::from_child(child)), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT).ok()?;
+    let status = std::fs::read_to_string(format!("/proc/{}/stat", child.id())).ok()?;
+
+    // Fields 14 to 17 of proc_pid_stat(5). The second is a name in brackets, which may have spaces.
+    let times = status.rsplit_once(") ")?.1.split(' ').skip(11).take(4);
+    times.map(|ticks| Some(TICK * ticks.parse().ok()?)).sum()
+}
+
+/// Only Linux tells it to safe Rust.
+#[cfg(not(target_os = "linux"))]
+pub fn processor_time_at_exit(_child: &Child) -> Option<Duration> {
+    None
+}
+
 #[cfg(unix)]
 mod unix {
     use rustix::process::{Pid, Signal, kill_process, kill_process_group, setpriority_process};
@@ -74,7 +106,6 @@ mod unix {
     /// The folder of a virtual environment that holds its programs.
     pub const VENV_PROGRAMS: &str = "bin";
     pub(super) const TERMINATION_SIGNALS: [i32; 3] = [SIGINT, SIGTERM, SIGHUP];
-    const LOWEST_PRIORITY: i32 = 19;
 
     pub fn is_root() -> bool {
         rustix::process::geteuid().is_root()
@@ -89,9 +120,9 @@ mod unix {
         command.process_group(0);
     }
 
-    pub fn spawn_at_lowest_priority(command: &mut Command) -> io::Result<Child> {
+    pub fn spawn_at(priority: super::Priority, command: &mut Command) -> io::Result<Child> {
         let child = command.spawn()?;
-        let _best_effort = setpriority_process(Some(Pid::from_child(&child)), LOWEST_PRIORITY);
+        let _best_effort = setpriority_process(Some(Pid::from_child(&child)), priority as i32);
         Ok(child)
     }
 
@@ -147,8 +178,12 @@ mod windows {
     /// Safe Rust cannot send Ctrl-C, so children stay in our group and receive it from the console.
     pub fn own_group(_command: &mut Command) {}
 
-    pub fn spawn_at_lowest_priority(command: &mut Command) -> io::Result<Child> {
-        command.creation_flags(IDLE_PRIORITY_CLASS).spawn()
+    pub fn spawn_at(priority: super::Priority, command: &mut Command) -> io::Result<Child> {
+        // Windows has no shares: any lower class runs only when the others wait.
+        if let super::Priority::Lowest = priority {
+            command.creation_flags(IDLE_PRIORITY_CLASS);
+        }
+        command.spawn()
     }
 
     /// The console has delivered it already.

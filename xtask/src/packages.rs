@@ -2,7 +2,7 @@
 
 use crate::cross::{self, Target};
 use crate::workspace::{Step, Workspace, check, note};
-use crate::{dist, page, test_tools, tools};
+use crate::{dist, licences, page, test_tools, tools};
 use anyhow::{Context, ensure};
 use std::path::{Path, PathBuf};
 use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
@@ -44,7 +44,7 @@ impl Wheel {
     }
 
     pub fn build(self, workspace: &Workspace) -> anyhow::Result<()> {
-        test_tools::maturin(workspace)?;
+        prepare_python(workspace)?;
         let step = Step::begin("Wheel", "one for Python 3.10 and later");
         let mut maturin = workspace.command(test_tools::venv_program(workspace, "maturin", "maturin"));
         maturin.args(["build", "--manifest-path", "bindings/python/Cargo.toml", "--strip"]);
@@ -83,7 +83,7 @@ pub fn build(workspace: &Workspace) -> anyhow::Result<()> {
 
 /// The Python package's source, with the crates that it needs.
 pub fn source_distribution(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    test_tools::maturin(workspace)?;
+    prepare_python(workspace)?;
     let mut maturin = workspace.command(test_tools::venv_program(workspace, "maturin", "maturin"));
     check(
         maturin
@@ -91,6 +91,12 @@ pub fn source_distribution(workspace: &Workspace) -> anyhow::Result<PathBuf> {
             .arg(folder(workspace)),
     )?;
     Ok(folder(workspace).join(format!("wordraft-{VERSION}.tar.gz")))
+}
+
+/// maturin takes licence files only from the package's own folder, where Git ignores this one.
+fn prepare_python(workspace: &Workspace) -> anyhow::Result<()> {
+    test_tools::maturin(workspace)?;
+    licences::write(workspace, &["wordraft-python"], &workspace.root().join("bindings/python"))
 }
 
 pub fn folder(workspace: &Workspace) -> PathBuf {
@@ -120,15 +126,15 @@ pub fn npm(workspace: &Workspace) -> anyhow::Result<()> {
     test_tools::npm(workspace)?;
     let step = Step::begin("npm package", "Wasm for browsers and Node");
     let build = ["build", "--locked", "--lib", "--target", WASM_TARGET, "--profile", RELEASE_PROFILE];
-    // Selecting the page too keeps the features of the dependencies, so that only those that use serde_json are compiled again:
-    // exact parsing of floats is too large for the page's budget.
-    let packages = ["--package", "wordraft-javascript", "--package", "web-peer"];
+    // Selecting a worker too keeps most features of the dependencies, so that those of the released page are reused.
+    let packages = ["--package", "wordraft-javascript", "--package", "web-answers"];
     check(workspace.wasm_cargo(&target, &build).args(packages))?;
 
     let staged = workspace.emptied("npm-package")?;
     for file in NPM_FILES {
         dist::copy_into(&workspace.root().join("bindings/javascript").join(file), &staged)?;
     }
+    licences::write(workspace, &["wordraft-javascript"], &staged)?;
     let mut bindgen = workspace.command("wasm-bindgen");
     bindgen.args(["--target", "web", "--out-name", "wordraft", "--no-typescript", "--remove-name-section"]);
     bindgen.args(["--experimental-reset-state-function", "--out-dir"]).arg(staged.join("wasm"));

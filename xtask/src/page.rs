@@ -1,18 +1,22 @@
 //! Builds the page (Wasm modules and assets) into `dist/`, and installs the Wasm target if it is missing.
 
 use crate::workspace::{AS_FOR_TESTS, Step, Workspace, check, note};
-use crate::{apt, os};
+use crate::{apt, dist, licences, os};
 use anyhow::Context;
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
 use wasm_build::{
-    DEBIAN_PACKAGES, PAGE_VARIABLE, RELEASE_PROFILE, RELEASE_TOOL, Site, WASM_TARGET, WasmTarget,
+    DEBIAN_PACKAGES, DEV_PROFILE, PAGE_VARIABLE, Part, RELEASE_PROFILE, RELEASE_TOOL, WASM_TARGET, WasmTarget,
 };
 
-/// The profile of the page that `run`, the first tier of tests and trunk share.
-const DEV_PROFILE: &str = "dev";
+/// The loader of a worker that has yet to be built.
+pub const WAITING_LOADER: &str = "web-peer/building.js";
+
+/// The sources of files, by their paths in a folder.
+type Files = BTreeMap<PathBuf, PathBuf>;
 
 /// Finds a toolchain that compiles to Wasm, or installs one.
 pub fn ensure_target(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
@@ -47,61 +51,113 @@ pub fn embedded_by(workspace: &Workspace, mut cargo: Command) -> anyhow::Result<
 
 /// Builds the page as it is released.
 pub fn build(workspace: &Workspace) -> anyhow::Result<WasmTarget> {
-    build_sites(workspace, RELEASE_PROFILE, &Site::ALL)
+    build_parts(workspace, RELEASE_PROFILE, &Part::ALL)
 }
 
-/// Builds the page without optimisation.
-pub fn build_dev(workspace: &Workspace, sites: &[Site]) -> anyhow::Result<()> {
-    build_sites(workspace, DEV_PROFILE, sites).map(drop)
+/// Builds parts of the page without optimisation. Without [`Part::Workers`], the page waits for a later build when it needs one.
+pub fn build_dev(workspace: &Workspace, parts: &[Part]) -> anyhow::Result<()> {
+    build_parts(workspace, DEV_PROFILE, parts).map(drop)
+}
+
+/// Lets tabs stop waiting for workers that will not be built.
+pub fn remove_waiting_loaders(workspace: &Workspace) -> io::Result<()> {
+    let waiting = std::fs::read(workspace.root().join(WAITING_LOADER))?;
+    for loader in worker_loaders().map(|name| workspace.root().join("dist").join(name)) {
+        if std::fs::read(&loader).is_ok_and(|script| script == waiting) {
+            std::fs::remove_file(loader)?;
+        }
+    }
+    Ok(())
+}
+
+fn worker_loaders() -> impl Iterator<Item = PathBuf> {
+    Part::Workers.modules(DEV_PROFILE).iter().map(|worker| format!("{worker}_loader.js").into())
 }
 
 /// Writes `target/site`, from the page in `dist/`.
 pub fn write_site(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     let site = workspace.emptied("site")?;
-    let tool = os::exe(&workspace.target().join("debug/page"));
-    check(workspace.command(tool).args(["site", "dist"]).arg(&site))?;
+    check(workspace.command(assembler(workspace)).args(["site", "dist"]).arg(&site))?;
     Ok(site)
 }
 
-fn assembled(workspace: &Workspace, profile: &str) -> PathBuf {
-    workspace.target().join(format!("{profile}-files"))
+/// Builds the site as it is published.
+pub fn build_site(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    build(workspace)?;
+    let site = write_site(workspace)?;
+    licences::write(workspace, &[licences::PAGE], &site)?;
+    for own in licences::OWN {
+        dist::copy_into(&workspace.root().join(own), &site)?;
+    }
+    licences::check_package(workspace, &site)?;
+    Ok(site)
 }
 
-fn build_sites(workspace: &Workspace, profile: &str, sites: &[Site]) -> anyhow::Result<WasmTarget> {
-    let target = ensure_target(workspace)?;
-    let mut tool = workspace.native(&["build", AS_FOR_TESTS, "--quiet", "--bin", "page"]);
-    check(tool.args(RELEASE_TOOL.iter().filter(|_| profile == RELEASE_PROFILE)))?;
-    let (built, dist) = (assembled(workspace, profile), workspace.root().join("dist"));
-    for site in sites {
-        let step = Step::begin("Page", &format!("compiling the {} to Wasm, into dist/", site.name()));
-        for arguments in site.builds(profile) {
-            check(&mut workspace.wasm_cargo(&target, &arguments))
-                .context("the page's code could not be built")?;
-        }
-        assemble(workspace, profile, *site, &built).context("the page's files could not be assembled")?;
-        mirror(&built, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
-        step.done();
+fn assembler(workspace: &Workspace) -> PathBuf {
+    os::exe(&workspace.target().join("debug/page"))
+}
+
+/// Builds `xtask/page` for the page of this profile, and returns its path.
+pub fn build_assembler(workspace: &Workspace, profile: &str) -> anyhow::Result<PathBuf> {
+    let mut cargo = workspace.native(&["build", AS_FOR_TESTS, "--quiet", "--bin", "page"]);
+    if profile == RELEASE_PROFILE {
+        cargo.args(RELEASE_TOOL);
     }
+    check(&mut cargo)?;
+    Ok(assembler(workspace))
+}
+
+fn build_parts(workspace: &Workspace, profile: &str, parts: &[Part]) -> anyhow::Result<WasmTarget> {
+    let target = ensure_target(workspace)?;
+    let names: Vec<&str> = parts.iter().map(|part| part.name()).collect();
+    let step = Step::begin("Page", &format!("compiling to Wasm, into dist/: {}", names.join(", ")));
+
+    wasm_build::compile_and_assemble(
+        parts,
+        |part| {
+            check(&mut workspace.wasm_cargo(&target, &part.build(profile)))
+                .context("the page's code could not be built")
+        },
+        |part| assemble(workspace, profile, part).context("the page's files could not be assembled"),
+    )?;
+
+    // A lab of an earlier build still works, but earlier workers might not understand this application.
+    let files_of = |part| files_below(&workspace.target().join(assembled(profile, part)));
+    let mut files = files_of(Part::Application);
+    files.extend(files_of(Part::Lab));
+    if parts.contains(&Part::Workers) {
+        files.extend(files_of(Part::Workers));
+    } else {
+        files.extend(worker_loaders().map(|name| (name, workspace.root().join(WAITING_LOADER))));
+    }
+
+    let dist = workspace.root().join("dist");
+    mirror(&files, &dist).with_context(|| format!("cannot write {}", dist.display()))?;
+    step.done();
     Ok(target)
 }
 
-/// Turns the compiled modules of a site into its files under `built`, unless those are up to date.
-fn assemble(workspace: &Workspace, profile: &str, site: Site, built: &Path) -> anyhow::Result<()> {
-    let modules =
-        workspace.target().join(WASM_TARGET).join(if profile == DEV_PROFILE { "debug" } else { profile });
-    let tool = os::exe(&workspace.target().join("debug/page"));
-    let folder = if site == Site::Lab { built.join("lab") } else { built.to_owned() };
+/// The folder in `target` with the files of a part.
+fn assembled(profile: &str, part: Part) -> String {
+    format!("{profile}-parts/{}", part.name())
+}
+
+/// Turns the compiled modules of a part into its files, unless those are up to date.
+fn assemble(workspace: &Workspace, profile: &str, part: Part) -> anyhow::Result<()> {
+    let tool = build_assembler(workspace, profile)?;
+    let modules = workspace.target().join(WASM_TARGET).join(profile);
+    let folder = assembled(profile, part);
+    let done = workspace.target().join(&folder).with_extension("done");
+
     let sources = ["index.html", "web-peer", "web-peer/lab"].map(|source| workspace.root().join(source));
-    let compiled = site.modules(profile).into_iter().map(|name| modules.join(name).with_extension("wasm"));
+    let compiled = part.modules(profile).iter().map(|name| modules.join(name).with_extension("wasm"));
     let mut inputs = compiled.chain(sources).chain([tool.clone()]);
-    if inputs.all(|input| modified(&input) < modified(&folder.join("index.html"))) {
+    if inputs.all(|input| modified(&input) < modified(&done)) {
         return Ok(());
     }
-    // The application's folder contains the lab's, which stays.
-    for file in files_in(&folder) {
-        std::fs::remove_file(file)?;
-    }
-    check(workspace.command(tool).arg(site.name()).arg(modules).arg(built))
+
+    check(workspace.command(tool).arg(part.name()).arg(modules).arg(workspace.emptied(&folder)?))?;
+    Ok(std::fs::write(done, "\n")?)
 }
 
 fn files_in(folder: &Path) -> impl Iterator<Item = PathBuf> {
@@ -115,27 +171,40 @@ fn modified(path: &Path) -> Option<SystemTime> {
     files.filter_map(|file| file.metadata().ok()?.modified().ok()).max()
 }
 
-/// Makes `to` a copy of `from`. Unchanged files keep their timestamps, so that a server that embeds them is not recompiled.
-fn mirror(from: &Path, to: &Path) -> io::Result<()> {
-    std::fs::create_dir_all(to)?;
-    for entry in std::fs::read_dir(to)? {
-        let entry = entry?;
-        if !from.join(entry.file_name()).exists() {
-            match entry.file_type()?.is_dir() {
-                true => std::fs::remove_dir_all(entry.path())?,
-                false => std::fs::remove_file(entry.path())?,
-            }
+fn files_below(folder: &Path) -> Files {
+    let mut files = Files::new();
+    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+        let name = PathBuf::from(entry.file_name());
+        if entry.path().is_dir() {
+            files.extend(
+                files_below(&entry.path()).into_iter().map(|(path, source)| (name.join(path), source)),
+            );
+        } else {
+            files.insert(name, entry.path());
         }
     }
-    // A browser that finds index.html must find its files too.
-    let mut entries = std::fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()?;
-    entries.sort_by_key(|entry| entry.file_name() == "index.html");
-    for entry in entries {
-        let (source, target) = (entry.path(), to.join(entry.file_name()));
-        if source.is_dir() {
-            mirror(&source, &target)?;
-        } else if std::fs::read(&source)? != std::fs::read(&target).unwrap_or_default() {
-            std::fs::copy(&source, &target)?;
+    files
+}
+
+/// Gives `to` these files and no others. Unchanged ones keep their timestamps, so that a program that embeds them is not recompiled.
+fn mirror(files: &Files, to: &Path) -> io::Result<()> {
+    // A relay may be serving the folder. A browser that finds a page or a loader must find what that refers to, and no half of a file.
+    let mut paths: Vec<&PathBuf> = files.keys().collect();
+    paths.sort_by_key(|path| (path.ends_with("index.html"), path.to_string_lossy().contains("_loader")));
+    for path in paths {
+        let content = std::fs::read(&files[path])?;
+        let copy = to.join(path);
+        if !std::fs::read(&copy).is_ok_and(|known| known == content) {
+            let unfinished = copy.with_added_extension("tmp");
+            std::fs::create_dir_all(copy.parent().unwrap_or(to))?;
+            std::fs::write(&unfinished, content)?;
+            std::fs::rename(unfinished, copy)?;
+        }
+    }
+
+    for (path, copy) in files_below(to) {
+        if !files.contains_key(&path) {
+            std::fs::remove_file(copy)?;
         }
     }
     Ok(())
@@ -144,19 +213,41 @@ fn mirror(from: &Path, to: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::workspace::printed_by;
+    use std::collections::BTreeSet;
+
+    /// Each with its version and features.
+    fn crates_of(part: Part, profile: &str) -> BTreeSet<String> {
+        let mut selection = part.build(profile);
+        selection
+            .retain(|argument| argument.starts_with("--package=") || argument.starts_with("--features="));
+        let mut tree = Workspace::find(false).unwrap().cargo(&["tree", "--locked", "--target", WASM_TARGET]);
+        tree.args(["--edges=normal,build", "--prefix=none", "--format={p} {f}"]).args(selection);
+        printed_by(&mut tree)
+            .unwrap()
+            .lines()
+            .map(|line| line.trim_end_matches("(*)").trim().to_owned())
+            .filter(|line| !line.is_empty())
+            .collect()
+    }
 
     #[test]
     fn only_the_lab_can_break_rules() {
-        let has_mutations = |build: Vec<&str>| {
-            let packages = build.windows(2).filter(|pair| pair[0] == "--package").flatten();
-            let mut tree = Command::new(wasm_build::current_cargo());
-            tree.args(["tree", "--locked", "--target", WASM_TARGET, "--edges", "normal", "--format", "{f}"]);
-            let output = tree.args(packages).output().unwrap();
-            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-            String::from_utf8_lossy(&output.stdout).contains("mutations")
-        };
-        let found = Site::ALL.map(|site| site.builds(RELEASE_PROFILE).into_iter().any(has_mutations));
-        assert_eq!(found, [false, true]);
+        for part in Part::ALL {
+            let has_mutations =
+                crates_of(part, RELEASE_PROFILE).iter().any(|line| line.contains("mutations"));
+            assert_eq!(has_mutations, part == Part::Lab, "{part:?}");
+        }
+    }
+
+    /// A crate with other features is compiled again, and so is everything that uses it.
+    #[test]
+    fn the_workers_add_the_pdf_reader_and_share_the_other_crates_of_the_application() {
+        for (profile, expected) in [(DEV_PROFILE, &["wordraft-texts"][..]), (RELEASE_PROFILE, &[])] {
+            let changed = &crates_of(Part::Application, profile) - &crates_of(Part::Workers, profile);
+            let names: Vec<&str> = changed.iter().filter_map(|line| line.split(' ').next()).collect();
+            assert_eq!(names, expected, "{profile}");
+        }
     }
 
     #[test]
@@ -196,7 +287,7 @@ mod tests {
         }
         std::fs::write(from.join("inner/deep"), "4").unwrap();
         let before = std::fs::metadata(to.join("same")).unwrap().modified().unwrap();
-        mirror(&from, &to).unwrap();
+        mirror(&files_below(&from), &to).unwrap();
         let read = |name: &str| std::fs::read_to_string(to.join(name)).ok();
         let found = ["same", "other", "old", "inner/deep"].map(read);
         assert_eq!(found.each_ref().map(Option::as_deref), [Some("1"), Some("2"), None, Some("4")]);

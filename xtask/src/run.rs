@@ -6,6 +6,7 @@ mod example_room;
 mod server;
 
 use crate::background::{self, Background};
+use crate::os::Priority;
 use crate::workspace::{AS_FOR_TESTS, Step, Workspace, check, note, seconds};
 use crate::{example, os, page};
 use anyhow::{Context, bail};
@@ -14,7 +15,7 @@ use std::io::Write as _;
 use std::net::TcpListener;
 use std::path::Path;
 use std::time::{Duration, Instant};
-use wasm_build::Site;
+use wasm_build::{DEV_PROFILE, Part};
 
 const READY_TIME_MAX: Duration = Duration::from_secs(60);
 /// Where the commands look for a relay by default.
@@ -48,10 +49,15 @@ impl Options {
 pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
     let started = Instant::now();
     // This may have to ask, so it comes before the long build.
-    page::ensure_target(workspace)?;
+    let target = page::ensure_target(workspace)?;
+
+    // Each build ends with crates that keep only one core busy. The page's is the shorter, so at a lower priority both end together.
+    let application = workspace.wasm_cargo(&target, &Part::Application.build(DEV_PROFILE));
+    let application = Background::start(workspace, "page", application, Priority::Lower)?;
     build_program(workspace)?;
+
     let mut server = start(workspace, options)?;
-    let ended = match serve(workspace, &mut server, options, started) {
+    let ended = match serve(workspace, &mut server, options, application, started) {
         Ok(Some(ended)) => ended,
         // Ctrl-C also stops the compiler, which is not an error.
         Err(error) if !server.stop_asked() => return Err(error),
@@ -70,7 +76,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> anyhow::Result<()> {
 
 fn build_program(workspace: &Workspace) -> anyhow::Result<()> {
     let step = Step::begin("Program", "one binary with the relay, the node and the command line");
-    // The page's assembler keeps the second processor busy at the end.
+    note("the page is compiled alongside it");
     let mut build = workspace.native(&["build", AS_FOR_TESTS, "--bin", "wordraft", "--bin", "page"]);
     check(&mut build).context("the program could not be built")?;
     // The READMEs of earlier releases name this path, so scripts may use it. Those releases had no xtask for Windows.
@@ -86,25 +92,44 @@ fn serve(
     workspace: &Workspace,
     server: &mut Server,
     options: &Options,
+    application: Background,
     started: Instant,
 ) -> anyhow::Result<Option<Ended>> {
     let has_example = options.nodes > 0 && example_room::fill(workspace, server)?;
     if server.stop_asked() {
         return Ok(None);
     }
-    page::build_dev(workspace, &[Site::Application])?;
+
+    if !application.has_ended() {
+        note("waiting for the page to be compiled");
+    }
+    application.finish().context("the page's code could not be built")?;
+    page::build_dev(workspace, &[Part::Application])?;
     announce(workspace, server, if has_example { example::ANSWER } else { "" }, started.elapsed());
 
-    let mut rest = background::xtask(workspace, &["page", "--dev", "--lab"])?;
-    // In its own process group, the compiler can be stopped with it.
-    os::own_group(&mut rest);
-    let rest = Background::start(workspace, "page", rest)?;
-    if let Some(ended) = server.wait_unless(|| rest.has_ended())? {
-        return Ok(Some(ended));
-    }
-    match rest.finish() {
-        Ok(_) => println!("The lab is ready."),
-        Err(error) => eprintln!("The lab could not be built: {error:#}"),
+    let ended = build_the_rest(workspace, server);
+    page::remove_waiting_loaders(workspace)?;
+    ended
+}
+
+/// Builds what the first answer does not need. Returns early if the relay ends meanwhile.
+fn build_the_rest(workspace: &Workspace, server: &mut Server) -> anyhow::Result<Option<Ended>> {
+    for (arguments, what) in
+        [(&["page", "--dev"][..], "The page's file reader"), (&["page", "--dev", "--lab"], "The lab")]
+    {
+        let mut build = background::xtask(workspace, arguments)?;
+        // In its own process group, the compiler can be stopped with it.
+        os::own_group(&mut build);
+        let build = Background::start(workspace, "page", build, Priority::Lowest)?;
+        if let Some(ended) = server.wait_unless(|| build.has_ended())? {
+            return Ok(Some(ended));
+        }
+
+        if let Err(error) = build.finish() {
+            eprintln!("{what} could not be built: {error:#}");
+            break;
+        }
+        println!("{what} is ready.");
     }
     Ok(None)
 }
@@ -138,7 +163,7 @@ fn announce(workspace: &Workspace, server: &Server, answer: &str, elapsed: Durat
         println!("In other terminals, first:  {}", os::export_line("WORDRAFT_RELAY", link));
     }
     println!("To add a server:  {program} node");
-    println!("Ctrl-C stops everything. The lab follows within a few minutes.");
+    println!("Ctrl-C stops everything. The page's file reader and the lab follow within a few minutes.");
     // Show the link now, even if the output is redirected.
     let _ = std::io::stdout().flush();
 }

@@ -3,6 +3,7 @@
 //! The run continues after a failed check or test. It stops after a failed build, since later steps would repeat the error.
 
 mod changes;
+mod costs;
 pub mod filters;
 mod first_tier;
 pub mod lints;
@@ -13,10 +14,11 @@ mod suites;
 mod tally;
 mod turns;
 
-use crate::workspace::{Workspace, check};
+use crate::workspace::{Step, Workspace, check};
 use crate::{page, test_tools};
+use anyhow::Context as _;
 use changes::Changes;
-use programs::Programs;
+use programs::{Program, Programs};
 use std::process::ExitCode;
 use std::time::Duration;
 use suites::{SUITES, Shard};
@@ -39,8 +41,8 @@ pub enum Selection {
     /// The tests that the changes since this commit can affect.
     Changed(String),
     Suites(Vec<Shard>),
-    /// The slow suites whose turn it is in CI, which began this long ago.
-    Turn(Duration),
+    /// The slow suites whose turn it is in CI.
+    Turn(turns::Start),
     /// Everything that runs no code.
     Static,
 }
@@ -53,9 +55,14 @@ impl Selection {
             ["--all"] => Selection::All,
             ["--changed"] => Selection::Changed("HEAD".to_owned()),
             ["--changed", commit] if !commit.starts_with('-') => Selection::Changed(commit.to_owned()),
-            ["--turn" | "--recent", "--elapsed", seconds] => Selection::Turn(Duration::from_secs(
-                seconds.parse().map_err(|_| format!("--elapsed takes seconds, not \"{seconds}\""))?,
-            )),
+            ["--turn" | "--recent", "--elapsed", seconds] | ["--turn", "--elapsed", seconds, "--warm"] => {
+                let seconds =
+                    seconds.parse().map_err(|_| format!("--elapsed takes seconds, not \"{seconds}\""))?;
+                Selection::Turn(turns::Start {
+                    elapsed: Duration::from_secs(seconds),
+                    is_warm: arguments.contains(&"--warm"),
+                })
+            }
             _ if arguments.iter().any(|argument| argument.starts_with('-')) => {
                 return Err(format!("test does not take \"{}\"", arguments.join(" ")));
             }
@@ -69,21 +76,40 @@ pub struct Run<'a> {
     workspace: &'a Workspace,
     tally: Tally,
     programs: Option<Programs>,
+    /// Once a suite has built the released page, the later ones use it too.
+    page: suites::Page,
 }
 
 impl Run<'_> {
     /// Builds the test programs, once.
     fn programs(&mut self) -> anyhow::Result<Programs> {
-        if self.programs.is_none() {
-            let why = "the program and its tests";
-            self.programs = Some(self.tally.must("Build", why, || Programs::build(self.workspace))?);
+        match &self.programs {
+            Some(programs) => Ok(programs.clone()),
+            None => self.build_programs(|_| false),
         }
-        Ok(self.programs.clone().expect("just built"))
+    }
+
+    /// Runs the tests of an urgent program as soon as that is built.
+    fn build_programs(&mut self, is_urgent: impl Fn(&Program) -> bool) -> anyhow::Result<Programs> {
+        let step = Step::begin("Build", "the program and its tests");
+        let built = Programs::build(self.workspace, |program| {
+            if is_urgent(program) {
+                let title = format!("Changed: {}", program.name);
+                self.tally.tests(
+                    &title,
+                    "its tests run while the rest is built",
+                    [program.regular(self.workspace)],
+                );
+            }
+        });
+
+        self.programs = self.tally.end("Build", step, built);
+        self.programs.clone().context("the steps after \"Build\" did not run")
     }
 }
 
 pub fn test(workspace: &Workspace, selection: &Selection) -> ExitCode {
-    let mut run = Run { workspace, tally: Tally::new(), programs: None };
+    let mut run = Run { workspace, tally: Tally::new(), programs: None, page: suites::Page::None };
     if let Err(error) = run_selection(&mut run, selection) {
         run.tally.abort(&error);
     }
@@ -117,7 +143,7 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
             lints::rust(run)
         }
         Selection::Suites(suites) => suites::run_each(run, suites.iter().copied()),
-        Selection::Turn(elapsed) => turns::run(run, *elapsed),
+        Selection::Turn(start) => turns::run(run, *start),
         Selection::Static => {
             run.tally.check("Format", "checking with rustfmt", || lints::format(run.workspace));
             suites::run_each(
@@ -131,7 +157,7 @@ fn run_selection(run: &mut Run, selection: &Selection) -> anyhow::Result<()> {
 /// Follows the README and the manual in Chromium, and copies the pictures that the tests take into `docs`.
 pub fn screenshots(workspace: &Workspace) -> anyhow::Result<()> {
     let chromium = test_tools::chromium(workspace)?;
-    page::build_dev(workspace, &wasm_build::Site::ALL)?;
+    page::build_dev(workspace, &wasm_build::Part::ALL)?;
     let mut test = workspace.native(&["test", "--test", "browser"]);
     filters::add(&mut test, &["--ignored", "--test-threads=1"], &["readme::", "manual::"])?;
     check(test.envs(chromium.variables()))?;
@@ -155,7 +181,7 @@ mod tests {
             |line: &str| Selection::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).err();
         assert_eq!(error("browser model"), None);
         assert_eq!(error("browser:7"), None);
-        assert_eq!(error("browser:8").unwrap(), "the suite browser has the shards 1 to 7, not \"8\"");
+        assert!(error("browser:99").unwrap().starts_with("the suite browser has the shards 1 to "));
         assert_eq!(error("--changed HEAD~2"), None);
         assert_eq!(error("--all browser").unwrap(), "test does not take \"--all browser\"");
         assert_eq!(error("--changed --all").unwrap(), "test does not take \"--changed --all\"");

@@ -14,6 +14,10 @@ const TRUNK: Tool = Tool {
     ..Tool::new(&["trunk"], "0.21.14", "it serves and rebuilds the page during development")
 };
 
+pub const CARGO_ABOUT: Tool = Tool {
+    arguments: &["--features=cli"],
+    ..Tool::new(&["cargo-about"], "0.9.3", "it collects the licences of the dependencies")
+};
 pub const CARGO_DEB: Tool = Tool::new(&["cargo-deb"], "3.8.0", "it builds the Debian package");
 pub const CARGO_DENY: Tool = Tool::new(&["cargo-deny"], "0.19.0", "it checks the dependencies");
 pub const CARGO_FUZZ: Tool = Tool::new(&["cargo-fuzz"], "0.13.2", "it instruments programs for libFuzzer");

@@ -9,15 +9,24 @@ use std::net::{TcpStream, ToSocketAddrs as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
-use wasm_build::Site;
+use wasm_build::Part;
 
 /// Where trunk downloads wasm-bindgen.
 const DOWNLOADS: &str = "github.com:443";
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(3);
 
-/// Runs before each of trunk's builds. A hook cannot change trunk's PATH, so wasm-bindgen goes into trunk's cache.
+/// Runs before each of trunk's builds.
 pub fn hook(workspace: &Workspace) -> anyhow::Result<()> {
     page::ensure_target(workspace)?;
+    if let Some(staging) = std::env::var_os("TRUNK_STAGING_DIR") {
+        let assembler = page::build_assembler(workspace, wasm_build::DEV_PROFILE)?;
+        check(workspace.command(assembler).arg("dictionaries").arg(staging))?;
+    }
+    provide_wasm_bindgen(workspace)
+}
+
+/// A hook cannot change trunk's PATH, so wasm-bindgen goes into trunk's cache.
+fn provide_wasm_bindgen(workspace: &Workspace) -> anyhow::Result<()> {
     let version = tools::locked_version(workspace.root(), "wasm-bindgen")?;
     let folder = cache()?.join(format!("wasm-bindgen-{version}"));
     let cached = os::exe(&folder.join("wasm-bindgen"));
@@ -53,7 +62,7 @@ fn can_download() -> bool {
 
 /// Checks that trunk produces the same file names as `xtask/page`.
 pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
-    page::build_dev(workspace, &[Site::Application])?;
+    page::build_dev(workspace, &Part::WITHOUT_LAB)?;
     let mut trunk = workspace.command("trunk");
     page::ensure_target(workspace)?.prepare(&mut trunk);
     let built = workspace.emptied("trunk-files")?;

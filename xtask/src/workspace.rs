@@ -126,8 +126,11 @@ impl Workspace {
 
 /// The variables that make builds faster, unless the user has set them.
 fn compiler_settings() -> Vec<(&'static str, &'static str)> {
-    // Incremental caches make a first build a fifth slower, and take gigabytes.
-    let mut settings = vec![("CARGO_INCREMENTAL", "0")];
+    let mut settings = Vec::new();
+    if is_ci() {
+        // Nobody edits there, and the caches take time and gigabytes.
+        settings.push(("CARGO_INCREMENTAL", "0"));
+    }
     if Path::new("/sys/kernel/mm/transparent_hugepage").exists() {
         // With huge pages, rustc needs about a seventh less time in a virtual machine.
         settings.push(("MALLOC_CONF", "thp:always"));

@@ -1,4 +1,4 @@
-//! Reports a missing Wasm target early. Cargo schedules jobs with many dependents first, so this script runs well before the server's.
+//! Reports a missing Wasm target early. Cargo schedules jobs with many dependents first, so this script runs well before the program's.
 
 #[expect(dead_code, reason = "only the checks are needed here")]
 #[path = "src/lib.rs"]

@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "1450d9156345b050d89a37395c906b126f02f37926f7b46d79cc6596d507a5a0";
+pub const CORE_DIGEST: &str = "00038fe4274470500cecf6637332a0239d33509fbf4be78d4540e43f33178020";

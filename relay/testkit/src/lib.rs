@@ -51,3 +51,8 @@ fn build_directory() -> PathBuf {
 pub fn screenshots() -> PathBuf {
     build_directory().with_file_name("screenshots")
 }
+
+/// Where `cargo xtask site` writes the static site.
+pub fn site() -> PathBuf {
+    build_directory().with_file_name("site")
+}

@@ -8,7 +8,10 @@ use std::process::ExitCode;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+static PAGE: server::http::files::Embedded = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
+
 fn main() -> ExitCode {
     server::intake::use_child_processes();
+    server::http::files::embed(PAGE);
     cli::main()
 }

@@ -41,8 +41,8 @@ struct Position {
 const INLINE_POSITIONS: usize = 16;
 
 impl Ideographs {
-    pub fn new() -> Ideographs {
-        let (dictionary, bigrams) = Dictionary::load();
+    pub fn new(trie: &[u16]) -> Ideographs {
+        let (dictionary, bigrams) = Dictionary::load(trie);
         Ideographs { dictionary, bigrams }
     }
 

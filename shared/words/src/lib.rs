@@ -67,6 +67,8 @@ mod extract;
 mod formulas;
 mod hyphens;
 mod ideographs;
+#[doc(hidden)]
+pub mod internal;
 mod letters;
 mod local;
 mod merge;

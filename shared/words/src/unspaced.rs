@@ -8,26 +8,67 @@ use super::ideographs::{Bigrams, Ideographs};
 use super::mode::Mode;
 use super::segment::segments;
 use super::unicode::is_alphanumeric;
+use icu_provider::prelude::*;
 use icu_segmenter::options::WordBreakInvariantOptions;
+use icu_segmenter::provider::{Baked, SegmenterDictionaryAutoV1, UCharDictionaryBreakData};
 use icu_segmenter::{WordSegmenter, WordSegmenterBorrowed};
 use std::sync::OnceLock;
 use unicode_normalization::char::is_combining_mark;
+use zerovec::ZeroVec;
 
-static DICTIONARIES: OnceLock<Dictionaries> = OnceLock::new();
+/// ICU's name for the dictionary of Chinese and Japanese.
+pub(super) const IDEOGRAPHS: &str = "cjdict";
 
-struct Dictionaries {
+pub(super) static DICTIONARIES: OnceLock<Dictionaries> = OnceLock::new();
+
+pub(super) struct Dictionaries {
     /// Chinese and Japanese.
     ideographs: Ideographs,
     /// Thai, Lao, Khmer and Burmese.
     others: WordSegmenterBorrowed<'static>,
 }
 
+impl Dictionaries {
+    pub(super) fn new(ideographs: &ZeroVec<'_, u16>, others: WordSegmenterBorrowed<'static>) -> Dictionaries {
+        Dictionaries { ideographs: Ideographs::new(&ideographs.to_vec()), others }
+    }
+
+    pub(super) fn split<'a>(&self, mode: Mode, run: &'a str, mut word: impl FnMut(&'a str)) {
+        let Dictionaries { ideographs, others } = self;
+        if !run.contains(is_south_eastern) {
+            return ideographs.split(run, &mut word);
+        }
+        let mut from = 0;
+        for to in others.segment_str(run) {
+            // The dictionary cuts a word that it does not know anywhere.
+            if mode.keeps_characters_whole() && is_within_character(run, to) {
+                continue;
+            }
+            if run[from..to].contains(is_alphanumeric) {
+                word(&run[from..to]);
+            }
+            from = to;
+        }
+    }
+}
+
+/// The trie of one of ICU's dictionaries.
+pub(super) fn built_in<M>(name: &str) -> &'static ZeroVec<'static, u16>
+where
+    M: DataMarker<DataStruct = UCharDictionaryBreakData<'static>>,
+    Baked: DataProvider<M>,
+{
+    let id = DataIdentifierBorrowed::for_marker_attributes(DataMarkerAttributes::from_str_or_panic(name));
+    let loaded: Result<DataResponse<M>, DataError> = Baked.load(DataRequest { id, ..Default::default() });
+    &loaded.ok().and_then(|response| response.payload.get_static()).expect("it is compiled in").trie_data
+}
+
 /// Loads the segmentation dictionaries. Native builds do this on demand; in Wasm, call it before counting a text that
 /// [needs them](lacks_dictionaries).
 pub fn load_dictionaries() {
-    DICTIONARIES.get_or_init(|| Dictionaries {
-        ideographs: Ideographs::new(),
-        others: WordSegmenter::new_dictionary(WordBreakInvariantOptions::default()),
+    DICTIONARIES.get_or_init(|| {
+        let others = WordSegmenter::new_dictionary(WordBreakInvariantOptions::default());
+        Dictionaries::new(built_in::<SegmenterDictionaryAutoV1>(IDEOGRAPHS), others)
     });
 }
 
@@ -36,7 +77,7 @@ pub fn lacks_dictionaries(text: &[u8]) -> bool {
     cfg!(target_family = "wasm") && DICTIONARIES.get().is_none() && may_be_unspaced(text)
 }
 
-fn dictionaries() -> &'static Dictionaries {
+pub(super) fn dictionaries() -> &'static Dictionaries {
     #[cfg(not(target_family = "wasm"))]
     load_dictionaries();
     DICTIONARIES.get().expect("whoever counts has asked whether they are there")
@@ -59,21 +100,7 @@ pub(super) fn split_run<'a>(mode: Mode, run: &'a str, mut word: impl FnMut(&'a s
     if !is_unspaced(run) || run.chars().nth(1).is_none() {
         return word(run);
     }
-    let Dictionaries { ideographs, others } = dictionaries();
-    if !run.contains(is_south_eastern) {
-        return ideographs.split(run, &mut word);
-    }
-    let mut from = 0;
-    for to in others.segment_str(run) {
-        // The dictionary cuts a word that it does not know anywhere.
-        if mode.keeps_characters_whole() && is_within_character(run, to) {
-            continue;
-        }
-        if run[from..to].contains(is_alphanumeric) {
-            word(&run[from..to]);
-        }
-        from = to;
-    }
+    dictionaries().split(mode, run, word);
 }
 
 /// Whether a cut would part a sign from the consonant that it belongs to.

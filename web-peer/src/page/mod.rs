@@ -13,7 +13,8 @@ mod widgets;
 
 pub use state::loading::{Part, Render};
 
-use crate::bridge::{Connection, Notice, Remedy};
+use crate::client::Notice;
+use bridge::{Connection, Remedy};
 use browser::navigation::{self, View};
 use browser::{address, link, person};
 use futures_util::future::join;

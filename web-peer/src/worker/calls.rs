@@ -1,10 +1,10 @@
 //! Tracks pending requests to the node, and routes each reply to the page or an upload.
 
 use super::tell_page;
-use crate::bridge::{CallId, ToPage, fits};
-use crate::failure::request_error;
 use base::codec;
 use base::limits;
+use bridge::failure::request_error;
+use bridge::{CallId, ToPage, fits};
 use futures_channel::oneshot;
 use node::RequestId;
 use node::api::{ErrorCode, Reply, Request, RequestError};

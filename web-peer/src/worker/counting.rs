@@ -3,9 +3,9 @@
 use super::blocks::{Blocks, Work};
 use super::clock::scope;
 use super::signal::{Signal, Signals};
-use crate::bridge::{Attachment, READY, from_value, post, post_with};
-use crate::counter::{FromCounter, ToCounter};
-use crate::failure::text_of;
+use bridge::counter::{FromCounter, ToCounter};
+use bridge::failure::text_of;
+use bridge::{Attachment, READY, from_value, post, post_with};
 use bytes::Bytes;
 use js_sys::Uint8Array;
 use node::wire::peer::Ticket;
@@ -14,10 +14,8 @@ use std::collections::VecDeque;
 use wasm_bindgen::prelude::*;
 use web_sys::{Event, MessageEvent, Worker};
 
-/// The scripts that load a counting worker.
+/// The script that loads a counting worker.
 const COUNTER_SCRIPT: &str = "counter_loader.js";
-/// Used once a text needs dictionaries.
-const DICTIONARIES_SCRIPT: &str = "counter_with_dictionaries_loader.js";
 
 const COUNTERS_MAX: u16 = 16;
 
@@ -41,7 +39,6 @@ enum CounterEvent {
 
 pub struct Pool {
     size: u16,
-    script: &'static str,
     signals: Signals,
     counters: Vec<Counter>,
     waiting: VecDeque<ComputeTask>,
@@ -75,9 +72,7 @@ pub fn pool_size() -> u16 {
 
 impl Pool {
     pub fn new(size: u16, signals: Signals) -> Pool {
-        let waiting = VecDeque::new();
-        let (counters, script) = (Vec::new(), COUNTER_SCRIPT);
-        Pool { size, script, signals, counters, waiting, starts: 0, failed_starts: 0 }
+        Pool { size, signals, counters: Vec::new(), waiting: VecDeque::new(), starts: 0, failed_starts: 0 }
     }
 
     /// Starts a worker ahead of its task, unless there is one.
@@ -146,7 +141,6 @@ impl Pool {
                     counter.state = State::Idle;
                     blocks.add(Work::Computed { ticket, result });
                 }
-                Ok((FromCounter::NeedsDictionaries, _)) => self.replace(id),
                 Ok((FromCounter::Crashed { message }, _)) => self.lose(id, &message, blocks),
                 Ok((FromCounter::Output { .. }, _)) => {
                     self.lose(id, "an output came without its bytes", blocks)
@@ -198,18 +192,9 @@ impl Pool {
         }
     }
 
-    /// Requeues the worker's task, and starts workers with dictionaries from now on.
-    fn replace(&mut self, id: CounterId) {
-        self.script = DICTIONARIES_SCRIPT;
-        let Some(place) = self.counters.iter().position(|counter| counter.id == id) else { return };
-        if let State::Busy { task, .. } = &self.counters.remove(place).state {
-            self.waiting.push_front(task.clone());
-        }
-    }
-
     fn start(&mut self) {
         self.starts += 1;
-        match Counter::start(self.script, CounterId(self.starts), &self.signals) {
+        match Counter::start(CounterId(self.starts), &self.signals) {
             Ok(counter) => self.counters.push(counter),
             Err(_) => self.failed_starts += 1,
         }
@@ -217,8 +202,8 @@ impl Pool {
 }
 
 impl Counter {
-    fn start(script: &str, id: CounterId, signals: &Signals) -> Result<Counter, JsValue> {
-        let worker = Worker::new(script)?;
+    fn start(id: CounterId, signals: &Signals) -> Result<Counter, JsValue> {
+        let worker = Worker::new(COUNTER_SCRIPT)?;
         let tell = {
             let signals = signals.clone();
             move |what| signals.send(Signal::Counter(CounterSignal { counter: id, what }))

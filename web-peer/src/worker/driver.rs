@@ -11,13 +11,11 @@ use super::signal::{Signal, Signals, Usage, watch_usage};
 use super::tell_page;
 use super::transport::{Credentials, Link, LinkOutcome};
 use super::upload::Upload;
-use crate::bridge::{
-    Attachment, CallId, SelfView, Start, StoragePlace, StorageView, ToPage, ToWorker, in_pieces,
-};
-use crate::failure::text_of;
 use base::ids::ClusterId;
 use base::limits;
 use base::rng::Rng;
+use bridge::failure::text_of;
+use bridge::{Attachment, CallId, SelfView, Start, StoragePlace, StorageView, ToPage, ToWorker, in_pieces};
 use futures_channel::mpsc::UnboundedReceiver;
 use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
 use node::api::{Event, Reply, Request};

@@ -3,9 +3,9 @@
 use super::clock::scope;
 use super::slots::{Directory, Slot, browser_domain, take_slot};
 use super::storage::{BlockFiles, Inventory, OpfsFile};
-use crate::bridge::{Start, StoragePlace};
 use base::ids::ClusterId;
 use base::limits;
+use bridge::{Start, StoragePlace};
 use node::storage::{BlockStore, LogStore, StorageError};
 use node::wire::identity::Identity;
 use node::{Stored, friendly_name};

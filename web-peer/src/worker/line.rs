@@ -2,9 +2,9 @@
 
 use super::slots::is_stored;
 use super::transport::LinkEvent;
-use crate::bridge::Start;
 use crate::channel::{Announcement, Channel, line_name, random_number};
 use crate::locks::{Lock, Wait, lock};
+use bridge::Start;
 use std::cell::OnceCell;
 use std::rc::{Rc, Weak};
 use wasm_bindgen::JsValue;

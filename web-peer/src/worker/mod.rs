@@ -21,9 +21,9 @@ mod tests;
 mod transport;
 mod upload;
 
-use crate::bridge::{Attachment, FormerSlot, READY, SLOTS_MAX, Start, ToPage, ToWorker, from_value, post};
-use crate::failure::report_panics;
 use base::time::Duration;
+use bridge::failure::report_panics;
+use bridge::{Attachment, FormerSlot, READY, SLOTS_MAX, Start, ToPage, ToWorker, from_value, post};
 use clock::scope;
 use driver::{Driver, End};
 use futures_channel::mpsc::UnboundedReceiver;

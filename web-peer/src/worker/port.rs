@@ -1,8 +1,8 @@
-//! Serves the [worker that answers questions](crate::answers), without a detour through the page.
+//! Serves the [worker that answers questions](bridge::answers), without a detour through the page.
 
 use super::calls::replies;
 use super::signal::{Signal, Signals};
-use crate::bridge::{ToWorker, from_value, post};
+use bridge::{ToWorker, from_value, post};
 use futures_channel::oneshot;
 use node::api::RequestError;
 use wasm_bindgen::prelude::*;

@@ -2,9 +2,9 @@
 //! that the panic hook can still send it to the page.
 
 use super::clock::scope;
-use crate::bridge::{Attachment, ToPage, post_with};
 use base::limits;
 use base::time::Time;
+use bridge::{Attachment, ToPage, post_with};
 use js_sys::{Array, Uint8Array};
 use node::recording::{End, Recorder, Start, StartError};
 use node::{Input, Ready};

@@ -3,7 +3,7 @@
 use super::clock::scope;
 use super::counting::CounterSignal;
 use super::transport::LinkSignal;
-use crate::bridge::{Attachment, CallId, ToPage, ToWorker};
+use bridge::{Attachment, CallId, ToPage, ToWorker};
 use futures_channel::{mpsc, oneshot};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{Reply, Request, RequestError};

@@ -3,11 +3,11 @@
 
 use super::clock::scope;
 use super::storage::{OpfsFile, io_error};
-use crate::bridge::{FOLDER, FormerSlot, Start, slot_folder, slot_lock};
-use crate::failure::text_of;
 use crate::locks::{Lock, Wait, lock};
 use base::ids::RoomName;
 use base::time::Duration;
+use bridge::failure::text_of;
+use bridge::{FOLDER, FormerSlot, Start, slot_folder, slot_lock};
 use gloo_timers::future::TimeoutFuture;
 use js_sys::Promise;
 use std::io;

@@ -1,6 +1,6 @@
 //! Files of the browser's private file system (OPFS) as disks for `node::storage`.
 
-use crate::failure::text_of;
+use bridge::failure::text_of;
 use node::BlockName;
 use node::storage::{BlockStore, CopiedFile, StorageError};
 use redb::StorageBackend;

@@ -2,10 +2,10 @@
 
 use super::signal::{Signal, Signals};
 use super::tell_page;
-use crate::bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress};
-use crate::failure::{request_error, text_of};
 use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
+use bridge::failure::{request_error, text_of};
+use bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress};
 use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::stream::FuturesUnordered;

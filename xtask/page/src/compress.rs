@@ -5,18 +5,23 @@ use brotli::enc::backward_references::BrotliEncoderMode;
 use std::io;
 use std::path::Path;
 
-/// Larger modules would take a minute, and are only loaded on demand.
+/// Larger modules would slow every build, and are only loaded on demand.
 const FILE_BYTES_MAX: u64 = 4_000_000;
 
 pub fn add_copies(folder: &Path) -> io::Result<()> {
     let files = std::fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
-    let files = files
-        .iter()
-        .filter(|file| file.metadata().is_ok_and(|about| about.is_file() && about.len() <= FILE_BYTES_MAX));
+    let files = files.iter().filter(|file| needs_copy(&file.path()));
     std::thread::scope(|scope| {
         let copies: Vec<_> = files.map(|file| scope.spawn(|| add_copy(&file.path()))).collect();
         copies.into_iter().try_for_each(|copy| copy.join().expect("it does not panic"))
     })
+}
+
+/// The folder may have the files of another part, with their copies.
+fn needs_copy(path: &Path) -> bool {
+    let is_done =
+        path.extension().is_some_and(|ending| ending == "br") || path.with_added_extension("br").exists();
+    !is_done && path.metadata().is_ok_and(|about| about.is_file() && about.len() <= FILE_BYTES_MAX)
 }
 
 fn add_copy(path: &Path) -> io::Result<()> {

@@ -14,10 +14,29 @@ use anyhow::Context as _;
 use index::Entry;
 use std::path::Path;
 use wasm_bindgen_cli_support::Bindgen;
+use wasm_build::{Part, RELEASE_PROFILE};
+use words::internal::dictionary_file;
 
 /// Writes the application into `out`. Reads the compiled modules from `modules`, and everything else from the current directory.
 pub fn application(modules: &Path, out: &Path) -> anyhow::Result<()> {
+    dictionaries(out)?;
     Site { modules, sources: Path::new(""), out, base: "/", split_suffix: "_split" }.build()
+}
+
+/// Writes the workers that [`application`] leaves out.
+pub fn workers(modules: &Path, out: &Path) -> anyhow::Result<()> {
+    in_parallel(Part::Workers.modules(RELEASE_PROFILE).iter().copied(), |binary| {
+        worker(modules, binary, out)
+    })?;
+    #[cfg(feature = "release")]
+    compress::add_copies(out)?;
+    Ok(())
+}
+
+/// Writes the file that the workers fetch for scripts without spaces.
+pub fn dictionaries(out: &Path) -> anyhow::Result<()> {
+    std::fs::create_dir_all(out)?;
+    Ok(std::fs::write(out.join(dictionary_file::NAME), dictionary_file::content())?)
 }
 
 /// Like [`application`], but writes the lab into the folder `lab` of `out`.
@@ -44,14 +63,7 @@ impl Site<'_> {
         std::fs::create_dir_all(self.out)?;
         let index = read(&self.sources.join("index.html"))?;
         let index = String::from_utf8(index).context("index.html is not UTF-8")?;
-        // In parallel, because wasm-bindgen mostly uses one core per module.
-        let built = std::thread::scope(|scope| {
-            let built: Vec<_> = index.lines().map(|line| scope.spawn(|| self.build_line(line))).collect();
-            built
-                .into_iter()
-                .map(|line| line.join().expect("it does not panic"))
-                .collect::<anyhow::Result<String>>()
-        })?;
+        let built = in_parallel(index.lines(), |line| self.build_line(line))?.concat();
         #[cfg(feature = "release")]
         compress::add_copies(self.out)?;
         Ok(std::fs::write(self.out.join("index.html"), built)?)
@@ -74,12 +86,9 @@ impl Site<'_> {
             }
             Entry::Application { binary } => self.application(binary)?,
             Entry::Worker { binary } => {
-                bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| {
-                    it.no_modules(true).map(drop)
-                })?;
-                #[cfg(feature = "release")]
-                split::shorten_imports(binary, out)?;
-                std::fs::write(out.join(format!("{binary}_loader.js")), index::loader_of(binary))?;
+                if !Part::Workers.modules(RELEASE_PROFILE).contains(&binary) {
+                    worker(modules, binary, out)?;
+                }
                 Vec::new()
             }
         };
@@ -107,6 +116,24 @@ impl Site<'_> {
         let url = format!("{}{name}", self.base);
         Ok([vec![index::preload_of(&split::loader_of(&url))], index::start_of(&url)].concat())
     }
+}
+
+/// wasm-bindgen mostly uses one core per module.
+fn in_parallel<'a, T: Send>(
+    items: impl Iterator<Item = &'a str>,
+    build: impl Fn(&str) -> anyhow::Result<T> + Sync,
+) -> anyhow::Result<Vec<T>> {
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = items.map(|item| scope.spawn(|| build(item))).collect();
+        threads.into_iter().map(|thread| thread.join().expect("it does not panic")).collect()
+    })
+}
+
+fn worker(modules: &Path, binary: &str, out: &Path) -> anyhow::Result<()> {
+    bind(&modules.join(format!("{binary}.wasm")), binary, out, |it| it.no_modules(true).map(drop))?;
+    #[cfg(feature = "release")]
+    split::shorten_imports(binary, out)?;
+    Ok(std::fs::write(out.join(format!("{binary}_loader.js")), index::loader_of(binary))?)
 }
 
 /// By default, the script then loads the module from its own folder.

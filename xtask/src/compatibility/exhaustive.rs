@@ -30,7 +30,7 @@ pub fn list(messages: &[Value]) -> Listing {
     listing
 }
 
-/// Such as `enum Mode`, with its file.
+/// Such as `enum Mode`, with its file. `None` in a module that the promise does not cover.
 fn declaration(message: &Value) -> Option<(&str, &str)> {
     if !crate::test::lints::is_about_exhaustive_type(message) {
         return None;
@@ -38,5 +38,7 @@ fn declaration(message: &Value) -> Option<(&str, &str)> {
     let span = &message["message"]["spans"][0];
     let source = span["text"][0]["text"].as_str()?;
     let name = source.split(['<', '(', '{', ';']).next()?.trim().trim_start_matches("pub ");
-    Some((name, span["file_name"].as_str()?))
+    let file = span["file_name"].as_str()?;
+    let is_internal = file.split(['/', '\\', '.']).any(|part| part == super::INTERNAL);
+    if is_internal { None } else { Some((name, file)) }
 }

@@ -1,10 +1,11 @@
-//! Lists the public API of the offered crates, from rustdoc's JSON. Hidden items count, since they keep released names.
+//! Lists the public API of the offered crates, from rustdoc's JSON. Hidden items count, since they keep released names. Modules
+//! named `internal` do not.
 
 use super::listing::Listing;
 use super::rust_program::Library;
 use super::rust_syntax::{Definition, Syntax, definition, items, variant};
 use crate::packages::CRATES;
-use crate::workspace::{Workspace, check};
+use crate::workspace::{Workspace, check, output_of};
 use anyhow::{Context, ensure};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +36,19 @@ const OPEN_ENUMS: [&str; 11] = [
 
 /// The listing is compiled with the feature `mutations`, which gives these one more field.
 const WITH_MUTATION: [&str; 2] = ["node::NodeConfig", "raft::Config"];
+
+/// Whether this rustdoc writes the format that [`list`] reads. It documents an empty crate to find out.
+pub fn can_list(workspace: &Workspace) -> bool {
+    let mut rustdoc = workspace.command("rustdoc");
+    rustdoc.env("RUSTC_BOOTSTRAP", "1").args([
+        "-",
+        "-Zunstable-options",
+        "--output-format=json",
+        "--output=-",
+    ]);
+    let documentation = output_of(&mut rustdoc).and_then(|json| serde_json::from_str::<Value>(&json).ok());
+    documentation.is_some_and(|documentation| documentation["format_version"] == FORMAT.0)
+}
 
 pub fn list(workspace: &Workspace, libraries: &BTreeMap<String, Library>) -> anyhow::Result<Listing> {
     let crates = document(workspace, libraries)?;
@@ -136,7 +150,7 @@ fn add_exports<'a>(exports: &mut Vec<Export<'a>>, documentation: &'a Value, modu
             ("module", module) if module["is_stripped"] == true => continue,
             _ => (&entry["name"], entry),
         };
-        let Some(name) = name.as_str() else { continue };
+        let Some(name) = name.as_str().filter(|name| *name != super::INTERNAL) else { continue };
         let path = format!("{path}::{name}");
         add_exports(exports, documentation, item, &path);
         exports.push(Export { path, documentation, item, is_hidden: has_attribute(entry, "doc(hidden)") });

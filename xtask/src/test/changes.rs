@@ -78,16 +78,27 @@ impl Changes {
             }
             next += 1;
         }
-        files.iter().any(|file| {
-            // Packages lie inside others, such as `shared/raft` in `shared`.
-            let owner =
-                dependencies.keys().filter(|folder| is_in(file, &[folder])).max_by_key(|folder| folder.len());
-            match owner {
-                Some(owner) => needed.contains(&owner.as_str()),
-                None => package == MANUAL && (is_in(file, &["docs"]) || file.ends_with(".md")),
-            }
-        })
+        needed.iter().any(|needed| self.are_in(needed))
+            || package == MANUAL
+                && files.iter().any(|file| self.owner_of(file).is_none() && is_document(file))
     }
+
+    /// Whether the package's own files have changed. `Everything` is in no package.
+    pub fn are_in(&self, package: &str) -> bool {
+        let Changes::Files { files, .. } = self else { return false };
+        files.iter().any(|file| self.owner_of(file) == Some(package))
+    }
+
+    fn owner_of(&self, file: &str) -> Option<&str> {
+        let Changes::Files { dependencies, .. } = self else { return None };
+        // Packages lie inside others, such as `shared/raft` in `shared`.
+        let packages = dependencies.keys().map(String::as_str);
+        packages.filter(|folder| is_in(file, &[folder])).max_by_key(|folder| folder.len())
+    }
+}
+
+fn is_document(file: &str) -> bool {
+    is_in(file, &["docs"]) || file.ends_with(".md")
 }
 
 fn is_in(file: &str, paths: &[&str]) -> bool {
@@ -132,6 +143,16 @@ mod tests {
         for package in ["shared", "shared/node", "shared/search", "proofs/simulator"] {
             assert!(!affected.iter().any(|it| it == package), "{package} is in {affected:?}");
         }
+    }
+
+    #[test]
+    fn a_change_is_in_its_innermost_package() {
+        let dependencies = dependencies(&Workspace::find(false).unwrap()).unwrap();
+        let changes = Changes::Files { files: vec!["shared/node/src/lib.rs".to_owned()], dependencies };
+        assert_eq!(
+            ["shared/node", "shared", "relay/server"].map(|it| changes.are_in(it)),
+            [true, false, false]
+        );
     }
 
     #[test]

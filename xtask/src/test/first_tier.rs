@@ -6,6 +6,7 @@ use super::changes::Changes;
 use super::programs::{Program, Programs};
 use super::{Run, filters, lints};
 use crate::background::{self, Background};
+use crate::os::Priority;
 use crate::workspace::{Workspace, check};
 use crate::{page, test_tools};
 
@@ -25,7 +26,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     let workspace = run.workspace;
     let beyond_texts = changes.without(&TEXT_CODE);
     let affects_cluster = beyond_texts.affect("relay/wordraft");
-    let affects_tabs = affects_cluster || beyond_texts.affect("web-peer");
+    let affects_tabs = affects_cluster || beyond_texts.affect("web-peer") || changes.touch(&["web-peer"]);
     if !affects_cluster {
         run.tally.remark("Not affected, and not run: the tests of several servers.".to_owned());
     }
@@ -38,16 +39,22 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     let find_chromium =
         || run.tally.check("Chromium", "finding it and its driver", || test_tools::chromium(workspace));
     let chromium = affects_tabs.then(find_chromium).flatten();
+
+    // The changed crates are the likeliest to fail, and the first to be built. Tests with processes need the program, which is the last.
+    let is_urgent = |program: &Program| {
+        changes.are_in(&program.package) && program.has_tests && !program.starts_processes()
+    };
+    let programs = run.build_programs(is_urgent)?;
     run.tally.check("Format", "checking with rustfmt", || lints::format(workspace));
-    let programs = run.programs()?;
     let mut page = None;
     if chromium.is_some() {
-        page = Some(Background::start(workspace, "page", background::xtask(workspace, &["page", "--dev"])?)?);
+        let build = background::xtask(workspace, &["page", "--dev"])?;
+        page = Some(Background::start(workspace, "page", build, Priority::Lowest)?);
     }
 
     let is_affected = |program: &Program| match program.name.as_str() {
         "servers" => affects_cluster,
-        _ => changes.affect(&program.package),
+        _ => changes.affect(&program.package) && !is_urgent(program),
     };
     native_tests(run, &programs, is_affected);
     if !affects_cluster && changes.affect("relay/server") {
@@ -75,12 +82,10 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
 }
 
 fn native_tests(run: &mut Run, programs: &Programs, is_affected: impl Fn(&Program) -> bool) {
-    let starts_processes =
-        |program: &Program| program.package == "relay/wordraft" && program.is_integration_test;
     let tests = |processes| {
         let is_affected = &is_affected;
         programs.regular(run.workspace, move |program| {
-            is_affected(program) && starts_processes(program) == processes
+            is_affected(program) && program.starts_processes() == processes
         })
     };
     let (processes, units) = (tests(true), tests(false));

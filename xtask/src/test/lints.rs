@@ -111,6 +111,7 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
         "xtask/compatibility/exports.mjs",
         "web-peer/translation.js",
         SERVICE_WORKER,
+        page::WAITING_LOADER,
     ]))?;
     check(tool("tsc").args(super::packages::TSC).args([
         "--allowJs",
@@ -118,6 +119,7 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
         "--lib",
         "es2022,webworker",
         SERVICE_WORKER,
+        page::WAITING_LOADER,
     ]))?;
     check(tool("tsc").args(super::packages::TSC).arg("bindings/javascript/lib/index.d.ts"))
 }

@@ -2,10 +2,9 @@
 
 use super::Run;
 use crate::packages::{self, CRATES, Wheel};
-use crate::test_tools;
 use crate::workspace::{Workspace, check, output_of};
+use crate::{licences, test_tools};
 use anyhow::ensure;
-use std::path::Path;
 use std::process::Command;
 
 pub const TSC: [&str; 6] = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022"];
@@ -47,7 +46,7 @@ fn crates(workspace: &Workspace) -> anyhow::Result<()> {
         tar.args(["--extract", "--touch", "--strip-components=1", "--file"]);
         check(tar.arg(packages::crate_file(workspace, name)).current_dir(folder.join(name)))?;
         ensure!(folder.join(name).join("README.md").is_file(), "the crate {name} has no README.md");
-        check_licences(workspace, &folder.join(name))?;
+        licences::check_own(workspace, &folder.join(name))?;
         manifest += &format!("{name} = {{ path = \"{name}\" }}\n");
     }
     // With the same settings as the workspace, checked dependencies are reused.
@@ -63,20 +62,11 @@ fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     cargo_check(&["--package", "wordraft-texts", "--no-default-features"])
 }
 
-fn check_licences(workspace: &Workspace, package: &Path) -> anyhow::Result<()> {
-    for file in ["LICENSE-APACHE", "LICENSE-MIT"] {
-        let text = std::fs::read(workspace.root().join(file))?;
-        let has_text = std::fs::read(package.join(file)).is_ok_and(|found| found == text);
-        ensure!(has_text, "{} lacks the text of {file}", package.display());
-    }
-    Ok(())
-}
-
 fn python(workspace: &Workspace) -> anyhow::Result<()> {
     let installed = workspace.emptied("package-tests/python")?;
     Wheel::ForTests.build(workspace)?;
     Wheel::ForTests.install(workspace, &installed)?;
-    check_licences(
+    licences::check_package(
         workspace,
         &installed.join(concat!("wordraft-", env!("CARGO_PKG_VERSION"), ".dist-info/licenses")),
     )?;
@@ -113,7 +103,7 @@ fn javascript(workspace: &Workspace) -> anyhow::Result<()> {
     check(there("cp".into()).arg("-R").arg(workspace.root().join("bindings/javascript/tests/.")).arg("."))?;
     let install = ["install", "--silent", "--offline", "--no-save", "--no-audit", "--no-fund"];
     check(there("npm".into()).args(install).arg(packages::npm_file(workspace)))?;
-    check_licences(workspace, &folder.join("node_modules/wordraft"))?;
+    licences::check_package(workspace, &folder.join("node_modules/wordraft"))?;
     check(there("node".into()).args(["--test", "--test-reporter=spec"]))?;
     let mut tsc = there(test_tools::javascript_tool(workspace, "tsc"));
     check(tsc.args(TSC).arg("types.ts"))

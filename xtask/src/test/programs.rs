@@ -7,11 +7,12 @@
 //! We start the programs ourselves, because cargo would wait for the builds that run meanwhile.
 
 use super::changes::Changes;
-use super::{filters, suites};
+use super::{costs, filters, suites};
 use crate::workspace::{Workspace, printed_by};
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -30,7 +31,8 @@ pub struct Program {
     /// The package's folder, relative to the root.
     pub package: String,
     pub name: String,
-    pub is_integration_test: bool,
+    is_integration_test: bool,
+    pub has_tests: bool,
     path: PathBuf,
     /// The ignored tests that a suite runs, by its name. `None` is the first tier.
     suites: BTreeMap<Option<&'static str>, Vec<String>>,
@@ -39,14 +41,25 @@ pub struct Program {
 }
 
 impl Programs {
-    pub fn build(workspace: &Workspace) -> anyhow::Result<Programs> {
+    /// Calls `on_built` with each program as soon as it is there. Cargo continues meanwhile.
+    pub fn build(workspace: &Workspace, mut on_built: impl FnMut(&Program)) -> anyhow::Result<Programs> {
         let mut cargo =
             workspace.native(&["test", "--no-run", "--tests", "--message-format=json-render-diagnostics"]);
-        let messages = printed_by(cargo.args(SLOW_PACKAGES).stderr(Stdio::inherit()))?;
-        let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-        let built = messages.filter(|message| message["profile"]["test"] == true);
-        let mut programs =
-            built.map(|built| Program::read(workspace, &built)).collect::<anyhow::Result<Vec<_>>>()?;
+        let mut cargo =
+            cargo.args(SLOW_PACKAGES).stdout(Stdio::piped()).spawn().context("cannot start cargo")?;
+
+        let mut programs = Vec::new();
+        for line in BufReader::new(cargo.stdout.take().expect("it is piped")).lines() {
+            let message: Value = serde_json::from_str(&line?).unwrap_or_default();
+            if message["profile"]["test"] == true {
+                let program = Program::read(workspace, &message)?;
+                on_built(&program);
+                programs.push(program);
+            }
+        }
+        let status = cargo.wait()?;
+        ensure!(status.success(), "cargo ended with {status}");
+
         programs.sort_by(|one, other| (&one.package, &one.name).cmp(&(&other.package, &other.name)));
         for suite in suites::with_ignored_tests().map(Some).chain([None]) {
             let has_tests = programs.iter().any(|program| program.suites.contains_key(&suite));
@@ -55,14 +68,12 @@ impl Programs {
         Ok(Programs(programs))
     }
 
-    /// The tests that `cargo test` would run. Those that are only run by hand are reported as skipped.
     pub fn regular(&self, workspace: &Workspace, is_wanted: impl Fn(&Program) -> bool) -> Vec<Command> {
-        let command = |program: &Program| {
-            let mut command = program.command(workspace);
-            command.arg("--exact").args(program.suites.values().flatten().flat_map(|name| ["--skip", name]));
-            command
-        };
-        self.0.iter().filter(|program| is_wanted(program)).map(command).collect()
+        self.0
+            .iter()
+            .filter(|program| program.has_tests && is_wanted(program))
+            .map(|program| program.regular(workspace))
+            .collect()
     }
 
     /// The names of the tests that need another system, each with its program and its reason.
@@ -121,11 +132,13 @@ impl Program {
             package: super::changes::folder_of(workspace, Path::new(&text(&built["manifest_path"])?)),
             name: text(&built["target"]["name"])?,
             is_integration_test: built["target"]["kind"][0] == "test",
+            has_tests: false,
             path: text(&built["executable"])?.into(),
             suites: BTreeMap::new(),
             for_other_systems: Vec::new(),
         };
         let listed = printed_by(workspace.command(&program.path).args(["--list", "--ignored"]))?;
+        program.has_tests = printed_by(workspace.command(&program.path).arg("--list"))?.contains(": test");
         let names: Vec<_> = listed.lines().filter_map(|line| line.strip_suffix(": test")).collect();
         if !names.is_empty() {
             // The list has no reasons. Asking for ignored tests by name prints them, and runs nothing.
@@ -140,15 +153,25 @@ impl Program {
         Ok(program)
     }
 
+    /// The tests that `cargo test` would run. Those that are only run by hand are reported as skipped.
+    pub fn regular(&self, workspace: &Workspace) -> Command {
+        let mut command = self.command(workspace);
+        command.arg("--exact").args(self.suites.values().flatten().flat_map(|name| ["--skip", name]));
+        command
+    }
+
+    pub fn starts_processes(&self) -> bool {
+        self.package == "relay/wordraft" && self.is_integration_test
+    }
+
     fn command(&self, workspace: &Workspace) -> Command {
         let folder = workspace.root().join(&self.package);
         let mut command = workspace.command(&self.path);
         command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder);
-        match self.name.as_str() {
-            "browser" => command.arg("--test-threads=1"),
-            "commands" | "servers" => command.args(["--test-threads", PROCESS_THREADS]),
-            _ => command.arg("--format=terse"),
-        };
+        if self.starts_processes() {
+            command.args(["--test-threads", if self.name == "browser" { "1" } else { PROCESS_THREADS }]);
+        }
+        costs::report_times(&mut command);
         command
     }
 }
@@ -221,6 +244,7 @@ mod tests {
             package: String::new(),
             name: String::new(),
             is_integration_test: true,
+            has_tests: true,
             path: PathBuf::new(),
             suites: [(None, ["a", "b", "c"].map(String::from).to_vec())].into(),
             for_other_systems: Vec::new(),

@@ -6,7 +6,7 @@ use crate::workspace::{Workspace, check};
 use crate::{api_clients, bench, compatibility, cross, page, tools, trunk};
 use anyhow::ensure;
 use std::fmt;
-use wasm_build::{Site, WASM_TARGET};
+use wasm_build::{Part, WASM_TARGET};
 
 /// The suites that run no code of ours.
 pub const STATIC: [&str; 4] = ["lint", "compatibility", "documentation", "dependencies"];
@@ -18,24 +18,49 @@ const TESTED_BENCHMARKS: [&str; 4] = ["benches", "corpus", "others", "words"];
 
 /// A suite whose tests take longer is split, since a slow machine has only minutes left for it in CI.
 const SHARD_MINUTES_MAX: u64 = 2;
-/// Each shard of a suite has to build its page.
-const RELEASED_PAGE_MINUTES: u64 = 18;
 
 pub struct Suite {
     pub name: &'static str,
     /// The files and folders whose changes are most likely to break it.
     pub inputs: &'static [&'static str],
-    /// On two cores after the first tier, with its installations and builds.
+    /// On two cores after the first tier, with its installations and builds, but without its [`Page`].
     minutes: u64,
     install: &'static [fn(&Workspace) -> anyhow::Result<()>],
     steps: Steps,
 }
 
-/// The page that tests need in `dist/`.
-enum Page {
+/// The page that tests need in `dist/`. Each can stand in for those before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Page {
     None,
+    /// That of the first tier.
     Unoptimised,
+    /// The same, with the lab and the static site.
+    Whole,
     Released,
+}
+
+impl Page {
+    /// To build it after the first tier.
+    fn minutes(self) -> u64 {
+        match self {
+            Page::None | Page::Unoptimised => 0,
+            Page::Whole => 1,
+            Page::Released => 12,
+        }
+    }
+
+    fn build(self, workspace: &Workspace) -> anyhow::Result<()> {
+        match self {
+            Page::None => Ok(()),
+            Page::Unoptimised => page::build_dev(workspace, &Part::WITHOUT_LAB),
+            Page::Whole => {
+                page::build_dev(workspace, &Part::ALL)?;
+                page::write_site(workspace).map(drop)
+            }
+            Page::Released => page::build_site(workspace).map(drop),
+        }
+    }
 }
 
 enum Steps {
@@ -44,7 +69,7 @@ enum Steps {
     Other(fn(&mut Run) -> anyhow::Result<()>),
 }
 
-pub static SUITES: [Suite; 21] = [
+pub static SUITES: [Suite; 22] = [
     Suite {
         name: "lint",
         inputs: &[".github", "benches", "bindings", "ruff.toml", "xtask/compatibility"],
@@ -189,11 +214,18 @@ pub static SUITES: [Suite; 21] = [
         steps: Steps::Other(wasm),
     },
     Suite {
+        name: "released-page",
+        inputs: &["Cargo.lock", "index.html", "proofs/lab", "web-peer", "xtask/page", "xtask/wasm-build"],
+        minutes: 2,
+        install: &[chromium, axe],
+        steps: Steps::Tests(Page::Released, "its size, its parts, and the main paths"),
+    },
+    Suite {
         name: "browser",
         inputs: &["index.html", "proofs/lab", "relay/wordraft/tests/browser", "web-peer", "xtask/page"],
-        minutes: 32,
-        install: &[chromium, |workspace| install::axe(workspace).map(drop)],
-        steps: Steps::Tests(Page::Released, "every view and the lab, with accessibility checks"),
+        minutes: 14,
+        install: &[chromium, axe],
+        steps: Steps::Tests(Page::Whole, "every view and the lab, with accessibility checks"),
     },
     Suite {
         name: "firefox",
@@ -203,9 +235,9 @@ pub static SUITES: [Suite; 21] = [
             "web-peer/site",
             "web-peer/src/worker",
         ],
-        minutes: 20,
+        minutes: 2,
         install: &[install::firefox],
-        steps: Steps::Tests(Page::Released, "joining, counting, asking and reloading"),
+        steps: Steps::Tests(Page::Whole, "joining, counting, asking and reloading"),
     },
     Suite {
         name: "packages",
@@ -293,16 +325,18 @@ pub fn run_each(run: &mut Run, shards: impl Iterator<Item = Shard>) -> anyhow::R
 
 impl Suite {
     pub fn shards(&'static self) -> impl Iterator<Item = Shard> {
-        let setup = self.setup_minutes();
         let count = match self.steps {
-            Steps::Tests(..) => (self.minutes - setup).div_ceil(SHARD_MINUTES_MAX) as usize,
+            Steps::Tests(..) => self.minutes.div_ceil(SHARD_MINUTES_MAX) as usize,
             Steps::Other(_) => 1,
         };
         (0..count).map(move |index| Shard { suite: self, index, count })
     }
 
-    fn setup_minutes(&self) -> u64 {
-        if matches!(self.steps, Steps::Tests(Page::Released, _)) { RELEASED_PAGE_MINUTES } else { 0 }
+    pub fn page(&self) -> Page {
+        match self.steps {
+            Steps::Tests(page, _) => page,
+            Steps::Other(_) => Page::None,
+        }
     }
 }
 
@@ -338,9 +372,11 @@ impl Shard {
         })
     }
 
-    pub fn minutes(self) -> u64 {
-        let setup = self.suite.setup_minutes();
-        setup + (self.suite.minutes - setup).div_ceil(self.count as u64)
+    /// With its page, unless the one that is `built` will do.
+    pub fn minutes(self, built: Page) -> u64 {
+        let page = self.suite.page();
+        let setup = if page > built { page.minutes() } else { 0 };
+        setup + self.suite.minutes.div_ceil(self.count as u64)
     }
 
     pub fn run(self, run: &mut Run) -> anyhow::Result<()> {
@@ -350,21 +386,15 @@ impl Shard {
         };
         let workspace = run.workspace;
         let programs = run.programs()?.shard(self.index, self.count);
-        match page {
-            Page::None => {}
-            Page::Unoptimised => {
-                run.tally
-                    .must("Page", "without the lab", || page::build_dev(workspace, &[Site::Application]))?;
-            }
-            Page::Released => {
-                run.tally
-                    .must("Released page", "optimised for size, and split", || page::build(workspace))?;
-                run.tally.must("Static site", "from that page", || page::write_site(workspace))?;
-            }
+        if *page != Page::None {
+            run.page = run.page.max(*page);
+            let title = if run.page == Page::Released { "Released page" } else { "Page" };
+            run.tally.must(title, "unless it is up to date", || run.page.build(workspace))?;
         }
+
         let mut tests: Vec<_> = programs.ignored(workspace, Some(self.suite.name)).collect();
-        if self.suite.name == "browser" {
-            // The main paths again: the first tier has neither this page nor axe.
+        if matches!(self.suite.name, "browser" | "released-page") {
+            // The main paths again: the first tier has neither axe nor the released page.
             tests.extend(programs.ignored(workspace, None));
             let axe = install::axe(workspace)?;
             for command in &mut tests {
@@ -380,9 +410,20 @@ fn chromium(workspace: &Workspace) -> anyhow::Result<()> {
     install::chromium(workspace).map(drop)
 }
 
+fn axe(workspace: &Workspace) -> anyhow::Result<()> {
+    install::axe(workspace).map(drop)
+}
+
 fn compatibility(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     let why = "the crates and packages offer everything that the last release did";
     tally.check("Compatibility", why, || compatibility::check(workspace));
+    if compatibility::can_list_additions(workspace) {
+        tally.check("New promises", "each new public item must be listed", || {
+            compatibility::check_additions(workspace)
+        });
+    } else {
+        tally.skip("New promises", "this rustdoc writes another JSON format than xtask reads");
+    }
     Ok(())
 }
 

@@ -1,10 +1,13 @@
 //! Counts passed, failed and skipped tests, and times each step.
 
+use super::costs::Costs;
 use crate::apt::Declined;
 use crate::background::Background;
-use crate::workspace::{Step, seconds, shown};
+use crate::os;
+use crate::workspace::{Step, seconds};
 use std::io::{BufRead as _, BufReader};
 use std::ops::AddAssign;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -32,6 +35,9 @@ impl AddAssign for Counts {
 const FAILURE_LINES: usize = 8;
 const FAILURE_COLUMNS: usize = 1000;
 
+/// A test that passes more quickly is not listed.
+const NOTABLE_TIME: Duration = Duration::from_secs(1);
+
 struct Row {
     title: String,
     counts: Counts,
@@ -45,17 +51,28 @@ pub struct Tally {
     failures: Vec<String>,
     /// What did not run, and why.
     remarks: Vec<String>,
+    costs: Costs,
 }
 
 impl Tally {
     pub fn new() -> Tally {
-        Tally { started: Instant::now(), rows: Vec::new(), failures: Vec::new(), remarks: Vec::new() }
+        Tally {
+            started: Instant::now(),
+            rows: Vec::new(),
+            failures: Vec::new(),
+            remarks: Vec::new(),
+            costs: Costs::default(),
+        }
     }
 
     /// Runs a check that counts as one test. A failure is printed and recorded, but does not stop the run.
     pub fn check<T>(&mut self, title: &str, why: &str, run: impl FnOnce() -> anyhow::Result<T>) -> Option<T> {
         let step = Step::begin(title, why);
-        let outcome = run();
+        self.end(title, step, run())
+    }
+
+    /// Like [`Tally::check`], for a step during which others were recorded.
+    pub fn end<T>(&mut self, title: &str, step: Step, outcome: anyhow::Result<T>) -> Option<T> {
         match &outcome {
             Ok(_) => self.record(title, ONE_PASSED, step.elapsed()),
             Err(error) if error.is::<Declined>() => self.skip(title, &format!("{error:#}")),
@@ -95,9 +112,9 @@ impl Tally {
         }
         let (step, mut counts) = (Step::begin(title, why), Counts::default());
         for command in commands {
-            let program = shown(&Command::new(command.get_program()));
+            let program = name_of(&command).unwrap_or_else(|| title.to_owned());
             eprintln!("    {program}");
-            let result = run_tests(command, &mut self.failures).unwrap_or_else(|error| {
+            let result = self.run_tests(&program, command).unwrap_or_else(|error| {
                 eprintln!("\nFAILED: {error}");
                 ONE_FAILED
             });
@@ -112,6 +129,38 @@ impl Tally {
             self.record(title, counts, step.elapsed());
         }
         step.done();
+    }
+
+    fn run_tests(&mut self, program: &str, mut command: Command) -> std::io::Result<Counts> {
+        let started = Instant::now();
+        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
+        let mut counts = Counts::default();
+        if let Some(output) = child.stdout.take() {
+            let mut wanted = 0;
+            // Test output may not be valid UTF-8.
+            for line in BufReader::new(output).split(b'\n') {
+                let line = String::from_utf8_lossy(&line?).into_owned();
+                if self.costs.add_passed_test(program, &line).is_none_or(|time| time >= NOTABLE_TIME) {
+                    println!("{line}");
+                }
+                counts += counts_in(&line).unwrap_or_default();
+                if line.starts_with("---- ") && line.ends_with(" stdout ----") {
+                    wanted = FAILURE_LINES;
+                }
+                if wanted > 0 {
+                    wanted -= 1;
+                    self.failures.push(line.chars().take(FAILURE_COLUMNS).collect());
+                }
+            }
+        }
+
+        self.costs.add_program(program, os::processor_time_at_exit(&child), started.elapsed());
+        let status = child.wait()?;
+        // A runner that crashed prints no result line.
+        if !status.success() && counts.failed == 0 {
+            counts += ONE_FAILED;
+        }
+        Ok(counts)
     }
 
     pub fn skip(&mut self, title: &str, why: &str) {
@@ -154,9 +203,9 @@ impl Tally {
         total
     }
 
-    /// Prints the failures and the table to standard error, and the totals to standard output.
+    /// Prints the costs, the failures and the table to standard error, and the totals to standard output.
     pub fn print(&self) {
-        self.failures.iter().for_each(|line| eprintln!("{line}"));
+        self.costs.report().iter().chain(&self.failures).for_each(|line| eprintln!("{line}"));
         eprintln!("\n{:<28}{:>8}{:>8}{:>8}  time", "step", "passed", "failed", "skipped");
         for Row { title, counts, duration } in &self.rows {
             let time = seconds(*duration);
@@ -171,31 +220,10 @@ impl Tally {
     }
 }
 
-fn run_tests(mut command: Command, failures: &mut Vec<String>) -> std::io::Result<Counts> {
-    let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
-    let mut counts = Counts::default();
-    if let Some(output) = child.stdout.take() {
-        let mut wanted = 0;
-        // Test output may not be valid UTF-8.
-        for line in BufReader::new(output).split(b'\n') {
-            let line = String::from_utf8_lossy(&line?).into_owned();
-            println!("{line}");
-            counts += counts_in(&line).unwrap_or_default();
-            if line.starts_with("---- ") && line.ends_with(" stdout ----") {
-                wanted = FAILURE_LINES;
-            }
-            if wanted > 0 {
-                wanted -= 1;
-                failures.push(line.chars().take(FAILURE_COLUMNS).collect());
-            }
-        }
-    }
-    let status = child.wait()?;
-    // A runner that crashed prints no result line.
-    if !status.success() && counts.failed == 0 {
-        counts += ONE_FAILED;
-    }
-    Ok(counts)
+/// Such as `wordraft/servers`: the package's folder, and the test program without its hash. `None` for cargo.
+fn name_of(tests: &Command) -> Option<String> {
+    let (program, _hash) = Path::new(tests.get_program()).file_stem()?.to_str()?.rsplit_once('-')?;
+    Some(format!("{}/{program}", tests.get_current_dir()?.file_name()?.display()))
 }
 
 /// Parses `test result: ok. 3 passed; 0 failed; 1 ignored; 0 measured; …`.
@@ -227,7 +255,7 @@ mod tests {
     fn a_runner_that_crashes_without_a_result_counts_as_failed() {
         let mut crash = Command::new("sh");
         crash.args(["-c", "echo 'test result: ok. 2 passed; 0 failed; 0 ignored; 0 measured'; exit 7"]);
-        assert_eq!(run_tests(crash, &mut Vec::new()).unwrap(), Counts { passed: 2, failed: 1, skipped: 0 });
+        assert_eq!(Tally::new().run_tests("sh", crash).unwrap(), Counts { passed: 2, failed: 1, skipped: 0 });
     }
 
     #[test]
@@ -245,9 +273,10 @@ mod tests {
     #[test]
     #[cfg_attr(windows, ignore = "needs Unix: sh")]
     fn the_start_of_a_failed_tests_output_is_kept() {
-        let (mut tests, mut failures) = (Command::new("sh"), Vec::new());
+        let mut tally = Tally::new();
+        let mut tests = Command::new("sh");
         tests.args(["-c", "echo before; echo '---- a::b stdout ----'; seq 100"]);
-        run_tests(tests, &mut failures).unwrap();
-        assert_eq!(failures.join(","), "---- a::b stdout ----,1,2,3,4,5,6,7");
+        tally.run_tests("sh", tests).unwrap();
+        assert_eq!(tally.failures.join(","), "---- a::b stdout ----,1,2,3,4,5,6,7");
     }
 }

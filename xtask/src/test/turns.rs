@@ -1,64 +1,90 @@
-//! One machine cannot run all slow suites for every commit, so they take turns: each run of CI continues where the last one ended.
+//! One machine cannot run all slow suites for every commit, so they take turns.
+//!
+//! The shards wait in a queue, which outlasts a run of CI. One that has passed goes to the end. One that has failed, or for which there was
+//! no time, keeps its place, and so it soon comes first.
 
 use super::Run;
-use super::suites::{self, SUITES, Shard, Suite};
+use super::suites::{self, Page, SUITES, Shard, Suite};
 use crate::workspace::{Workspace, output_of};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// CI's hour, less a reserve for suites that take longer than expected.
-const CI_TIME: Duration = Duration::from_mins(57);
-/// How long CI takes before the turns, on a machine that needs [`Shard::minutes`] for them.
-const CI_TIME_BEFORE: Duration = Duration::from_mins(25);
+const CI_TIME: Duration = Duration::from_mins(55);
+/// A warm run may take this long for the first shard in the queue, which no later run would have more time for.
+const CI_TIME_MAX: Duration = Duration::from_mins(75);
+/// How long a cold run takes before the turns, on a machine that needs [`Shard::minutes`] for them.
+const COLD_START: Duration = Duration::from_mins(25);
+/// The same with a kept build folder.
+const WARM_START: Duration = Duration::from_mins(19);
 /// The suites that `.ci/run` always runs.
 const ALWAYS: [&str; 2] = ["lint", "compatibility"];
 
-/// Runs shards until the next one would not fit. Only a shard that would not even fit as the first is passed over.
-pub fn run(run: &mut Run, elapsed: Duration) -> anyhow::Result<()> {
-    let started = Instant::now();
-    let bookmark = bookmark(run.workspace);
-    let saved = std::fs::read_to_string(&bookmark).unwrap_or_default();
-    let (shards, too_long): (Vec<Shard>, Vec<Shard>) = in_turn(saved.trim(), commit_number(run.workspace))
-        .into_iter()
-        .partition(|shard| fits(shard.minutes(), elapsed, Duration::ZERO));
-    if !too_long.is_empty() {
-        run.tally.remark(format!("Too long for an hour on this machine: {}", command_for(&too_long)));
+/// The part of a run before the turns.
+#[derive(Clone, Copy)]
+pub struct Start {
+    pub elapsed: Duration,
+    /// Whether it had the build folder of an earlier run.
+    pub is_warm: bool,
+}
+
+impl Start {
+    /// A machine that was slow before the turns will be as slow in them.
+    fn estimate(self, shard: Shard, built: Page) -> Duration {
+        let usual = if self.is_warm { WARM_START } else { COLD_START };
+        Duration::from_mins(shard.minutes(built)).mul_f64(self.elapsed.div_duration_f64(usual).max(1.0))
     }
 
-    for (position, shard) in shards.iter().enumerate() {
-        if position > 0 && !fits(shard.minutes(), elapsed, started.elapsed()) {
-            run.tally.remark(format!("Next in turn: {}", command_for(&shards[position..])));
-            break;
-        }
+    /// The position of the first `waiting` shard that fits, after so much time was `spent` on others.
+    fn next(self, waiting: &[Shard], spent: Duration, built: Page) -> Option<usize> {
+        let limit = if self.is_warm && spent.is_zero() { CI_TIME_MAX } else { CI_TIME };
+        waiting.iter().position(|shard| self.elapsed + spent + self.estimate(*shard, built) <= limit)
+    }
+}
 
-        // A shard that fails stays first, so that another run cannot pass by avoiding it.
-        save(&bookmark, *shard)?;
-        suites::run_each(run, [*shard].into_iter())?;
+pub fn run(run: &mut Run, start: Start) -> anyhow::Result<()> {
+    let file = queue_file(run.workspace);
+    let mut waiting =
+        queue(&std::fs::read_to_string(&file).unwrap_or_default(), commit_number(run.workspace));
+    let mut passed = Vec::new();
+    let mut spent = Duration::ZERO;
+
+    while let Some(position) = start.next(&waiting, spent, run.page) {
+        // If it fails, it stays first, so that another run cannot pass by avoiding it.
+        waiting[..=position].rotate_right(1);
+        save(&file, &waiting, &passed)?;
+
+        let started = Instant::now();
+        suites::run_each(run, [waiting[0]].into_iter())?;
         if !run.tally.is_green() {
             break;
         }
-        save(&bookmark, shards[(position + 1) % shards.len()])?;
+        spent += started.elapsed();
+        passed.push(waiting.remove(0));
     }
-    Ok(())
+
+    if !waiting.is_empty() {
+        run.tally.remark(format!("Next in turn: cargo xtask test {}", names_of(&waiting)));
+    }
+    Ok(save(&file, &waiting, &passed)?)
 }
 
-fn command_for(shards: &[Shard]) -> String {
-    let names: Vec<String> = shards.iter().map(Shard::to_string).collect();
-    format!("cargo xtask test {}", names.join(" "))
+fn names_of(shards: &[Shard]) -> String {
+    shards.iter().map(Shard::to_string).collect::<Vec<_>>().join(" ")
 }
 
-/// The file that names the next shard. It is outside the clone, which CI makes afresh.
-fn bookmark(workspace: &Workspace) -> PathBuf {
+/// It is outside the clone, which CI makes afresh, and outside the build folder, which it sometimes deletes.
+fn queue_file(workspace: &Workspace) -> PathBuf {
     let cache = std::env::var_os("XDG_CACHE_HOME").map(PathBuf::from);
     let cache = cache.or_else(|| Some(std::env::home_dir()?.join(".cache")));
-    cache.unwrap_or_else(|| workspace.target().to_owned()).join("wordraft-next-suite")
+    cache.unwrap_or_else(|| workspace.target().to_owned()).join("wordraft-ci/queue")
 }
 
-fn save(bookmark: &Path, next: Shard) -> std::io::Result<()> {
-    if let Some(folder) = bookmark.parent() {
+fn save(file: &Path, waiting: &[Shard], passed: &[Shard]) -> std::io::Result<()> {
+    if let Some(folder) = file.parent() {
         std::fs::create_dir_all(folder)?;
     }
-    std::fs::write(bookmark, format!("{next}\n"))
+    std::fs::write(file, names_of(&[waiting, passed].concat()) + "\n")
 }
 
 /// The first digits of the commit's hash.
@@ -67,19 +93,14 @@ fn commit_number(workspace: &Workspace) -> usize {
     hash.and_then(|hash| usize::from_str_radix(hash.get(..6)?, 16).ok()).unwrap_or(0)
 }
 
-/// All shards, beginning with `next`. On a new machine the commit decides, so that each is equally likely to come first.
-fn in_turn(next: &str, commit: usize) -> Vec<Shard> {
+/// All shards in the `saved` order, after those that are new. On a new machine the commit decides, so that each is equally likely to come first.
+fn queue(saved: &str, commit: usize) -> Vec<Shard> {
     let suites = SUITES.iter().filter(|suite| !ALWAYS.contains(&suite.name));
     let mut shards: Vec<Shard> = suites.flat_map(Suite::shards).collect();
-    let first = shards.iter().position(|shard| shard.to_string() == next).unwrap_or(commit % shards.len());
+    let first = commit % shards.len();
     shards.rotate_left(first);
+    shards.sort_by_key(|shard| saved.split_whitespace().position(|name| name == shard.to_string()));
     shards
-}
-
-/// A machine that was slow `before` the suites will be as slow in them.
-fn fits(minutes: u64, before: Duration, since: Duration) -> bool {
-    let slowness = before.div_duration_f64(CI_TIME_BEFORE).max(1.0);
-    before + since + Duration::from_mins(minutes).mul_f64(slowness) <= CI_TIME
 }
 
 #[cfg(test)]
@@ -87,35 +108,65 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
+    const RUNS_MAX: usize = 40;
+
+    #[derive(Debug, Default)]
+    struct Forecast {
+        /// Until the last shard that ever runs has had its turn.
+        runs: usize,
+        longest_run: Duration,
+        left_out: BTreeSet<String>,
+    }
+
+    /// The worst case over all commits, if each shard takes its estimated time.
+    fn forecast(start: Start) -> Forecast {
+        let mut forecast = Forecast::default();
+        for commit in 0..queue("", 0).len() {
+            let mut waiting = queue("", commit);
+            let mut unseen: BTreeSet<String> = waiting.iter().map(Shard::to_string).collect();
+            for number in 1..=RUNS_MAX {
+                let mut passed = Vec::new();
+                let mut spent = Duration::ZERO;
+                let mut built = Page::None;
+                while let Some(position) = start.next(&waiting, spent, built) {
+                    let shard = waiting.remove(position);
+                    spent += start.estimate(shard, built);
+                    built = built.max(shard.suite.page());
+                    if unseen.remove(&shard.to_string()) {
+                        forecast.runs = forecast.runs.max(number);
+                    }
+                    passed.push(shard);
+                }
+                waiting.extend(passed);
+                forecast.longest_run = forecast.longest_run.max(start.elapsed + spent);
+            }
+            forecast.left_out.extend(unseen);
+        }
+        println!("after {} minutes, warm: {}: {forecast:?}", start.elapsed.as_secs() / 60, start.is_warm);
+        forecast
+    }
+
     #[test]
-    fn every_suite_runs_even_if_only_one_shard_fits_each_time() {
+    fn every_shard_has_its_turn_within_ten_hours() {
         let script = std::fs::read_to_string(Workspace::find(false).unwrap().root().join(".ci/run")).unwrap();
         assert!(script.contains(&format!("cargo xtask test {}\n", ALWAYS.join(" "))));
 
-        let all: BTreeSet<String> =
-            SUITES.iter().flat_map(Suite::shards).map(|shard| shard.to_string()).collect();
-        let mut have_run = BTreeSet::from(ALWAYS.map(String::from));
-        let mut next = String::new();
-        for _ in ALWAYS.len()..all.len() {
-            let shards = in_turn(&next, 7);
-            have_run.insert(shards[0].to_string());
-            next = shards[1].to_string();
-        }
-        assert_eq!(have_run, all);
-    }
-
-    #[test]
-    fn every_shard_fits_into_the_hour_on_a_fast_machine() {
-        for shard in in_turn("", 0) {
-            assert!(fits(shard.minutes(), CI_TIME_BEFORE, Duration::ZERO), "{shard}");
+        for (elapsed, is_warm) in [(WARM_START, true), (COLD_START, false)] {
+            let forecast = forecast(Start { elapsed, is_warm });
+            assert!(forecast.runs <= 10 && forecast.left_out.is_empty() && forecast.longest_run <= CI_TIME);
         }
     }
 
     #[test]
-    fn a_slow_machine_starts_fewer_suites() {
-        let spare = (CI_TIME - CI_TIME_BEFORE).as_secs() / 60;
-        assert!(fits(spare, CI_TIME_BEFORE, Duration::ZERO));
-        assert!(!fits(spare, CI_TIME_BEFORE, Duration::from_mins(1)));
-        assert!(!fits(spare - 2, CI_TIME_BEFORE + Duration::from_mins(2), Duration::ZERO));
+    fn at_half_the_speed_a_cold_run_keeps_to_the_hour_and_warm_runs_leave_nothing_out() {
+        assert!(forecast(Start { elapsed: 2 * COLD_START, is_warm: false }).longest_run <= CI_TIME);
+        assert!(forecast(Start { elapsed: 2 * WARM_START, is_warm: true }).left_out.is_empty());
+    }
+
+    #[test]
+    fn the_saved_order_is_kept_and_a_new_shard_comes_first() {
+        let saved = names_of(&queue("", 3));
+        assert_eq!(names_of(&queue(&saved, 8)), saved);
+        assert_eq!(queue(&saved.replace("model", "removed"), 8)[0].to_string(), "model");
     }
 }

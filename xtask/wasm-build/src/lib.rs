@@ -1,4 +1,4 @@
-//! Finds a toolchain that compiles to Wasm, and builds the page for the server's build script.
+//! Finds a toolchain that compiles to Wasm, and builds the page for the program's build script.
 //!
 //! `cargo install` builds for one target only, so the page needs a nested cargo call. This crate installs nothing, and has no
 //! dependencies because every build compiles it.
@@ -15,13 +15,21 @@ pub const PAGE_VARIABLE: &str = "WORDRAFT_PAGE";
 pub const RELEASED_PAGE: &str = "packaging/page";
 /// The profile of the released page.
 pub const RELEASE_PROFILE: &str = "page";
-/// Cargo's arguments to build `xtask/page` for the released page. Unoptimised, Brotli would take minutes.
-pub const RELEASE_TOOL: [&str; 2] =
-    ["--features=page/release", "--config=profile.dev.package.brotli.opt-level=2"];
+/// The profile of the page that `cargo xtask run`, most tests and trunk share.
+pub const DEV_PROFILE: &str = "page-dev";
+/// Cargo's arguments to build `xtask/page` for the released page. Unoptimised, Brotli would take minutes. Its encoder is generic, so
+/// most of it is compiled within `page`.
+pub const RELEASE_TOOL: [&str; 3] = [
+    "--features=page/release",
+    "--config=profile.dev.package.brotli.opt-level=2",
+    "--config=profile.dev.package.page.opt-level=2",
+];
 pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld"];
 
-const WORKERS: [&str; 5] =
-    ["worker", "counter", "counter_with_dictionaries", "answers", "answers_with_dictionaries"];
+/// The packages of [`Part::Application`].
+const APPLICATION: [&str; 2] = ["--package=web-peer", "--package=web-counter"];
+/// The packages of [`Part::Workers`].
+const WORKERS: [&str; 2] = ["--package=web-files", "--package=web-answers"];
 /// LLVM inlines any function that has one caller, by a bonus of 15,000, which this nearly cancels. Instances of a generic function then
 /// stay alike, and the node's download is a tenth smaller. Only its link-time step gets this, so the hot loops are still inlined.
 const LESS_INLINING: &str = "-Cllvm-args=-inline-threshold=-14900";
@@ -119,55 +127,90 @@ impl WasmTarget {
     }
 }
 
-/// The parts of the page. Each needs its own cargo call: cargo unifies features, and only the lab may have `mutations`.
-#[derive(Clone, Copy, PartialEq)]
-pub enum Site {
+/// The parts of the page. Each needs its own cargo call, because cargo unifies features: only the lab may have `mutations`, and the
+/// unoptimised application must not wait for the PDF reader.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Part {
+    /// What a tab needs to join, count, and show a relay's answers.
     Application,
+    /// The workers that read files, and that answer without a relay.
+    Workers,
     Lab,
 }
 
-impl Site {
+impl Part {
     /// The whole page, in the order of building.
-    pub const ALL: [Site; 2] = [Site::Application, Site::Lab];
+    pub const ALL: [Part; 3] = [Part::Workers, Part::Application, Part::Lab];
+    pub const WITHOUT_LAB: [Part; 2] = [Part::Workers, Part::Application];
 
     /// The first argument of `xtask/page`.
     pub fn name(self) -> &'static str {
         match self {
-            Site::Application => "application",
-            Site::Lab => "lab",
+            Part::Application => "application",
+            Part::Workers => "workers",
+            Part::Lab => "lab",
         }
     }
 
-    /// The arguments of each cargo call that compiles the modules.
-    pub fn builds(self, profile: &str) -> Vec<Vec<&str>> {
-        // The lab selects `web-peer` too, so that the dependencies keep their features and are not compiled again.
-        let common = ["--locked", "--target", WASM_TARGET, "--profile", profile, "--package", "web-peer"];
-        let mut together = [&["build"][..], &common].concat();
-        together.extend(match self {
-            Site::Application => &[][..],
-            Site::Lab if profile == RELEASE_PROFILE => &["--package", "web-lab", "--features=web-lab/split"],
-            Site::Lab => &["--package", "web-lab"],
-        });
+    pub fn modules(self, profile: &str) -> &'static [&'static str] {
+        match self {
+            Part::Application if profile == RELEASE_PROFILE => &["app_split", "counter", "worker"],
+            Part::Application => &["app", "counter", "worker"],
+            Part::Workers => &["answers", "files"],
+            Part::Lab => &["lab"],
+        }
+    }
 
-        let mut builds = Vec::new();
-        for binary in self.modules(profile) {
-            if profile == RELEASE_PROFILE && binary == "worker" {
-                builds.push([&["rustc"][..], &common, &["--bin", binary, "--", LESS_INLINING]].concat());
-            } else {
-                together.extend(["--bin", binary]);
+    /// The arguments of the cargo call that compiles the modules. The released parts must be built in the order of [`Part::ALL`].
+    pub fn build(self, profile: &str) -> Vec<&str> {
+        let is_released = profile == RELEASE_PROFILE;
+        let mut common = vec!["--locked", "--target", WASM_TARGET, "--profile", profile];
+        if is_released {
+            common.push("--features=web-peer/all-readers");
+        }
+        if is_released && self == Part::Application {
+            return [&["rustc"][..], &common, &["--package=web-peer", "--bin=worker", "--", LESS_INLINING]]
+                .concat();
+        }
+
+        // Each part selects the application too, so that their dependencies keep their features and are not compiled again.
+        let mut arguments = [&["build"][..], &common, &APPLICATION].concat();
+        match self {
+            Part::Application => {}
+            Part::Workers => arguments.extend(WORKERS),
+            Part::Lab => arguments.push("--package=web-lab"),
+        }
+        match self {
+            // A link takes one core, so all modules without flags of their own are built together.
+            Part::Workers if is_released => arguments.extend(["--bin=app_split", "--bin=counter"]),
+            Part::Lab if is_released => arguments.push("--features=web-lab/split"),
+            _ => {}
+        }
+        arguments.extend(self.modules(profile).iter().flat_map(|module| ["--bin", module]));
+        arguments
+    }
+}
+
+/// Compiles the parts in order, and assembles each while the next is compiled.
+pub fn compile_and_assemble<E: Send>(
+    parts: &[Part],
+    compile: impl Fn(Part) -> Result<(), E>,
+    assemble: impl Fn(Part) -> Result<(), E> + Send,
+) -> Result<(), E> {
+    std::thread::scope(|scope| {
+        let (queue, compiled) = std::sync::mpsc::channel();
+        let assembler = scope.spawn(|| compiled.into_iter().try_for_each(assemble));
+        for part in parts {
+            compile(*part)?;
+            let has_assembler_failed = queue.send(*part).is_err();
+            if has_assembler_failed {
+                break;
             }
         }
-        builds.insert(0, together);
-        builds
-    }
 
-    pub fn modules(self, profile: &str) -> Vec<&'static str> {
-        let application = if profile == RELEASE_PROFILE { "app_split" } else { "app" };
-        match self {
-            Site::Application => [&[application, "files"][..], &WORKERS].concat(),
-            Site::Lab => vec!["lab"],
-        }
-    }
+        drop(queue);
+        assembler.join().expect("it does not panic")
+    })
 }
 
 /// Whether the build that runs this build script embeds the page. Other builds read it from `dist/` at run time.
@@ -223,16 +266,20 @@ fn build_page(target: &WasmTarget, out: &Path) -> io::Result<PathBuf> {
     if page.exists() {
         std::fs::remove_dir_all(&page)?;
     }
-    for site in Site::ALL {
-        for arguments in site.builds(RELEASE_PROFILE) {
-            let mut compile = Command::new(target.cargo());
-            target.prepare(&mut compile);
-            run_nested(compile.args(arguments), &build)?;
-        }
-        let mut assemble = Command::new(current_cargo());
-        assemble.args(["run", "--locked", "--package", "page"]).args(RELEASE_TOOL).args(["--", site.name()]);
-        run_nested(assemble.arg(build.join(WASM_TARGET).join(RELEASE_PROFILE)).arg(&page), &build)?;
-    }
+
+    let compile = |part: Part| {
+        let mut cargo = Command::new(target.cargo());
+        target.prepare(&mut cargo);
+        run_nested(cargo.args(part.build(RELEASE_PROFILE)), &build)
+    };
+    let assemble = |part: Part| {
+        let mut cargo = Command::new(current_cargo());
+        cargo.args(["run", "--locked", "--package", "page"]).args(RELEASE_TOOL).env("CARGO_INCREMENTAL", "0");
+        // The tool only copies this crate's dictionaries.
+        cargo.args(["--config=profile.dev.package.wordraft-words.opt-level=0", "--", part.name()]);
+        run_nested(cargo.arg(build.join(WASM_TARGET).join(RELEASE_PROFILE)).arg(&page), &build)
+    };
+    compile_and_assemble(&Part::ALL, compile, assemble)?;
     Ok(page)
 }
 

@@ -20,7 +20,7 @@ mod error;
 mod event_schemas;
 pub(crate) mod events;
 mod faults;
-mod files;
+pub mod files;
 mod first_release;
 mod hand_ins;
 mod health;

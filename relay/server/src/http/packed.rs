@@ -1,23 +1,25 @@
-//! Compresses the page's files with gzip, to a third of their size. Each is compressed on first use, and cached.
+//! Converts the page's files to and from gzip, which has a third of their size. Each is converted on first use, and cached.
 //!
 //! The released page also has smaller Brotli copies, which browsers accept only over HTTPS and from localhost.
 
-use super::files::File;
 use axum::body::Bytes;
 use axum::http::{HeaderMap, header};
+use base::ids::Hash;
 use flate2::Compression;
-use flate2::write::GzEncoder;
+use flate2::read::{GzDecoder, GzEncoder};
 use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::io::Write as _;
+use std::io::Read;
 use std::sync::LazyLock;
-
-type Hash = [u8; 32];
 
 /// From this level on, zlib-rs searches for longer matches, which saves 1%. Level 9 takes twice as long for little more.
 const LEVEL: Compression = Compression::new(7);
 
-static PACKED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
+/// Only an unoptimised module is larger. It rarely leaves this machine, so it is compressed as quickly as possible.
+const THOROUGH_BYTES_MAX: usize = 8 << 20;
+
+/// By the hash of the original.
+static CONVERTED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
 
 /// Whether the client accepts a content coding (RFC 9110, 12.5.3).
 pub fn is_taken(request: &HeaderMap, wanted: &str) -> bool {
@@ -29,20 +31,27 @@ pub fn is_taken(request: &HeaderMap, wanted: &str) -> bool {
     })
 }
 
-/// `None` if compression fails.
-pub async fn gzip(file: File) -> Option<Bytes> {
-    if let Some(packed) = PACKED.lock().get(&file.hash) {
-        return Some(packed.clone());
+pub async fn gzip(content: Bytes) -> Option<Bytes> {
+    let level = if content.len() <= THOROUGH_BYTES_MAX { LEVEL } else { Compression::fast() };
+    convert(Hash::of(&content), GzEncoder::new(std::io::Cursor::new(content), level)).await
+}
+
+pub async fn gunzip(packed: &'static [u8]) -> Option<Bytes> {
+    convert(Hash::of(packed), GzDecoder::new(packed)).await
+}
+
+async fn convert(original: Hash, mut converter: impl Read + Send + 'static) -> Option<Bytes> {
+    if let Some(converted) = CONVERTED.lock().get(&original) {
+        return Some(converted.clone());
     }
-    let data = file.data;
-    let pack = move || {
-        let mut packed = GzEncoder::new(Vec::new(), LEVEL);
-        packed.write_all(&data)?;
-        packed.finish()
+
+    let read = move || {
+        let mut converted = Vec::new();
+        converter.read_to_end(&mut converted).map(|_| Bytes::from(converted))
     };
-    let packed = Bytes::from(tokio::task::spawn_blocking(pack).await.ok()?.ok()?);
-    PACKED.lock().insert(file.hash, packed.clone());
-    Some(packed)
+    let converted = tokio::task::spawn_blocking(read).await.ok()?.ok()?;
+    CONVERTED.lock().insert(original, converted.clone());
+    Some(converted)
 }
 
 #[cfg(test)]

@@ -64,7 +64,10 @@ pub async fn serve(request: Request) -> Response {
         return file;
     }
     match found {
-        Some(file) => file_response(name, file, request.headers(), path.starts_with("r/")).await,
+        Some(file) => {
+            let response = file_response(name, file, request.headers(), path.starts_with("r/")).await;
+            response.ok_or(StatusCode::SERVICE_UNAVAILABLE).into_response()
+        }
         None => (cache_control(NO_CACHE), NOT_BUILT_REFRESH, NOT_BUILT).into_response(),
     }
 }
@@ -73,7 +76,8 @@ fn is_room_link(path: &str) -> bool {
     path.strip_prefix("r/").is_some_and(|rest| split_view(rest).0.parse::<base::ids::RoomName>().is_ok())
 }
 
-async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: bool) -> Response {
+/// `None` if the program is shutting down.
+async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: bool) -> Option<Response> {
     let brotli = packed::is_taken(request, "br").then(|| super::files::file(&format!("{name}.br"))).flatten();
     let is_packed = packed::is_taken(request, "gzip");
     let form = match brotli {
@@ -81,29 +85,30 @@ async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: 
         None if is_packed => "-gzip",
         None => "",
     };
-    let tag = format!("\"{}{form}\"", HEXLOWER.encode(&file.hash[..16]));
+    let tag = format!("\"{}{form}\"", HEXLOWER.encode(&file.hash().as_bytes()[..16]));
     let mut headers = cache_control(if is_hashed(name) { IMMUTABLE } else { NO_CACHE });
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
     headers.extend(HeaderValue::try_from(&tag).map(|tag| (header::ETAG, tag)));
     // A 304 needs the policy too, because its headers replace the cached ones.
     match name {
-        LAB if !is_of_room => headers.extend(header_of(lab_policy(&inline_scripts(&file.data)))),
-        INDEX | LAB => headers.extend(policy_of(&file.data)),
+        LAB if !is_of_room => headers.extend(header_of(lab_policy(&inline_scripts(&file.plain().await?)))),
+        INDEX | LAB => headers.extend(policy_of(&file.plain().await?)),
         _ => {}
     }
     if request.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes() == tag.as_bytes()) {
-        return (StatusCode::NOT_MODIFIED, headers).into_response();
+        return Some((StatusCode::NOT_MODIFIED, headers).into_response());
     }
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type(name)));
-    if let Some(brotli) = brotli {
+    let body = if let Some(brotli) = brotli {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("br"));
-        return (headers, brotli.data).into_response();
-    }
-    if is_packed && let Some(packed) = packed::gzip(file.clone()).await {
+        brotli.plain().await?
+    } else if is_packed {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-        return (headers, packed).into_response();
-    }
-    (headers, file.data).into_response()
+        file.gzip().await?
+    } else {
+        file.plain().await?
+    };
+    Some((headers, body).into_response())
 }
 
 fn content_type(name: &str) -> &'static str {
@@ -230,6 +235,22 @@ mod tests {
         // printf 'start()' | openssl dgst -sha256 -binary | base64
         assert_eq!(hashes, ["'sha256-DIm7WJS6ZKDYe5qFLPy+h4JFI9Bol5QmYC57mt3Fb00='"]);
         assert!(content_security_policy(&hashes).contains("'wasm-unsafe-eval' 'sha256-"));
+    }
+
+    #[tokio::test]
+    async fn an_embedded_page_is_unpacked_for_its_policy_and_for_clients_without_gzip() {
+        let html = &b"<script>start()</script>"[..];
+        let packed: &[u8] = packed::gzip(html.into()).await.unwrap().to_vec().leak();
+
+        for (accepted, expected) in [("gzip", packed), ("identity", html)] {
+            let request =
+                HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(accepted))]);
+            let (head, body) =
+                file_response(INDEX, File::Gzip(packed), &request, true).await.unwrap().into_parts();
+            assert_eq!(head.headers.contains_key(header::CONTENT_ENCODING), accepted == "gzip");
+            assert!(head.headers[header::CONTENT_SECURITY_POLICY].to_str().unwrap().contains("sha256-DIm7"));
+            assert_eq!(axum::body::to_bytes(body, 1000).await.unwrap(), expected);
+        }
     }
 
     #[test]

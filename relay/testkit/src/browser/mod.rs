@@ -128,6 +128,8 @@ impl Browser {
         let (mut command, port) =
             (Command::new(program("GECKODRIVER", &["geckodriver"])), crate::reserve_port());
         command.args(["--port", &port.to_string(), "--websocket-port", "0"]);
+        // As root, Firefox refuses a home folder of another user, which is what GitHub's containers have.
+        command.env("HOME", profile.path());
         let mut driver = Process::start("geckodriver", command);
         driver.logged("that it listens", |line| line.contains("Listening on").then_some(())).await;
         let binary = program("FIREFOX", &["firefox", "firefox-esr"]);

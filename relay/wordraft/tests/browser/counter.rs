@@ -19,10 +19,10 @@ use testkit::{Browser, Tab, TestRelay};
 use words::sample::{Sample, SampleOptions};
 use words::{Chunker, Mode};
 
-/// As `web-peer/src/bridge` has it. The page is no dependency of these tests.
+/// As `web-peer/bridge` has it. The page is no dependency of these tests.
 const BRIDGE_VERSION: u8 = 3;
 
-/// As `web-peer/src/counter.rs` has it.
+/// As `web-peer/bridge/src/counter.rs` has it.
 #[derive(Serialize)]
 enum ToCounter {
     Input { name: BlockName },
@@ -33,7 +33,6 @@ enum ToCounter {
 enum FromCounter {
     Output { _ticket: Ticket, _name: BlockName },
     Done { _ticket: Ticket, result: Result<TaskOutput, ComputeError> },
-    NeedsDictionaries,
     Crashed { message: String },
 }
 
@@ -43,7 +42,7 @@ const COUNT: &str = "
     const [inputs, task] = arguments;
     const file = document.querySelector('input').files[0];
     window.counter ??= await new Promise((ready) => {
-        const counter = new Worker('/counter_with_dictionaries_loader.js');
+        const counter = new Worker('/counter_loader.js');
         counter.onmessage = () => ready(counter);
     });
     for (const [message, from, to] of inputs) {

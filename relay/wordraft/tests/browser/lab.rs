@@ -122,7 +122,7 @@ async fn a_stale_read_is_built_by_hand_and_the_past_is_changed() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn the_simulator_loads_on_demand_and_matches_native_results() {
     let (relay, browser) = (TestRelay::start(0).await, Browser::start().await);
     let tab = browser.open(&address(&relay, "")).await;
@@ -190,7 +190,7 @@ async fn the_recordings_of_killed_nodes_open_on_one_timeline() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn the_lab_is_small_and_may_be_framed_unlike_a_room() {
     let relay = TestRelay::start(0).await;
     let origin = testkit::Http::new(&format!("http://127.0.0.1:{}", relay.port()));

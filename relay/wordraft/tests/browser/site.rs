@@ -33,7 +33,7 @@ struct Host {
 
 impl Host {
     async fn start() -> Host {
-        let site = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/site");
+        let site = testkit::site();
         assert!(site.join("index.html").is_file(), "`cargo xtask site` builds the site");
         let root = tempfile::tempdir().unwrap();
         let copy = root.path().join(FOLDER);
@@ -199,6 +199,36 @@ async fn a_file_dropped_while_the_room_starts_is_counted_by_the_current_word_rul
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_file_dropped_before_its_reader_is_built_waits_with_a_message() {
+    let host = Host::start().await;
+    fs::remove_file(host.file("offline.js")).unwrap();
+    let report = host.file("report.pdf");
+    fs::write(&report, PDF).unwrap();
+    let browser = Browser::start().await;
+    let tab = open(&browser, &host.link()).await;
+    let version = tab.run("return document.getElementById('site').content").await;
+    let loader = host.file(version.as_str().unwrap()).join("files_loader.js");
+    let built = host.file("built.js");
+    fs::rename(&loader, &built).unwrap();
+    let drop_too_early = async || {
+        fs::write(&loader, include_str!("../../../../web-peer/building.js")).unwrap();
+        tab.choose_files("#file", &[&report]).await;
+        shows(&tab, ".uploads", "still being compiled").await;
+    };
+
+    drop_too_early().await;
+    tab.has_no_barriers("reader-being-built").await;
+    fs::remove_file(&loader).unwrap();
+    shows(&tab, "body", "its build has failed").await;
+
+    drop_too_early().await;
+    fs::rename(built, &loader).unwrap();
+    shows(&tab, "#job[data-state=done] #total-words", "6").await;
+    assert_eq!(tab.run("return !document.querySelector('#build-progress')").await, true);
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn near_misses_are_found_in_texts_that_were_not_counted_together() {
     let host = Host::start().await;
     let folder = tempfile::tempdir().unwrap();
@@ -218,7 +248,7 @@ async fn near_misses_are_found_in_texts_that_were_not_counted_together() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn the_first_load_is_below_one_megabyte_with_brotli() {
     let host = Host::start().await;
     let browser = Browser::start().await;

@@ -18,7 +18,7 @@ const BUDGETS: [(&[&str], [usize; 2]); 4] = [
 const PARTS: [&str; 2] = ["-split_", "-chunk_"];
 
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn the_page_is_within_its_budget() {
     let relay = TestRelay::start(0).await;
     let dist = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../dist")).unwrap();
@@ -54,7 +54,7 @@ const LOADED: &str = "
     return counter.then((cached) => cached.ok, () => false).then((counter) => ({ parts, counter }));";
 
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn views_and_counting_workers_are_loaded_on_demand() {
     let (mut relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = browser.open(&relay.link()).await;

@@ -3,10 +3,6 @@
 
 use super::bigrams::Bigrams;
 use super::icu_trie::{Edge, for_each_edge};
-use icu_provider::prelude::*;
-use icu_segmenter::provider::{Baked, SegmenterDictionaryAutoV1};
-
-const NAME: &DataMarkerAttributes = DataMarkerAttributes::from_str_or_panic("cjdict");
 
 /// No word of the dictionary has more UTF-16 units.
 const DEPTH_MAX: usize = 64;
@@ -41,12 +37,11 @@ pub struct Prefix<'a> {
 }
 
 impl Dictionary {
-    pub fn load() -> (Dictionary, Bigrams) {
-        let trie = icu_data().trie_data.to_vec();
+    pub fn load(trie: &[u16]) -> (Dictionary, Bigrams) {
         let mut dictionary =
             Dictionary { tables: vec![(0, 0); 1 << 16], slots: Vec::with_capacity(trie.len() / 4 * 3) };
         let (mut bigrams, mut edges) = (Bigrams::new(), Vec::new());
-        for_each_edge(&trie, |edge| {
+        for_each_edge(trie, |edge| {
             if edge.depth == 0 {
                 dictionary.add_table(&edges, &mut bigrams);
                 edges.clear();
@@ -126,22 +121,19 @@ fn probe(table: &[Slot], parent: u16, unit: u16) -> usize {
     }
 }
 
-fn icu_data() -> &'static <SegmenterDictionaryAutoV1 as DynamicDataMarker>::DataStruct {
-    let request =
-        DataRequest { id: DataIdentifierBorrowed::for_marker_attributes(NAME), ..Default::default() };
-    let loaded: Result<DataResponse<SegmenterDictionaryAutoV1>, DataError> = Baked.load(request);
-    loaded.ok().and_then(|response| response.payload.get_static()).expect("it is compiled in")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::unspaced::{IDEOGRAPHS, built_in};
     use icu_collections::char16trie::{Char16TrieIterator, TrieResult};
+    use icu_segmenter::provider::SegmenterDictionaryAutoV1;
 
     #[test]
     fn every_prefix_has_the_cost_that_icu_finds() {
-        let (dictionary, _) = Dictionary::load();
-        let (trie, mut units, mut words) = (&icu_data().trie_data, Vec::new(), 0);
+        let trie = built_in::<SegmenterDictionaryAutoV1>(IDEOGRAPHS);
+        let (dictionary, _) = Dictionary::load(&trie.to_vec());
+        let mut units = Vec::new();
+        let mut words = 0;
         for_each_edge(&trie.to_vec(), |edge| {
             units.truncate(edge.depth);
             units.push(edge.unit);

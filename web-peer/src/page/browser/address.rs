@@ -2,9 +2,9 @@
 
 use super::navigation::View;
 use super::{link, relays};
-use crate::bridge::FormerSlot;
 use crate::site::{self, is_site};
 use base::ids::{Hash, NodeId, RoomName};
+use bridge::FormerSlot;
 use futures_util::future::LocalBoxFuture;
 use node::friendly_name;
 use node::wire::fragment::{Fingerprint, Fragment, Pass};

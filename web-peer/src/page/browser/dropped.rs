@@ -3,7 +3,7 @@
 //! Until the application has loaded, `index.html` shows a shell of the empty view, whose script queues the files that it is given.
 
 use super::reading::InputFile;
-use crate::failure::text_of;
+use bridge::failure::text_of;
 use js_sys::{Array, Function, Promise, Reflect, global};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;

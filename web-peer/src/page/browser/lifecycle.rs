@@ -3,7 +3,7 @@
 
 use super::address::{self, RoomAddress};
 use super::link;
-use crate::bridge::Client;
+use crate::client::Client;
 use node::api::Request;
 use std::cell::Cell;
 use std::rc::Rc;

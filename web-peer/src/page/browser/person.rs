@@ -2,7 +2,7 @@
 
 use super::address::{RoomAddress, session};
 use super::{link, storage, visits};
-use crate::bridge::Client;
+use crate::client::Client;
 use base::limits::MEMBER_NAME_BYTES_MAX;
 use std::cell::RefCell;
 

@@ -1,9 +1,9 @@
 //! Extracts texts from the user's files. Plain UTF-8 is used directly; other files go to a worker loaded on demand.
 
 use super::{relays, saving};
-use crate::bridge::{Attachment, READY, from_value, post_with};
-use crate::failure::{message_of, text_of};
-use crate::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
+use bridge::failure::{message_of, text_of};
+use bridge::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
+use bridge::{Attachment, BUILDING, READY, from_value, post_with};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use node::state_machine::Origin;
@@ -59,7 +59,7 @@ pub struct Reading {
 
 impl Reading {
     /// All texts of a file: one, or those of an archive. `plain` is the result of [`as_plain_text`].
-    pub async fn read(&mut self, file: &InputFile, plain: Plain) -> Vec<Found> {
+    pub async fn read(&mut self, file: &InputFile, plain: Plain, on_wait: OnWait<'_>) -> Vec<Found> {
         let blob = match plain {
             Plain::Text(text) => return vec![Found::Text(*text)],
             Plain::Other(blob) => blob,
@@ -76,7 +76,7 @@ impl Reading {
         };
         let mut files = match self.files.take() {
             Some(files) => files,
-            None => match Files::start().await {
+            None => match Files::start(on_wait).await {
                 Ok(files) => files,
                 Err(why) => return vec![not_loaded(&file.name, &why)],
             },
@@ -183,6 +183,9 @@ fn not_loaded(name: &str, why: &str) -> Found {
     }
 }
 
+/// Called with `true` when the wait for the worker's build begins, and with `false` when it ends.
+pub type OnWait<'a> = &'a dyn Fn(bool);
+
 /// The worker for files.
 pub struct Files {
     worker: Worker,
@@ -197,8 +200,8 @@ impl Drop for Files {
 }
 
 impl Files {
-    /// The error says why it could not be loaded.
-    pub async fn start() -> Result<Files, String> {
+    /// Waits if `cargo xtask run` is still compiling the worker. The error says why it could not be loaded.
+    pub async fn start(on_wait: OnWait<'_>) -> Result<Files, String> {
         let worker = Worker::new(&crate::site::url_of(FILES_SCRIPT)).map_err(|thrown| text_of(&thrown))?;
         let (sender, told) = unbounded();
         let broken = sender.clone();
@@ -215,7 +218,14 @@ impl Files {
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
         let mut files = Files { worker, told, _listeners: [on_message, on_error] };
-        match files.told.next().await {
+
+        let mut first = files.told.next().await;
+        if matches!(&first, Some(Ok(told)) if told == BUILDING) {
+            on_wait(true);
+            first = files.told.next().await;
+            on_wait(false);
+        }
+        match first {
             Some(Ok(told)) if told.as_string().as_deref() == Some(READY) => Ok(files),
             Some(Err(why)) => Err(why),
             _ => Err("unexpected reply".to_owned()),

@@ -1,8 +1,8 @@
 //! Values that this browser stores for the page and can delete without a trace. Web storage is a log on disk, in which deleted values
 //! remain for a while. Files of the origin private file system are deleted at once, but only secure contexts have it.
 
-use crate::bridge::{FOLDER, SLOTS_MAX, slot_folder};
 use base::ids::RoomName;
+use bridge::{FOLDER, SLOTS_MAX, slot_folder};
 use js_sys::Reflect;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;

@@ -1,10 +1,10 @@
 //! Exports a job's table, reading it block by block to keep Wasm memory small.
 
 use super::controller::Controller;
-use crate::bridge::Attachment;
-use crate::failure::request_error;
-use crate::files::{FromFiles, TextsOfJob, ToFiles};
 use crate::page::browser::reading::Files;
+use bridge::Attachment;
+use bridge::failure::request_error;
+use bridge::files::{FromFiles, TextsOfJob, ToFiles};
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{Job, JobResult, JobState};
 use std::cmp::Reverse;
@@ -50,7 +50,7 @@ pub async fn file(
 ) -> Result<Blob, RequestError> {
     let JobState::Done(result) = &job.state else { return Err(broken_table("it is not there yet")) };
     let rows = csv(controller, result).await?;
-    let mut files = Files::start().await.map_err(broken_table)?;
+    let mut files = Files::start(&controller.build_notice()).await.map_err(broken_table)?;
     files.ask(&ToFiles::Write { form, job: Box::new(job.clone()), texts }, &rows);
     match files.hear().await {
         Some((FromFiles::Table, Attachment::Blob(file))) => Ok(file),

@@ -47,7 +47,7 @@ pub fn merge<K: Ord, V>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bridge::Notice;
+    use crate::client::Notice;
     use crate::page::state::model::{Action, Model};
     use base::time::Time;
     use node::program::Level;

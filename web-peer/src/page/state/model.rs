@@ -5,13 +5,14 @@ use super::folder::Folder;
 use super::lists::{Changed, merge};
 use super::loading::Panel;
 use super::question::Question;
-use crate::bridge::{Connection, Notice, Relays, SelfView, StorageView, UploadProgress};
-use crate::files::TextsOfJob;
+use crate::client::Notice;
 use crate::page::browser::address;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::count;
 use crate::page::browser::reading::InputFile;
 use base::ids::{DocumentId, JobId, NodeId};
+use bridge::files::TextsOfJob;
+use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
 use node::authorship::FOLDER;
 use node::program::Level;
@@ -80,6 +81,8 @@ pub struct Model {
     /// The number of events so far, including those that were dropped.
     pub happened: usize,
     pub uploads: Vec<Upload>,
+    /// How many imports and exports wait until `cargo xtask run` has built the worker for files.
+    pub waiting_for_build: usize,
     /// The files that are being added. Both numbers return to 0 when all are done.
     pub files_added: usize,
     pub files_done: usize,
@@ -219,6 +222,7 @@ pub enum Action {
     /// With the upload's key.
     UploadProgress(u32, UploadProgress),
     UploadEnded(u32),
+    WaitingForBuild(bool),
     Problem(Problem),
     /// The problem with this key was dismissed.
     ProblemRead(u32),
@@ -708,6 +712,10 @@ impl Reducible for Model {
             Action::ReadAgain(files) => model.questions.retain(|question| question.files != files),
             Action::Noted(document, notes) => {
                 model.notes.insert(document, notes);
+            }
+            Action::WaitingForBuild(true) => model.waiting_for_build += 1,
+            Action::WaitingForBuild(false) => {
+                model.waiting_for_build = model.waiting_for_build.saturating_sub(1)
             }
             Action::FilesAdded(files) => model.files_added += files,
             Action::FilesDone(files) => {

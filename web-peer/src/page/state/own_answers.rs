@@ -1,11 +1,11 @@
-//! Passes requests that no server can answer to [this tab's own worker](crate::answers).
+//! Passes requests that no server can answer to this tab's own worker, `web-peer/answers`.
 
 use super::controller::{Controller, use_controller};
-use crate::answers::{FromAnswers, ToAnswers};
-use crate::bridge::{Attachment, READY, from_value, post, post_with};
 use crate::page::browser::address::OWN_ANSWERS;
 use crate::page::browser::lifecycle::{self, Listener};
 use crate::site::{is_site, url_of};
+use bridge::answers::{FromAnswers, ToAnswers};
+use bridge::{Attachment, READY, from_value, post, post_with};
 use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use gloo_timers::callback::Timeout;
@@ -16,6 +16,8 @@ use wasm_bindgen::JsCast as _;
 use web_sys::{AbortSignal, MessageChannel, MessageEvent, Response, ResponseInit, Worker};
 use yew::prelude::*;
 
+const ANSWERS_SCRIPT: &str = "answers_loader.js";
+
 /// The worker comes from the relay, so it is loaded while the relay is up, but after what the page needs first.
 const PRELOAD_AFTER_MS: u32 = 5000;
 
@@ -23,7 +25,6 @@ const PRELOAD_AFTER_MS: u32 = 5000;
 struct Answers {
     controller: Option<Controller>,
     worker: Option<Running>,
-    has_dictionaries: bool,
     last_id: u32,
     pending: BTreeMap<u32, Pending>,
 }
@@ -103,11 +104,9 @@ impl Answers {
             return;
         }
 
-        let script =
-            if self.has_dictionaries { "answers_with_dictionaries_loader.js" } else { "answers_loader.js" };
         // A page that only views has no node.
         let node = self.controller.as_ref().and_then(Controller::client);
-        let Some(worker) = node.and_then(|_| Worker::new(&url_of(script)).ok()) else {
+        let Some(worker) = node.and_then(|_| Worker::new(&url_of(ANSWERS_SCRIPT)).ok()) else {
             return self.pending.clear();
         };
         let on_message =
@@ -129,8 +128,11 @@ impl Answers {
 
     fn take(&mut self, event: &MessageEvent) {
         let data = event.data();
-        if data.as_string().as_deref() == Some(READY) {
-            self.attach();
+        if let Some(state) = data.as_string() {
+            // While the worker is being built, the requests stay pending.
+            if state == READY {
+                self.attach();
+            }
             return;
         }
         match from_value(&data) {
@@ -140,11 +142,6 @@ impl Answers {
                 }
             }
             Ok((FromAnswers::Unknown { id }, _)) => _ = self.pending.remove(&id),
-            Ok((FromAnswers::NeedsDictionaries, _)) => {
-                self.has_dictionaries = true;
-                self.worker = None;
-                self.start();
-            }
             Ok((FromAnswers::Crashed { message }, _)) => self.fail(&message),
             Err(error) => self.fail(&error.to_string()),
         }

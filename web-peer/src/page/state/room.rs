@@ -2,11 +2,11 @@
 
 use super::controller::Controller;
 use super::model::{Action, Model, votes};
-use crate::bridge::{StoragePlace, StorageView};
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::lifecycle::Listener;
 use crate::page::browser::person;
 use crate::page::browser::visits::{Visit, set_visited, visited};
+use bridge::{StoragePlace, StorageView};
 use js_sys::Reflect;
 use node::wire::fragment::Pass;
 use node::wire::identity::RoomToken;

@@ -1,9 +1,9 @@
 //! `window.wordraft`: the key-value API for scripts and the browser console. See `docs/keys.md`.
 
 use super::controller::describe;
-use crate::bridge::Client;
-use crate::failure::request_error;
+use crate::client::Client;
 use base::limits;
+use bridge::failure::request_error;
 use bytes::Bytes;
 use js_sys::{Array, Error, Function, JsString, Object, Promise, Reflect, Uint8Array};
 use node::api::{Consistency, ErrorCode, Reply, Request, RequestError};

@@ -2,9 +2,10 @@
 //! always enough. A stand-in is not eligible to vote, so the autopilot moves its vote, and with it the texts, to a tab.
 
 use super::model::votes;
-use crate::bridge::{Client, Notice, Start, slot_lock};
+use crate::client::{Client, Notice};
 use crate::locks;
 use crate::page::browser::{address, storage};
+use bridge::{Start, slot_lock};
 use node::api::{ClusterView, ProblemCode};
 use node::wire::session::Eligibility;
 use std::cell::{Cell, RefCell};

@@ -3,7 +3,7 @@
 use super::controller::Controller;
 use super::model::{Action, Model, may_change};
 use super::upload::{SMALL_UPLOADS_AT_ONCE, Taken};
-use crate::bridge::Client;
+use crate::client::Client;
 use crate::page::browser::address;
 use crate::page::browser::lifecycle::Listener;
 use crate::page::browser::reading::{Found, InputFile, Plain, ReadText, Reading};
@@ -90,7 +90,7 @@ impl Controller {
             let content = file.blob.clone().map_or_else(Plain::Unreadable, Plain::Other);
             // An archive can have several tables.
             let mut tables = BTreeMap::<String, Vec<ReadText>>::new();
-            for found in reading.read(file, content).await {
+            for found in reading.read(file, content, &self.build_notice()).await {
                 match found {
                     Found::Text(row) => {
                         let table = row.0.fields.get(TABLE).unwrap_or(&file.name);

@@ -3,12 +3,13 @@
 use super::controller::{Controller, counting};
 use super::loading;
 use super::model::{Action, EncodingQuestion, PendingTable, Problem, Upload};
-use crate::bridge::{Client, UploadOptions, UploadProgress};
-use crate::files::RefusedFile;
+use crate::client::Client;
 use crate::page::browser::reading::{Found, InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
 use crate::page::browser::{address, person};
 use base::ids::{DocumentId, JobId};
 use base::limits;
+use bridge::files::RefusedFile;
+use bridge::{UploadOptions, UploadProgress};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
@@ -92,6 +93,11 @@ impl Controller {
         are_accepted
     }
 
+    /// Shows or hides the notice that the worker for files is still being built.
+    pub fn build_notice(&self) -> impl Fn(bool) {
+        |is_waiting| self.dispatch(Action::WaitingForBuild(is_waiting))
+    }
+
     /// Reads the files again, the uncertain ones in `encoding`. Discards the earlier texts and job.
     pub fn read_as(&self, question: EncodingQuestion, encoding: &str) {
         let EncodingQuestion { mut files, unsure, documents, job, mode, .. } = question;
@@ -126,7 +132,7 @@ impl Controller {
                 let file = files.get(at)?;
                 let key = self.next_key();
                 self.dispatch(Action::UploadStarted(Upload { key, name: file.name.clone(), progress: None }));
-                let texts = reading.read(file, plain.next().await?).await;
+                let texts = reading.read(file, plain.next().await?, &self.build_notice()).await;
                 self.dispatch(Action::UploadEnded(key));
                 let texts = texts.into_iter().map(move |text| (at, text));
                 Some((stream::iter(texts), (reading, plain, at + 1)))

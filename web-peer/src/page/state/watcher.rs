@@ -1,13 +1,14 @@
 //! Feeds a view-only page, which has no node, from the relay's event stream.
 
 use super::model::Action;
-use crate::bridge::{Connection, Notice, Relays, Remedy};
+use crate::client::Notice;
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::http::{Refusal, Stop, next_piece, refusal_of};
 use crate::page::browser::relays;
 use base::relay_list::{Failure, RelayList};
 use base::rng::Rng;
 use base::time::Duration;
+use bridge::{Connection, Relays, Remedy};
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use node::api::Event;

@@ -2,10 +2,10 @@
 
 use super::controller::{Controller, describe};
 use super::model::Model;
-use crate::bridge::UploadOptions;
-use crate::files::tables::Choice;
 use crate::page::browser::reading::{Found, InputFile, Plain, Reading};
 use api::WORD_LIST_PREFIX;
+use bridge::UploadOptions;
+use bridge::files::Choice;
 use node::api::{Reply, Request};
 use node::program::Level;
 use node::state_machine::Retention;
@@ -29,7 +29,8 @@ pub async fn store(controller: &Controller, mut file: InputFile) -> Result<Strin
     let sheet = questions::sheet_of_list(&file.name).map(str::to_owned);
     file.choice = serde_json::to_string(&Choice { sheet, ..Choice::default() }).ok();
     let mut reading = Reading::default();
-    let content = match <[_; 1]>::try_from(reading.read(&file, Plain::Other(file.blob.clone()?)).await) {
+    let found = reading.read(&file, Plain::Other(file.blob.clone()?), &controller.build_notice()).await;
+    let content = match <[_; 1]>::try_from(found) {
         Ok([Found::Text((_, content))]) => content,
         Ok([Found::Refused(why)]) => return Err(api::one_line(&why.message, &why.hint)),
         _ => return Err("it is not a single list".to_owned()),

@@ -1,6 +1,5 @@
 //! The header of all views: the room, the views, who is here, *Invite*, and the menu.
 
-use crate::bridge::Connection;
 use crate::page::browser::address::{self, RoomAddress, is_for_manager};
 use crate::page::browser::link;
 use crate::page::browser::navigation::View;
@@ -16,6 +15,7 @@ use crate::page::widgets::markup::value_of;
 use crate::page::widgets::popover::Popover;
 use crate::page::widgets::view_link::ViewLink;
 use crate::site::is_site;
+use bridge::Connection;
 use node::wire::invitation::Permission;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;

@@ -1,10 +1,10 @@
 //! If the cluster has several relays: loads all parts of the page while their server is up, and says where else the page can be opened
 //! once that has failed.
 
-use crate::bridge::Relays;
 use crate::page::browser::address::RoomAddress;
 use crate::page::browser::link;
 use crate::page::state::loading::{Part, use_preload};
+use bridge::Relays;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

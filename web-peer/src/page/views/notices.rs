@@ -1,7 +1,6 @@
 //! Problems and warnings, shown at the bottom of the window so that they do not shift the layout.
 
 use super::moved::Moved;
-use crate::bridge::Connection;
 use crate::page::browser::address::{self, RoomAddress, is_for_manager};
 use crate::page::browser::navigation::use_new_room;
 use crate::page::browser::{format, link};
@@ -10,6 +9,7 @@ use crate::page::state::model::{Action, Model, ModelProps, Problem};
 use crate::page::state::sentences;
 use crate::page::widgets::delay::use_lasting;
 use crate::site::is_site;
+use bridge::Connection;
 use gloo_timers::callback::Interval;
 use node::api::{ClusterView, Reply, Request, TroubleCode};
 use node::wire::session::Kind;

@@ -3,7 +3,6 @@
 use super::narrowing::narrowed;
 use super::phrases::SelectedTexts;
 use super::{TABLES, class, is_analysed, trend};
-use crate::files::OwnedSheet;
 use crate::page::browser::format::{count, plural, shorten};
 use crate::page::browser::http::{parameters, use_revised};
 use crate::page::state::analysis::{grouping, use_analysis};
@@ -19,6 +18,7 @@ use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::About;
 use api::client::Request;
 use base::ids::{DocumentId, Hash};
+use bridge::files::OwnedSheet;
 use node::sources::{is_own_field, own_fields};
 use questions::word_list::WordList;
 use questions::{Analysis, Subject as _};

@@ -1,7 +1,6 @@
 //! The list of n-grams, from a finished count. If there is none, a member starts one.
 
 use super::figures::{frequency, without};
-use crate::files::TextsOfJob;
 use crate::page::browser::address;
 use crate::page::browser::format::percent;
 use crate::page::browser::http::{Answer, parameters, use_revised};
@@ -19,6 +18,7 @@ use crate::page::widgets::hiding_form::filters;
 use crate::page::widgets::markup::{headings, progress_bar, value_of, warning};
 use crate::page::widgets::typing::use_typed;
 use base::ids::DocumentId;
+use bridge::files::TextsOfJob;
 use measures::per_million;
 use node::state_machine::{Job, JobKind, JobResult, JobState};
 use serde::Deserialize;

@@ -2,7 +2,6 @@
 //!
 //! Its text is stored for a day only, so questions about the room's own texts leave it out.
 
-use crate::bridge::{Attachment, UploadOptions, UploadProgress};
 use crate::page::browser::address::is_for_manager;
 use crate::page::browser::format::{count, percent, plural};
 use crate::page::browser::saving::blob_of;
@@ -11,6 +10,7 @@ use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::sentences;
 use crate::page::widgets::copyable::Copyable;
 use base::ids::{DocumentId, JobId, NodeId};
+use bridge::{Attachment, UploadOptions, UploadProgress};
 use gloo_timers::future::TimeoutFuture;
 use node::state_machine::{Job, JobKind, JobState, Retention};
 use std::collections::BTreeMap;

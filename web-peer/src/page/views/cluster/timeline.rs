@@ -223,7 +223,7 @@ fn describe(model: &Model, what: &What) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bridge::Notice;
+    use crate::client::Notice;
     use crate::page::state::model::Action;
     use base::time::Time;
     use node::api::Event;

@@ -2,7 +2,6 @@
 
 use super::hand_in::HandIn;
 use super::{list, use_work};
-use crate::bridge::{Connection, Remedy};
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::sentence;
 use crate::page::browser::http::{call, refusal_of};
@@ -11,6 +10,7 @@ use crate::page::state::model::ModelProps;
 use crate::page::widgets::delay::use_lasting;
 use crate::page::widgets::markup::value_in;
 use api::{HandInToken, JoinRequest, Joined};
+use bridge::{Connection, Remedy};
 use node::wire::fragment::Pass;
 use yew::platform::spawn_local;
 use yew::prelude::*;

@@ -1,10 +1,10 @@
 //! On the static site: where the texts are, and how to take them elsewhere.
 
 use super::use_work;
-use crate::bridge::StoragePlace;
 use crate::page::browser::address::{self, RoomAddress};
 use crate::page::state::model::ModelProps;
 use crate::page::state::{sentences, sharing};
+use bridge::StoragePlace;
 use js_sys::Reflect;
 use yew::prelude::*;
 

@@ -1,9 +1,9 @@
 //! Asks whether to count the words of an annotated corpus, or their lemmas or tags.
 
 use super::{Dialog, Props, more_files, use_add, waiting};
-use crate::files::tables::Choice;
 use crate::page::browser::format::shorten;
 use crate::page::widgets::markup::value_of;
+use bridge::files::Choice;
 use yew::prelude::*;
 
 const START_CHARS_MAX: usize = 200;

@@ -1,10 +1,10 @@
 //! Asks which column of a table has the text.
 
 use super::{Dialog, Props, beginning_with, interrupted, more_files, sample, use_add, waiting};
-use crate::files::tables::Choice;
 use crate::page::browser::format::{capitalised, count, plural, shorten};
 use crate::page::widgets::markup::value_of;
 use base::limits;
+use bridge::files::Choice;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
 use std::collections::BTreeSet;
 use texts::{Column, PreviewedText, Table};

@@ -1,7 +1,6 @@
 //! Offers a table whose cells name the room's texts as their fields.
 
 use super::{Dialog, beginning_with, sample};
-use crate::files::tables::field_name;
 use crate::page::browser::address;
 use crate::page::browser::format::{plural, shorten};
 use crate::page::state::controller::use_controller;
@@ -10,6 +9,7 @@ use crate::page::state::model::{Model, may_change};
 use crate::page::widgets::delay;
 use crate::page::widgets::markup::{value_of, warning};
 use base::ids::DocumentId;
+use bridge::files::field_name;
 use node::state_machine::{Document, FIELD_VALUE_BYTES_MAX, FIELDS_MAX, TextFields, check_fields};
 use std::rc::Rc;
 use texts::{PreviewedText, Table};

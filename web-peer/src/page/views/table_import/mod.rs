@@ -4,7 +4,6 @@ mod annotations;
 mod columns;
 mod metadata;
 
-use crate::files::tables::Choice;
 use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::browser::reading::InputFile;
@@ -12,6 +11,7 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Action, Model, ModelProps, PendingTable};
 use crate::page::state::table_import::Interrupted;
 use crate::page::state::word_rules::use_mode;
+use bridge::files::Choice;
 use node::sources::StoredTable;
 use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};

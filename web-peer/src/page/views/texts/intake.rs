@@ -59,6 +59,9 @@ pub fn Intake(props: &Props) -> Html {
     }
 }
 
+const WAITING_FOR_BUILD: &str =
+    "Support for this file type is still being compiled. This continues by itself in a minute or two.";
+
 /// Floats above the view, so that nothing moves while files arrive.
 #[component]
 pub fn Uploads(props: &ModelProps) -> Html {
@@ -72,7 +75,11 @@ pub fn Uploads(props: &ModelProps) -> Html {
             } else if all > 1 {
                 { progress_bar("files-progress", format!("Adding file {} of {}", count(done + 1), count(all)).into(), Some([done, all])) }
             }
-            { for uploads.iter().take(1).map(upload) }
+            if props.model.waiting_for_build > 0 {
+                { progress_bar("build-progress", WAITING_FOR_BUILD.into(), None) }
+            } else {
+                { for uploads.iter().take(1).map(upload) }
+            }
             { for questions.iter().map(|question| encoding_question(&controller, question)) }
         </div>
     }

@@ -1,6 +1,5 @@
 //! The result of a count.
 
-use crate::files::TextsOfJob;
 use crate::page::browser::address;
 use crate::page::browser::format::{bytes, count, percent, plural, rate, seconds};
 use crate::page::charts::ranking::{Entry, use_ranking};
@@ -15,6 +14,7 @@ use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::{filters, use_waits_for_language};
 use crate::page::widgets::markup::{headings, numbers, warning};
 use crate::page::widgets::typing::use_typed;
+use bridge::files::TextsOfJob;
 use measures::per_million;
 use node::state_machine::{Job, JobResult, JobState};
 use std::rc::Rc;

@@ -2,8 +2,6 @@
 
 use super::offers::{Offer, Offered, Quotation, use_offers};
 use super::picture::{png_of, svg_of};
-use crate::bridge::Attachment;
-use crate::files::{FromFiles, OwnedSheet, ToFiles};
 use crate::page::browser::address::{RoomAddress, is_for_manager};
 use crate::page::browser::format::{capitalised, shorten};
 use crate::page::browser::reading::Files;
@@ -12,6 +10,8 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::sharing;
 use crate::page::widgets::markup::value_of;
 use crate::page::widgets::popover::Popover;
+use bridge::Attachment;
+use bridge::files::{FromFiles, OwnedSheet, ToFiles};
 use tables::{Format, Sheet};
 use wasm_bindgen::JsValue;
 use web_sys::{Blob, Element};
@@ -206,7 +206,8 @@ fn csv_of(mut sheet: OwnedSheet) -> Result<Blob, JsValue> {
 
 /// The workbook writer is large, so it is in the worker for files.
 async fn workbook_of(sheet: OwnedSheet, about: Vec<[String; 2]>) -> Result<Blob, JsValue> {
-    let mut files = Files::start().await?;
+    // The button shows that it is busy.
+    let mut files = Files::start(&|_| {}).await?;
     files.ask(&ToFiles::WriteSheet(sheet, about), &Blob::new()?);
     match files.hear().await {
         Some((FromFiles::Table, Attachment::Blob(file))) => Ok(file),

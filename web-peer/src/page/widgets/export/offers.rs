@@ -1,7 +1,7 @@
 //! What the answer on show offers to *Export* and to *Save*. It is no context, whose every change would render the answers again.
 
-use crate::files::OwnedSheet;
 use base::ids::DocumentId;
+use bridge::files::OwnedSheet;
 use serde::{Deserialize, Serialize};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;

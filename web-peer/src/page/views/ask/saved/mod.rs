@@ -172,7 +172,7 @@ fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
     };
     let is_main = figures.pictures.is_empty();
     let tables = use_memo(figures.clone(), |figures| {
-        let table = |(name, sheet): &(String, crate::files::OwnedSheet)| {
+        let table = |(name, sheet): &(String, bridge::files::OwnedSheet)| {
             let view = tabular::view(&tables::Sheet { name: "figures", ..sheet.clone().take() });
             html! { <details open={is_main}><summary><bdi>{ capitalised(name) }</bdi></summary>{ view }</details> }
         };

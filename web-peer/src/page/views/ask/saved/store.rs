@@ -1,11 +1,11 @@
 //! Saved answers are keys of the room, so they are replicated and backed up. They hold no passage of a text, only where it is.
 
-use crate::files::OwnedSheet;
 use crate::page::state::controller::{Controller, describe};
 use crate::page::widgets::export::Quotation;
 use base::ids::DocumentId;
 use base::limits;
 use base::time::Time;
+use bridge::files::OwnedSheet;
 use node::api::{Consistency, KeyQuery, Reply, Request};
 use node::state_machine::{Condition, Key, KeyChange, KeyOperation};
 use serde::de::DeserializeOwned;

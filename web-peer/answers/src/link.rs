@@ -1,6 +1,6 @@
 //! Asks the tab's node, one batch of requests at a time.
 
-use crate::bridge::{CallId, ToPage, ToWorker, from_value, post};
+use bridge::{CallId, ToPage, ToWorker, from_value, post};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use node::api::{ErrorCode, Reply, Request, RequestError};

@@ -3,8 +3,8 @@
 use super::count::LoadedCount;
 use super::room::{Fetched, Room, blocks_of};
 use super::{Failure, blocks};
-use crate::bridge::Attachment;
 use base::limits;
+use bridge::Attachment;
 use js_sys::{Array, Uint8Array};
 use node::api::ErrorCode;
 use node::state_machine::{Job, JobKind};
@@ -69,7 +69,7 @@ async fn shared_options(
     if typed.iter().any(|(_, value)| is_unspaced(value))
         || languages.filter_map(local::stop_list).any(is_unspaced)
     {
-        return Err(Failure::NeedsDictionaries);
+        crate::load_dictionaries().await?;
     }
 
     if let Some(which) = &analysis.lemmas {

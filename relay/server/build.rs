@@ -1,17 +1,11 @@
-//! Embeds the manual and, in release builds, the page.
+//! Embeds the manual.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 fn main() -> io::Result<()> {
-    println!("cargo::rerun-if-changed=build");
-    println!("cargo::rustc-check-cfg=cfg(embedded_page)");
+    println!("cargo::rerun-if-changed=build.rs");
     let out = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets it"));
-    if wasm_build::embeds_page()
-        && let Err(error) = embed_page(&out)
-    {
-        wasm_build::fail(&error);
-    }
     embed_manual(&out)
 }
 
@@ -31,11 +25,4 @@ fn embed_manual(out: &Path) -> io::Result<()> {
     }
     std::fs::write(out.join("pictures.rs"), format!("[{pictures}]"))?;
     std::fs::write(out.join("manual.rs"), format!("{texts:?}"))
-}
-
-fn embed_page(out: &Path) -> io::Result<()> {
-    let folder = wasm_build::Source::find()?.page(out)?;
-    println!("cargo::rustc-cfg=embedded_page");
-    let item = format!("#[derive(rust_embed::RustEmbed)] #[folder = {folder:?}] struct Page;");
-    std::fs::write(out.join("page.rs"), item)
 }

@@ -1,7 +1,8 @@
 //! Tests of batching, and of requests to a stopped node.
 
-use super::{Attachment, CallId, Client, Notice, Start, ToWorker, UploadOptions, fits, in_pieces};
+use super::{Client, Notice};
 use base::limits;
+use bridge::{Attachment, CallId, Start, ToWorker, UploadOptions, fits, in_pieces};
 use bytes::Bytes;
 use futures_channel::oneshot;
 use node::api::{ErrorCode, Reply, Request, RequestError};

@@ -10,6 +10,9 @@ use web_sys::{Blob, MessagePort};
 /// What a worker posts, as a plain string, once its Wasm runs and listens. Messages before that would be lost.
 pub const READY: &str = "ready";
 
+/// What a worker posts before [`READY`] if `cargo xtask run` is still compiling it. See `web-peer/building.js`.
+pub const BUILDING: &str = "building";
+
 const BRIDGE_VERSION: u8 = 3;
 
 /// Tabs and their workers trust each other; this only keeps a mistake from eating all memory.

@@ -9,8 +9,9 @@ mod link;
 mod room;
 mod routes;
 
-use crate::bridge::{Attachment, READY, from_value, post, post_with};
-use crate::failure::report_panics;
+use bridge::answers::{FromAnswers, ToAnswers};
+use bridge::failure::report_panics;
+use bridge::{Attachment, READY, from_value, post, post_with};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
@@ -18,7 +19,6 @@ use gloo_timers::future::TimeoutFuture;
 use link::NodeLink;
 use node::api::{ErrorCode, RequestError};
 use room::Room;
-use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -29,39 +29,10 @@ use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 /// An idle worker frees the blocks after this time.
 const BLOCKS_KEPT_MS: u32 = 5 * 60 * 1000;
 
-#[derive(Serialize, Deserialize)]
-pub enum ToAnswers {
-    /// The first message. A port to the node comes with it.
-    Attach,
-    /// A path below the room's address.
-    Get { id: u32, path: String },
-    /// The page no longer waits for the answer.
-    Cancel { id: u32 },
-}
-
-#[derive(Serialize, Deserialize)]
-pub enum FromAnswers {
-    /// The body comes with this message.
-    Answer {
-        id: u32,
-        status: u16,
-    },
-    /// Only a server has this route.
-    Unknown {
-        id: u32,
-    },
-    /// The texts or the question need dictionaries, which this worker lacks.
-    NeedsDictionaries,
-    Crashed {
-        message: String,
-    },
-}
-
 /// Why a request gets no answer.
 enum Failure {
     Refused(RequestError),
     UnknownRoute,
-    NeedsDictionaries,
 }
 
 impl<E: Into<stored::CorpusError>> From<E> for Failure {
@@ -74,7 +45,7 @@ impl<E: Into<stored::CorpusError>> From<E> for Failure {
 type Awaited = Rc<RefCell<BTreeSet<u32>>>;
 
 /// Installs the message handler for the lifetime of the worker.
-pub fn run() {
+fn main() {
     report_panics(|message| tell_page(&FromAnswers::Crashed { message }));
 
     let (queue, requests) = unbounded();
@@ -122,9 +93,14 @@ async fn serve(mut room: Room, mut requests: UnboundedReceiver<(u32, String)>, a
             Ok(body) => respond(id, 200, body),
             Err(Failure::Refused(error)) => refuse(id, error),
             Err(Failure::UnknownRoute) => tell_page(&FromAnswers::Unknown { id }),
-            Err(Failure::NeedsDictionaries) => return tell_page(&FromAnswers::NeedsDictionaries),
         }
     }
+}
+
+async fn load_dictionaries() -> Result<(), RequestError> {
+    let loaded = bridge::dictionaries::load().await;
+    loaded
+        .map_err(|why| stored::request_error(ErrorCode::NotFound, why, "check the connection, and ask again"))
 }
 
 /// The page shows the message, and tells only a few statuses apart.

@@ -1,13 +1,16 @@
 //! The page's handle on the node in the worker. It starts the worker, restarts it if startup hangs, queues messages
 //! until it is ready, and matches replies to requests.
 
-use super::{
-    Attachment, CallId, Connection, READY, Relays, SelfView, Start, StorageView, ToPage, ToWorker,
-    UploadOptions, UploadProgress, from_value, in_pieces, post, post_with,
-};
+#[cfg(all(test, target_arch = "wasm32"))]
+mod tests;
+
 use base::ids::DocumentId;
 use base::limits;
 use base::time::Duration;
+use bridge::{
+    Attachment, CallId, Connection, READY, Relays, SelfView, Start, StorageView, ToPage, ToWorker,
+    UploadOptions, UploadProgress, from_value, in_pieces, post, post_with,
+};
 use futures_channel::oneshot;
 use gloo_timers::callback::Timeout;
 use node::api::{Event, Reply, Request, RequestError};
@@ -404,7 +407,7 @@ impl Client {
         let client = self.clone();
         let on_error = Closure::new(move |event: JsValue| {
             client.take(ToPage::Failed {
-                message: crate::failure::message_of(&event)
+                message: bridge::failure::message_of(&event)
                     .unwrap_or_else(|| "its script could not be loaded: reload the page".to_owned()),
             });
         });

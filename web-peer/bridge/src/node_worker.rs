@@ -1,15 +1,4 @@
 //! The protocol between the page and its node's worker.
-//!
-//! A message is a version byte and postcard in a `Uint8Array`, whose buffer is transferred rather than copied. Bulk
-//! data travels as an [`Attachment`]. The version byte detects a page or worker that came from a stale cache.
-
-mod client;
-mod message;
-#[cfg(all(test, target_arch = "wasm32"))]
-mod tests;
-
-pub use client::{Client, Notice, WORKER_SCRIPT};
-pub use message::{Attachment, READY, fits, from_value, in_pieces, post, post_with};
 
 use base::ids::{DocumentId, NodeId, RoomName};
 use base::relay_list::RelayList;

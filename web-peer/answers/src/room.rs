@@ -116,7 +116,7 @@ impl Room {
                 .push(format!("left out: {} that this tab does not hold", counted(missing as u64, "text")));
         }
         if blocks_of(&texts.documents).iter().any(blocks::lacks_dictionaries) {
-            return Err(Failure::NeedsDictionaries);
+            crate::load_dictionaries().await?;
         }
         Ok(())
     }
@@ -125,10 +125,9 @@ impl Room {
         blocks::fetch(&mut self.node, list.document().blocks.clone()).await?;
         let content = list.read(blocks::read)?;
         if words::lacks_dictionaries(content.as_bytes()) {
-            Err(Failure::NeedsDictionaries)
-        } else {
-            Ok(content)
+            crate::load_dictionaries().await?;
         }
+        Ok(content)
     }
 
     /// The word list of a finished job.

@@ -1,113 +1,19 @@
 //! The file worker. It extracts text from documents, archives and encodings other than UTF-8, and exports tables. The page
 //! loads it on demand, which keeps these parsers out of the initial download.
 
-pub mod tables;
+mod choice;
 
-use self::tables::Choice;
-use crate::bridge::{Attachment, READY, from_value, post, post_with};
-use ::tables::{Cell, Format, Sheet};
+use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, TextsOfJob, ToFiles};
+use bridge::{Attachment, READY, from_value, post, post_with};
 use js_sys::{Array, Uint8Array};
 use node::sources::{self, TableNames};
-use node::state_machine::{FIELDS_MAX, Job, JobState, Origin, TextFields};
-use serde::{Deserialize, Serialize};
+use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
 use std::io::{self, Read};
+use tables::{Format, Sheet};
 use texts::{Encoding, Evidence, Kind, Metadata, Note, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
-use words::{CharacterCounts, CountReport, ReportDocument};
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum ToFiles {
-    /// Reads the attached file.
-    Read {
-        name: String,
-        /// The encoding, if the user specified one.
-        encoding: Option<String>,
-        /// A [`Choice`] as JSON. Without one, a table is answered by [`FromFiles::Preview`].
-        choice: Option<String>,
-    },
-    /// Exports a finished job's table, attached as CSV. Answered by [`FromFiles::Table`].
-    Write { form: Format, job: Box<Job>, texts: TextsOfJob },
-    /// Writes a workbook, and how it was made. Answered by [`FromFiles::Table`].
-    WriteSheet(OwnedSheet, Vec<[String; 2]>),
-}
-
-/// A [`Sheet`] that can be kept for a later click, and sent to this worker.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct OwnedSheet {
-    name: String,
-    head: Vec<String>,
-    rows: Vec<Vec<Cell>>,
-}
-
-impl From<Sheet<'_>> for OwnedSheet {
-    fn from(Sheet { name, head, rows }: Sheet<'_>) -> OwnedSheet {
-        OwnedSheet { name: name.to_owned(), head: head.into_iter().map(str::to_owned).collect(), rows }
-    }
-}
-
-impl OwnedSheet {
-    /// Drops the rows after so many cells, and returns their number.
-    pub fn keep_cells(&mut self, cells: usize) -> usize {
-        let kept = self.rows.len().min(cells / self.head.len().max(1));
-        self.rows.drain(kept..).count()
-    }
-
-    /// Moves the rows into a sheet without a name.
-    pub fn take(&mut self) -> Sheet<'_> {
-        Sheet {
-            name: "",
-            rows: std::mem::take(&mut self.rows),
-            head: self.head.iter().map(String::as_str).collect(),
-        }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum FromFiles {
-    /// One text of the file, attached as UTF-8.
-    Text(TextOfFile),
-    /// The file, or a file inside an archive, is unreadable.
-    Refused(RefusedFile),
-    /// The last message for this file.
-    Done,
-    /// The exported file is attached.
-    Table,
-    Crashed,
-    /// The file is a table: its [`texts::Preview`] as JSON.
-    Preview(String),
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TextOfFile {
-    pub name: String,
-    pub origin: Origin,
-    /// Warnings about content that is missing or may be wrong.
-    pub notes: Vec<String>,
-    /// Sample words that would differ in another encoding.
-    pub foreign: Vec<String>,
-    /// Such as the sender of an e-mail.
-    pub fields: TextFields,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct RefusedFile {
-    pub name: String,
-    pub message: String,
-    pub hint: String,
-    /// The file can be read if the user specifies its encoding.
-    pub wants_encoding: bool,
-}
-
-/// What the page knows about a job's texts.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TextsOfJob {
-    pub names: Vec<String>,
-    /// `None` unless it is known for every text.
-    pub words_by_space: Option<u64>,
-    /// One entry per text.
-    pub characters: Vec<Option<CharacterCounts>>,
-}
+use words::{CountReport, ReportDocument};
 
 /// A text is handed to the browser in parts: this worker's memory never shrinks.
 const PART_BYTES: usize = 4 << 20;
@@ -121,10 +27,10 @@ const SLICE_BYTES: f64 = (1 << 20) as f64;
 const FOREIGN_WORDS: usize = 6;
 
 /// Installs the message handler, which is leaked because it lives as long as the worker.
-pub fn run() {
+fn main() {
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
     let target = scope.clone();
-    crate::failure::report_panics(move |_| {
+    bridge::failure::report_panics(move |_| {
         let _torn_down = post(&target, &FromFiles::Crashed);
     });
     let target = scope.clone();
@@ -153,7 +59,8 @@ fn read(
     blob: Blob,
 ) -> Result<(), JsValue> {
     let chosen: Choice = choice.and_then(|choice| serde_json::from_str(choice).ok()).unwrap_or_default();
-    let extraction = chosen.extraction(encoding.and_then(|label| Encoding::for_label(label.as_bytes())));
+    let extraction =
+        choice::extraction(&chosen, encoding.and_then(|label| Encoding::for_label(label.as_bytes())));
     let tables = chosen.column.as_ref().map(|column| TableNames::new(name, chosen.sheet.as_deref(), column));
     let mut sink = PageSink { text: None, tables, choice: &chosen, messages: Vec::new(), is_table: None };
     if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
@@ -162,7 +69,7 @@ fn read(
     if choice.is_none() && sink.is_table == Some(true) {
         let preview = |rows| extraction.preview(name, BlobFile::new(blob.clone()), rows);
         let preview =
-            preview(tables::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS));
+            preview(choice::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS));
         let has_columns = |table: &texts::Table| table.text_column.is_some() || table.columns.len() > 1;
         let has_choice = |preview: &texts::Preview| {
             preview
@@ -213,9 +120,9 @@ fn write(form: Format, job: &Job, texts: TextsOfJob, table: Blob) -> io::Result<
     let report = report.with_characters(texts.characters.into_iter());
     let mut rows = Vec::new();
     BlobFile::new(table).read_to_end(&mut rows)?;
-    let rows = ::tables::rows_of_csv(&rows).ok_or(io::ErrorKind::InvalidData)?;
+    let rows = tables::rows_of_csv(&rows).ok_or(io::ErrorKind::InvalidData)?;
     let mut file = Vec::new();
-    ::tables::write(form, &report, rows.into_iter(), &mut file)?;
+    tables::write(form, &report, rows.into_iter(), &mut file)?;
     blob_of(&Array::of1(&Uint8Array::from(file.as_slice())))
 }
 
@@ -281,7 +188,7 @@ impl TextSink for PageSink<'_> {
         let content = text.content()?;
         // Interviews are often typed into a table.
         let [cells, lines] = text.cells_and_lines;
-        let is_table = cells * 3 > lines * 2 || about.notes.iter().any(tables::asks_for_column);
+        let is_table = cells * 3 > lines * 2 || about.notes.iter().any(choice::asks_for_column);
         self.is_table = Some(self.is_table != Some(false) && is_table);
         // The user has been asked about these.
         let notes = about
@@ -299,7 +206,7 @@ impl TextSink for PageSink<'_> {
             words_by_space: None,
             characters: None,
         };
-        let mut fields = self.choice.fields(about.fields);
+        let mut fields = choice::fields(self.choice, about.fields);
         if let Some(tables) = self.tables.as_mut().filter(|_| fields.len() < FIELDS_MAX) {
             fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
         }
@@ -355,7 +262,7 @@ fn blob_of(parts: &Array) -> io::Result<Blob> {
 }
 
 fn failure(thrown: JsValue) -> io::Error {
-    io::Error::other(crate::failure::text_of(&thrown))
+    io::Error::other(bridge::failure::text_of(&thrown))
 }
 
 /// Reads a blob lazily, slice by slice.

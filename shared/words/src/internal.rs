@@ -1,0 +1,3 @@
+//! Only for wordraft's own crates. Any release may change or remove these items.
+
+pub mod dictionary_file;

@@ -1,0 +1,29 @@
+//! The protocol between the page and the worker that answers its questions.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Serialize, Deserialize)]
+pub enum ToAnswers {
+    /// The first message. A port to the node comes with it.
+    Attach,
+    /// A path below the room's address.
+    Get { id: u32, path: String },
+    /// The page no longer waits for the answer.
+    Cancel { id: u32 },
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum FromAnswers {
+    /// The body comes with this message.
+    Answer {
+        id: u32,
+        status: u16,
+    },
+    /// Only a server has this route.
+    Unknown {
+        id: u32,
+    },
+    Crashed {
+        message: String,
+    },
+}

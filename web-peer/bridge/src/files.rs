@@ -1,0 +1,129 @@
+//! The protocol between the page and the worker that reads and writes files.
+
+use node::state_machine::{FIELD_NAME_BYTES_MAX, Job, Origin, TextFields};
+use serde::{Deserialize, Serialize};
+use tables::{Cell, Format, Sheet};
+use words::CharacterCounts;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum ToFiles {
+    /// Reads the attached file.
+    Read {
+        name: String,
+        /// The encoding, if the user specified one.
+        encoding: Option<String>,
+        /// A [`Choice`] as JSON. Without one, a table is answered by [`FromFiles::Preview`].
+        choice: Option<String>,
+    },
+    /// Exports a finished job's table, attached as CSV. Answered by [`FromFiles::Table`].
+    Write { form: Format, job: Box<Job>, texts: TextsOfJob },
+    /// Writes a workbook, and how it was made. Answered by [`FromFiles::Table`].
+    WriteSheet(OwnedSheet, Vec<[String; 2]>),
+}
+
+/// A [`Sheet`] that can be kept for a later click, and sent to this worker.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OwnedSheet {
+    pub name: String,
+    head: Vec<String>,
+    rows: Vec<Vec<Cell>>,
+}
+
+impl From<Sheet<'_>> for OwnedSheet {
+    fn from(Sheet { name, head, rows }: Sheet<'_>) -> OwnedSheet {
+        OwnedSheet { name: name.to_owned(), head: head.into_iter().map(str::to_owned).collect(), rows }
+    }
+}
+
+impl OwnedSheet {
+    /// Drops the rows after so many cells, and returns their number.
+    pub fn keep_cells(&mut self, cells: usize) -> usize {
+        let kept = self.rows.len().min(cells / self.head.len().max(1));
+        self.rows.drain(kept..).count()
+    }
+
+    /// Moves the rows into a sheet without a name.
+    pub fn take(&mut self) -> Sheet<'_> {
+        Sheet {
+            name: "",
+            rows: std::mem::take(&mut self.rows),
+            head: self.head.iter().map(String::as_str).collect(),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum FromFiles {
+    /// One text of the file, attached as UTF-8.
+    Text(TextOfFile),
+    /// The file, or a file inside an archive, is unreadable.
+    Refused(RefusedFile),
+    /// The last message for this file.
+    Done,
+    /// The exported file is attached.
+    Table,
+    Crashed,
+    /// The file is a table: its `texts::Preview` as JSON.
+    Preview(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TextOfFile {
+    pub name: String,
+    pub origin: Origin,
+    /// Warnings about content that is missing or may be wrong.
+    pub notes: Vec<String>,
+    /// Sample words that would differ in another encoding.
+    pub foreign: Vec<String>,
+    /// Such as the sender of an e-mail.
+    pub fields: TextFields,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RefusedFile {
+    pub name: String,
+    pub message: String,
+    pub hint: String,
+    /// The file can be read if the user specifies its encoding.
+    pub wants_encoding: bool,
+}
+
+/// What the page knows about a job's texts.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TextsOfJob {
+    pub names: Vec<String>,
+    /// `None` unless it is known for every text.
+    pub words_by_space: Option<u64>,
+    /// One entry per text.
+    pub characters: Vec<Option<CharacterCounts>>,
+}
+
+/// How the user wants a table to be read. The default is all cells as one text.
+///
+/// It travels as JSON, so that the page's first download needs no code for it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Choice {
+    pub sheet: Option<String>,
+    pub column: Option<String>,
+    pub by_row: bool,
+    /// The columns that are not wanted as fields.
+    pub left_out: Vec<String>,
+    /// If set, no other columns become fields. Further sheets can have columns that the user has not seen.
+    pub only: Option<Vec<String>>,
+}
+
+/// A header as the name of a field. A survey's headers are whole questions.
+pub fn field_name(header: &str) -> String {
+    let name =
+        header.replace(['=', '<', '>', '!', '&', ','], " ").split_whitespace().collect::<Vec<_>>().join(" ");
+    if name.len() <= FIELD_NAME_BYTES_MAX {
+        return name;
+    }
+    // The questions of a grid differ only at their ends.
+    let half = (FIELD_NAME_BYTES_MAX - "…".len()) / 2;
+    format!(
+        "{}…{}",
+        &name[..name.floor_char_boundary(half)],
+        &name[name.ceil_char_boundary(name.len() - half)..]
+    )
+}

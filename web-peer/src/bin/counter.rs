@@ -1,5 +1,0 @@
-//! A worker that counts.
-
-fn main() {
-    web_peer::counter::run();
-}
