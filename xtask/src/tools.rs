@@ -15,7 +15,12 @@ const TRUNK: Tool = Tool {
 };
 
 pub const CARGO_ABOUT: Tool = Tool {
-    arguments: &["--features=cli"],
+    // These two compare the files of all crates with all known licences.
+    arguments: &[
+        "--features=cli",
+        "--config=profile.release.package.spdx.opt-level=2",
+        "--config=profile.release.package.regex-automata.opt-level=2",
+    ],
     ..Tool::new(&["cargo-about"], "0.9.3", "it collects the licences of the dependencies")
 };
 pub const CARGO_DEB: Tool = Tool::new(&["cargo-deb"], "3.8.0", "it builds the Debian package");

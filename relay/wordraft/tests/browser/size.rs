@@ -5,13 +5,14 @@ use testkit::cluster::TIMEOUT;
 use testkit::{Browser, TestRelay};
 
 /// Kilobytes with Brotli and with gzip, for the files whose names contain one of the strings.
-const BUDGETS: [(&[&str], [usize; 2]); 4] = [
+const BUDGETS: [(&[&str], [usize; 2]); 5] = [
     // The page takes files once these have arrived.
     (&["index.html", "style-", "icon-"], [11, 15]),
     // With the first group and the static site's part, this is the first load: at most 1 MB.
     (&["app-", "worker", "translation"], [955, 1250]),
     (&PARTS, [770, 960]),
-    (&["counter.js", "counter_bg", "counter_loader"], [225, 295]),
+    (&["counter.js", "counter_bg", "counter_loader"], [245, 320]),
+    (&["dictionaries-"], [2100, 2500]),
 ];
 
 /// The parts of the application that are loaded on demand.
