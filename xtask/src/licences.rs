@@ -111,12 +111,18 @@ fn texts_of(report: &Value, wanted: &BTreeSet<String>) -> anyhow::Result<Texts> 
     for licence in report["licenses"].as_array().into_iter().flatten() {
         for user in licence["used_by"].as_array().into_iter().flatten().map(|user| &user["crate"]) {
             let name = format!("{} v{}", string(&user["name"])?, string(&user["version"])?);
-            if wanted.contains(&name) {
-                add(&string(&licence["text"])?, format!("{name} ({})", string(&licence["id"])?));
+            if !wanted.contains(&name) {
+                continue;
             }
-            if missing.remove(&name) {
-                let folder = PathBuf::from(string(&user["manifest_path"])?).with_file_name("");
-                for path in notices_in(&folder, Path::new(""))? {
+            missing.remove(&name);
+            add(&string(&licence["text"])?, format!("{name} ({})", string(&licence["id"])?));
+
+            // If it has recognised no file, cargo-about gives the licence's template, which lacks the copyright.
+            let covered = if licence["source_path"].is_null() { &[][..] } else { &USUAL_FILES };
+            let folder = PathBuf::from(string(&user["manifest_path"])?).with_file_name("");
+            for path in notices_in(&folder, Path::new(""))? {
+                if !covered.iter().any(|file| path.with_extension("").as_os_str().eq_ignore_ascii_case(file))
+                {
                     add(
                         &String::from_utf8_lossy(&fs::read(folder.join(&path))?),
                         format!("{name}: {}", path.display()),
@@ -133,18 +139,16 @@ fn texts_of(report: &Value, wanted: &BTreeSet<String>) -> anyhow::Result<Texts> 
     Ok(texts)
 }
 
-/// The notices below the folder `inner` of a crate, and its licences other than the [`USUAL_FILES`].
+/// The notices and licences below the folder `inner` of a crate.
 fn notices_in(root: &Path, inner: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(root.join(inner))? {
         let entry = entry?;
         let path = inner.join(entry.file_name());
         let name = entry.file_name().to_string_lossy().into_owned();
-        let is_usual =
-            USUAL_FILES.iter().any(|usual| path.with_extension("").as_os_str().eq_ignore_ascii_case(usual));
         if entry.file_type()?.is_dir() {
             found.extend(notices_in(root, &path)?);
-        } else if name.starts_with("NOTICE") || name.contains("LICENSE") && !is_usual {
+        } else if name.starts_with("NOTICE") || name.contains("LICENSE") {
             found.push(path);
         }
     }

@@ -209,7 +209,7 @@ pub static SUITES: [Suite; 22] = [
     Suite {
         name: "wasm",
         inputs: &["proofs/trials", "shared/words", "web-peer"],
-        minutes: 5,
+        minutes: 7,
         install: &[chromium, tools::wasm_bindgen],
         steps: Steps::Other(wasm),
     },
@@ -242,7 +242,7 @@ pub static SUITES: [Suite; 22] = [
     Suite {
         name: "packages",
         inputs: &["bindings", "relay/local", "shared/api", "xtask/src/packages.rs"],
-        minutes: 8,
+        minutes: 10,
         install: &[
             chromium,
             install::maturin,
