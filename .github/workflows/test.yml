@@ -83,6 +83,8 @@ jobs:
           - browser:5
           - browser:6
           - browser:7
+          - browser:8
+          - browser:9
           - firefox
           - packages
           - windows

@@ -223,7 +223,7 @@ pub static SUITES: [Suite; 22] = [
     Suite {
         name: "browser",
         inputs: &["index.html", "proofs/lab", "relay/wordraft/tests/browser", "web-peer", "xtask/page"],
-        minutes: 14,
+        minutes: 18,
         install: &[chromium, axe],
         steps: Steps::Tests(Page::Whole, "every view and the lab, with accessibility checks"),
     },
