@@ -13,7 +13,7 @@ async fn put(tab: &Tab, key: &str) {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn a_page_keeps_working_when_its_machine_is_dead() {
     let mut machines = start_all([(); 3].map(|()| Machine::local())).await;
     machines[0].room().post("documents?name=garden", "a rose by the sea").await.unwrap().ok();
