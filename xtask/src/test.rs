@@ -49,7 +49,7 @@ pub enum Selection {
 
 impl Selection {
     pub fn parse(arguments: &[String]) -> Result<Selection, String> {
-        let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+        let mut arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
         Ok(match arguments[..] {
             [] => Selection::FirstTier,
             ["--all"] => Selection::All,
@@ -66,7 +66,14 @@ impl Selection {
             _ if arguments.iter().any(|argument| argument.starts_with('-')) => {
                 return Err(format!("test does not take \"{}\"", arguments.join(" ")));
             }
-            _ => Selection::Suites(arguments.into_iter().map(Shard::parse).collect::<Result<_, _>>()?),
+            _ => {
+                // Scripts for earlier releases rely on the whole suite to test the released page and its size.
+                if arguments.contains(&"browser") {
+                    arguments.retain(|name| *name != "released-page");
+                    arguments.insert(0, "released-page");
+                }
+                Selection::Suites(arguments.into_iter().map(Shard::parse).collect::<Result<_, _>>()?)
+            }
         })
     }
 }
@@ -174,6 +181,14 @@ pub fn screenshots(workspace: &Workspace) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_whole_browser_suite_includes_the_released_page() {
+        for (argument, first) in [("browser", "released-page"), ("browser:2", "browser:2")] {
+            let selection = Selection::parse(&[argument.to_owned()]);
+            assert!(matches!(selection, Ok(Selection::Suites(shards)) if shards[0].to_string() == first));
+        }
+    }
 
     #[test]
     fn no_argument_is_ignored() {

@@ -128,7 +128,7 @@ impl Workspace {
 fn compiler_settings() -> Vec<(&'static str, &'static str)> {
     let mut settings = Vec::new();
     if is_ci() {
-        // Nobody edits there, and the caches take time and gigabytes.
+        // CI edits nothing, and the caches take time and gigabytes.
         settings.push(("CARGO_INCREMENTAL", "0"));
     }
     if Path::new("/sys/kernel/mm/transparent_hugepage").exists() {

@@ -1,4 +1,4 @@
-//! What the page and its workers share: their messages, and the handling of failures. Each worker is a crate of its own, so that
+//! What the page and its workers share: their messages, and the handling of failures. Each worker is a separate crate, so that
 //! the page is compiled without the readers of files, and a change to a view rebuilds no worker but the node's.
 //!
 //! A message is a version byte and postcard in a `Uint8Array`, whose buffer is transferred rather than copied. Bulk

@@ -15,7 +15,7 @@ pub fn extraction(choice: &Choice, encoding: Option<&'static Encoding>) -> Extra
 /// The wanted fields of a text that the cluster can store.
 pub fn fields(choice: &Choice, cells: Vec<(String, String)>) -> TextFields {
     let is_left_out = |name: &str| {
-        // In nested data, the columns beside the text lose their common path.
+        // In nested data, the columns next to the text lose their common path.
         choice.left_out.iter().any(|path| {
             path.strip_suffix(name).is_some_and(|start| {
                 start.is_empty()

@@ -41,7 +41,7 @@ pub struct Program {
 }
 
 impl Programs {
-    /// Calls `on_built` with each program as soon as it is there. Cargo continues meanwhile.
+    /// Calls `on_built` with each program as soon as it is built. Cargo continues meanwhile.
     pub fn build(workspace: &Workspace, mut on_built: impl FnMut(&Program)) -> anyhow::Result<Programs> {
         let mut cargo =
             workspace.native(&["test", "--no-run", "--tests", "--message-format=json-render-diagnostics"]);

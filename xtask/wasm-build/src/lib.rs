@@ -181,7 +181,7 @@ impl Part {
             Part::Lab => arguments.push("--package=web-lab"),
         }
         match self {
-            // A link takes one core, so all modules without flags of their own are built together.
+            // A link takes one core, so all modules that need no special flags are built together.
             Part::Workers if is_released => arguments.extend(["--bin=app_split", "--bin=counter"]),
             Part::Lab if is_released => arguments.push("--features=web-lab/split"),
             _ => {}
