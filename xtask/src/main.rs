@@ -12,6 +12,8 @@ mod example;
 mod fuzz;
 mod http;
 mod licences;
+#[cfg(test)]
+mod manifests;
 mod os;
 mod packages;
 mod page;

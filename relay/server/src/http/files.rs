@@ -6,8 +6,8 @@ use base::ids::Hash;
 use std::path::{Component, Path};
 use std::sync::OnceLock;
 
-/// The path of each file, with its content in gzip. Nearly all clients take it as it is.
-pub type Embedded = &'static [(&'static str, &'static [u8])];
+/// The path of each file, with its compressed content.
+pub type Embedded = &'static [(&'static str, Packed)];
 
 static EMBEDDED: OnceLock<Embedded> = OnceLock::new();
 
@@ -18,40 +18,57 @@ pub fn embed(page: Embedded) {
     }
 }
 
-pub(super) enum File {
-    Plain(Bytes),
+/// The program has each file only once, in its smallest form.
+#[derive(Clone, Copy)]
+pub enum Packed {
     Gzip(&'static [u8]),
+    Brotli(&'static [u8]),
+}
+
+pub(super) enum File {
+    InFolder { content: Bytes, brotli: Option<Bytes> },
+    Embedded(Packed),
 }
 
 impl File {
     pub fn hash(&self) -> Hash {
         match self {
-            File::Plain(content) => Hash::of(content),
-            File::Gzip(packed) => Hash::of(packed),
+            File::InFolder { content, .. } => Hash::of(content),
+            File::Embedded(Packed::Gzip(packed) | Packed::Brotli(packed)) => Hash::of(packed),
         }
     }
 
     /// `None` if the program is shutting down.
     pub async fn plain(&self) -> Option<Bytes> {
         match self {
-            File::Plain(content) => Some(content.clone()),
-            File::Gzip(packed) => packed::gunzip(packed).await,
+            File::InFolder { content, .. } => Some(content.clone()),
+            File::Embedded(Packed::Gzip(packed)) => packed::from_gzip(packed).await,
+            File::Embedded(Packed::Brotli(packed)) => packed::from_brotli(packed).await,
         }
     }
 
     /// `None` if the program is shutting down.
     pub async fn gzip(&self) -> Option<Bytes> {
         match self {
-            File::Plain(content) => packed::gzip(content.clone()).await,
-            File::Gzip(packed) => Some(Bytes::from_static(packed)),
+            File::Embedded(Packed::Gzip(packed)) => Some(Bytes::from_static(packed)),
+            _ => packed::to_gzip(self.plain().await?).await,
+        }
+    }
+
+    /// `None` if the build made no such copy. Brotli is too slow to compress on request.
+    pub fn brotli(&self) -> Option<Bytes> {
+        match self {
+            File::InFolder { brotli, .. } => brotli.clone(),
+            File::Embedded(Packed::Brotli(packed)) => Some(Bytes::from_static(packed)),
+            File::Embedded(Packed::Gzip(_)) => None,
         }
     }
 }
 
 pub(super) fn file(name: &str) -> Option<File> {
     match EMBEDDED.get() {
-        Some(page) => page.iter().find(|(path, _)| *path == name).map(|(_, packed)| File::Gzip(packed)),
-        None => read(name).map(File::Plain),
+        Some(page) => page.iter().find(|(path, _)| *path == name).map(|(_, packed)| File::Embedded(*packed)),
+        None => Some(File::InFolder { content: read(name)?, brotli: read(&format!("{name}.br")) }),
     }
 }
 
@@ -66,10 +83,30 @@ fn read(name: &str) -> Option<Bytes> {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+    use std::io::Read as _;
+
+    #[tokio::test]
+    async fn an_embedded_file_is_available_plain_and_in_gzip_however_it_is_stored() {
+        let content = Bytes::from("sail and steam ".repeat(1000));
+        let gzip = packed::to_gzip(content.clone()).await.unwrap().to_vec().leak();
+        let mut brotli = Vec::new();
+        brotli::CompressorReader::new(&content[..], 4096, 5, 22).read_to_end(&mut brotli).unwrap();
+        let brotli = brotli.leak();
+
+        for stored in [Packed::Gzip(gzip), Packed::Brotli(brotli)] {
+            let file = File::Embedded(stored);
+            assert_eq!(file.plain().await.unwrap(), content);
+            assert_eq!(file.gzip().await.unwrap(), gzip[..]);
+        }
+        assert_eq!(File::Embedded(Packed::Brotli(brotli)).brotli().unwrap(), brotli[..]);
+        assert_eq!(File::Embedded(Packed::Gzip(gzip)).brotli(), None);
+    }
+
     #[test]
     fn nothing_but_the_page_is_read() {
         for name in ["../Cargo.toml", "/etc/hostname", "a/../../Cargo.toml"] {
-            assert!(super::file(name).is_none(), "{name}");
+            assert!(file(name).is_none(), "{name}");
         }
     }
 }

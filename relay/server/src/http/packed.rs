@@ -1,6 +1,6 @@
-//! Converts the page's files to and from gzip, which has a third of their size. Each is converted on first use, and cached.
+//! Converts the page's files for clients that do not accept the stored form. Each is converted on first use, and cached.
 //!
-//! The released page also has smaller Brotli copies, which browsers accept only over HTTPS and from localhost.
+//! Gzip has a third of their size. Brotli is smaller still, but browsers accept it only over HTTPS and from localhost.
 
 use axum::body::Bytes;
 use axum::http::{HeaderMap, header};
@@ -18,6 +18,8 @@ const LEVEL: Compression = Compression::new(7);
 /// Only an unoptimised module is larger. It rarely leaves this machine, so it is compressed as quickly as possible.
 const THOROUGH_BYTES_MAX: usize = 8 << 20;
 
+const BROTLI_BUFFER_BYTES: usize = 64 << 10;
+
 /// By the hash of the original.
 static CONVERTED: LazyLock<Mutex<HashMap<Hash, Bytes>>> = LazyLock::new(Mutex::default);
 
@@ -31,13 +33,17 @@ pub fn is_taken(request: &HeaderMap, wanted: &str) -> bool {
     })
 }
 
-pub async fn gzip(content: Bytes) -> Option<Bytes> {
+pub async fn to_gzip(content: Bytes) -> Option<Bytes> {
     let level = if content.len() <= THOROUGH_BYTES_MAX { LEVEL } else { Compression::fast() };
     convert(Hash::of(&content), GzEncoder::new(std::io::Cursor::new(content), level)).await
 }
 
-pub async fn gunzip(packed: &'static [u8]) -> Option<Bytes> {
+pub async fn from_gzip(packed: &'static [u8]) -> Option<Bytes> {
     convert(Hash::of(packed), GzDecoder::new(packed)).await
+}
+
+pub async fn from_brotli(packed: &'static [u8]) -> Option<Bytes> {
+    convert(Hash::of(packed), brotli::Decompressor::new(packed, BROTLI_BUFFER_BYTES)).await
 }
 
 async fn convert(original: Hash, mut converter: impl Read + Send + 'static) -> Option<Bytes> {

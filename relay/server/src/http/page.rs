@@ -78,7 +78,7 @@ fn is_room_link(path: &str) -> bool {
 
 /// `None` if the program is shutting down.
 async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: bool) -> Option<Response> {
-    let brotli = packed::is_taken(request, "br").then(|| super::files::file(&format!("{name}.br"))).flatten();
+    let brotli = file.brotli().filter(|_| packed::is_taken(request, "br"));
     let is_packed = packed::is_taken(request, "gzip");
     let form = match brotli {
         Some(_) => "-br",
@@ -101,7 +101,7 @@ async fn file_response(name: &str, file: File, request: &HeaderMap, is_of_room: 
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type(name)));
     let body = if let Some(brotli) = brotli {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("br"));
-        brotli.plain().await?
+        brotli
     } else if is_packed {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         file.gzip().await?
@@ -218,6 +218,7 @@ pub fn secure(mut response: Response, isolate: bool) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::http::files::Packed;
 
     #[test]
     fn only_hashed_names_may_be_kept_for_ever() {
@@ -240,13 +241,13 @@ mod tests {
     #[tokio::test]
     async fn an_embedded_page_is_unpacked_for_its_policy_and_for_clients_without_gzip() {
         let html = &b"<script>start()</script>"[..];
-        let packed: &[u8] = packed::gzip(html.into()).await.unwrap().to_vec().leak();
+        let packed: &[u8] = packed::to_gzip(html.into()).await.unwrap().to_vec().leak();
 
         for (accepted, expected) in [("gzip", packed), ("identity", html)] {
             let request =
                 HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(accepted))]);
-            let (head, body) =
-                file_response(INDEX, File::Gzip(packed), &request, true).await.unwrap().into_parts();
+            let file = File::Embedded(Packed::Gzip(packed));
+            let (head, body) = file_response(INDEX, file, &request, true).await.unwrap().into_parts();
             assert_eq!(head.headers.contains_key(header::CONTENT_ENCODING), accepted == "gzip");
             assert!(head.headers[header::CONTENT_SECURITY_POLICY].to_str().unwrap().contains("sha256-DIm7"));
             assert_eq!(axum::body::to_bytes(body, 1000).await.unwrap(), expected);
