@@ -111,6 +111,10 @@ fn build_parts(workspace: &Workspace, profile: &str, parts: &[Part]) -> anyhow::
     let target = ensure_target(workspace)?;
     let names: Vec<&str> = parts.iter().map(|part| part.name()).collect();
     let step = Step::begin("Page", &format!("compiling to Wasm, into dist/: {}", names.join(", ")));
+    // `cargo xtask run` may still be building the workers when the tests begin.
+    std::fs::create_dir_all(workspace.target())?;
+    let lock = std::fs::File::create(workspace.target().join("page.lock"))?;
+    lock.lock().context("cannot wait for other builds of the page")?;
 
     wasm_build::compile_and_assemble(
         parts,
@@ -221,6 +225,10 @@ mod tests {
         let mut selection = part.build(profile);
         selection
             .retain(|argument| argument.starts_with("--package=") || argument.starts_with("--features="));
+        crates_in(&selection)
+    }
+
+    fn crates_in(selection: &[&str]) -> BTreeSet<String> {
         let mut tree = Workspace::find(false).unwrap().cargo(&["tree", "--locked", "--target", WASM_TARGET]);
         tree.args(["--edges=normal,build", "--prefix=none", "--format={p} {f}"]).args(selection);
         printed_by(&mut tree)
@@ -247,6 +255,20 @@ mod tests {
             let changed = &crates_of(Part::Application, profile) - &crates_of(Part::Workers, profile);
             let names: Vec<&str> = changed.iter().filter_map(|line| line.split(' ').next()).collect();
             assert_eq!(names, expected, "{profile}");
+        }
+    }
+
+    #[test]
+    fn the_modules_that_trunk_builds_share_their_crates() {
+        let index = include_str!("../../index.html");
+        assert_eq!(index.matches("rel=\"rust\"").count(), index.matches("\"bridge/trunk\"").count());
+
+        let mut workers = crates_of(Part::Workers, DEV_PROFILE);
+        workers.retain(|line| !line.starts_with("web-bridge "));
+        for package in ["web-peer", "web-counter", "web-files", "web-answers"] {
+            let changed = &crates_in(&["--package", package, "--features=bridge/trunk"]) - &workers;
+            let names: Vec<&str> = changed.iter().filter_map(|line| line.split(' ').next()).collect();
+            assert_eq!(names, ["web-bridge"], "{package}");
         }
     }
 

@@ -14,12 +14,17 @@ use wasm_build::Part;
 /// Where trunk downloads wasm-bindgen.
 const DOWNLOADS: &str = "github.com:443";
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(3);
+/// Gives the hook an assembler. If trunk runs with another toolchain than we do, the hook would compile its own.
+const ASSEMBLER_VARIABLE: &str = "WORDRAFT_ASSEMBLER";
 
 /// Runs before each of trunk's builds.
 pub fn hook(workspace: &Workspace) -> anyhow::Result<()> {
     page::ensure_target(workspace)?;
     if let Some(staging) = std::env::var_os("TRUNK_STAGING_DIR") {
-        let assembler = page::build_assembler(workspace, wasm_build::DEV_PROFILE)?;
+        let assembler = match std::env::var_os(ASSEMBLER_VARIABLE) {
+            Some(built) => built.into(),
+            None => page::build_assembler(workspace, wasm_build::DEV_PROFILE)?,
+        };
         check(workspace.command(assembler).arg("dictionaries").arg(staging))?;
     }
     provide_wasm_bindgen(workspace)
@@ -65,6 +70,7 @@ pub fn compare(workspace: &Workspace) -> anyhow::Result<()> {
     page::build_dev(workspace, &Part::WITHOUT_LAB)?;
     let mut trunk = workspace.command("trunk");
     page::ensure_target(workspace)?.prepare(&mut trunk);
+    trunk.env(ASSEMBLER_VARIABLE, page::build_assembler(workspace, wasm_build::DEV_PROFILE)?);
     let built = workspace.emptied("trunk-files")?;
     // Trunk takes NO_COLOR=1, as many set it, for a wrong value of its option.
     check(trunk.env_remove("NO_COLOR").args(["build", "--dist"]).arg(&built))?;

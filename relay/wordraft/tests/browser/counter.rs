@@ -33,6 +33,7 @@ enum ToCounter {
 enum FromCounter {
     Output { _ticket: Ticket, _name: BlockName },
     Done { _ticket: Ticket, result: Result<TaskOutput, ComputeError> },
+    Reserved,
     Crashed { message: String },
 }
 

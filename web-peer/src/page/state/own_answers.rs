@@ -142,6 +142,7 @@ impl Answers {
                 }
             }
             Ok((FromAnswers::Unknown { id }, _)) => _ = self.pending.remove(&id),
+            Ok((FromAnswers::Reserved, _)) => {}
             Ok((FromAnswers::Crashed { message }, _)) => self.fail(&message),
             Err(error) => self.fail(&error.to_string()),
         }
