@@ -40,9 +40,13 @@ pub fn name(target: Target) -> String {
 
 pub fn dist(workspace: &Workspace, target: Target) -> anyhow::Result<Built> {
     target.install(workspace)?;
-    let program = program(workspace, target)?;
-    let (package, name) = (packages::folder(workspace), name(target));
+    let package = packages::folder(workspace);
+    let name = name(target);
     let directory = workspace.emptied(&format!("package/{name}"))?;
+    // This can fail, so it comes before the long build.
+    licences::write(workspace, &licences::PROGRAM, &directory)?;
+
+    let program = program(workspace, target)?;
     fill(workspace, target, &program, &directory)?;
     // Python makes both kinds of archive on every system.
     let (module, ending) = if target.is_windows() { ("zipfile", "zip") } else { ("tarfile", "tar.gz") };
@@ -75,7 +79,6 @@ fn fill(workspace: &Workspace, target: Target, program: &Path, directory: &Path)
     for file in ARCHIVE_FILES.iter().chain(LINUX_FILES.iter().filter(|_| target.has_glibc())) {
         copy_into(&workspace.root().join(file), directory)?;
     }
-    licences::write(workspace, &["wordraft", licences::PAGE], directory)?;
     licences::check_package(workspace, directory)?;
     if target.is_windows() {
         return Ok(());

@@ -15,10 +15,15 @@ pub const FILE: &str = "LICENSE-THIRD-PARTY.txt";
 pub const OWN: [&str; 2] = ["LICENSE-APACHE", "LICENSE-MIT"];
 /// The packages of the page.
 pub const PAGE: &str = "web-*";
+/// The packages of the program, which contains the page.
+pub const PROGRAM: [&str; 2] = ["wordraft", PAGE];
 
 const SETTINGS: &str = ".cargo/about.toml";
 const PREFACE: &str = "wordraft is built with the following software, under these licences and notices.\n\
                        It also contains Rust's standard library (MIT or Apache-2.0).\n";
+
+/// The name of a file with a notice or a licence contains one of these.
+const NOTICE_NAMES: [&str; 6] = ["COPYING", "COPYRIGHT", "LICENCE", "LICENSE", "NOTICE", "license-"];
 
 /// Where a crate has its own licences, among which cargo-about chooses.
 const USUAL_FILES: [&str; 4] = ["LICENSE", "LICENSE-APACHE", "LICENSE-MIT", "UNLICENSE"];
@@ -148,7 +153,7 @@ fn notices_in(root: &Path, inner: &Path) -> std::io::Result<Vec<PathBuf>> {
         let name = entry.file_name().to_string_lossy().into_owned();
         if entry.file_type()?.is_dir() {
             found.extend(notices_in(root, &path)?);
-        } else if name.starts_with("NOTICE") || name.contains("LICENSE") {
+        } else if NOTICE_NAMES.iter().any(|part| name.contains(part)) {
             found.push(path);
         }
     }

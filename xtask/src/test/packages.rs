@@ -17,6 +17,9 @@ pub fn test(run: &mut Run) -> anyhow::Result<()> {
     let programs = run.programs()?;
     let Run { workspace, tally, .. } = run;
     tally.check("Packaged crates", "they must compile by themselves", || crates(workspace));
+    tally.check("Program's licences", "each dependency must have one", || {
+        licences::write(workspace, &licences::PROGRAM, &workspace.emptied("package-tests/program")?)
+    });
     tally.check("npm package", "in Node and in Chromium, and its types", || javascript(workspace));
     // One of these tests compares all interfaces, so it needs the npm package.
     tally.check("Python package", "the wheel, its docstrings and the notebook", || python(workspace));
