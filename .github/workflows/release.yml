@@ -31,6 +31,8 @@ jobs:
       - uses: Swatinem/rust-cache@v2
         with:
           key: ${{ matrix.system }}
+          # A tag finds the cache of a run on main, but no other run would find the tag's.
+          save-if: ${{ github.ref_name == 'main' }}
       - run: cargo xtask release
       - uses: actions/upload-artifact@v7
         with:

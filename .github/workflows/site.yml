@@ -24,6 +24,8 @@ jobs:
           persist-credentials: false
       - run: rustup update stable --no-self-update
       - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref_name == 'main' }}
       - run: cargo xtask site
       - uses: actions/upload-pages-artifact@v5
         with:

@@ -111,7 +111,8 @@ jobs:
         with:
           shared-key: ${{ matrix.suite == 'released-page' && 'released-page' || 'suites' }}
           save-if: ${{ github.ref_name == 'main' && (matrix.suite == 'released-page' || matrix.suite == 'browser:1') }}
-      - run: cargo xtask test ${{ matrix.suite }}
+      # After the released page, Firefox tests that one too.
+      - run: cargo xtask test ${{ matrix.suite }} ${{ matrix.suite == 'released-page' && 'firefox' || '' }}
 
   oldest-rust:
     runs-on: ubuntu-24.04

@@ -138,7 +138,7 @@ fn python(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     })
 }
 
-/// Measures what more members gain. The latest release is a peer here, so both programs have its profile.
+/// Measures what more members gain. The latest release is a peer here, so both programs are built as `cargo install` does.
 fn scale(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
     let text = download(workspace, "english", 60_000_000)?;
     let chromium = test_tools::chromium(workspace)?;

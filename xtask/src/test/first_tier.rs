@@ -49,7 +49,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     let mut page = None;
     if chromium.is_some() {
         let build = background::xtask(workspace, &["page", "--dev"])?;
-        page = Some(Background::start(workspace, "page", build, Priority::Lowest)?);
+        page = Some(Background::start(workspace, "page-for-tests", build, Priority::Lowest)?);
     }
 
     let is_affected = |program: &Program| match program.name.as_str() {
@@ -96,7 +96,7 @@ fn native_tests(run: &mut Run, programs: &Programs, is_affected: impl Fn(&Progra
     run.tally.tests("Units", "functions, protocols and properties", units);
 }
 
-/// Runs the simulator that was built with the tests, which has debug assertions.
+/// Runs the simulator that was built with the tests, which checks for overflows.
 pub fn simulator(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
 }

@@ -2,7 +2,7 @@
 
 use super::{Run, filters, first_tier, lints, packages, platforms};
 use crate::test_tools as install;
-use crate::workspace::{Workspace, check};
+use crate::workspace::{Workspace, check, is_ci};
 use crate::{api_clients, bench, compatibility, cross, page, tools, trunk};
 use anyhow::ensure;
 use std::fmt;
@@ -417,12 +417,17 @@ fn axe(workspace: &Workspace) -> anyhow::Result<()> {
 fn compatibility(Run { workspace, tally, .. }: &mut Run) -> anyhow::Result<()> {
     let why = "the crates and packages offer everything that the last release did";
     tally.check("Compatibility", why, || compatibility::check(workspace));
-    if compatibility::can_list_additions(workspace) {
+
+    let other_format = "this rustdoc writes another JSON format than xtask reads";
+    let can_list = compatibility::can_list_additions(workspace);
+    // If CI skipped this, new items would become promises unnoticed.
+    if can_list || is_ci() {
         tally.check("New promises", "each new public item must be listed", || {
+            ensure!(can_list, "{other_format}: update xtask/src/compatibility/rust_api.rs");
             compatibility::check_additions(workspace)
         });
     } else {
-        tally.skip("New promises", "this rustdoc writes another JSON format than xtask reads");
+        tally.skip("New promises", other_format);
     }
     Ok(())
 }

@@ -56,6 +56,7 @@ pub fn run(run: &mut Run, start: Start) -> anyhow::Result<()> {
 
         let started = Instant::now();
         suites::run_each(run, [waiting[0]].into_iter())?;
+        run.page = reusable(run.page);
         if !run.tally.is_green() {
             break;
         }
@@ -67,6 +68,11 @@ pub fn run(run: &mut Run, start: Start) -> anyhow::Result<()> {
         run.tally.remark(format!("Next in turn: cargo xtask test {}", names_of(&waiting)));
     }
     Ok(save(&file, &waiting, &passed)?)
+}
+
+/// Later shards do not use the released page. If one failed only there, it would pass in the next run, where it comes first.
+fn reusable(built: Page) -> Page {
+    if built == Page::Released { Page::None } else { built }
 }
 
 fn names_of(shards: &[Shard]) -> String {
@@ -131,7 +137,7 @@ mod tests {
                 while let Some(position) = start.next(&waiting, spent, built) {
                     let shard = waiting.remove(position);
                     spent += start.estimate(shard, built);
-                    built = built.max(shard.suite.page());
+                    built = reusable(built.max(shard.suite.page()));
                     if unseen.remove(&shard.to_string()) {
                         forecast.runs = forecast.runs.max(number);
                     }

@@ -66,7 +66,7 @@ async fn dropped_files_are_read_by_their_kind() {
 
 /// Only a dictionary tells the words apart, and each tab loads it when it gets a part of the text.
 #[tokio::test]
-#[ignore = "needs Chromium: cargo xtask test browser"]
+#[ignore = "needs Chromium: cargo xtask test released-page"]
 async fn tabs_count_a_text_without_spaces() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("school.txt");
