@@ -35,6 +35,8 @@ const WORKERS: [&str; 2] = ["--package=web-files", "--package=web-answers"];
 const LESS_INLINING: &str = "-Cllvm-args=-inline-threshold=-14900";
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
+/// Debian's compiler uses glibc's allocator. With these settings, its heap grows in huge pages, which saves most page faults.
+const DEBIAN_HUGE_PAGES: &str = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=0x4000000";
 /// Debian 12 uses the first name, later releases the second.
 const LINKERS: [&str; 2] = ["wasm-ld-14", "wasm-ld"];
 const PAGE_SOURCES: [&str; 12] = [
@@ -119,6 +121,7 @@ impl WasmTarget {
         command
             .env("CARGO", DEBIAN_CARGO)
             .env("RUSTC", DEBIAN_RUSTC)
+            .env("GLIBC_TUNABLES", DEBIAN_HUGE_PAGES)
             // Allows the unstable build-std on a stable compiler.
             .env("RUSTC_BOOTSTRAP", "1")
             .env("CARGO_UNSTABLE_BUILD_STD", "std,panic_abort")
