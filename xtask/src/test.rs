@@ -14,11 +14,10 @@ mod suites;
 mod tally;
 mod turns;
 
-use crate::workspace::{Step, Workspace, check};
+use crate::workspace::{Workspace, check};
 use crate::{page, test_tools};
-use anyhow::Context as _;
 use changes::Changes;
-use programs::{Program, Programs};
+use programs::Programs;
 use std::process::ExitCode;
 use std::time::Duration;
 use suites::{SUITES, Shard};
@@ -90,28 +89,13 @@ pub struct Run<'a> {
 impl Run<'_> {
     /// Builds the test programs, once.
     fn programs(&mut self) -> anyhow::Result<Programs> {
-        match &self.programs {
-            Some(programs) => Ok(programs.clone()),
-            None => self.build_programs(|_| false),
+        if let Some(programs) = &self.programs {
+            return Ok(programs.clone());
         }
-    }
 
-    /// Runs the tests of an urgent program as soon as that is built.
-    fn build_programs(&mut self, is_urgent: impl Fn(&Program) -> bool) -> anyhow::Result<Programs> {
-        let step = Step::begin("Build", "the program and its tests");
-        let built = Programs::build(self.workspace, |program| {
-            if is_urgent(program) {
-                let title = format!("Changed: {}", program.name);
-                self.tally.tests(
-                    &title,
-                    "its tests run while the rest is built",
-                    [program.regular(self.workspace)],
-                );
-            }
-        });
-
-        self.programs = self.tally.end("Build", step, built);
-        self.programs.clone().context("the steps after \"Build\" did not run")
+        let programs =
+            self.tally.must("Build", "the program and its tests", || Programs::build(self.workspace))?;
+        Ok(self.programs.insert(programs).clone())
     }
 }
 

@@ -28,7 +28,17 @@ const MANUAL: &str = "relay/server";
 #[derive(Clone)]
 pub enum Changes {
     Everything,
-    Files { files: Vec<String>, dependencies: BTreeMap<String, Vec<String>> },
+    Files { files: Vec<String>, packages: Packages },
+}
+
+/// By their folders.
+type Packages = BTreeMap<String, Package>;
+
+#[derive(Clone)]
+pub struct Package {
+    name: String,
+    /// The folders of the workspace's packages that it or its tests use.
+    dependencies: Vec<String>,
 }
 
 impl Changes {
@@ -45,7 +55,7 @@ impl Changes {
             !files.is_empty(),
             "nothing has changed since {commit}. To test the last commit: cargo xtask test --changed HEAD~1"
         );
-        let changes = Changes::Files { files, dependencies: dependencies(workspace)? };
+        let changes = Changes::Files { files, packages: packages(workspace)? };
         Ok(if changes.touch(&SETTINGS) { Changes::Everything } else { changes })
     }
 
@@ -67,11 +77,11 @@ impl Changes {
 
     /// Whether the package or one that it depends on has changed.
     pub fn affect(&self, package: &str) -> bool {
-        let Changes::Files { files, dependencies } = self else { return true };
+        let Changes::Files { files, packages } = self else { return true };
         let mut needed = vec![package];
         let mut next = 0;
         while let Some(package) = needed.get(next).copied() {
-            for dependency in dependencies.get(package).into_iter().flatten() {
+            for dependency in packages.get(package).into_iter().flat_map(|package| &package.dependencies) {
                 if !needed.contains(&dependency.as_str()) {
                     needed.push(dependency);
                 }
@@ -89,11 +99,18 @@ impl Changes {
         files.iter().any(|file| self.owner_of(file) == Some(package))
     }
 
+    /// The names of the packages whose own files have changed.
+    pub fn package_names(&self) -> Vec<&str> {
+        let Changes::Files { packages, .. } = self else { return Vec::new() };
+        let changed = packages.iter().filter(|(folder, _)| self.are_in(folder));
+        changed.map(|(_, package)| package.name.as_str()).collect()
+    }
+
     fn owner_of(&self, file: &str) -> Option<&str> {
-        let Changes::Files { dependencies, .. } = self else { return None };
+        let Changes::Files { packages, .. } = self else { return None };
         // Packages lie inside others, such as `shared/raft` in `shared`.
-        let packages = dependencies.keys().map(String::as_str);
-        packages.filter(|folder| is_in(file, &[folder])).max_by_key(|folder| folder.len())
+        let folders = packages.keys().map(String::as_str);
+        folders.filter(|folder| is_in(file, &[folder])).max_by_key(|folder| folder.len())
     }
 }
 
@@ -110,14 +127,17 @@ pub fn folder_of(workspace: &Workspace, manifest: &Path) -> String {
     folder.strip_prefix(workspace.root()).unwrap_or(folder).to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 
-/// The packages of the workspace, each with those of them that it or its tests use.
-fn dependencies(workspace: &Workspace) -> anyhow::Result<BTreeMap<String, Vec<String>>> {
+fn packages(workspace: &Workspace) -> anyhow::Result<Packages> {
     let metadata = printed_by(&mut workspace.cargo(&["metadata", "--no-deps", "--format-version=1"]))?;
     let metadata: Value = serde_json::from_str(&metadata)?;
     let package = |package: &Value| {
         let paths = package["dependencies"].as_array()?.iter().filter_map(|it| it["path"].as_str());
         let folders = paths.map(|path| folder_of(workspace, &Path::new(path).join("Cargo.toml")));
-        Some((folder_of(workspace, Path::new(package["manifest_path"].as_str()?)), folders.collect()))
+        let folder = folder_of(workspace, Path::new(package["manifest_path"].as_str()?));
+        Some((
+            folder,
+            Package { name: package["name"].as_str()?.to_owned(), dependencies: folders.collect() },
+        ))
     };
     let packages = metadata["packages"].as_array().and_then(|all| all.iter().map(package).collect());
     packages.context("cargo's metadata has changed")
@@ -128,10 +148,10 @@ mod tests {
     use super::*;
 
     fn affected_by(file: &str) -> Vec<String> {
-        let dependencies = dependencies(&Workspace::find(false).unwrap()).unwrap();
-        let packages: Vec<_> = dependencies.keys().cloned().collect();
-        let changes = Changes::Files { files: vec![file.to_owned()], dependencies };
-        packages.into_iter().filter(|package| changes.affect(package)).collect()
+        let packages = packages(&Workspace::find(false).unwrap()).unwrap();
+        let folders: Vec<_> = packages.keys().cloned().collect();
+        let changes = Changes::Files { files: vec![file.to_owned()], packages };
+        folders.into_iter().filter(|package| changes.affect(package)).collect()
     }
 
     #[test]
@@ -147,12 +167,13 @@ mod tests {
 
     #[test]
     fn a_change_is_in_its_innermost_package() {
-        let dependencies = dependencies(&Workspace::find(false).unwrap()).unwrap();
-        let changes = Changes::Files { files: vec!["shared/node/src/lib.rs".to_owned()], dependencies };
+        let packages = packages(&Workspace::find(false).unwrap()).unwrap();
+        let changes = Changes::Files { files: vec!["shared/node/src/lib.rs".to_owned()], packages };
         assert_eq!(
             ["shared/node", "shared", "relay/server"].map(|it| changes.are_in(it)),
             [true, false, false]
         );
+        assert_eq!(changes.package_names(), ["wordraft-node"]);
     }
 
     #[test]

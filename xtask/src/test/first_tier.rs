@@ -3,7 +3,7 @@
 //! Tests with processes mostly wait, so the page is built while they run.
 
 use super::changes::Changes;
-use super::programs::{Program, Programs};
+use super::programs::{self, Program, Programs};
 use super::{Run, filters, lints};
 use crate::background::{self, Background};
 use crate::os::Priority;
@@ -40,11 +40,17 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         || run.tally.check("Chromium", "finding it and its driver", || test_tools::chromium(workspace));
     let chromium = affects_tabs.then(find_chromium).flatten();
 
-    // The changed crates are the likeliest to fail, and the first to be built. Tests with processes need the program, which is the last.
-    let is_urgent = |program: &Program| {
-        changes.are_in(&program.package) && program.has_tests && !program.starts_processes()
-    };
-    let programs = run.build_programs(is_urgent)?;
+    // The changed crates are the likeliest to fail. Tests with processes take minutes, so they stay with the others.
+    let runs_first = |program: &Program| changes.are_in(&program.package) && !program.starts_processes();
+    let mut changed = changes.package_names();
+    changed.retain(|package| programs::is_in_first_tier(package));
+    if !changed.is_empty() {
+        let build = || Programs::build_only(workspace, &changed);
+        let programs = run.tally.must("Build, changed", "the tests of the changed packages", build)?;
+        run.tally.tests("Changed", &changed.join(", "), programs.regular(workspace, runs_first));
+    }
+
+    let programs = run.programs()?;
     run.tally.check("Format", "checking with rustfmt", || lints::format(workspace));
     let mut page = None;
     if chromium.is_some() {
@@ -54,7 +60,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
 
     let is_affected = |program: &Program| match program.name.as_str() {
         "servers" => affects_cluster,
-        _ => changes.affect(&program.package) && !is_urgent(program),
+        _ => changes.affect(&program.package) && !runs_first(program),
     };
     native_tests(run, &programs, is_affected);
     if !affects_cluster && changes.affect("relay/server") {

@@ -12,13 +12,13 @@ use crate::workspace::{Workspace, printed_by};
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Packages whose dependencies are slow to build. The suites `model` and `packages` test them, through their `tests` folders only.
 pub const SLOW_PACKAGES: [&str; 3] =
     ["--exclude=model", "--exclude=wordraft-python", "--exclude=wordraft-javascript"];
+const BUILD: [&str; 4] = ["test", "--no-run", "--tests", "--message-format=json-render-diagnostics"];
 const COMMAND: &str = "cargo xtask test";
 /// More threads than a small machine has cores, because tests with processes mostly wait.
 const PROCESS_THREADS: &str = "4";
@@ -32,7 +32,7 @@ pub struct Program {
     pub package: String,
     pub name: String,
     is_integration_test: bool,
-    pub has_tests: bool,
+    has_tests: bool,
     path: PathBuf,
     /// The ignored tests that a suite runs, by its name. `None` is the first tier.
     suites: BTreeMap<Option<&'static str>, Vec<String>>,
@@ -41,30 +41,33 @@ pub struct Program {
 }
 
 impl Programs {
-    /// Calls `on_built` with each program as soon as it is built. Cargo continues meanwhile.
-    pub fn build(workspace: &Workspace, mut on_built: impl FnMut(&Program)) -> anyhow::Result<Programs> {
-        let mut cargo =
-            workspace.native(&["test", "--no-run", "--tests", "--message-format=json-render-diagnostics"]);
-        let mut cargo =
-            cargo.args(SLOW_PACKAGES).stdout(Stdio::piped()).spawn().context("cannot start cargo")?;
-
-        let mut programs = Vec::new();
-        for line in BufReader::new(cargo.stdout.take().expect("it is piped")).lines() {
-            let message: Value = serde_json::from_str(&line?).unwrap_or_default();
-            if message["profile"]["test"] == true {
-                let program = Program::read(workspace, &message)?;
-                on_built(&program);
-                programs.push(program);
-            }
-        }
-        let status = cargo.wait()?;
-        ensure!(status.success(), "cargo ended with {status}");
-
-        programs.sort_by(|one, other| (&one.package, &one.name).cmp(&(&other.package, &other.name)));
+    pub fn build(workspace: &Workspace) -> anyhow::Result<Programs> {
+        let Programs(programs) = Programs::built_by(workspace, workspace.native(&BUILD).args(SLOW_PACKAGES))?;
         for suite in suites::with_ignored_tests().map(Some).chain([None]) {
             let has_tests = programs.iter().any(|program| program.suites.contains_key(&suite));
             ensure!(has_tests, "no ignored test names `{COMMAND} {}`", suite.unwrap_or_default());
         }
+        Ok(Programs(programs))
+    }
+
+    /// Only the tests of these packages. In a full build, cargo would put them off until it has compiled the packages' dependents.
+    pub fn build_only(workspace: &Workspace, packages: &[&str]) -> anyhow::Result<Programs> {
+        Programs::built_by(workspace, workspace.cargo(&BUILD).args(selection_of(packages)))
+    }
+
+    fn built_by(workspace: &Workspace, cargo: &mut Command) -> anyhow::Result<Programs> {
+        let output = cargo.stderr(Stdio::inherit()).output().context("cannot start cargo")?;
+        ensure!(output.status.success(), "cargo ended with {}", output.status);
+
+        let mut programs = Vec::new();
+        for line in String::from_utf8_lossy(&output.stdout).lines() {
+            let message: Value = serde_json::from_str(line).unwrap_or_default();
+            if message["profile"]["test"] == true {
+                programs.push(Program::read(workspace, &message)?);
+            }
+        }
+
+        programs.sort_by(|one, other| (&one.package, &one.name).cmp(&(&other.package, &other.name)));
         Ok(Programs(programs))
     }
 
@@ -154,7 +157,7 @@ impl Program {
     }
 
     /// The tests that `cargo test` would run. Those that are only run by hand are reported as skipped.
-    pub fn regular(&self, workspace: &Workspace) -> Command {
+    fn regular(&self, workspace: &Workspace) -> Command {
         let mut command = self.command(workspace);
         command.arg("--exact").args(self.suites.values().flatten().flat_map(|name| ["--skip", name]));
         command
@@ -174,6 +177,18 @@ impl Program {
         costs::report_times(&mut command);
         command
     }
+}
+
+/// Whether the first tier builds this package's tests.
+pub fn is_in_first_tier(package: &str) -> bool {
+    !package.starts_with("web-") && !SLOW_PACKAGES.contains(&format!("--exclude={package}").as_str())
+}
+
+/// Selects these packages, with the features that [`Workspace::native`] gives them.
+fn selection_of<'a>(packages: &[&'a str]) -> Vec<&'a str> {
+    let mut arguments = vec!["--locked", "--no-default-features", "--package", "features"];
+    arguments.extend(packages.iter().flat_map(|package| ["--package", package]));
+    arguments
 }
 
 /// Parses lines such as `test a::b ... ignored, needs Firefox: cargo xtask test firefox`.
@@ -206,6 +221,7 @@ fn suites_in(output: &str) -> anyhow::Result<BTreeMap<Option<&'static str>, Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     #[test]
     fn the_reason_of_an_ignored_test_names_its_suite() {
@@ -273,5 +289,19 @@ mod tests {
             changed.is_empty(),
             "add the dev-dependency that changes them to relay/testkit: {changed:#?}"
         );
+    }
+
+    #[test]
+    fn the_tests_of_a_changed_package_share_their_crates_with_the_full_build() {
+        let workspace = Workspace::find(false).unwrap();
+        let crates = |cargo: &mut Command| -> BTreeSet<String> {
+            let tree = printed_by(cargo.args(["--prefix=none", "--format={p} {f}"])).unwrap();
+            tree.replace(" (*)", "").lines().map(str::to_owned).collect()
+        };
+
+        let whole = crates(workspace.native(&["tree"]).args(SLOW_PACKAGES));
+        let alone = crates(workspace.cargo(&["tree"]).args(selection_of(&[])));
+        let changed = &alone - &whole;
+        assert!(changed.is_empty(), "xtask/features needs the packages that add features to {changed:#?}");
     }
 }

@@ -68,11 +68,7 @@ impl Tally {
     /// Runs a check that counts as one test. A failure is printed and recorded, but does not stop the run.
     pub fn check<T>(&mut self, title: &str, why: &str, run: impl FnOnce() -> anyhow::Result<T>) -> Option<T> {
         let step = Step::begin(title, why);
-        self.end(title, step, run())
-    }
-
-    /// Like [`Tally::check`], for a step during which others were recorded.
-    pub fn end<T>(&mut self, title: &str, step: Step, outcome: anyhow::Result<T>) -> Option<T> {
+        let outcome = run();
         match &outcome {
             Ok(_) => self.record(title, ONE_PASSED, step.elapsed()),
             Err(error) if error.is::<Declined>() => self.skip(title, &format!("{error:#}")),
