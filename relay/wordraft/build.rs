@@ -1,4 +1,4 @@
-//! Embeds the page in release builds. This is the last crate, so all others are compiled while the page is built.
+//! Embeds the page in release builds, and keeps the program small. This is the last crate, so all others are compiled while the page is built.
 
 use flate2::Compression;
 use flate2::write::GzEncoder;

@@ -139,19 +139,24 @@ async fn the_saved_answers_and_a_pupils_hand_in_of_every_release_are_shown() {
     }
 }
 
+async fn released_relay_with_a_class() -> TestRelay {
+    let relay = TestRelay::start_program(&archive::released_program(), 1, &[]).await;
+    class_room(&relay, "create").await;
+    relay
+}
+
+/// Runs `wordraft rooms VERB` for the class's room.
+async fn class_room(relay: &TestRelay, verb: &str) -> Value {
+    testkit::wordraft(&["rooms", verb, "Español 7b", "--json", "--relay", &relay.link()], b"").await.json()
+}
+
 /// A pupil has handed in a text, and the teacher has saved its word list and a concordance.
 #[tokio::test]
 #[ignore = "it makes a store: cargo xtask store COMMIT"]
 async fn a_store_is_made_by_a_class() {
     const PATH: &str = "return location.pathname + location.search";
-    let relay = TestRelay::start_program(&archive::released_program(), 1, &[]).await;
-    let rooms = async |verb| {
-        testkit::wordraft(&["rooms", verb, "Español 7b", "--json", "--relay", &relay.link()], b"")
-            .await
-            .json()
-    };
-    rooms("create").await;
-    let link = rooms("link").await["link"].as_str().expect("a link").to_owned();
+    let relay = released_relay_with_a_class().await;
+    let link = class_room(&relay, "link").await["link"].as_str().expect("a link").to_owned();
     let fragment = |link: &str| link[link.find('#').unwrap_or(link.len())..].to_owned();
 
     let laptop = Browser::start().await;
@@ -186,14 +191,8 @@ async fn a_store_is_made_by_a_class() {
 #[tokio::test]
 #[ignore = "it makes a store: cargo xtask store COMMIT"]
 async fn a_store_is_made_by_a_visitor() {
-    let relay = TestRelay::start_program(&archive::released_program(), 1, &[]).await;
-    let rooms = async |verb| {
-        testkit::wordraft(&["rooms", verb, "Español 7b", "--json", "--relay", &relay.link()], b"")
-            .await
-            .json()
-    };
-    rooms("create").await;
-    let code = rooms("code").await;
+    let relay = released_relay_with_a_class().await;
+    let code = class_room(&relay, "code").await;
 
     let browser = Browser::start().await;
     let tab = browser.open(&relay.http().url("join")).await;
