@@ -1,4 +1,4 @@
-//! Embeds the page in release builds, and keeps the program small. This is the last crate, so all others are compiled while the page is built.
+//! Embeds the page in release builds, and keeps them small. This is the last crate, so all others are compiled while the page is built.
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -6,11 +6,19 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, io};
 
+/// Options of the linker that each save megabytes.
+const SMALLER_LINKS: [&str; 2] = [
+    // Keeps one of several identical functions, as the instances of generic ones often are. GNU ld lacks this.
+    "-Wl,--icf=all",
+    // Stores relocations as bitmaps. This needs glibc 2.36.
+    "-Wl,-z,pack-relative-relocs",
+];
+
 /// Writes a Rust expression for `server::http::files::embed`.
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
-    fold_identical_code(&out)?;
+    shrink_program(&out)?;
 
     let mut entries = Vec::new();
     if wasm_build::embeds_page() {
@@ -55,25 +63,28 @@ fn compress(folder: &Path, prefix: &str, out: &Path) -> io::Result<Vec<String>> 
     Ok(entries)
 }
 
-/// Makes the linker keep only one of several identical functions, if it can. The instances of generic functions are often identical.
-///
-/// LLD and gold have this option, but GNU ld rejects it. Only a trial tells which of them this compiler uses.
-fn fold_identical_code(out: &Path) -> io::Result<()> {
-    const FOLD: &str = "-Wl,--icf=all";
+/// Passes those of [`SMALLER_LINKS`] to the linker that work on this machine. Only a trial tells which linker and C library it has.
+fn shrink_program(out: &Path) -> io::Result<()> {
     let variable = |name| env::var(name).unwrap_or_default();
-    let is_native_linux =
-        variable("TARGET") == variable("HOST") && variable("CARGO_CFG_TARGET_OS") == "linux";
-    if variable("PROFILE") != "release" || !is_native_linux || env::var_os("RUSTC_LINKER").is_some() {
+    // Packages name a linker, and have to run on older systems than this one.
+    let is_for_this_machine = variable("TARGET") == variable("HOST") && env::var_os("RUSTC_LINKER").is_none();
+    if variable("PROFILE") != "release" || !variable("TARGET").ends_with("linux-gnu") || !is_for_this_machine
+    {
         return Ok(());
     }
 
-    let trial = out.join("trial.rs");
-    fs::write(&trial, "fn main() {}")?;
-    let mut rustc = Command::new(variable("RUSTC"));
-    rustc.args(variable("CARGO_ENCODED_RUSTFLAGS").split_terminator('\x1f'));
-    rustc.arg(format!("-Clink-arg={FOLD}")).arg(trial).current_dir(out);
-    if rustc.output()?.status.success() {
-        println!("cargo::rustc-link-arg-bins={FOLD}");
+    let trial = out.join("trial");
+    let source = trial.with_extension("rs");
+    fs::write(&source, "fn main() {}")?;
+    for option in SMALLER_LINKS {
+        let mut rustc = Command::new(variable("RUSTC"));
+        rustc.args(variable("CARGO_ENCODED_RUSTFLAGS").split_terminator('\x1f'));
+        rustc.arg(format!("-Clink-arg={option}")).arg(&source).arg("-o").arg(&trial);
+
+        let succeeds = |command: &mut Command| command.output().is_ok_and(|output| output.status.success());
+        if succeeds(&mut rustc) && succeeds(&mut Command::new(&trial)) {
+            println!("cargo::rustc-link-arg-bins={option}");
+        }
     }
     Ok(())
 }
