@@ -26,14 +26,14 @@ pub enum Packed {
 }
 
 pub(super) enum File {
-    InFolder { content: Bytes, brotli: Option<Bytes> },
+    Plain { content: Bytes, brotli: Option<Bytes> },
     Embedded(Packed),
 }
 
 impl File {
     pub fn hash(&self) -> Hash {
         match self {
-            File::InFolder { content, .. } => Hash::of(content),
+            File::Plain { content, .. } => Hash::of(content),
             File::Embedded(Packed::Gzip(packed) | Packed::Brotli(packed)) => Hash::of(packed),
         }
     }
@@ -41,7 +41,7 @@ impl File {
     /// `None` if the program is shutting down.
     pub async fn plain(&self) -> Option<Bytes> {
         match self {
-            File::InFolder { content, .. } => Some(content.clone()),
+            File::Plain { content, .. } => Some(content.clone()),
             File::Embedded(Packed::Gzip(packed)) => packed::from_gzip(packed).await,
             File::Embedded(Packed::Brotli(packed)) => packed::from_brotli(packed).await,
         }
@@ -58,7 +58,7 @@ impl File {
     /// `None` if the build made no such copy. Brotli is too slow to compress on request.
     pub fn brotli(&self) -> Option<Bytes> {
         match self {
-            File::InFolder { brotli, .. } => brotli.clone(),
+            File::Plain { brotli, .. } => brotli.clone(),
             File::Embedded(Packed::Brotli(packed)) => Some(Bytes::from_static(packed)),
             File::Embedded(Packed::Gzip(_)) => None,
         }
@@ -67,8 +67,17 @@ impl File {
 
 pub(super) fn file(name: &str) -> Option<File> {
     match EMBEDDED.get() {
-        Some(page) => page.iter().find(|(path, _)| *path == name).map(|(_, packed)| File::Embedded(*packed)),
-        None => Some(File::InFolder { content: read(name)?, brotli: read(&format!("{name}.br")) }),
+        Some(page) => embedded(page, name),
+        None => Some(File::Plain { content: read(name)?, brotli: read(&format!("{name}.br")) }),
+    }
+}
+
+fn embedded(page: Embedded, name: &str) -> Option<File> {
+    let find = |name: &str| page.iter().find(|(path, _)| *path == name).map(|(_, it)| File::Embedded(*it));
+    match name.strip_suffix(".br") {
+        // As in `dist/`, a Brotli copy also has an address of its own.
+        Some(original) => Some(File::Plain { content: find(original)?.brotli()?, brotli: None }),
+        None => find(name),
     }
 }
 
@@ -101,6 +110,14 @@ mod tests {
         }
         assert_eq!(File::Embedded(Packed::Brotli(brotli)).brotli().unwrap(), brotli[..]);
         assert_eq!(File::Embedded(Packed::Gzip(gzip)).brotli(), None);
+    }
+
+    #[test]
+    fn an_embedded_brotli_copy_has_its_own_address() {
+        let page: Embedded = &[("a.js", Packed::Brotli(b"small")), ("b.js", Packed::Gzip(b"large"))];
+        let copy = embedded(page, "a.js.br");
+        assert!(matches!(copy, Some(File::Plain { content, brotli: None }) if content[..] == b"small"[..]));
+        assert!(embedded(page, "b.js.br").is_none());
     }
 
     #[test]
