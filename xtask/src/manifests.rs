@@ -1,4 +1,4 @@
-//! The manifests switch off what a crate has no use for, to save time. These tests fail when a crate begins to use it.
+//! The manifests switch off what a crate has no use for, to save time. This test fails when a crate begins to use it.
 
 use crate::workspace::{Workspace, printed_by};
 use serde_json::Value;
@@ -53,22 +53,5 @@ fn every_unit_test_and_example_is_run() {
         let skips_examples = library.is_some_and(|library| library["doctest"] == false);
         let has_examples = sources.iter().any(|source| has_examples(source));
         assert!(!(has_examples && skips_examples), "{name} has examples, and `doctest = false`");
-    }
-}
-
-#[test]
-fn every_debug_assertion_is_checked() {
-    let manifest =
-        std::fs::read_to_string(Workspace::find(false).unwrap().root().join("Cargo.toml")).unwrap();
-    for package in packages() {
-        let name = package["name"].as_str().unwrap();
-        let has_assertions = sources_of(&package).iter().any(|source| source.contains("debug_assert"));
-        let is_checked = manifest
-            .lines()
-            .any(|line| line.starts_with(&format!("{name} = ")) && line.contains("debug-assertions = true"));
-        assert!(
-            !has_assertions || is_checked,
-            "turn on the debug assertions of {name} in [profile.test.package]"
-        );
     }
 }

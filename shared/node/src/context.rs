@@ -334,8 +334,7 @@ impl Context<'_> {
 
     /// Sends a message without waiting for the log to be persisted.
     pub fn send(&mut self, to: NodeId, message: &PeerMessage, class: Class, bulk: Bytes) {
-        #[cfg(any(test, feature = "mutations"))]
-        assert_ne!(to, self.me, "a node does not talk to itself over the network");
+        debug_assert_ne!(to, self.me, "a node does not talk to itself over the network");
         self.ready.send_now.push(Outgoing { to, class, frame: message.to_frame(bulk) });
     }
 

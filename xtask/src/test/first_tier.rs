@@ -102,7 +102,7 @@ fn native_tests(run: &mut Run, programs: &Programs, is_affected: impl Fn(&Progra
     run.tally.tests("Units", "functions, protocols and properties", units);
 }
 
-/// Runs the simulator that was built with the tests, which checks for overflows.
+/// Runs the simulator that was built with the tests, which has debug assertions.
 pub fn simulator(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
 }
