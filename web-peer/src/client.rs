@@ -4,12 +4,11 @@
 #[cfg(all(test, target_arch = "wasm32"))]
 mod tests;
 
-use base::ids::DocumentId;
 use base::limits;
 use base::time::Duration;
 use bridge::{
     Attachment, CallId, Connection, READY, Relays, SelfView, Start, StorageView, ToPage, ToWorker,
-    UploadOptions, UploadProgress, from_value, in_pieces, post, post_with,
+    UploadOptions, UploadProgress, Uploaded, from_value, in_pieces, post, post_with,
 };
 use futures_channel::oneshot;
 use gloo_timers::callback::Timeout;
@@ -67,7 +66,7 @@ struct Inner {
 
 struct PendingUpload {
     on_progress: Box<dyn Fn(UploadProgress)>,
-    done: oneshot::Sender<Result<DocumentId, RequestError>>,
+    done: oneshot::Sender<Result<Uploaded, RequestError>>,
 }
 
 impl Client {
@@ -136,7 +135,7 @@ impl Client {
         text: Attachment,
         options: UploadOptions,
         on_progress: impl Fn(UploadProgress) + 'static,
-    ) -> Result<DocumentId, RequestError> {
+    ) -> Result<Uploaded, RequestError> {
         if self.0.ended.get() {
             return Err(never_asked());
         }

@@ -9,7 +9,15 @@ use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The libraries that can be published.
+/// Is published because `wordraft-node` needs it, but promises nothing.
+const INTERNAL_CRATE: &str = "wordraft-catalogue";
+
+/// All that would go to crates.io.
+pub fn published() -> impl Iterator<Item = &'static str> {
+    CRATES.into_iter().chain([INTERNAL_CRATE])
+}
+
+/// The libraries that are offered.
 pub const CRATES: [&str; 13] = [
     "wordraft-base",
     "wordraft-local",
@@ -115,7 +123,7 @@ pub fn npm_file(workspace: &Workspace) -> PathBuf {
 pub fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     let step = Step::begin("Crates", "as crates.io would get them");
     let mut cargo = workspace.cargo(&["package", "--locked", "--allow-dirty", "--no-verify"]);
-    check(cargo.args(CRATES.iter().flat_map(|name| ["--package", name])))?;
+    check(cargo.args(published().flat_map(|name| ["--package", name])))?;
     step.done();
     Ok(())
 }

@@ -3,16 +3,13 @@
 use crate::cluster::Room;
 use crate::files::left_out;
 use crate::{Error, Table, file_error};
-use api::client::{Method, Request, Transport, Upload, read_piece};
-use api::{AddedDocument, AddedFile, Described, DescribedText, Description, DocumentView, code};
+use api::client::{Details, Placing, Transport, Upload, read_piece};
+use api::{AddedDocument, AddedFile, DocumentView, Replace, code};
 use futures_util::{StreamExt as _, stream};
-use local::{Input, document_names};
+use local::{Input, document_names, internal};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeMap;
-
-/// Texts whose fields are set by one request.
-const DESCRIBED_MAX: usize = 500;
 
 #[derive(Serialize, Deserialize)]
 struct Adding {
@@ -26,10 +23,21 @@ impl<T: Transport> Room<'_, T> {
         let Adding { replace } = self.call.own()?;
         options.check(&inputs)?;
         let pattern = options.settings(self.call.common.mode)?.fields;
-        let (mut documents, mut described, mut warnings, mut first_refusal) =
-            (Vec::new(), Vec::new(), Vec::new(), None);
+        let placing = self.client.placing().await;
+        let mut documents = Vec::new();
+        let mut warnings = Vec::new();
+        let mut first_refusal = None;
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
-            let stored = match self.upload(input, &name).await {
+            let derive = |text: &str| internal::fields_of(input, text, pattern.as_ref());
+            let details = Details {
+                replace: replace.then_some(Replace::Name),
+                source: internal::source_of(input),
+                fields: BTreeMap::new(),
+                path_fields: derive(&name),
+                name_fields: pattern.as_ref().map(internal::written),
+                derive: &derive,
+            };
+            let stored = match self.upload(&placing, input, &name, &details).await {
                 Err(error) if error.is(code::UNREADABLE_FILE) => {
                     warnings.push(left_out(&name, &error.message, &error.hint));
                     first_refusal.get_or_insert(Error {
@@ -42,31 +50,20 @@ impl<T: Transport> Room<'_, T> {
             };
             warnings
                 .extend(stored.refused.iter().map(|file| left_out(&file.name, &file.message, &file.hint)));
-            for AddedDocument { mut document, notes } in stored.into_documents() {
+            for AddedDocument { document, notes, .. } in stored.into_documents() {
                 warnings.extend(notes.iter().map(|note| format!("{}: {note}", document.name)));
-                let mut fields = input.partition_fields(&document.name);
-                match pattern.as_ref().map(|pattern| pattern.fields(input.path_of(&document.name))) {
-                    Some(Some(named)) => fields.extend(named),
-                    Some(None) => warnings.push(local::Note::NoFields(document.name.clone()).to_string()),
-                    None => {}
-                }
-                if !fields.is_empty() {
-                    document.fields.extend(fields.clone());
-                    described.push(DescribedText { text: document.id.to_string(), fields });
+                if pattern
+                    .as_ref()
+                    .is_some_and(|pattern| pattern.fields(input.path_of(&document.name)).is_none())
+                {
+                    warnings.push(local::Note::NoFields(document.name.clone()).to_string());
                 }
                 documents.push(document);
             }
         }
+
         if let Some(error) = first_refusal.filter(|_| documents.is_empty()) {
             return Err(error);
-        }
-        for texts in described.chunks(DESCRIBED_MAX) {
-            let request =
-                Request::new(Method::PATCH, "documents").json(&Description { texts: texts.to_vec() });
-            self.client.fetch::<Described>(request).await?;
-        }
-        if replace {
-            self.client.make_current(documents.iter().collect()).await?;
         }
         warnings.extend(self.earlier_versions(&documents).await?);
         Ok(Table { warnings, ..Table::of("documents", json!({ "documents": documents })) })
@@ -85,7 +82,13 @@ impl<T: Transport> Room<'_, T> {
         }))
     }
 
-    async fn upload(&self, input: &Input, name: &str) -> Result<AddedFile, Error> {
+    async fn upload(
+        &self,
+        placing: &Placing<'_, T>,
+        input: &Input,
+        name: &str,
+        details: &Details<'_>,
+    ) -> Result<AddedFile, Error> {
         let options = &self.call.options;
         let reading = match input.is_text() {
             true => vec![("as", Some("plain".to_owned()))],
@@ -108,6 +111,8 @@ impl<T: Transport> Room<'_, T> {
             Ok(stream::iter(std::iter::from_fn(piece)).boxed())
         };
         let is_rereadable = input.size().is_some();
-        self.client.upload(Upload { name, parameters, is_rereadable, open: &open, waiting: &|_| {} }).await
+        placing
+            .store(Upload { name, parameters, is_rereadable, open: &open, waiting: &|_| {} }, details)
+            .await
     }
 }

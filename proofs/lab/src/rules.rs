@@ -45,7 +45,7 @@ const fn simulated(
     Rule { name, bug, violates, scene: None, seed, cause: Some(cause) }
 }
 
-pub static RULES: [Rule; 43] = [
+pub static RULES: [Rule; 48] = [
     Rule {
         name: "vote-not-persisted",
         bug: "Vote before the vote is on disk",
@@ -422,5 +422,40 @@ pub static RULES: [Rule; 43] = [
         "kept rooms",
         5,
         "A relay that is cut off acknowledges a deletion, while the others still serve the room.",
+    ),
+    simulated(
+        "commits-in-two-steps",
+        "Add a new version, and retire the old one afterwards",
+        "correctness",
+        1,
+        "An author corrects an essay. A reader lists the texts between the two commands.",
+    ),
+    simulated(
+        "fields-follow-names",
+        "Take a renamed file for an edited one",
+        "correctness",
+        1,
+        "Two files of a project swap their names. Each gets the field that was typed for the other.",
+    ),
+    simulated(
+        "project-erases",
+        "Erase the text of a missing file",
+        "correctness",
+        1,
+        "A file leaves its folder for a moment. It returns without its fields and its earlier versions.",
+    ),
+    simulated(
+        "trash-is-garbage",
+        "Collect the blocks of the trash as garbage",
+        "liveness",
+        1,
+        "A file leaves its folder. The members delete the blocks of its text, which could still be restored.",
+    ),
+    simulated(
+        "counts-follow-ids",
+        "Reuse a count for any texts with the same ids",
+        "correctness",
+        1,
+        "A script deletes a text and keeps its count. Later it stores and counts another text under the same key.",
     ),
 ];

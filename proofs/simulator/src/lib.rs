@@ -12,6 +12,7 @@ mod faults;
 mod faulty;
 mod kept;
 mod keys;
+mod library;
 mod memory;
 mod network;
 mod operator;

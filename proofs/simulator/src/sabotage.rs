@@ -56,6 +56,8 @@ enum Rule {
     Rooms(rooms::Mutation, RoomViolation),
     /// A room that has slept keeps the blocks of deleted texts.
     Leftovers,
+    /// A rule of the catalogue, or of the answers that depend on it.
+    Catalogue(node::Mutation),
 }
 
 const ALL: &[Sabotage] = &[
@@ -106,6 +108,11 @@ const ALL: &[Sabotage] = &[
     broken("trusts-other-cluster", Rule::Broker(broker::Mutation::TrustsOtherCluster), 200),
     broken("sleepers-are-lost", Rule::Broker(broker::Mutation::SleepersAreLost), 200),
     broken("deletes-alone", Rule::Broker(broker::Mutation::DeletesAlone), 200),
+    broken("commits-in-two-steps", Rule::Catalogue(node::Mutation::CommitsInTwoSteps), 100),
+    broken("fields-follow-names", Rule::Catalogue(node::Mutation::FieldsFollowNames), 100),
+    broken("project-erases", Rule::Catalogue(node::Mutation::ProjectErases), 100),
+    broken("trash-is-garbage", Rule::Catalogue(node::Mutation::TrashIsGarbage), 200),
+    broken("counts-follow-ids", Rule::Catalogue(node::Mutation::CountsFollowIds), 20),
 ];
 
 const fn safety(name: &'static str, mutation: Mutation, seeds_max: u64) -> Sabotage {
@@ -128,7 +135,7 @@ impl Sabotage {
     pub fn apply(self, config: &mut NodeConfig) {
         match self.rule {
             Rule::Safety(mutation) | Rule::Reads(mutation) => config.raft.mutation = Some(mutation),
-            Rule::Keys(mutation) => config.mutation = Some(mutation),
+            Rule::Keys(mutation) | Rule::Catalogue(mutation) => config.mutation = Some(mutation),
             Rule::Reassignment => config.mutation = Some(node::Mutation::NoReassignment),
             Rule::Opinions => config.mutation = Some(node::Mutation::FirstOpinionIsBelieved),
             Rule::Scrub => config.mutation = Some(node::Mutation::NoScrub),
@@ -174,6 +181,14 @@ impl Sabotage {
                 | Rule::Leftovers
                 | Rule::Broker(DeletesAlone | SleepersAreLost | TrustsOtherCluster)
         )
+    }
+
+    pub(crate) fn needs_library(self) -> bool {
+        matches!(self.rule, Rule::Catalogue(_))
+    }
+
+    pub(crate) fn needs_script(self) -> bool {
+        self.rule == Rule::Catalogue(node::Mutation::CountsFollowIds)
     }
 
     pub fn needs_several_relays(self) -> bool {
@@ -234,7 +249,12 @@ impl Sabotage {
             Rule::Machines => matches!(violation, Violation::NoRecovery(missing) if missing == SHARED_VOTES),
             Rule::Levels => matches!(violation, Violation::Fatal { .. }),
             Rule::Storage(_) => matches!(violation, Violation::Lost { .. }),
-            Rule::Verification | Rule::Opinions => matches!(violation, Violation::Workload(_)),
+            Rule::Catalogue(node::Mutation::TrashIsGarbage) => {
+                matches!(violation, Violation::NoRecovery(missing) if missing.contains("block"))
+            }
+            Rule::Verification | Rule::Opinions | Rule::Catalogue(_) => {
+                matches!(violation, Violation::Workload(_))
+            }
         }
     }
 }

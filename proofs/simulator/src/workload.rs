@@ -1,5 +1,6 @@
 //! The text workload (upload, count, read, survey, count with others, delete), checked against a reference model that counts each text itself.
 
+use crate::library::Library;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use bytes::Bytes;
@@ -7,7 +8,7 @@ use node::api::{Reply, Request, RequestError};
 use node::compute::server::listing;
 use node::program::Level;
 use node::state_machine::{
-    BlockRef, DeletedResult, Deletion, JobKind, JobOptions, JobState, Retention, State,
+    BlockRef, DeletedResult, Deletion, JobKind, JobOptions, JobState, Retention, State, StateMachine,
 };
 use node::{Input, RequestId};
 use simulation::checker::Violation;
@@ -33,13 +34,15 @@ pub struct Workload {
     /// Deleted documents whose results must be deleted too, because all members supported that.
     deleted_with_results: BTreeSet<DocumentId>,
     /// If so, results may have been evicted.
-    pub had_full_disks: bool,
+    had_full_disks: bool,
     pub acknowledged: u64,
     pub failed: u64,
     /// Members that do each task.
     verify: u8,
     /// Jobs whose table was put together in several ranges.
     pub in_ranges: u64,
+    /// The clients of the catalogue.
+    pub library: Option<Library>,
 }
 
 #[derive(Clone)]
@@ -76,8 +79,8 @@ pub struct Call {
 }
 
 impl Workload {
-    pub fn new(verify: u8) -> Workload {
-        Workload { verify, ..Workload::default() }
+    pub fn new(verify: u8, library: Option<Library>) -> Workload {
+        Workload { verify, library, ..Workload::default() }
     }
 
     /// Starts uploading a new text to `node`.
@@ -238,16 +241,28 @@ impl Workload {
     }
 
     pub fn is_idle(&self) -> bool {
-        self.sessions.is_empty()
+        self.sessions.is_empty() && self.library.iter().all(Library::is_idle)
+    }
+
+    pub fn has_been_answered(&self) -> bool {
+        self.acknowledged > 0 || self.library.iter().any(|library| library.acknowledged > 0)
+    }
+
+    pub fn disk_filled(&mut self) {
+        self.had_full_disks = true;
+        self.library.iter_mut().for_each(Library::disk_filled);
     }
 
     /// Drops the sessions of a crashed member. Their outcomes are unknown.
     pub fn lost(&mut self, node: NodeId) {
         self.sessions.retain(|_, session| session.node != node);
+        self.library.iter_mut().for_each(|library| library.lost(node));
     }
 
     /// Gives up the texts and jobs that the first state of a restored or recovered cluster lacks.
-    pub fn continue_from(&mut self, state: &State) {
+    pub fn continue_from(&mut self, machine: &StateMachine) {
+        let state = machine.state();
+        self.library.iter_mut().for_each(|library| library.continue_from(machine));
         self.texts.retain(|id, _| state.documents.contains_key(id));
         self.jobs.retain(|id, _| state.jobs.contains_key(id));
     }
@@ -302,7 +317,8 @@ impl Workload {
     }
 
     /// Whether the state has everything that was acknowledged; says what is missing.
-    pub fn missing(&mut self, state: &State) -> Result<Option<String>, Violation> {
+    pub fn missing(&mut self, machine: &StateMachine) -> Result<Option<String>, Violation> {
+        let state = machine.state();
         for (id, text) in &self.texts {
             if self.deleted.contains(id) {
                 continue;
@@ -329,13 +345,15 @@ impl Workload {
                 Some(end) => self.check_job(id, &end)?,
             }
         }
-        Ok(None)
+        self.library.as_ref().map_or(Ok(None), |library| library.missing(machine))
     }
 
     /// Content blocks that acknowledged documents consist of.
     pub fn blocks(&self) -> impl Iterator<Item = Hash> {
         let there = self.texts.iter().filter(|(id, _)| !self.deleted.contains(id));
-        there.flat_map(|(_, text)| text.blocks.iter().copied())
+        there
+            .flat_map(|(_, text)| text.blocks.iter().copied())
+            .chain(self.library.iter().flat_map(Library::blocks))
     }
 
     pub fn jobs_done(&self) -> u64 {

@@ -3,6 +3,7 @@
 use crate::faulty::FaultyMembers;
 use crate::kept::KeptRooms;
 use crate::keys::{Clients, Judgement, Turn};
+use crate::library::{Library, SECOND_DAY};
 use crate::memory::MemoryTabs;
 use crate::network::{FrameId, Network};
 use crate::operator::Operator;
@@ -105,6 +106,8 @@ pub struct Verdict {
     pub failover_max: Duration,
     /// How often the operator has completed each procedure.
     pub procedures: BTreeMap<Procedure, u64>,
+    /// Requests of the catalogue's clients that were acknowledged.
+    pub catalogue_answers: u64,
     /// Requests about kept rooms that were acknowledged.
     pub room_answers: u64,
     pub transcript: String,
@@ -126,6 +129,7 @@ impl Verdict {
         self.key_unknowns += other.key_unknowns;
         self.undecided += other.undecided;
         self.frames_ignored += other.frames_ignored;
+        self.catalogue_answers += other.catalogue_answers;
         self.room_answers += other.room_answers;
         self.gaps += other.gaps;
         self.failovers += other.failovers;
@@ -158,8 +162,8 @@ impl fmt::Display for Verdict {
         )?;
         write!(
             f,
-            ", {} liars named, {} frames ignored, {} histories UNDECIDED, {} with changes that no client watched",
-            self.liars_named, self.frames_ignored, self.undecided, self.gaps
+            ", {} answers about the catalogue, {} liars named, {} frames ignored, {} histories UNDECIDED, {} with changes that no client watched",
+            self.catalogue_answers, self.liars_named, self.frames_ignored, self.undecided, self.gaps
         )?;
         if self.failovers > 0 {
             write!(
@@ -205,6 +209,7 @@ pub fn run(options: Options) -> Verdict {
         gaps: u64::from(!world.told_in_full),
         failovers: world.failover.iter().count() as u64,
         failover_max: world.failover.unwrap_or_default(),
+        catalogue_answers: world.workload.library.map_or(0, |library| library.acknowledged),
         room_answers: world.kept.map_or(0, |kept| kept.acknowledged),
         procedures: world.operator.completed,
         transcript: world.transcript.take(),
@@ -222,6 +227,8 @@ pub(crate) struct World {
     acknowledging: Option<ClusterId>,
     failover: Option<Duration>,
     workload: Workload,
+    /// How long the cluster and its clients have once the faults have ended.
+    recovery: Duration,
     keys: Clients,
     clock_bounds: ClockBounds,
     faulty: FaultyMembers,
@@ -295,6 +302,7 @@ pub(crate) enum Due {
     Relay(mesh::RelayEvent),
     Fault,
     Client,
+    Library,
     Turn(Turn),
     Foreign,
     Operator,
@@ -310,6 +318,18 @@ fn kept_rooms(options: Options, operator: &Operator, config: &NodeConfig) -> Opt
         operator.setup == Some(Setup::Recommended) && options.sabotage.is_none_or(Sabotage::needs_rooms);
     has_rooms
         .then(|| KeptRooms::new(options.seed, config.clone(), options.sabotage.and_then(Sabotage::of_rooms)))
+}
+
+/// A broken rule that is not the catalogue's is found sooner without its clients.
+fn library(options: Options) -> Option<Library> {
+    let is_wanted = options.sabotage.is_none_or(Sabotage::needs_library);
+    is_wanted.then(|| Library::new(options.seed, has_script(options)))
+}
+
+/// A script makes a run ten minutes longer, so few have one. Its counts are not verified, so they have no faulty members.
+fn has_script(options: Options) -> bool {
+    let is_chosen = options.sabotage.map_or(options.seed.is_multiple_of(100), Sabotage::needs_script);
+    is_chosen && !options.operator && FaultyMembers::of_seed(options.seed).verify == 1
 }
 
 /// A frozen process.
@@ -370,7 +390,8 @@ impl World {
             operator,
             acknowledging: None,
             failover: None,
-            workload: Workload::new(faulty.verify),
+            workload: Workload::new(faulty.verify, library(options)),
+            recovery: if has_script(options) { 2 * RECOVERY + SECOND_DAY } else { RECOVERY },
             keys,
             clock_bounds,
             faulty,
@@ -435,6 +456,9 @@ impl World {
             self.engine.now + self.engine.rng.between(Duration::from_millis(100), Duration::from_secs(4));
         self.engine.plan(first, Due::Fault);
         self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Client);
+        if self.workload.library.is_some() {
+            self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Library);
+        }
         self.engine.plan(self.engine.now + self.trouble(), Due::TroubleOver);
         let turns = self.keys.begin(self.engine.now, &mut self.engine.rng);
         self.take_turns(turns);
@@ -459,7 +483,7 @@ impl World {
                 self.failover = self.fail_over()?;
                 self.check_disks().and_then(|()| self.judge()).map(ControlFlow::Break)
             }
-            Some(missing) if self.engine.now > START + self.trouble() + RECOVERY => {
+            Some(missing) if self.engine.now > START + self.trouble() + self.recovery => {
                 Err(Violation::NoRecovery(missing))
             }
             Some(_) => Ok(ControlFlow::Continue(())),

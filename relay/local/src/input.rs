@@ -212,7 +212,7 @@ impl Input {
         self.path.as_deref()?.parent()?.file_name().map(decoded)
     }
 
-    fn on_disk(&self) -> Option<&Path> {
+    pub(crate) fn on_disk(&self) -> Option<&Path> {
         self.path.as_deref().filter(|_| self.source == Source::File)
     }
 }

@@ -10,6 +10,7 @@ mod error;
 mod events;
 mod extract;
 mod input;
+pub mod internal;
 mod list;
 mod name_fields;
 mod ngrams;

@@ -13,7 +13,7 @@ const SEPARATORS: [&[&str]; 5] =
 
 /// Names the parts of file names: `author year` for `Birch 1901.txt`, or `genre/author *` to use the folder and skip a part.
 #[derive(Clone, Debug)]
-pub struct NamePattern(Vec<Vec<String>>);
+pub struct NamePattern(pub(crate) Vec<Vec<String>>);
 
 impl FromStr for NamePattern {
     type Err = String;

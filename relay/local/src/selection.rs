@@ -3,7 +3,7 @@
 use crate::extract::Position;
 use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
 use base::paths::is_end;
-use questions::fields::value_of;
+use questions::fields::{normalised, value_of};
 use questions::selection::{Selection, Term};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -61,7 +61,8 @@ impl Files {
 }
 
 fn is_called(text: &Text<Position>, name: &str) -> bool {
-    is_end(name, &text.name) || is_end(name, &text.path)
+    let name = normalised(name);
+    is_end(&name, &normalised(&text.name)) || is_end(&name, &normalised(&text.path))
 }
 
 /// As on a cluster, a whole name comes first, then the end of a path, and then conditions.

@@ -136,7 +136,7 @@ impl Recovery {
 
 fn missing(node: &IdleNode) -> Result<Missing, DataError> {
     let held = node.blocks()?;
-    Ok(Missing::of(node.known.machine.state(), |block| held.contains_key(&BlockName::of_ref(block))))
+    Ok(Missing::of(&node.known.machine, |block| held.contains_key(&BlockName::of_ref(block))))
 }
 
 /// Their other voters were on the relays that are lost.

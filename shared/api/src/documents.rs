@@ -71,7 +71,7 @@ pub struct CurrentVersions {
 pub struct OtherVersions {
     /// Those that no longer count.
     pub replaced: Vec<DocumentId>,
-    /// Those that still count: they may have another source, this link may not change them, or they have 32 fields.
+    /// Those that still count: they may have another source, or this link may not change them.
     pub kept: Vec<DocumentId>,
 }
 
@@ -129,6 +129,11 @@ pub struct DescribedText {
     pub fields: TextFields,
 }
 
+/// Reads fields from a JSON object.
+pub fn parse_fields(json: &str) -> Result<TextFields, serde_json::Error> {
+    as_written(serde_json::from_str::<Value>(json)?)
+}
+
 /// Also accepts numbers, such as years, and `null` for an empty value.
 fn as_written<'de, D: Deserializer<'de>>(fields: D) -> Result<TextFields, D::Error> {
     let written = |(name, value): (String, Value)| match value {
@@ -168,6 +173,9 @@ pub struct AddedDocument {
     /// Warnings about content that is missing or may be wrong.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
+    /// Whether the room had this text already, and has kept that one. Only with `replace`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unchanged: bool,
 }
 
 /// The response to an upload: the file's text, or the first of several.
@@ -182,6 +190,35 @@ pub struct AddedFile {
     /// Files in an archive that cannot be read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refused: Vec<RefusedFile>,
+    /// What became of the texts' other versions. Only with `replace`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub versions: Option<OtherVersions>,
+    /// The number of texts that the upload has moved to the trash. Only in a project.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub trashed: usize,
+}
+
+/// Which stored texts an upload takes the place of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum Replace {
+    /// Those with its name or its `source`, unless they have another author.
+    Name,
+    /// Only those with its `source`, and not if their fields contradict the given ones.
+    File,
+    /// Those of the same file of the room's project.
+    Project,
+}
+
+impl Replace {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Replace::Name => "name",
+            Replace::File => "file",
+            Replace::Project => "project",
+        }
+    }
 }
 
 /// A file in an archive that cannot be read.
@@ -209,6 +246,32 @@ pub struct CountedFile {
 
 fn is_false(flag: &bool) -> bool {
     !flag
+}
+
+fn is_zero(number: &usize) -> bool {
+    *number == 0
+}
+
+impl OtherVersions {
+    pub fn append(&mut self, mut other: OtherVersions) {
+        self.replaced.append(&mut other.replaced);
+        self.kept.append(&mut other.kept);
+    }
+}
+
+/// What to tell people about the fields of an earlier version: those that were passed on by a guess, and those that were not.
+pub fn notes_on_fields(guessed: &[String], left_behind: &[String]) -> Vec<String> {
+    let mut notes = Vec::new();
+    if !guessed.is_empty() {
+        notes.push(format!(
+            "it has these fields from its earlier version; check that they still hold: {}",
+            guessed.join(", ")
+        ));
+    }
+    if !left_behind.is_empty() {
+        notes.push(format!("these fields could not be stored with it: {}", left_behind.join(", ")));
+    }
+    notes
 }
 
 impl AddedFile {

@@ -14,18 +14,22 @@ pub mod idempotency;
 mod jobs;
 mod keys;
 pub mod naming;
+mod project;
 mod rooms;
 mod rounds;
 mod safety;
+mod trash;
 
 pub use base::WORD_LIST_PREFIX;
 pub use documents::*;
 pub use error::*;
 pub use jobs::*;
 pub use keys::*;
+pub use project::*;
 pub use rooms::*;
 pub use rounds::*;
 pub use safety::*;
+pub use trash::*;
 
 /// The longest path below a room, with its query. A URL has at most 65,534 bytes.
 pub const PATH_BYTES_MAX: usize = 65_200;

@@ -11,7 +11,7 @@ pub const ROUND_FIELD: &str = "round";
 /// The rounds of one room.
 pub const ROUNDS_MAX: u32 = 200;
 
-/// The size of a file that is handed in.
+/// The size of a file that is handed in, and of its text.
 pub const HAND_IN_BYTES_MAX: u64 = 32 << 20;
 
 /// What pupils can do in a round.

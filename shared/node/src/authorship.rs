@@ -32,10 +32,10 @@ pub(crate) fn has_added(text: &Document, person: &str) -> bool {
 }
 
 /// The name under which `wordraft open --project` adds the files of its folder.
-pub const FOLDER: &str = "the project's folder";
+pub const FOLDER: &str = catalogue::released::FOLDER;
 
 /// The field that names a text's author.
-pub const AUTHOR: &str = "author";
+pub const AUTHOR: &str = catalogue::released::AUTHOR;
 
 /// Field names are case-insensitive.
 pub fn author_in(fields: &TextFields) -> Option<&str> {

@@ -6,7 +6,7 @@ use crate::Node;
 use crate::consensus::apply::Applied;
 use crate::contract::RequestId;
 use crate::proposals::Query;
-use crate::state_machine::{Change, Outcome, Rejection, Stamped};
+use crate::state_machine::{Change, KeyHappened, Outcome, Rejection, Stamped, is_reserved};
 use base::ids::JobId;
 use base::time::{Duration, Time};
 use raft::{Index, Payload};
@@ -68,8 +68,16 @@ impl Node {
     }
 
     pub(crate) fn note_deletions(&mut self, applied: &Applied) {
-        let deletes = |change: &Change| {
-            matches!(change, Change::DocumentRemoved(_) | Change::ResultDeleted(_) | Change::JobForgotten(_))
+        let deletes = |change: &Change| match change {
+            Change::DocumentRemoved(_)
+            | Change::TextErased(_)
+            | Change::DocumentRenamed(_)
+            | Change::ValueDropped
+            | Change::ResultDeleted(_)
+            | Change::JobForgotten(_) => true,
+            // Locks and caches delete their keys all the time, and a snapshot for each would interrupt their watches.
+            Change::Key(event) => event.happened == KeyHappened::Deleted && is_reserved(&event.key),
+            _ => false,
         };
         // A command that came too late may repeat a deleted text's name or fields.
         let is_late = matches!(applied.outcome, Some(Outcome::Rejected(Rejection::NoDocument(_))));

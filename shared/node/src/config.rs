@@ -81,6 +81,16 @@ pub enum Mutation {
     CopiesIgnored,
     /// Blocks that are found at startup are kept until the node has run for hours.
     LeftoversStay,
+    /// A new version is added by one command, and replaces the old one by another.
+    CommitsInTwoSteps,
+    /// When files swap their names, the typed fields stay with the names.
+    FieldsFollowNames,
+    /// The text of a missing file is erased.
+    ProjectErases,
+    /// The garbage collector deletes the blocks of the trash.
+    TrashIsGarbage,
+    /// A count is reused for later texts that have the ids of its own.
+    CountsFollowIds,
 }
 
 /// A request outlasts this many election timeouts: the loss of a leader, and a split vote.

@@ -9,8 +9,9 @@ use super::forwarding::Forwarding;
 use super::membership::machines::Machine;
 use super::membership::reservation::Reservation;
 use super::observe::names::LoggedMembers;
+use crate::internal::NewText;
 use crate::program::{Level, Program};
-use crate::state_machine::{Author, Command, Indexes, State, StateMachine};
+use crate::state_machine::{Author, Command, State, StateMachine};
 use crate::wire::peer::{LostEntries, PeerMessage, Redundancy};
 use crate::wire::session::{Class, Profile};
 use base::ids::{Kind, NodeId};
@@ -34,8 +35,9 @@ pub(super) struct Context<'a> {
     pub peers: &'a Peers,
     /// The replicated state, as far as this node has applied the log.
     pub state: &'a State,
+    /// The same, with the trash, the catalogue and the indexes.
+    pub machine: &'a StateMachine,
     pub applied: Index,
-    pub indexes: &'a Indexes,
     pub clock: &'a ClusterClock,
     pub leader: Option<NodeId>,
     pub term: Term,
@@ -46,11 +48,15 @@ pub(super) struct Context<'a> {
     /// Leader only: members that are connected but do not respond.
     pub unresponsive: &'a BTreeSet<NodeId>,
     pub holds_writes: bool,
+    /// See [`Env::awaits_level`].
+    pub awaits_level: bool,
     pub config: &'a NodeConfig,
     pub tickets: &'a mut Tickets,
     pub ready: &'a mut Ready,
     /// Commands that the node proposes or forwards once the input has been handled.
     pub submissions: &'a mut Vec<Submission>,
+    /// Uploads that it plans then.
+    pub arrivals: &'a mut Vec<Arrival>,
 }
 
 /// The owned state behind a [`Context`].
@@ -84,6 +90,7 @@ pub(super) struct Env {
     /// The latest diagnosis.
     pub trouble: Option<Trouble>,
     pub submissions: Vec<Submission>,
+    pub arrivals: Vec<Arrival>,
     /// The authors of pending requests from HTTP clients.
     pub clients: BTreeMap<RequestId, Author>,
     pub forwarding: Forwarding,
@@ -139,6 +146,7 @@ impl Env {
             health: Health::default(),
             trouble: None,
             submissions: Vec::new(),
+            arrivals: Vec::new(),
             forwarding: Forwarding::default(),
             reservation: Reservation::default(),
             holds_writes: false,
@@ -176,6 +184,15 @@ impl Env {
         said.or_else(|| self.machine.state().programs.get(node))
     }
 
+    /// Whether the cluster is new, and is about to reach a higher level. What is stored before that would lack the level's features.
+    pub fn awaits_level(&self) -> bool {
+        let next = self.machine.state().programs.level().next();
+        let speaks = |node: &NodeId| self.program_of(*node).is_some_and(|program| program.speaks(next));
+        self.profile.program.speaks(next)
+            && self.machine.is_unused()
+            && self.membership.members().iter().all(speaks)
+    }
+
     /// A node's machine, from its profile or else from its member record.
     pub fn machine_of(&self, node: NodeId) -> Machine {
         let said = self.profile_of(node).map(|profile| (profile.kind, profile.domain));
@@ -194,6 +211,7 @@ impl Env {
     }
 
     pub fn context<'a>(&'a mut self, ready: &'a mut Ready) -> Context<'a> {
+        let awaits_level = self.awaits_level();
         Context {
             now: self.now,
             me: self.me,
@@ -202,7 +220,7 @@ impl Env {
             peers: &self.peers,
             state: self.machine.state(),
             applied: self.applied,
-            indexes: self.machine.indexes(),
+            machine: &self.machine,
             clock: &self.clock,
             leader: self.leader,
             term: self.term,
@@ -210,10 +228,12 @@ impl Env {
             full: &self.health.full,
             unresponsive: &self.health.unresponsive,
             holds_writes: self.holds_writes,
+            awaits_level,
             config: &self.config,
             tickets: &mut self.tickets,
             ready,
             submissions: &mut self.submissions,
+            arrivals: &mut self.arrivals,
         }
     }
 }
@@ -288,6 +308,21 @@ pub(super) struct Submission {
     pub command: Command,
     /// The request to answer once it is applied: with the command's document or job, or with `Done`.
     pub request: Option<RequestId>,
+}
+
+/// What a client has said about its upload.
+#[derive(Clone, Debug)]
+pub(crate) struct Details {
+    pub upload: catalogue::Upload,
+    pub rights: catalogue::Rights,
+}
+
+/// An upload whose blocks are stored, and whose commit is to be planned.
+#[derive(Debug)]
+pub(super) struct Arrival {
+    pub request: RequestId,
+    pub text: NewText,
+    pub details: Details,
 }
 
 /// Issues correlation ids that are unique across a node's components, so that each response has one owner.

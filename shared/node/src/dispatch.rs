@@ -1,14 +1,17 @@
 //! Hands each client request to the component that answers it.
 
 use super::api::{Reply, Request, RequestError};
+use super::context::Details;
 use super::contract::{Ready, RequestId};
 use super::data::UploadRequest;
+use super::edits::{Ended, Wish};
 use super::proposals::{Change, Query};
 use super::{Node, errors, permissions, requests};
 use crate::compute::server::ServerTask;
 use crate::state_machine::{Command, Rejection, check_name};
 use base::limits;
 use base::time::Duration;
+use catalogue::Rights;
 use raft::Index;
 
 /// A normal election takes far less.
@@ -45,6 +48,7 @@ impl Node {
             Request::ListDocuments => proposals.read(env, id, Query::Documents),
             Request::GetDocument { document } => proposals.read(env, id, Query::Document(document)),
             Request::GetTextsVersion => proposals.read(env, id, Query::TextsVersion),
+            Request::ListTexts => proposals.read(env, id, Query::Texts),
             Request::ListJobs => proposals.read(env, id, Query::Jobs),
             Request::GetJob { job } => proposals.read(env, id, Query::Job(job)),
             Request::AwaitJob { job } => proposals.read(env, id, Query::EndOfJob(job)),
@@ -62,8 +66,10 @@ impl Node {
 
             Request::ChangeKey { change } => requests::change_key(env, proposals, id, change)?,
             Request::SetFields { texts } => {
-                requests::change_texts(env, proposals, id, Change::Fields(texts))?
+                requests::change_texts(env, proposals, id, Change::Fields(requests::spelt(env, texts)))?
             }
+            Request::Edit { edit, rights } => self.edit(id, Wish::Edit(*edit), rights, ready),
+            Request::ReadCatalogue { query } => self.edit(id, Wish::Query(query), Rights::All, ready),
             Request::RenameDocument { document, name } => {
                 check_name(&name).map_err(|reason| errors::rejected(Rejection::Invalid(reason)))?;
                 requests::change_texts(env, proposals, id, Change::Name(document, name))?;
@@ -140,6 +146,13 @@ impl Node {
             Request::UploadChunk { upload, position, hash, bytes } => {
                 self.upload(id, UploadRequest::Chunk { upload, position, hash, bytes }, ready);
             }
+            Request::DescribeUpload { upload, details, rights } => {
+                self.upload(
+                    id,
+                    UploadRequest::Describe { upload, details: Details { upload: *details, rights } },
+                    ready,
+                );
+            }
             Request::KeepUpload { upload } => self.upload(id, UploadRequest::Keep(upload), ready),
             Request::FinishUpload { upload, origin } => {
                 self.upload(id, UploadRequest::Finish { upload, origin }, ready);
@@ -147,6 +160,20 @@ impl Node {
             Request::AbortUpload { upload } => self.upload(id, UploadRequest::Abort(upload), ready),
         }
         Ok(())
+    }
+
+    pub(super) fn edit(&mut self, id: RequestId, wish: Wish, rights: Rights, ready: &mut Ready) {
+        let ended = self.edits.begin(&mut self.env.acting(), &mut self.proposals, id, wish, rights);
+        self.edit_ended(ended, ready);
+    }
+
+    pub(super) fn edit_ended(&mut self, ended: Option<Ended>, ready: &mut Ready) {
+        let Some(Ended { request, result, upload }) = ended else { return };
+        // If the room had its text already, nothing else ends the upload.
+        if let Some(document) = upload.filter(|_| result.is_ok()) {
+            self.data.upload_ended(&mut self.env.context(ready), document);
+        }
+        ready.replies.push((request, result));
     }
 
     fn upload(&mut self, id: RequestId, request: UploadRequest, ready: &mut Ready) {
@@ -167,6 +194,7 @@ impl Node {
         self.env.clients.remove(&id);
         self.proposals.abandon(id);
         self.requests.abandon(id);
+        self.edits.abandon(id);
         self.membership_requests.abandon(id);
         self.inquiries.abandon(id);
         self.data.abandoned(id);

@@ -6,6 +6,7 @@ use crate::program::Level;
 use crate::state_machine::{Rejection, Version};
 use base::ids::NodeId;
 use base::limits;
+use catalogue::Refusal;
 
 const MAY_HAPPEN: &str = " The change may still happen.";
 
@@ -114,6 +115,21 @@ pub(super) fn rejected(rejection: Rejection) -> RequestError {
         Rejection::Invalid(_) => (ErrorCode::BadRequest, "change the request"),
     };
     failure(code, message, hint)
+}
+
+pub(super) fn refused(refusal: Refusal) -> RequestError {
+    let (code, hint) = match refusal {
+        Refusal::NoText(_) => (ErrorCode::NotFound, "`wordraft documents ls` lists the texts"),
+        Refusal::NotInTrash(_) => (ErrorCode::NotFound, "`wordraft trash ls` lists those that it has"),
+        Refusal::NotPermitted => return rejected(Rejection::NotPermitted),
+        Refusal::InUse(_) => (ErrorCode::Conflict, "cancel the count, or wait until it has finished"),
+        Refusal::NoRound => (ErrorCode::NotFound, "check the link"),
+        Refusal::RoundClosed => (ErrorCode::Conflict, "ask your teacher to reopen it"),
+        Refusal::RoundExists(_) => (ErrorCode::Conflict, "choose another name"),
+        Refusal::TooManyRounds | Refusal::OtherFolder => (ErrorCode::Conflict, "create another room"),
+        Refusal::PeriodTooLong => (ErrorCode::BadRequest, "choose a shorter time"),
+    };
+    failure(code, refusal.to_string(), hint)
 }
 
 pub(super) fn not_known_to_all() -> RequestError {

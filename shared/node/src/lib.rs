@@ -16,10 +16,12 @@ mod context;
 mod contract;
 mod data;
 mod dispatch;
+mod edits;
 mod errors;
 mod forwarding;
 pub mod founding;
 mod inputs;
+pub mod internal;
 mod measures;
 mod membership;
 pub mod naming;
@@ -66,6 +68,7 @@ use chores::Erasure;
 use consensus::Consensus;
 use context::{Env, Peers};
 use data::DataPlane;
+use edits::Edits;
 use membership::bootstrap::Bootstrap;
 use membership::leader::{Blocking, LeaderDuties};
 use membership::takeover::Takeover;
@@ -109,6 +112,7 @@ pub struct Node {
     leader_requests: LeaderRequests,
     proposals: Proposals,
     requests: Requests,
+    edits: Edits,
     membership_requests: MembershipRequests,
     duties: LeaderDuties,
     blocking: Blocking,
@@ -181,6 +185,7 @@ impl Node {
             leader_requests: LeaderRequests::default(),
             proposals: Proposals::default(),
             requests: Requests::default(),
+            edits: Edits::default(),
             membership_requests: MembershipRequests::default(),
             duties: LeaderDuties::default(),
             blocking: Blocking::default(),

@@ -2,11 +2,13 @@
 //! attests each member's permission, and the other members enforce it.
 
 use super::context::Env;
+use crate::internal::Uploaded;
 use crate::program::Level;
 use crate::state_machine::{Author, Command, Rejection};
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
+use catalogue::Step;
 use raft::Message;
 
 /// Checks that `from` may propose this command.
@@ -35,6 +37,21 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
         | Command::DeleteDocumentOnly { id }
         | Command::RenameDocument { id, .. } => document(id),
         Command::SetFields { texts, .. } => texts.keys().try_for_each(document),
+        Command::Commit { uploaded, commit, .. } => {
+            let new = match uploaded.as_deref() {
+                Some(Uploaded::New(text)) => Some(text.id),
+                Some(Uploaded::Repeated { .. }) | None => None,
+            };
+            if !commit.steps.iter().all(Step::is_for_contributors) {
+                return Err(Rejection::NotPermitted);
+            }
+            commit
+                .steps
+                .iter()
+                .flat_map(Step::texts)
+                .filter(|id| Some(*id) != new)
+                .try_for_each(|id| document(&id))
+        }
         Command::CancelJob { id } | Command::ForgetJob { id } => job(id),
         _ => Err(Rejection::NotPermitted),
     }

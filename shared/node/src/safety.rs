@@ -112,10 +112,9 @@ struct Need {
 
 impl Safety {
     pub(crate) fn of(env: &Env, incomplete: &[IncompleteText]) -> Safety {
-        let state = env.machine.state();
         let is_reported = is_reported(env);
         let copies = match &env.health.redundancy.copies {
-            _ if state.documents.is_empty() && state.jobs.is_empty() => Copies::NoBlocks,
+            _ if !env.machine.has_blocks() => Copies::NoBlocks,
             _ if env.config.broken(Mutation::CopiesIgnored) => Copies::NoBlocks,
             _ if !is_reported => Copies::NotReported,
             None => Copies::Counting,

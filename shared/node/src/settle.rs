@@ -5,7 +5,9 @@ use super::api::Event;
 use super::chores::READ_BARRIER;
 use super::consensus::Committed;
 use super::consensus::apply::{self, Applied, ReplicaError};
+use super::context::Arrival;
 use super::contract::Ready;
+use super::edits::Wish;
 use super::errors;
 use super::observe::{lost_entries, timeline};
 use super::proposals::at_leader::Requester;
@@ -57,6 +59,9 @@ impl Node {
                 ready.replies.push((id, Err(errors::command_too_large())));
             }
         }
+        for Arrival { request, text, details } in std::mem::take(&mut self.env.arrivals) {
+            self.edit(request, Wish::Upload(text, details.upload), details.rights, ready);
+        }
         let applied = self.env.applied;
         let finished = self.proposals.advance(
             &mut self.env.acting(),
@@ -67,6 +72,10 @@ impl Node {
         for operation in finished {
             match operation {
                 Finished::Read { request: READ_BARRIER, result, .. } => self.barrier_ended(result.is_ok()),
+                operation if self.edits.is_waiting_for(&operation) => {
+                    let ended = self.edits.finished(&mut self.env.acting(), &mut self.proposals, operation);
+                    self.edit_ended(ended, ready);
+                }
                 operation => self.requests.finished(&mut self.env.context(ready), operation),
             }
         }

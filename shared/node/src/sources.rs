@@ -1,7 +1,7 @@
-//! The sources of texts, which decide whether a text counts. See `docs/decisions/0017-sources-and-versions.md`.
+//! Which texts count, as the lists of texts and fields show it. See `docs/decisions/0017-sources-and-versions.md`.
 //!
-//! A text's *source* is its path, its table and row, or its author and title. Texts from one source are *copies* if they are equal,
-//! and otherwise *versions*. Questions use one copy, and no version that was replaced.
+//! Questions use no version that was replaced, and only one of several *copies*: equal texts that nothing tells apart.
+//! The node's catalogue records the versions, and derives the reserved fields from which they are read here.
 
 mod imports;
 mod tables;
@@ -17,22 +17,23 @@ use crate::authorship::AUTHOR;
 use crate::state_machine::{BlockRef, Document, TextFields};
 use base::ids::DocumentId;
 use base::paths::{are_alike, last_part};
+use catalogue::released;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use tables::{file_of_row, may_be_one_table};
 
 /// The field that has the table and column from which a text was read.
-pub const TABLE: &str = "[wordraft] table";
+pub const TABLE: &str = released::TABLE;
 /// The field that has the id of the text that took this one's place.
-pub const REPLACED_BY: &str = "[wordraft] replaced by";
+pub const REPLACED_BY: &str = released::REPLACED_BY;
 /// The field that a table's first row has until all rows are stored. Its value is an [`Import`].
-pub const IMPORTING: &str = "[wordraft] importing";
+pub const IMPORTING: &str = released::IMPORTING;
 
 static NO_FIELDS: TextFields = TextFields::new();
 
-/// Whether a field is the user's own, unlike the three above.
+/// Whether a field is the user's own, and not a reserved one such as those above.
 pub fn is_own_field(name: &str) -> bool {
-    name != TABLE && name != REPLACED_BY && name != IMPORTING
+    released::is_own_field(name)
 }
 
 /// The fields to show.
@@ -83,6 +84,7 @@ impl<'a> Sources<'a> {
                 // The fields of a file may have been corrected. Those of a row are part of it.
                 Some(_) => {
                     name.eq_ignore_ascii_case(AUTHOR)
+                        || name == released::HAND_IN
                         || is_own_field(name) && name != "group" && self.is_row(one)
                 }
             };
@@ -93,10 +95,7 @@ impl<'a> Sources<'a> {
 
     /// A row is named after its number or one of its cells. Version 0.3.0 stored no other sign of it.
     fn is_row(&self, text: &Document) -> bool {
-        let is_name = |cell: &String| {
-            text.name.strip_prefix(cell).is_some_and(|rest| rest.is_empty() || rest.starts_with(" ("))
-        };
-        file_of_row(text).is_some() || self.fields_of(text).values().any(is_name)
+        file_of_row(text).is_some() || released::is_named_after_field(&text.name, self.fields_of(text))
     }
 
     /// Those of some texts to leave out, because a copy is preferred: a `named` one, then a permanent one, one with fields, and the newest.

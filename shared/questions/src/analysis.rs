@@ -106,7 +106,12 @@ impl<Q: Question> Analysed<Q> {
 
         // Only questions that can hide words list words of the texts. In others, a row's name may merely look like one.
         let forms = view.syntax.groups.map(|groups| groups.shown_in(Q::HIDES_WORDS.then(|| answer.sheet())));
-        Ok(Answered { found: WithForms { answer, forms }, warnings: view.warnings.into_inner(), searches })
+        Ok(Answered {
+            found: WithForms { answer, forms },
+            warnings: view.warnings.into_inner(),
+            searches,
+            fingerprint: None,
+        })
     }
 }
 

@@ -1,6 +1,7 @@
 //! An answer as every interface passes it on.
 
 use crate::Answer;
+use crate::concordance::TEXTS_CHANGED;
 use crate::forms::{Forms, WithForms};
 use crate::matches::Matches;
 use serde::{Deserialize, Serialize};
@@ -20,6 +21,9 @@ pub struct Answered<A> {
     /// What each search pattern matched, if that was looked up.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub searches: Vec<Matches>,
+    /// A digest of the stored texts that it is about, with their names and fields, if that was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fingerprint: Option<String>,
 }
 
 /// An [`Answered`] as it is read. Serde would copy all rows once more for a `flatten` inside another.
@@ -32,18 +36,19 @@ struct Flat<A> {
     warnings: Vec<String>,
     #[serde(default)]
     searches: Vec<Matches>,
+    fingerprint: Option<String>,
 }
 
 impl<A> From<Flat<A>> for Answered<A> {
-    fn from(Flat { answer, forms, warnings, searches }: Flat<A>) -> Answered<A> {
-        Answered { found: WithForms { answer, forms }, warnings, searches }
+    fn from(Flat { answer, forms, warnings, searches, fingerprint }: Flat<A>) -> Answered<A> {
+        Answered { found: WithForms { answer, forms }, warnings, searches, fingerprint }
     }
 }
 
 impl<A> Answered<A> {
     /// An answer that lists no searches.
     pub fn new(found: WithForms<A>, warnings: Vec<String>) -> Answered<A> {
-        Answered { found, warnings, searches: Vec::new() }
+        Answered { found, warnings, searches: Vec::new(), fingerprint: None }
     }
 
     /// An answer that lists no word forms.
@@ -67,8 +72,10 @@ impl<A: Answer> Answer for Answered<A> {
         self.found.next_page()
     }
 
-    /// The first page has the warnings about the whole answer.
-    fn append(&mut self, page: Self) {
+    /// The first page has the warnings about the whole answer. A later one can add that the texts have changed.
+    fn append(&mut self, mut page: Self) {
+        page.warnings.retain(|warning| warning == TEXTS_CHANGED);
+        self.warn(page.warnings);
         self.found.append(page.found);
     }
 

@@ -4,6 +4,7 @@
 //! HTTP API and the packages then offer it.
 
 use crate::budget::{Budget, Unlimited};
+use crate::concordance::{TEXTS_CHANGED, is_of_other_texts};
 use crate::corpus::{in_memory, reserve_rows};
 use crate::forms::{Groups, Rules, WithForms, lemma_list};
 use crate::keywords::{Compare, Compared, Reference};
@@ -198,7 +199,13 @@ impl<Q: Question> Ask<Q> {
     /// Computes the answer. The corpus has only the selected texts.
     pub fn answer<C: Corpus>(&self, corpus: &C) -> Result<Answered<Q::Answer>, C::Error> {
         let options = self.options(corpus.mode());
-        Ok(self.with_warnings(self.analysed.answer(corpus, &options, &self.common)?))
+        let mut answer = self.with_warnings(self.analysed.answer(corpus, &options, &self.common)?);
+        if let (Some(cursor), Some(texts)) = (&self.cursor, corpus.texts())
+            && is_of_other_texts(cursor, texts)
+        {
+            answer.warn(vec![TEXTS_CHANGED.to_owned()]);
+        }
+        Ok(answer)
     }
 
     /// Passes the answer to `take`. Without a limit, further pages may follow.

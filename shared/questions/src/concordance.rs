@@ -10,7 +10,7 @@ use crate::{
     Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Scan, Syntax, Text, check_range,
     invalid_cursor, question_mark_hint,
 };
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash};
 use base::limits;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
@@ -176,7 +176,13 @@ impl Question for Find {
         let has_more = listed.is_some() && all.len() > options.limit;
         let lines: Vec<_> = all.into_lines().take(options.limit).collect();
         let cursor = lines.last().filter(|_| has_more).map(|(key, _)| {
-            format!("{}-{}-{tag}{}", texts[key.text].id, key.at, HEXLOWER.encode(&key.words))
+            format!(
+                "{}{}-{}-{tag}{}",
+                texts[key.text].id,
+                digest_of(texts),
+                key.at,
+                HEXLOWER.encode(&key.words)
+            )
         });
         let lines = lines.into_iter().map(|(key, ConcordanceLine { left, hit, right })| {
             let Text { id, name, fields } = texts[key.text].clone();
@@ -272,11 +278,28 @@ fn sample_lines<C: Corpus>(
     Ok((sample, texts))
 }
 
-/// Reads `TEXT-BYTE-KEY`, where the key starts with the `tag` of the order.
+/// The letters of a text's id.
+const ID_LETTERS: usize = 16;
+
+pub(crate) const TEXTS_CHANGED: &str = "the texts have changed since the previous page, so hits may be missing or repeated. Ask again from the start";
+
+/// As long as an id, and in the same alphabet.
+fn digest_of(texts: &[Text]) -> DocumentId {
+    let hash = Hash::of(texts.iter().map(|text| text.id.as_str()).collect::<String>().as_bytes());
+    DocumentId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+/// Whether a cursor was made for other texts. Those of word lists and of earlier releases have no digest.
+pub(crate) fn is_of_other_texts(cursor: &str, texts: &[Text]) -> bool {
+    let digest = cursor.split('-').next().and_then(|first| first.get(ID_LETTERS..));
+    digest.is_some_and(|digest| !digest.is_empty() && digest != digest_of(texts).to_string())
+}
+
+/// Reads `TEXT-BYTE-KEY`. The text's id is followed by a digest of all texts, and the key starts with the `tag` of the order.
 fn parse_cursor(cursor: &str, texts: &[Text], tag: &str) -> Result<SortKey, Error> {
     let mut parts = cursor.splitn(3, '-');
     let mut next = || parts.next().unwrap_or_default();
-    let id = next().parse::<DocumentId>();
+    let id = next().get(..ID_LETTERS).unwrap_or_default().parse::<DocumentId>();
     let at = next().parse();
     let key = next();
     let (order, words) = key.split_at(key.len() - key.trim_start_matches(['l', 'r']).len());

@@ -33,6 +33,7 @@ pub mod forms;
 pub mod frequencies;
 mod frequency_list;
 mod hidden;
+pub mod internal;
 pub mod keywords;
 mod list;
 mod list_table;

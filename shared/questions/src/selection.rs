@@ -3,6 +3,7 @@
 //! Names and values can have commas and operators too, so [parsing](Selection::terms) needs the names of the texts.
 
 mod condition;
+mod span;
 
 pub use condition::{Condition, has_condition};
 

@@ -29,8 +29,10 @@ impl Level {
     pub const REDUNDANCY: Level = Level::KEPT_RESULTS;
     /// Work goes to the texts: tasks that fit the members, reuse of results, working copies, excerpts and surveys.
     pub const LOCALITY: Level = Level(6);
+    /// Sources, versions, rounds and the trash are part of the state, and each change to them is one command.
+    pub const CATALOGUE: Level = Level(7);
     /// The highest level that this program supports.
-    pub const NEWEST: Level = Level::LOCALITY;
+    pub const NEWEST: Level = Level::CATALOGUE;
 
     pub const fn next(self) -> Level {
         Level(self.0.saturating_add(1))

@@ -1,11 +1,12 @@
 //! A room's texts and fields as a [zip archive](texts::room_archive).
 
 use crate::chosen::AllFields;
-use crate::{ServiceResult, request_error};
+use crate::{Catalogue, ServiceResult, request_error};
 use base::limits;
 use bytes::Bytes;
 use node::api::ErrorCode;
-use node::sources::{Sources, is_own_field};
+use node::internal::catalogue::released::is_derived;
+use node::sources::is_own_field;
 use node::state_machine::{BlockRef, Document};
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -21,9 +22,13 @@ pub struct Archive {
 }
 
 impl Archive {
-    pub fn new(mut texts: Vec<Document>, fields: AllFields) -> ServiceResult<Archive> {
+    pub fn new(catalogue: &Catalogue) -> ServiceResult<Archive> {
+        let mut texts = catalogue.texts.clone();
+        let mut fields = AllFields::clone(&catalogue.fields);
+        fields.values_mut().for_each(|fields| fields.retain(|name, _| !is_derived(name)));
+
         // Restored texts get new ids, so earlier versions would count again.
-        let replaced = Sources::new(&texts, &fields).replaced();
+        let replaced = catalogue.sources().replaced();
         texts.retain(|text| text.expires_at.is_none() && !replaced.contains_key(&text.id));
         if texts.len() > TEXTS_MAX {
             let message = format!("an archive has at most {TEXTS_MAX} texts");

@@ -3,6 +3,7 @@
 use crate::chosen::{AllFields, Checkpoint, Chosen, Stored, choose_within, refusal};
 use crate::sides::is_count_of;
 use crate::{ServiceResult, request_error, result_of};
+use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
 use node::api::ErrorCode;
@@ -25,6 +26,10 @@ pub struct Catalogue {
 impl Catalogue {
     pub fn sources(&self) -> Sources<'_> {
         Sources::new(&self.texts, &self.fields)
+    }
+
+    pub fn text(&self, id: DocumentId) -> Option<&Document> {
+        self.texts.binary_search_by_key(&id, |text| text.id).ok().map(|at| &self.texts[at])
     }
 
     pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
@@ -82,13 +87,13 @@ pub struct Selected {
 impl Selected {
     /// The newest finished count of exactly these texts.
     pub fn newest_count<'a>(&self, jobs: &'a [Job]) -> Option<&'a Job> {
-        let ids = self.documents.iter().map(|text| text.id).collect();
-        let counts = jobs.iter().filter(|job| is_count_of(job, &ids, (self.mode, JobKind::Words)));
+        let counts = jobs.iter().filter(|job| is_count_of(job, &self.documents, (self.mode, JobKind::Words)));
         counts.filter(|job| result_of(job).is_ok()).max_by_key(|job| (job.submitted_at, job.id))
     }
 
-    /// Replaces names by [`authorship::labels`], and sorts the texts by those.
-    pub fn label(&mut self) {
+    /// Replaces names by [`authorship::labels`], and sorts the texts by those. Returns the fingerprint that they had before.
+    pub fn label(&mut self) -> String {
+        let fingerprint = node::internal::fingerprint(&mut self.documents.iter(), &self.fields);
         let labels = authorship::labels(self.documents.iter(), &self.fields);
         if !labels.is_empty() {
             for text in &mut self.documents {
@@ -96,6 +101,7 @@ impl Selected {
             }
             self.documents.sort_by_cached_key(|text| name_key(&text.name));
         }
+        fingerprint
     }
 }
 

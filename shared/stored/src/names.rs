@@ -4,6 +4,8 @@ use crate::{ServiceResult, request_error};
 use base::paths::{are_alike, is_end, last_part};
 use node::api::ErrorCode;
 use node::state_machine::Document;
+use questions::fields::normalised;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most names listed in one message.
@@ -12,36 +14,54 @@ const NAMED_MAX: usize = 5;
 /// No edit distance is computed for longer names.
 const COMPARED_BYTES_MAX: usize = 64;
 
-/// Texts by the last part of their names, which are paths.
-pub struct Names<'a>(BTreeMap<&'a str, Vec<&'a Document>>);
+/// Texts by the last part of their names, which are paths. Names match in any Unicode normalisation.
+pub struct Names<'a>(BTreeMap<Cow<'a, str>, Vec<&'a Document>>);
+
+fn composed(name: &str) -> Cow<'_, str> {
+    if name.is_ascii() { name.into() } else { normalised(name).into() }
+}
 
 impl<'a> Names<'a> {
     pub fn of(texts: &'a [Document]) -> Names<'a> {
-        let mut names: BTreeMap<&str, Vec<&Document>> = BTreeMap::new();
-        texts.iter().for_each(|text| names.entry(last_part(&text.name)).or_default().push(text));
+        let mut names: BTreeMap<Cow<str>, Vec<&Document>> = BTreeMap::new();
+        texts.iter().for_each(|text| names.entry(composed(last_part(&text.name))).or_default().push(text));
         Names(names)
     }
 
     fn with_end(&self, name: &str) -> impl Iterator<Item = &'a Document> {
-        self.0.get(last_part(name)).into_iter().flatten().copied()
+        self.0.get(&*composed(last_part(name))).into_iter().flatten().copied()
     }
 
     pub fn exactly(&self, name: &str) -> Vec<&'a Document> {
-        self.with_end(name).filter(|text| text.name == name).collect()
+        let mut named: Vec<&Document> =
+            self.with_end(name).filter(|text| composed(&text.name) == composed(name)).collect();
+        // A deletion must not reach a text whose name only looks the same.
+        if named.iter().any(|text| text.name == name) {
+            named.retain(|text| text.name == name);
+        }
+        named
     }
 
     pub fn is_known(&self, name: &str) -> bool {
-        self.with_end(name).any(|text| is_end(name, &text.name))
+        self.with_end(name).any(|text| is_end(&composed(name), &composed(&text.name)))
     }
 
     /// The texts whose paths end with `written`. Fails if that is ambiguous.
     pub fn by_end(&self, written: &str) -> ServiceResult<Vec<&'a Document>> {
-        one_of(written, self.with_end(written).filter(|text| is_end(written, &text.name)).collect())
+        one_of(
+            written,
+            self.with_end(written).filter(|text| is_end(&composed(written), &composed(&text.name))).collect(),
+        )
     }
 
     /// Like [`Names::by_end`], but `written` may also have more leading folders than the name.
     pub fn by_path(&self, written: &str) -> ServiceResult<Vec<&'a Document>> {
-        one_of(written, self.with_end(written).filter(|text| are_alike(written, &text.name)).collect())
+        one_of(
+            written,
+            self.with_end(written)
+                .filter(|text| are_alike(&composed(written), &composed(&text.name)))
+                .collect(),
+        )
     }
 
     /// The closest name, for a suggestion: tolerates case, a missing extension and typos.

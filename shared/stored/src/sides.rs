@@ -4,6 +4,7 @@ use crate::chosen::{Checkpoint, Stored, choose_within};
 use crate::{Catalogue, ServiceResult, request_error, result_of};
 use base::ids::{DocumentId, JobId};
 use node::api::{ErrorCode, RequestError};
+use node::internal::has_read;
 use node::program::Level;
 use node::state_machine::{Document, Job, JobKind, mode_at};
 use questions::selection::has_condition;
@@ -22,7 +23,7 @@ pub struct Side {
 pub enum Counted {
     Job(Arc<Job>),
     /// Sorted by name. That is usually their order on disk too, so a count reads them sequentially.
-    Texts(Vec<DocumentId>),
+    Texts(Vec<Document>),
 }
 
 /// The mode with its earlier rules, as long as the cluster counts with those. Searches then agree with word lists.
@@ -49,10 +50,12 @@ pub fn common_rules(sides: &[Side; 2], mode: Mode) -> ServiceResult<(Mode, JobKi
 }
 
 /// Whether it counts each of these texts once, and no other.
-pub fn is_count_of(job: &Job, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> bool {
-    (job.options.mode, job.kind) == rules
-        && job.documents.len() == documents.len()
-        && job.documents.iter().copied().collect::<BTreeSet<_>>() == *documents
+pub fn is_count_of(job: &Job, texts: &[Document], rules: (Mode, JobKind)) -> bool {
+    if (job.options.mode, job.kind) != rules || job.documents.len() != texts.len() {
+        return false;
+    }
+    let counted: BTreeSet<&DocumentId> = job.documents.iter().collect();
+    texts.iter().all(|text| counted.contains(&text.id) && has_read(job, text))
 }
 
 /// What `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts.
@@ -72,17 +75,16 @@ pub fn sides(
     }
     let mut named: BTreeSet<DocumentId> = match &a.counted {
         Counted::Job(job) => job.documents.iter().copied().collect(),
-        Counted::Texts(documents) => documents.iter().copied().collect(),
+        Counted::Texts(texts) => texts.iter().map(|text| text.id).collect(),
     };
     named.extend(catalogue.sources().copies_of(&named).into_keys());
-    let others = choose(checkpoint, catalogue, "")?;
-    let others: Vec<&Document> = others.iter().filter(|document| !named.contains(&document.id)).collect();
+    let mut others = choose(checkpoint, catalogue, "")?;
+    others.retain(|document| !named.contains(&document.id));
     let name = match others.as_slice() {
         [] => return Err(refusal("there are no other texts", "add one to compare with")),
         [one] => one.name.clone(),
         several => format!("{} other texts", several.len()),
     };
-    let others = others.iter().map(|document| document.id).collect();
     Ok([a, Side { name, counted: Counted::Texts(others) }])
 }
 
@@ -99,7 +101,7 @@ fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: 
     let first = texts.first().ok_or_else(|| refusal("there are no texts", "add some"))?;
     let name =
         if has_condition(named) { named.trim().to_owned() } else { and_more(&first.name, texts.len()) };
-    Ok(Side { name, counted: Counted::Texts(texts.iter().map(|text| text.id).collect()) })
+    Ok(Side { name, counted: Counted::Texts(texts) })
 }
 
 fn choose(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, which: &str) -> ServiceResult<Vec<Document>> {

@@ -24,8 +24,16 @@ const SYSTEM_NAMES: [&str; 12] = [
     "system volume information",
     "thumbs.db",
 ];
-/// Editors' backups, temporary files, shortcuts, and the origins of downloads.
-const SYSTEM_ENDINGS: [&str; 8] = ["~", ".asd", ".wbk", ".tmp", ".lnk", ".url", ".webloc", "zone.identifier"];
+const SYSTEM_ENDINGS: [&[&str]; 4] = [
+    // Editors' backups and temporary files.
+    &["~", ".asd", ".wbk", ".xlk", ".tmp", ".bak", ".orig", ".rej", ".swp", ".crswap"],
+    // Downloads that have not finished, and where one came from.
+    &[".crdownload", ".part", ".partial", ".download", ".opdownload", "zone.identifier"],
+    // Shortcuts.
+    &[".lnk", ".url", ".webloc"],
+    // Google Drive's links to documents that exist only online.
+    &[".gdoc", ".gsheet", ".gslides", ".gform", ".gdraw"],
+];
 
 const PAGE_ENDINGS: [&str; 3] = [".html", ".htm", ".xhtml"];
 /// The endings that browsers append to a page's name for the folder of its parts, in their user's language.
@@ -58,7 +66,7 @@ pub fn is_system_file(name: &str) -> bool {
     name.starts_with("~$")
         || name.starts_with('#') && name.ends_with('#')
         || SYSTEM_NAMES.contains(&name.as_str())
-        || SYSTEM_ENDINGS.iter().any(|ending| name.ends_with(ending))
+        || SYSTEM_ENDINGS.iter().copied().flatten().any(|ending| name.ends_with(ending))
 }
 
 /// The web pages in a folder. A browser saves `Bread.html` with a folder `Bread_files` of scripts, styles and advertisements.
@@ -175,6 +183,9 @@ mod tests {
             "notes.txt~",
             "#notes.txt#",
             "$RECYCLE.BIN",
+            "essay.txt.bak",
+            "report.txt.crdownload",
+            "Interview.gdoc",
         ] {
             assert!(is_system_file(name), "{name}");
         }

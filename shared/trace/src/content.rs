@@ -57,6 +57,9 @@ fn command(command_in_log: &Command) -> (String, Option<Call>) {
         | Command::DeleteDocument { .. }
         | Command::DeleteDocumentOnly { .. }
         | Command::RenameDocument { .. }
+        | Command::Commit { .. }
+        | Command::Convert { .. }
+        | Command::Evict { .. }
         | Command::SetFields { .. } => "text",
         Command::SubmitJob { .. }
         | Command::SubmitJobOf { .. }

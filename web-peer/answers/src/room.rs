@@ -65,17 +65,14 @@ impl Room {
             return Ok(());
         }
 
-        // Together they might not fit into one message.
-        let Reply::Documents(texts) = self.node.ask(Request::ListDocuments).await? else {
-            return Err(unexpected());
-        };
-        let Reply::Fields(fields) = self.node.ask(Request::ListFields { document: None }).await? else {
+        let Reply::Texts { version, documents: texts, fields } = self.node.ask(Request::ListTexts).await?
+        else {
             return Err(unexpected());
         };
         blocks::retain(&texts.iter().flat_map(|text| &text.blocks).map(|block| block.hash).collect());
         self.table = None;
         self.own_count = None;
-        self.catalogue = Arc::new(Catalogue { version: *version, texts, fields: Arc::new(fields) });
+        self.catalogue = Arc::new(Catalogue { version, texts, fields: Arc::new(fields) });
         Ok(())
     }
 
@@ -187,7 +184,7 @@ impl Room {
 
         let ids = texts.documents.iter().map(|text| text.id).collect();
         let is_running = |job: &&Job| {
-            job.state == JobState::Running && is_count_of(job, &ids, (texts.mode, JobKind::Words))
+            job.state == JobState::Running && is_count_of(job, &texts.documents, (texts.mode, JobKind::Words))
         };
         let job = match jobs.iter().find(is_running) {
             Some(running) => running.id,

@@ -95,7 +95,7 @@ struct Presentation {
 struct Registered {
     takes_analysis: bool,
     needs_count: bool,
-    answer: fn(&str, (Common, Analysis), Selected, Fetched) -> Outcome,
+    answer: fn(&str, (Common, Analysis), Selected, Fetched, Option<String>) -> Outcome,
 }
 
 struct Search<'a> {
@@ -119,9 +119,7 @@ async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     let which = documents.as_ref().map_or("", Selection::as_str);
     let jobs = room.jobs().await?;
     let mut texts = room.catalogue.select(which, named(&jobs, which), room.mode_in_use(*mode), &|| Ok(()))?;
-    if parse::<Presentation>(query)?.labels {
-        texts.label();
-    }
+    let fingerprint = if parse::<Presentation>(query)?.labels { Some(texts.label()) } else { None };
 
     room.load(&mut texts).await?;
     texts.warnings.extend(room.warning());
@@ -135,10 +133,16 @@ async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     } else {
         room.own_count(&texts)
     };
-    (question.answer)(query, options, texts, Fetched { count })
+    (question.answer)(query, options, texts, Fetched { count }, fingerprint)
 }
 
-fn run<Q: Question>(query: &str, options: (Common, Analysis), texts: Selected, fetched: Fetched) -> Outcome {
+fn run<Q: Question>(
+    query: &str,
+    options: (Common, Analysis),
+    texts: Selected,
+    fetched: Fetched,
+    fingerprint: Option<String>,
+) -> Outcome {
     let Presentation { limit, cursor, .. } = parse(query)?;
     let mut ask = request::<Q>(query, options)?;
     ask.limit = Q::PAGING.map(|paging| limit.unwrap_or(paging.page));
@@ -148,6 +152,7 @@ fn run<Q: Question>(query: &str, options: (Common, Analysis), texts: Selected, f
     let warnings = texts.warnings.clone();
     let mut answer = StoredCorpus::new(fetched, texts).answer(|corpus| ask.answer(corpus))?;
     answer.warn(warnings);
+    answer.fingerprint = fingerprint;
     Ok(json(&answer))
 }
 
@@ -200,9 +205,9 @@ async fn count(
     (mode, kind): (Mode, JobKind),
     warnings: &mut Vec<String>,
 ) -> Result<LoadedCount, Failure> {
-    let ids = match side {
+    let documents = match side {
         Counted::Job(job) => return Ok(room.table(&job).await?),
-        Counted::Texts(ids) if kind == JobKind::Words => ids,
+        Counted::Texts(texts) if kind == JobKind::Words => texts,
         Counted::Texts(_) => {
             return Err(
                 stored::sides::refusal("only one side is a count of phrases", "compare two counts").into()
@@ -210,9 +215,6 @@ async fn count(
         }
     };
 
-    let all = &room.catalogue.texts;
-    let documents = ids.iter().filter_map(|id| all.binary_search_by_key(id, |text| text.id).ok());
-    let documents = documents.map(|at| all[at].clone()).collect();
     let mut texts = Selected { mode, documents, fields: Arc::default(), job: None, warnings: Vec::new() };
     if let Some(table) = room.finished_count(&texts, jobs).await {
         return Ok(table);
@@ -304,7 +306,7 @@ fn stop_words(Sample { words }: Sample) -> Attachment {
 
 /// It has no limit of its own, since it is the way out for texts that are too large for questions.
 async fn download(room: &mut Room) -> Outcome {
-    let archive = Archive::new(room.catalogue.texts.clone(), (*room.catalogue.fields).clone())?;
+    let archive = Archive::new(&room.catalogue)?;
     blocks::fetch(&mut room.node, blocks_of(&archive.texts)).await?;
 
     let pieces = Array::new();

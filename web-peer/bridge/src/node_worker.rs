@@ -4,6 +4,7 @@ use base::ids::{DocumentId, NodeId, RoomName};
 use base::relay_list::RelayList;
 use base::time::Duration;
 use node::api::{Event, Reply, Request, RequestError};
+use node::internal::catalogue;
 use node::state_machine::{Origin, Retention};
 use node::wire::invitation::Credential;
 use serde::{Deserialize, Serialize};
@@ -81,7 +82,7 @@ pub enum ToPage {
     },
     Uploaded {
         id: CallId,
-        result: Result<DocumentId, RequestError>,
+        result: Result<Uploaded, RequestError>,
     },
     /// The recording is attached as a blob. Sent on request, and when the node ends.
     Recording,
@@ -208,6 +209,15 @@ pub struct UploadOptions {
     pub name: String,
     pub retention: Retention,
     pub origin: Option<Origin>,
+    /// `None`: it replaces nothing, and has no fields.
+    pub details: Option<Box<catalogue::Upload>>,
+}
+
+/// The text that stands for an upload, and what its commit has done.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Uploaded {
+    pub document: DocumentId,
+    pub report: Box<catalogue::Report>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -247,15 +247,12 @@ impl Driver {
         let state = self.node.state();
         Some(match request {
             Request::GetTextsVersion => Reply::TextsVersion(self.texts_version),
-            Request::ListDocuments => Reply::Documents(state.documents.values().cloned().collect()),
+            Request::ListTexts => Reply::Texts {
+                version: self.texts_version,
+                documents: state.documents.values().cloned().collect(),
+                fields: state.fields.all().iter().map(|(id, fields)| (*id, fields.clone())).collect(),
+            },
             Request::ListJobs => Reply::Jobs(state.jobs.values().cloned().collect()),
-            Request::ListFields { document: None } => {
-                let mut all = BTreeMap::new();
-                for (id, fields) in state.fields.all().iter() {
-                    all.insert(*id, fields.clone());
-                }
-                Reply::Fields(all)
-            }
             _ => return None,
         })
     }

@@ -2,16 +2,17 @@
 
 use super::signal::{Signal, Signals};
 use super::tell_page;
-use base::ids::{DocumentId, Hash, UploadId};
+use base::ids::{Hash, UploadId};
 use base::limits;
 use bridge::failure::{request_error, text_of};
-use bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress};
+use bridge::{Attachment, CallId, ToPage, UploadOptions, UploadProgress, Uploaded};
 use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::internal::catalogue::Rights;
 use std::cell::Cell;
 use std::rc::Rc;
 use wasm_bindgen::JsValue;
@@ -24,14 +25,6 @@ const SLICE_BYTES: usize = 1 << 20;
 /// Retry for five minutes, in case the tab has not joined yet or the relay is restarting.
 const ATTEMPTS_MAX: u32 = 600;
 const ATTEMPT_INTERVAL_MS: u32 = 500;
-
-/// A new cluster needs about a second to reach its protocol level.
-const LEVEL_POLLS_MAX: u32 = 30;
-const LEVEL_POLL_MS: u32 = 100;
-
-thread_local! {
-    static HAS_AWAITED_LEVEL: Cell<bool> = const { Cell::new(false) };
-}
 
 /// A handle to a running upload. Dropping it has no effect; cancelling stops the upload at the next chunk.
 pub struct Upload {
@@ -64,12 +57,17 @@ struct Work {
 }
 
 impl Work {
-    async fn carry_out(&self, options: UploadOptions) -> Result<DocumentId, RequestError> {
-        let UploadOptions { name, retention, origin } = options;
+    async fn carry_out(&self, options: UploadOptions) -> Result<Uploaded, RequestError> {
+        let UploadOptions { name, retention, origin, details } = options;
         let upload = match self.ask(Request::OpenUpload { name, retention, document: None }).await? {
             Reply::UploadOpened { upload } => upload,
             other => return Err(unexpected(&other)),
         };
+        // The node knows better what this tab may do.
+        if let Some(details) = details {
+            self.ask(Request::DescribeUpload { upload, details, rights: Rights::All }).await?;
+        }
+
         let chunker = match self.send_chunks(upload).await {
             Ok(chunker) => chunker,
             Err(error) => {
@@ -78,29 +76,12 @@ impl Work {
             }
         };
 
-        self.await_level().await;
         let origin = origin.map(|origin| origin.counted_by(&chunker));
         match self.ask(Request::FinishUpload { upload, origin }).await? {
-            Reply::Document(document) => Ok(document.id),
+            Reply::Placed { document, report, .. } => Ok(Uploaded { document: document.id, report }),
+            Reply::Document(document) => Ok(Uploaded { document: document.id, report: Box::default() }),
             other => Err(unexpected(&other)),
         }
-    }
-
-    /// A text that arrives before a new cluster has reached its level lacks its origin, and is counted by earlier word rules.
-    async fn await_level(&self) {
-        for _ in 0..LEVEL_POLLS_MAX {
-            if HAS_AWAITED_LEVEL.get() || !self.is_level_rising().await {
-                break;
-            }
-            TimeoutFuture::new(LEVEL_POLL_MS).await;
-        }
-        HAS_AWAITED_LEVEL.set(true);
-    }
-
-    async fn is_level_rising(&self) -> bool {
-        let Ok(Reply::Cluster(view)) = self.ask_once(Request::Cluster).await else { return false };
-        let next = view.level.next();
-        view.members.iter().all(|member| member.program.as_ref().is_some_and(|program| program.speaks(next)))
     }
 
     /// Returns the chunker, which has counted the text's words and characters.

@@ -1,7 +1,7 @@
 //! Installs the built packages in empty folders, and tests them there.
 
 use super::Run;
-use crate::packages::{self, CRATES, Wheel};
+use crate::packages::{self, Wheel};
 use crate::workspace::{Workspace, check, output_of};
 use crate::{licences, test_tools};
 use anyhow::ensure;
@@ -42,7 +42,7 @@ fn crates(workspace: &Workspace) -> anyhow::Result<()> {
     let folder = workspace.emptied("package-tests/crates")?;
     let mut manifest =
         "[workspace]\nresolver = \"3\"\nmembers = [\"wordraft-*\"]\n[patch.crates-io]\n".to_owned();
-    for name in CRATES {
+    for name in packages::published() {
         std::fs::create_dir(folder.join(name))?;
         let mut tar = workspace.command("tar");
         // The archives' fixed timestamps would make cargo overlook changes.

@@ -2,6 +2,7 @@
 
 use super::{Due, TROUBLE, World};
 use crate::keys::Turn;
+use crate::library;
 use crate::targeted_crash::RaftState;
 use crate::workload::Call;
 use base::ids::NodeId;
@@ -13,6 +14,8 @@ use simulation::Scenario;
 use simulation::checker::Violation;
 use simulation::member::Member;
 use trace::Process;
+
+const LIBRARY_INTERVAL: Duration = Duration::from_millis(100);
 
 impl World {
     pub(super) fn dispatch(&mut self, due: Due) -> Result<(), Violation> {
@@ -47,6 +50,10 @@ impl World {
                 Ok(())
             }
             Due::Client => self.client(),
+            Due::Library => {
+                self.library_acts();
+                Ok(())
+            }
             Due::Turn(turn) => {
                 let (calls, next) = self.keys.act(turn, &self.up(), &mut self.engine.rng);
                 calls.into_iter().for_each(|call| self.call(call));
@@ -130,6 +137,20 @@ impl World {
             self.call(call);
         }
         Ok(())
+    }
+
+    fn library_acts(&mut self) {
+        self.engine.plan(self.engine.now + LIBRARY_INTERVAL, Due::Library);
+        let member = |node: NodeId| {
+            let level = self.engine.members[&node].process.as_ref()?.node.state().programs.level();
+            Some(library::Member { node, level })
+        };
+        let members: Vec<library::Member> = self.up().into_iter().filter_map(member).collect();
+
+        let library = self.workload.library.iter_mut();
+        let calls: Vec<Call> =
+            library.flat_map(|library| library.act(self.engine.now, &members, self.troubled)).collect();
+        calls.into_iter().for_each(|call| self.call(call));
     }
 
     /// The members that clients may contact: all running ones, including unconfirmed founders, which acknowledge

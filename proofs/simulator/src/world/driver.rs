@@ -2,6 +2,7 @@
 
 use super::{Due, World, lifecycle};
 use crate::keys::Clients;
+use crate::library::Library;
 use crate::operator::Operator;
 use crate::targeted_crash::RaftState;
 use base::ids::{Kind, NodeId};
@@ -9,6 +10,7 @@ use base::time::{Duration, Time};
 use node::api::{Reply, Request, RequestError};
 use node::compute::server::{ServerTask, listing};
 use node::compute::{self, Blocks};
+use node::internal::{is_unused, machine_of};
 use node::storage::StorageError;
 use node::{ComputeTask, Input, Outgoing, RelayNotice, RequestId};
 use simulation::checker::Violation;
@@ -38,6 +40,7 @@ impl Scenario for World {
             | Due::Fault
             | Due::Client
             | Due::Turn(_)
+            | Due::Library
             | Due::Foreign
             | Due::Operator
             | Due::GuestsLeave
@@ -85,6 +88,8 @@ impl Scenario for World {
         } else if Clients::is_ours(id) {
             let turn = self.keys.answer(self.engine.now, id, result, &mut self.engine.rng)?;
             self.take_turns(turn);
+        } else if let Some(library) = self.workload.library.as_mut().filter(|_| Library::has_sent(id)) {
+            library.answer(self.engine.now, id, result)?.into_iter().for_each(|call| self.call(call));
         } else if let Some(call) = self.workload.answer(id, result)? {
             self.call(call);
         }
@@ -129,7 +134,8 @@ impl World {
         let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
         let Some(process) = &member.process else { return Ok(()) };
         self.memory.check(&seen.raft.membership)?;
-        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.state().is_unused()) {
+        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !is_unused(machine_of(&process.node)))
+        {
             if !self.relays.reserved.contains(&cluster) {
                 return Err(Violation::Unreserved { node });
             }

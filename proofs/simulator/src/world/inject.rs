@@ -1,13 +1,13 @@
 //! Injects faults, within the bounds that the cluster guarantees to survive.
 
 use super::mesh::RelayEvent;
-use super::recovery::blocks;
 use super::{Due, World};
 use crate::faults::Fault;
 use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Duration;
+use node::internal::{live_blocks, machine_of};
 use node::wire::session::Kind;
 use node::{BlockName, Input};
 use simulation::disk;
@@ -92,7 +92,7 @@ impl World {
             Fault::Full { node, time } => {
                 if let Some(member) = self.engine.members.get_mut(&node) {
                     member.full_until = self.engine.now + time;
-                    self.workload.had_full_disks = true;
+                    self.workload.disk_filled();
                     self.note(node, "full", || format!("has a full disk for {} ms", time.as_millis()));
                 }
             }
@@ -232,9 +232,12 @@ impl World {
     fn can_spare(&self, node: NodeId) -> bool {
         let stays = |voter: &&NodeId| **voter != node && self.engine.members.contains_key(*voter);
         let others = || self.engine.members.values().filter(|member| member.id != node);
-        let states =
-            self.engine.members.values().filter_map(|member| Some(member.process.as_ref()?.node.state()));
-        let stored = states.flat_map(blocks).map(|block| block.hash);
+        let states = self
+            .engine
+            .members
+            .values()
+            .filter_map(|member| Some(machine_of(&member.process.as_ref()?.node)));
+        let stored = states.flat_map(live_blocks).map(|block| block.hash);
         if !self.workload.blocks().chain(stored).all(|hash| others().any(|member| member.keeps(&hash))) {
             return false;
         }

@@ -1,10 +1,11 @@
 //! The lifecycle of members: joining, crashing and shutting down, and invited groups that leave with their disks.
 
-use super::{Due, World, recovery::blocks};
+use super::{Due, World};
 use crate::workload::Call;
 use base::ids::{Hash, NodeId};
 use base::time::Duration;
 use node::api::Request;
+use node::internal::{live_blocks, machine_of};
 use node::program::Program;
 use node::state_machine::JobState;
 use node::wire::session::{Eligibility, Kind, Profile};
@@ -85,7 +86,11 @@ impl World {
         let is_alone = self.engine.members.values().all(|other| other.id == node || cluster(other) != own);
         // The relays would wait minutes for a member that they did not see leave.
         let is_connected = self.network.connection_of(node).is_some();
-        own.is_some() && is_connected && is_alone && self.workload.acknowledged + self.keys.answered == 0
+        own.is_some()
+            && is_connected
+            && is_alone
+            && !self.workload.has_been_answered()
+            && self.keys.answered == 0
     }
 
     /// Occasionally closes all tabs without a disk.
@@ -113,9 +118,12 @@ impl World {
                     && !process.node.state().jobs.values().any(|job| is_running(&job.state))
             })
         };
-        let states =
-            self.engine.members.values().filter_map(|member| Some(member.process.as_ref()?.node.state()));
-        let mut promised = self.workload.blocks().chain(states.flat_map(blocks).map(|block| block.hash));
+        let states = self
+            .engine
+            .members
+            .values()
+            .filter_map(|member| Some(machine_of(&member.process.as_ref()?.node)));
+        let mut promised = self.workload.blocks().chain(states.flat_map(live_blocks).map(|block| block.hash));
         if self.engine.members.values().all(has_settled) && promised.all(|hash| self.is_on_disk(&hash)) {
             self.memory.is_expendable = true;
             self.transcript.line(self.engine.now, || "-- disks have all that was promised".to_owned());

@@ -4,8 +4,9 @@ use super::{Due, World};
 use base::ids::{Hash, Kind, NodeId};
 use base::limits;
 use base::time::Duration;
+use node::internal::{live_blocks, machine_of};
 use node::program::{Level, Program};
-use node::state_machine::{BlockRef, JobState, State};
+use node::state_machine::{BlockRef, StateMachine};
 use node::{BlockName, Input};
 use raft::Membership;
 use simulation::checker::Violation;
@@ -127,7 +128,7 @@ impl World {
             return Ok(Some("a leader".to_owned()));
         };
         self.named = self.faulty.named(process.node.state())?;
-        if let Some(missing) = self.workload.missing(process.node.state())? {
+        if let Some(missing) = self.workload.missing(machine_of(&process.node))? {
             return Ok(Some(missing));
         }
         if let Some(missing) = self.keys.missing(process.node.state())? {
@@ -148,7 +149,7 @@ impl World {
         if let Some((node, name)) = rotten {
             return Ok(Some(format!("the repair of {}, which is damaged on {node}", disk::describe(name))));
         }
-        let in_danger = self.in_danger(&top.raft.membership, process.node.state());
+        let in_danger = self.in_danger(&top.raft.membership, machine_of(&process.node));
         if in_danger.is_none() {
             let found =
                 |name| self.engine.members.values().find_map(|member| member.disk.whole(name).cloned());
@@ -158,7 +159,7 @@ impl World {
     }
 
     /// Finds a block that is under-replicated, or would be lost with a minority of the voters.
-    fn in_danger(&self, membership: &Membership, state: &State) -> Option<String> {
+    fn in_danger(&self, membership: &Membership, machine: &StateMachine) -> Option<String> {
         if membership.is_joint() {
             return Some("the end of a change of voters".to_owned());
         }
@@ -168,7 +169,7 @@ impl World {
             .values()
             .filter(|member| member.profile.durable && !member.is_guest())
             .count();
-        let in_danger = |block: &&BlockRef| {
+        let in_danger = |block: &BlockRef| {
             let holds_it = |voter: &&NodeId| {
                 self.engine.members.get(*voter).is_some_and(|member| holds(member, &block.hash))
             };
@@ -176,7 +177,7 @@ impl World {
             let kept = self.engine.members.values().filter(|member| member.keeps(&block.hash)).count();
             copies < membership.voters.len().div_ceil(2) || kept < disks.min(limits::COPIES)
         };
-        let block = blocks(state).find(in_danger)?;
+        let block = live_blocks(machine).find(in_danger)?;
         let holders: Vec<String> = (self.engine.members.values())
             .filter(|member| holds(member, &block.hash))
             .map(|member| member.id.to_string())
@@ -187,16 +188,6 @@ impl World {
             trace::list(holders)
         ))
     }
-}
-
-/// The blocks of all documents and results, including those with a pending deletion.
-pub(super) fn blocks(state: &State) -> impl Iterator<Item = &BlockRef> {
-    let documents = state.documents.values().flat_map(|document| &document.blocks);
-    let results = state.jobs.values().filter_map(|job| match &job.state {
-        JobState::Done(result) => Some(&result.table),
-        _ => None,
-    });
-    documents.chain(results.flatten())
 }
 
 fn holds(member: &Member, hash: &Hash) -> bool {

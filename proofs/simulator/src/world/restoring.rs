@@ -1,14 +1,14 @@
 //! Backups, `wordraft restore` and `wordraft recover`. Both commands found a new cluster, and knowingly give up what its state lacks.
 
 use super::World;
-use super::recovery::blocks;
 use crate::kept::KeptRooms;
 use crate::operator::{Backup, Question};
 use crate::procedures::Step;
 use base::ids::{ClusterId, NodeId, RoomName};
 use node::api::{Reply, Request};
 use node::founding::{RecoveredState, founder};
-use node::state_machine::{State, StateMachine};
+use node::internal::live_blocks;
+use node::state_machine::StateMachine;
 use node::{BlockName, Persist, PersistSequence};
 use raft::{Position, Term};
 use simulation::checker::Violation;
@@ -29,7 +29,8 @@ impl World {
         }
         let read =
             |name| Some((name, self.engine.members.values().find_map(|it| it.disk.whole(name))?.clone()));
-        let blocks: Option<Vec<_>> = blocks(machine.state()).map(BlockName::of_ref).map(read).collect();
+        let blocks: Option<Vec<_>> =
+            live_blocks(&machine).map(|block| BlockName::of_ref(&block)).map(read).collect();
         let Some(blocks) = blocks else { return Ok(false) };
         self.announce("backup", || "The operator takes a backup".to_owned());
         let rooms = self.kept.as_ref().map(KeptRooms::back_up).unwrap_or_default();
@@ -72,7 +73,7 @@ impl World {
     }
 
     /// Does what the command does to a stopped relay's folder. If it refuses or warns, the operator only starts the machine again.
-    fn run_recover(&mut self, machine: usize, is_mistake: bool) -> Option<(ClusterId, State)> {
+    fn run_recover(&mut self, machine: usize, is_mistake: bool) -> Option<(ClusterId, StateMachine)> {
         let has_all_rooms = self.keeping().is_none_or(|mut keeping| keeping.can_recover_relay(machine));
         let Some((survivor, former, known)) = self.survivor_on(machine).filter(|_| has_all_rooms) else {
             (self.operator.procedure, self.operator.steps) = (None, [Step::Start(machine)].into());
@@ -104,28 +105,27 @@ impl World {
             nodes.iter().filter_map(read).max_by_key(|(.., known)| (known.last.term, known.last.index))?;
         let voters = known.membership.all_voters();
         let is_lost = nodes.iter().filter(|node| voters.contains(node)).count() <= voters.len() / 2;
-        let is_whole =
-            blocks(known.machine.state()).all(|block| self.engine.members[&node].keeps(&block.hash));
+        let is_whole = live_blocks(&known.machine).all(|block| self.engine.members[&node].keeps(&block.hash));
         (!voters.is_empty() && is_lost && is_whole).then_some((node, cluster, known))
     }
 
     /// Makes a stopped node with an empty log the only member of a new cluster.
-    fn found(&mut self, node: NodeId, machine: StateMachine, last: Position) -> (ClusterId, State) {
+    fn found(&mut self, node: NodeId, machine: StateMachine, last: Position) -> (ClusterId, StateMachine) {
         let (cluster, sequence) = (ClusterId::random(&mut self.operator.rng), PersistSequence::default());
         let disk = &mut self.engine.members.get_mut(&node).expect("it is hosted").disk;
         disk.write(Persist { sequence, operations: founder(node, cluster, machine, last).into() });
         disk.sync(sequence).expect("only real stores fail");
-        let state = RecoveredState::read(disk.log()).expect("it was just written").machine.state().clone();
+        let state = RecoveredState::read(disk.log()).expect("it was just written").machine;
         self.relays.reserved.insert(cluster);
         self.trace_process(node, Process::Crashed);
         (cluster, state)
     }
 
     /// Judges the former cluster's history, and from now on holds the new cluster to its first state. No node is running.
-    fn continue_from(&mut self, cluster: ClusterId, state: &State) -> Result<(), Violation> {
+    fn continue_from(&mut self, cluster: ClusterId, machine: &StateMachine) -> Result<(), Violation> {
         self.judge()?;
         (self.acknowledging, self.operator.spread_at) = (Some(cluster), None);
-        self.workload.continue_from(state);
-        self.keys.continue_from(state).map_err(Violation::Keys)
+        self.workload.continue_from(machine);
+        self.keys.continue_from(machine.state()).map_err(Violation::Keys)
     }
 }

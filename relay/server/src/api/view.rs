@@ -3,7 +3,8 @@
 use crate::service::{StoredFile, StoredText};
 use api::{
     AddedDocument, AddedFile, DeletedView, DocumentView, Figures, JobView, KeyChange, KeyEventView, KeyRow,
-    MissingChunks, ProgressView, RefusedFile, Stage, StateView, Ttl, ValueView, WhyDeleted, WorkerView,
+    MissingChunks, ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted,
+    WorkerView,
 };
 use node::api::{IncompleteView, KeyView};
 use node::sources;
@@ -43,22 +44,23 @@ pub fn missing_chunks(text: &IncompleteView) -> MissingChunks {
 
 /// A file that was stored as one text, without notes.
 pub fn added_text(text: &Document) -> AddedFile {
-    let first = AddedDocument { document: document(text), notes: Vec::new() };
-    AddedFile { first, documents: Vec::new(), refused: Vec::new() }
+    let first = AddedDocument { document: document(text), notes: Vec::new(), unchanged: false };
+    AddedFile { first, documents: Vec::new(), refused: Vec::new(), versions: None, trashed: 0 }
 }
 
 /// `None` if no text was stored.
 pub fn added_file(file: &StoredFile) -> Option<AddedFile> {
-    let added = |StoredText { document: text, notes, fields }: &StoredText| AddedDocument {
+    let added = |StoredText { document: text, notes, fields, is_unchanged, .. }: &StoredText| AddedDocument {
         document: described(text, Some(&fields.iter().cloned().collect())),
         notes: notes.clone(),
+        unchanged: *is_unchanged,
     };
     let mut documents: Vec<AddedDocument> = file.texts.iter().map(added).collect();
     let (first, refused) = (documents.first()?.clone(), refused_files(file));
     if documents.len() == 1 && refused.is_empty() {
         documents.clear();
     }
-    Some(AddedFile { first, documents, refused })
+    Some(AddedFile { first, documents, refused, versions: file.versions.clone(), trashed: file.trashed })
 }
 
 pub fn refused_files(archive: &StoredFile) -> Vec<RefusedFile> {
@@ -70,6 +72,14 @@ pub fn refused_files(archive: &StoredFile) -> Vec<RefusedFile> {
             hint: why.hint.clone(),
         })
         .collect()
+}
+
+pub fn round_state(state: catalogue::RoundState) -> RoundState {
+    match state {
+        catalogue::RoundState::Open => RoundState::Open,
+        catalogue::RoundState::Closed => RoundState::Closed,
+        catalogue::RoundState::Revealed => RoundState::Revealed,
+    }
 }
 
 pub fn job(job: &Job) -> JobView {

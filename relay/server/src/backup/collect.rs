@@ -14,6 +14,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{ErrorCode, RequestError};
 use node::block::BlockRef;
+use node::internal::{live_blocks, stored_texts};
 use node::state_machine::{JobState, State, StateMachine};
 use raft::Index;
 use rooms::{Purpose, Status};
@@ -65,7 +66,7 @@ pub(crate) async fn collect(
         request_error(ErrorCode::Busy, message, "wait for one of them, or ask another node")
     })?;
     let first = Snapshot::take(&node).await?;
-    let blocks = blocks_of(first.machine.state());
+    let blocks = blocks_of(&first.machine);
     let bytes = blocks.values().map(|block| u64::from(block.bytes)).sum::<u64>() + first.bytes.len() as u64;
     let kept = rooms.map(|host| KeptRooms { index: host.read(|rooms| rooms.index().clone()), host });
     let labels = || kept.iter().flat_map(|kept| kept.index.labels());
@@ -170,10 +171,10 @@ impl Collector {
         let mut tries = BTreeMap::<Hash, u32>::new();
         for _ in 0..STATES_MAX {
             let before = std::mem::take(&mut tries);
-            for (hash, error) in self.take_blocks(node, snapshot.machine.state()).await? {
+            for (hash, error) in self.take_blocks(node, &snapshot.machine).await? {
                 let tries_before = before.get(&hash).copied().unwrap_or_default();
                 if tries_before > 0 && !(self.allow_incomplete && error.code == ErrorCode::NotFound) {
-                    return Err(unreadable(snapshot.machine.state(), hash, &error));
+                    return Err(unreadable(&snapshot.machine, hash, &error));
                 }
                 tries.insert(hash, tries_before + 1);
             }
@@ -193,9 +194,9 @@ impl Collector {
     async fn take_blocks(
         &mut self,
         node: &NodeHandle,
-        state: &State,
+        machine: &StateMachine,
     ) -> Result<Vec<(Hash, RequestError)>, Stop> {
-        let wanted = blocks_of(state).into_values().filter(|block| !self.taken.contains(&block.hash));
+        let wanted = blocks_of(machine).into_values().filter(|block| !self.taken.contains(&block.hash));
         let wanted: Vec<BlockRef> = wanted.collect();
         let reads = wanted.into_iter().map(|block| {
             let node = node.clone();
@@ -222,8 +223,7 @@ impl Collector {
             let record = self.writer.state(snapshot.bytes.slice(at..end));
             self.send(record).await?;
         }
-        let state = snapshot.machine.state();
-        let missing = Missing::of(state, |block| self.taken.contains(&block.hash));
+        let missing = Missing::of(&snapshot.machine, |block| self.taken.contains(&block.hash));
         Ok(Manifest { missing, ..manifest(snapshot.cluster, snapshot.index, &snapshot.machine) })
     }
 
@@ -236,10 +236,16 @@ impl Collector {
 }
 
 /// A block that the state still refers to cannot be read.
-fn unreadable(state: &State, hash: Hash, error: &RequestError) -> Stop {
+fn unreadable(machine: &StateMachine, hash: Hash, error: &RequestError) -> Stop {
     let has_it = |blocks: &[BlockRef]| blocks.iter().any(|block| block.hash == hash);
-    let text = state.documents.values().find(|document| has_it(&document.blocks));
-    let what = text.map_or_else(|| "a result".to_owned(), |text| format!("the text \"{}\"", text.name));
+    let text = stored_texts(machine).find(|document| has_it(&document.blocks));
+    let what = match text {
+        Some(text) if machine.state().documents.contains_key(&text.id) => {
+            format!("the text \"{}\"", text.name)
+        }
+        Some(text) => format!("the text \"{}\" in the trash", text.name),
+        None => "a result".to_owned(),
+    };
     let remedy = match error.code {
         ErrorCode::NotFound => "start the members that have it, or delete it",
         _ => error.hint.as_str(),
@@ -275,11 +281,6 @@ pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine
 }
 
 /// All blocks that the state refers to.
-pub(super) fn blocks_of(state: &State) -> BTreeMap<Hash, BlockRef> {
-    let texts = state.documents.values().flat_map(|document| &document.blocks);
-    let tables = state.jobs.values().filter_map(|job| match &job.state {
-        JobState::Done(result) => Some(&result.table),
-        _ => None,
-    });
-    texts.chain(tables.flatten()).map(|block| (block.hash, *block)).collect()
+pub(super) fn blocks_of(machine: &StateMachine) -> BTreeMap<Hash, BlockRef> {
+    live_blocks(machine).map(|block| (block.hash, block)).collect()
 }

@@ -10,7 +10,7 @@ use base::ids::{ClusterId, Hash, JobId, RoomName};
 use base::limits;
 use bytes::{Bytes, BytesMut};
 use node::block::BlockRef;
-use node::state_machine::{Job, JobState, State};
+use node::state_machine::{Job, JobState, StateMachine};
 use raft::Index;
 use rooms::Label;
 use serde::{Deserialize, Serialize};
@@ -64,8 +64,10 @@ pub struct Missing {
 }
 
 impl Missing {
-    pub fn of(State { documents, jobs, .. }: &State, is_present: impl Fn(&BlockRef) -> bool) -> Missing {
-        let texts = documents.values().filter(|document| !document.blocks.iter().all(&is_present));
+    pub fn of(machine: &StateMachine, is_present: impl Fn(&BlockRef) -> bool) -> Missing {
+        let jobs = &machine.state().jobs;
+        let texts =
+            node::internal::stored_texts(machine).filter(|document| !document.blocks.iter().all(&is_present));
         let is_incomplete = |job: &&Job| matches!(&job.state, JobState::Done(result) if !result.table.iter().all(&is_present));
         Missing {
             texts: texts.map(|document| document.name.clone()).collect(),

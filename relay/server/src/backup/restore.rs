@@ -144,7 +144,7 @@ impl Section {
             }
         };
         let error = match StateMachine::restore(&state) {
-            Ok(machine) if Missing::of(machine.state(), |block| held.contains(&block.hash)) == missing => {
+            Ok(machine) if Missing::of(&machine, |block| held.contains(&block.hash)) == missing => {
                 let manifest = Manifest {
                     missing,
                     rooms,
@@ -165,7 +165,7 @@ impl Section {
     fn found(self, path: &Path, records: &mut Records<'_>) -> Result<ClusterId, RestoreError> {
         // The backup may contain blocks that were deleted while it was being taken.
         let mut wanted: BTreeSet<Hash> =
-            blocks_of(self.machine.state()).into_keys().filter(|hash| self.held.contains(hash)).collect();
+            blocks_of(&self.machine).into_keys().filter(|hash| self.held.contains(hash)).collect();
         let last = Position { term: Term::new(1), index: self.manifest.index };
         idle::found(path, self.machine, last, |store| {
             let mut group = Group::default();

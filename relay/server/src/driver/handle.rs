@@ -3,7 +3,7 @@
 use super::data_directory::remedy;
 use super::disk::DiskMeter;
 use super::runner::Command;
-use crate::service::{CatalogueCache, request_error};
+use crate::service::{CatalogueCache, DamagedResults, request_error};
 use base::histogram::Histogram;
 use base::ids::{NodeId, RoomName};
 use base::limits;
@@ -45,6 +45,7 @@ pub struct NodeHandle {
     /// One permit per byte of the chunks in flight. Uploads wait here, since the node would refuse more.
     pub(crate) upload_bytes: Arc<Semaphore>,
     pub(crate) catalogue_cache: Arc<CatalogueCache>,
+    pub(crate) damaged_results: Arc<DamagedResults>,
     pub(super) events: broadcast::Sender<Event>,
     pub(super) first_events: Arc<Mutex<Option<broadcast::Receiver<Event>>>>,
     /// `None` while it has a leader and a quorum.
@@ -284,6 +285,7 @@ impl NodeHandle {
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
             upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
             catalogue_cache: Arc::default(),
+            damaged_results: Arc::default(),
             events,
             first_events: Arc::default(),
             leaderless_since: watch::channel(None).1,

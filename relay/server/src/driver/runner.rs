@@ -132,6 +132,7 @@ impl Runner {
             readers: Arc::new(Semaphore::new(limits::FILES_READ_MAX)),
             upload_bytes: Arc::new(Semaphore::new(limits::UPLOADS_BYTES_MAX)),
             catalogue_cache: Arc::default(),
+            damaged_results: Arc::default(),
             events: events.clone(),
             first_events: Arc::new(Mutex::new(Some(first_events))),
             leaderless_since: leaderless_since.subscribe(),

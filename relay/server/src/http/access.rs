@@ -12,6 +12,7 @@ use axum::http::request::Parts;
 use axum::http::{Extensions, HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use base::ids::{NodeId, RoomName};
 use base::time::Time;
+use catalogue::Rights;
 use node::state_machine::{Author, Job, JobState};
 use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Denial, Permission};
@@ -134,9 +135,12 @@ impl Access {
     }
 
     /// Contributors change and delete only what they have added.
+    pub fn rights(&self) -> Rights {
+        if self.permission == Permission::Manage { Rights::All } else { Rights::Own(self.proven_id()) }
+    }
+
     pub fn check_own(&self, by: Option<&Author>) -> ApiResult<()> {
-        let me = self.proven_id();
-        if self.permission == Permission::Manage || me.is_some() && me == by.map(|by| by.id) {
+        if self.rights().cover_member(by.map(|by| by.id)) {
             return Ok(());
         }
         let message = "this link is for contributing: it changes and deletes only what was added with the same wordraft-client-key";

@@ -6,7 +6,8 @@ use super::description::Described;
 use super::error::ApiResult;
 use super::query::Query;
 use crate::budget::Queue;
-use crate::service::{Admitted, Blocking, Selected, StoredCorpus};
+use crate::service::{Admitted, Attempts, Blocking, Selected, StoredCorpus};
+use api::code;
 use axum::response::Response;
 use base::limits;
 use futures_util::FutureExt as _;
@@ -26,7 +27,8 @@ const TEXT_BYTES: usize = 1 << 10;
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Naming {
-    /// Name texts as the page does: `Ana: My holidays` if Ana is its `author` and has added it, or if another author's text has the same name
+    /// Name texts as the page does: `Ana: My holidays` if Ana is its `author` and has added it, or if another author's text has the same name.
+    /// The answer then has the `fingerprint` of its texts
     #[param(default = false)]
     #[serde(default)]
     labels: bool,
@@ -58,7 +60,7 @@ async fn ask<Q: Question>(
 
     // A long wait begins the response, after which no error has its status. A question that may wait is therefore validated first.
     let node = access.node.clone();
-    let asking = Asking { access, ask, labels };
+    let asking = Asking { access, ask, labels, fingerprint: None };
     let Analysis { regex, lemmas, .. } = &asking.ask.analysed.analysis;
     if !regex
         && lemmas.is_none()
@@ -81,11 +83,13 @@ struct Asking<Q> {
     access: Access,
     ask: Ask<Q>,
     labels: bool,
+    /// Of the texts that were selected last.
+    fingerprint: Option<String>,
 }
 
 enum Attempt<Q: Question> {
     Answered(Answered<Q::Answer>),
-    NeedsCount(Box<Asking<Q>>, Selected),
+    NeedsCount(Selected),
 }
 
 impl<Q: Question> Asking<Q> {
@@ -114,39 +118,66 @@ impl<Q: Question> Asking<Q> {
         Ok(cluster.select(common.documents.as_ref().map_or("", Selection::as_str), common.mode)?)
     }
 
-    async fn run(self, admitted: Admitted) -> ApiResult<Answered<Q::Answer>> {
+    async fn run(mut self, mut admitted: Admitted) -> ApiResult<Answered<Q::Answer>> {
         let node = self.access.node.clone();
-        let (asking, mut texts) = match admitted.run(|cluster| self.attempt(cluster)).await? {
-            Attempt::Answered(answer) => return Ok(answer),
-            Attempt::NeedsCount(asking, texts) => (asking, texts),
+        let mut attempts = Attempts::begin(&node).await?;
+        loop {
+            let outcome;
+            (self, outcome) = self.run_once(admitted).await?;
+            match outcome {
+                Err(error) if error.code() == code::NOT_FOUND && attempts.is_worth_another().await => {}
+                outcome => return outcome,
+            }
+            admitted = Admitted::wait(node.clone(), Queue::Questions).await;
+        }
+    }
+
+    /// Gives the question back with its outcome.
+    async fn run_once(mut self, admitted: Admitted) -> ApiResult<(Self, ApiResult<Answered<Q::Answer>>)> {
+        let attempt = move |cluster| {
+            let outcome = self.attempt(cluster);
+            ApiResult::Ok((self, outcome))
+        };
+        let (mut asking, mut texts) = match admitted.run(attempt).await? {
+            (asking, Ok(Attempt::NeedsCount(texts))) => (asking, texts),
+            (asking, Ok(Attempt::Answered(answer))) => return Ok((asking, Ok(answer))),
+            (asking, Err(error)) => return Ok((asking, Err(error))),
         };
 
         // A count can take long, so the question has given back its budget.
+        let node = asking.access.node.clone();
         let may_count = asking.access.may_count(asking.ask.common.mode).await;
-        let job = node.count_together(&texts.documents, texts.mode, may_count).await?;
+        let job = match node.count_together(&texts.documents, texts.mode, may_count).await {
+            Ok(job) => job,
+            Err(error) => return Ok((asking, Err(error.into()))),
+        };
 
         // A cluster that does not know the mode yet counts in another.
         texts.mode = job.options.mode;
         texts.job = Some(job);
-        Blocking::run(node, Queue::Questions, |cluster| asking.answer(cluster, texts)).await
+        let answer = move |cluster| {
+            let outcome = asking.answer(cluster, texts);
+            Ok((asking, outcome))
+        };
+        Blocking::run(node, Queue::Questions, answer).await
     }
 
-    fn attempt(self, cluster: Blocking) -> ApiResult<Attempt<Q>> {
+    fn attempt(&mut self, cluster: Blocking) -> ApiResult<Attempt<Q>> {
         let mut texts = self.select(&cluster)?;
         if self.labels {
-            texts.label();
+            self.fingerprint = Some(texts.label());
         }
 
         if Q::NEEDS_COUNT && !texts.documents.is_empty() {
             texts.job = cluster.wait(cluster.node.count_of(&texts))??;
             if texts.job.is_none() {
-                return Ok(Attempt::NeedsCount(Box::new(self), texts));
+                return Ok(Attempt::NeedsCount(texts));
             }
         }
         self.answer(cluster, texts).map(Attempt::Answered)
     }
 
-    fn answer(mut self, cluster: Blocking, texts: Selected) -> ApiResult<Answered<Q::Answer>> {
+    fn answer(&mut self, cluster: Blocking, texts: Selected) -> ApiResult<Answered<Q::Answer>> {
         if let Some(job) = &texts.job {
             self.access.check_table(job)?;
         }
@@ -159,6 +190,7 @@ impl<Q: Question> Asking<Q> {
         let left_out = texts.warnings.clone();
         let mut answer = StoredCorpus::new(cluster, texts).answer(|corpus| self.ask.answer(corpus))?;
         answer.warn(left_out);
+        answer.fingerprint = self.fingerprint.take();
         Ok(answer)
     }
 }
@@ -215,6 +247,10 @@ fn schemas<Q: Question<Answer: ToSchema>>() -> Vec<(String, RefOr<Schema>)> {
         let about = "What was guessed or left out, for people to read.";
         let warnings = ArrayBuilder::new().description(Some(about)).items(String::schema());
         answer.properties.insert("warnings".into(), warnings.into());
+
+        let about = "With `labels`: changes with the content, the name or a field of any of the texts.";
+        let fingerprint = ObjectBuilder::new().description(Some(about)).schema_type(Type::String);
+        answer.properties.insert("fingerprint".into(), fingerprint.into());
 
         if Q::SIGNATURE.takes("matches") {
             let about =

@@ -6,7 +6,8 @@ use super::error::{ApiError, ApiResult};
 use super::jobs::check_top;
 use super::query::Query;
 use crate::budget::Queue;
-use crate::service::{Blocking, StoredCount};
+use crate::service::{Attempts, Blocking, StoredCount};
+use api::code;
 use axum::response::Response;
 use questions::keywords::{Compare, Compared, Reference};
 use questions::{Answered, Ask};
@@ -55,10 +56,19 @@ impl IntoParams for AllParameters {
     ),
 )]
 pub async fn compare(access: Access, Asked(ask): Asked<Compare>, Query(sides): Query<Sides>) -> Response {
-    respond(answer(access, ask, sides)).await
+    let work = async move {
+        let mut attempts = Attempts::begin(&access.node).await?;
+        loop {
+            match answer(&access, ask.clone(), &sides).await {
+                Err(error) if error.code() == code::NOT_FOUND && attempts.is_worth_another().await => {}
+                outcome => return outcome,
+            }
+        }
+    };
+    respond(work).await
 }
 
-async fn answer(access: Access, mut ask: Ask<Compare>, sides: Sides) -> ApiResult<Answered<Compared>> {
+async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiResult<Answered<Compared>> {
     ask.limit = Some(sides.top.into());
     ask.view_only = !access.may_read();
     let mode = ask.common.mode;
@@ -100,5 +110,5 @@ async fn answer(access: Access, mut ask: Ask<Compare>, sides: Sides) -> ApiResul
         };
         Ok(ask.compare((name, StoredCount::new(&cluster, target)?), reference, Some(cluster.budget()))?)
     };
-    Blocking::run(access.node, Queue::Questions, compare).await
+    Blocking::run(access.node.clone(), Queue::Questions, compare).await
 }

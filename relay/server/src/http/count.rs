@@ -11,13 +11,14 @@ use super::query::Query;
 use crate::api::view;
 use crate::api::{CountedFile, Options};
 use crate::driver::NodeHandle;
-use crate::service::{deleted_result, report};
+use crate::service::{NewFile, Placing, deleted_result, report};
 use api::code;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use base::ids::JobId;
+use catalogue::Rights;
 use futures_util::Stream;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{JobState, Retention};
@@ -112,7 +113,8 @@ async fn counted(
     let id = |number| key.document("count", number);
     let (documents, refused) = match read_options(encoding.as_deref(), column, sheet, taken_as.as_deref())? {
         Some(options) => {
-            let taken = node.store_file(name, options, retention, id, text).await?;
+            let file = NewFile { name, retention, placing: Placing::new(Rights::Own(None)) };
+            let taken = node.store_file(file, options, id, text).await?;
             (taken.texts.iter().map(|text| text.document.id).collect(), view::refused_files(&taken))
         }
         None => (vec![node.store_document(name, retention, id(0), text).await?.id], Vec::new()),

@@ -1,6 +1,6 @@
 //! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
-use super::access::{Access, Id};
+use super::access::{Access, Id, not_permitted};
 use super::body::{Buffered, check_announced, text};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
@@ -15,17 +15,19 @@ use crate::api::{
 use crate::driver::NodeHandle;
 use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Extraction, Options, TextColumn, Unreadable};
 use crate::long_work;
-use crate::service::Stored;
-use api::{Renaming, code};
+use crate::service::{NewFile, Placing, Stored, Target};
+use api::{Renaming, Replace, code};
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash};
 use base::limits;
+use catalogue::{Reading, Rights};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::ClusterView;
-use node::state_machine::{Document, Retention};
+use node::sources::is_own_field;
+use node::state_machine::{Document, Retention, TextFields, check_fields};
 use node::wire::invitation::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -54,6 +56,24 @@ pub struct AddParameters {
     /// `plain`: use the bytes unchanged, without detecting format or encoding
     #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
+    /// Take the place of stored texts, which stay as earlier versions. An equal text is not stored again
+    #[param(inline)]
+    replace: Option<Replace>,
+    /// Any string that identifies the file, such as a digest of its absolute path. Only a digest of it is stored. In a project it is
+    /// the file's path, and by default its name
+    #[param(max_length = 1024)]
+    source: Option<String>,
+    /// Fields of the texts, as a JSON object. They pass to later versions
+    #[param(example = r#"{"author":"Jane Austen"}"#)]
+    fields: Option<String>,
+    /// Fields that follow from the file's path, in the same form. With it, texts in an archive also get those of their `key=value` folders
+    path_fields: Option<String>,
+    /// Take fields from the names of the texts in an archive
+    #[param(example = "author year")]
+    name_fields: Option<String>,
+    /// With `replace=project`: the digests of the file's bytes and of the options with which it is read, separated by a dot
+    #[param(pattern = r"^[0-9a-f]{64}\.[0-9a-f]{64}$")]
+    reading: Option<String>,
 }
 
 pub fn unnamed() -> String {
@@ -150,7 +170,7 @@ pub async fn add(
     body: Body,
 ) -> ApiResult<Response> {
     check_announced(&headers, Some(&parameters.name))?;
-    let mut adding = parameters.check()?;
+    let mut adding = parameters.check(access.rights())?;
     let permit = access.admit_upload().await?;
     if sender.expects_one_text {
         adding.expect_one_text();
@@ -166,8 +186,7 @@ pub async fn add(
 
 /// Validated [`AddParameters`].
 pub struct Adding {
-    name: String,
-    retention: Retention,
+    file: NewFile,
     intake: Intake,
 }
 
@@ -183,14 +202,15 @@ enum Intake {
 impl Adding {
     /// For a program of the first release: it counts exactly one document for each file, and reads stored files back.
     fn expect_one_text(&mut self) {
-        self.intake = if self.retention == Retention::Keep { Intake::Plain } else { Intake::OneText };
+        self.intake = if self.file.retention == Retention::Keep { Intake::Plain } else { Intake::OneText };
     }
 }
 
 impl AddParameters {
-    pub fn check(self) -> ApiResult<Adding> {
-        let AddParameters { name, keep, encoding, column, sheet, rows, r#as: taken_as } = self;
-        let name = named(name)?;
+    pub fn check(mut self, rights: Rights) -> ApiResult<Adding> {
+        self.name = named(self.name)?;
+        let placing = self.placing(rights)?;
+        let AddParameters { name, keep, encoding, column, sheet, rows, r#as: taken_as, .. } = self;
         let retention = if keep { Retention::Keep } else { Retention::Transient };
         let mut options = read_options(encoding.as_deref(), column, sheet, taken_as.as_deref())?;
         if rows {
@@ -200,8 +220,69 @@ impl AddParameters {
             })?;
             column.by_row = true;
         }
-        Ok(Adding { name, retention, intake: options.map_or(Intake::Plain, Intake::Texts) })
+        Ok(Adding {
+            file: NewFile { name, retention, placing },
+            intake: options.map_or(Intake::Plain, Intake::Texts),
+        })
     }
+
+    fn placing(&self, rights: Rights) -> ApiResult<Placing> {
+        let name_fields = self.name_fields.as_deref().map(str::parse).transpose();
+        Ok(Placing {
+            rights,
+            target: self.target(rights)?,
+            fields: self.fields.as_deref().map(fields_in).transpose()?.unwrap_or_default(),
+            path_fields: self.path_fields.as_deref().map(fields_in).transpose()?,
+            name_fields: name_fields
+                .map_err(|hint| ApiError::bad_request("name_fields names no field").hint(hint))?,
+        })
+    }
+
+    fn target(&self, rights: Rights) -> ApiResult<Target> {
+        let refusal = |message: &str, hint: &str| ApiError::bad_request(message).hint(hint);
+        if self.replace.is_some() && !self.keep {
+            return Err(refusal("a temporary text replaces none", "leave out replace, or keep=false"));
+        }
+        if self.reading.is_some() && self.replace != Some(Replace::Project) {
+            return Err(refusal(
+                "reading is for the files of a project",
+                "add replace=project, or leave it out",
+            ));
+        }
+
+        let source = self.source.as_ref().map(|source| Hash::of(source.as_bytes()));
+        match self.replace {
+            None => Ok(Target::New { source }),
+            Some(Replace::Name) => Ok(Target::Namesakes { source }),
+            Some(Replace::File) => Ok(Target::File {
+                source: source.ok_or_else(|| refusal("replace=file needs a source", "add source=…"))?,
+            }),
+            Some(Replace::Project) if rights != Rights::All => {
+                Err(not_permitted("only a link to manage changes a project"))
+            }
+            Some(Replace::Project) => {
+                let digests = self.reading.as_deref().and_then(|reading| reading.split_once('.'));
+                let digests =
+                    digests.and_then(|(content, options)| content.parse().ok().zip(options.parse().ok()));
+                let (content, options) = digests
+                    .ok_or_else(|| refusal("replace=project needs a reading", "add reading=DIGEST.DIGEST"))?;
+                let path = self.source.clone().unwrap_or_else(|| self.name.clone());
+                Ok(Target::Project(Reading { path: named(path)?, content, options }))
+            }
+        }
+    }
+}
+
+fn fields_in(json: &str) -> ApiResult<TextFields> {
+    let refusal =
+        |message: String| ApiError::bad_request(message).hint(r#"write fields as {"author":"Jane Austen"}"#);
+    let fields =
+        api::parse_fields(json).map_err(|error| refusal(format!("the fields cannot be read: {error}")))?;
+    if let Some(name) = fields.keys().find(|name| !is_own_field(name)) {
+        return Err(refusal(format!("the name \"{name}\" is reserved")));
+    }
+    check_fields(&fields).map_err(refusal)?;
+    Ok(fields)
 }
 
 /// Validates a text's name, and replaces a blank one with the default.
@@ -219,21 +300,21 @@ pub fn named(name: String) -> ApiResult<String> {
 /// `route` is the namespace of the idempotency key.
 pub async fn store(
     node: &NodeHandle,
-    Adding { name, retention, intake }: Adding,
+    Adding { file, intake }: Adding,
     key: &IdempotencyKey,
     route: &str,
-    file: impl Stream<Item = ApiResult<Bytes>>,
+    content: impl Stream<Item = ApiResult<Bytes>>,
 ) -> ApiResult<AddedFile> {
     let id = |number| key.document(route, number);
-    match intake {
-        Intake::Texts(options) => {
-            let taken = node.store_file(name, options, retention, id, file).await?;
-            let added = long_work::run(move || view::added_file(&taken));
-            added.ok_or_else(|| ApiError::defect("a file was taken without a text"))
+    let taken = match intake {
+        Intake::Texts(options) => node.store_file(file, options, id, content).await?,
+        Intake::Plain => node.store_unchanged(file, id(0), content).await?,
+        Intake::OneText => {
+            return Ok(view::added_text(&node.store_as_one_text(file.name, file.retention, content).await?));
         }
-        Intake::OneText => Ok(view::added_text(&node.store_as_one_text(name, retention, file).await?)),
-        Intake::Plain => Ok(view::added_text(&node.store_document(name, retention, id(0), file).await?)),
-    }
+    };
+    long_work::run(move || view::added_file(&taken))
+        .ok_or_else(|| ApiError::defect("a file was taken without a text"))
 }
 
 pub fn created(access: &Access, added: AddedFile) -> Response {
@@ -256,7 +337,7 @@ pub async fn show(
     let fields = access.node.fields_of(document).await?;
     let incomplete = missing_chunks(&access.node.cluster().await?, document);
     let mut replaced_by = None;
-    if fields.contains_key(node::sources::REPLACED_BY) {
+    if catalogue::released::has_successor(&fields) {
         replaced_by = access.node.catalogue().await?.sources().replaced().remove(&document);
     }
     Ok(Json(DocumentView { incomplete, replaced_by, ..view::described(&known, Some(&fields)) }))

@@ -5,17 +5,16 @@ use super::access::{self, Permit, path_parameter};
 use super::body::text;
 use super::client::Client;
 use super::description::Binary;
-use super::documents::{ByteRange, content_of, named};
+use super::documents::{ByteRange, content_of};
 use super::error::{ApiError, ApiResult};
 use super::joining::uncached;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
-use super::rounds::token;
+use super::rounds::{key_in, token};
 use crate::driver::NodeHandle;
-use crate::intake::Extraction;
 use crate::quotas::{self, Contributor};
-use crate::service::Round;
-use api::{HAND_IN_BYTES_MAX, HandInToken, HandInView, RoundState, code};
+use crate::service::HandIn;
+use api::{HAND_IN_BYTES_MAX, HandInToken, HandInView, code};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::FromRequestParts;
@@ -23,8 +22,10 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base::ids::{DocumentId, Hash, RoomName};
-use futures_util::StreamExt as _;
-use node::state_machine::{Author, Document, Retention};
+use bytes::{Bytes, BytesMut};
+use catalogue::{Round, RoundState};
+use futures_util::{Stream, StreamExt as _};
+use node::state_machine::Author;
 use relay::os;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -58,6 +59,11 @@ impl FromRequestParts<Shared> for Pupil {
 
         let node = access::node_in(state, &room).await?;
         let round = node.round(path_parameter(parts, 1).await?).await?;
+        // After a backup was restored, another round can have the number of a lost one.
+        if given.is_some_and(|given| key_in(&given) != round.key) {
+            return Err(wrong_link());
+        }
+
         let client = Client::read(&parts.headers, node.id())?;
         let author = client.and_then(|client| client.in_round(round.number));
         let is_proxied = super::origin::is_proxied(parts.version, &parts.headers);
@@ -65,13 +71,16 @@ impl FromRequestParts<Shared> for Pupil {
     }
 }
 
+fn wrong_link() -> ApiError {
+    ApiError::new(StatusCode::FORBIDDEN, code::WRONG_SECRET, "this link does not open the round")
+        .hint("use the whole link, or ask for a new one")
+}
+
 fn check_token(state: &Shared, given: &HandInToken, room: &RoomName, round: u32) -> ApiResult<()> {
     // The time that it takes to compare hashes says nothing about the tokens.
     let hash = |token: &HandInToken| Hash::of(token.to_string().as_bytes());
-    if hash(given) != hash(&token(state.token.as_ref(), room, round, given.until)) {
-        let error =
-            ApiError::new(StatusCode::FORBIDDEN, code::WRONG_SECRET, "this link does not open the round");
-        return Err(error.hint("use the whole link, or ask for a new one"));
+    if hash(given) != hash(&token(state.token.as_ref(), room, round, key_in(given), given.until)) {
+        return Err(wrong_link());
     }
     if (1..=os::now().as_millis() / 1000).contains(&given.until) {
         return Err(ApiError::new(StatusCode::FORBIDDEN, "expired", "this link has expired")
@@ -83,26 +92,6 @@ fn check_token(state: &Shared, given: &HandInToken, room: &RoomName, round: u32)
 impl Pupil {
     async fn view(&self) -> ApiResult<HandInView> {
         Ok(self.node.hand_ins(&self.round, self.author.as_ref().map(|author| author.id)).await?)
-    }
-
-    /// Checks what an upload has stored, and gives it its title.
-    async fn accept(&self, author: &Author, stored: &[Document], title: &str) -> ApiResult<()> {
-        let [text] = stored else {
-            return Err(ApiError::bad_request("this file has several texts").hint("hand in one document"));
-        };
-        if text.bytes == 0 {
-            return Err(
-                ApiError::bad_request("this text is empty").hint("choose another file, or paste the text")
-            );
-        }
-        // A slow upload must not outlast the round.
-        check_open(&self.node.round(self.round.number).await?)?;
-
-        let name = self.round.text_name(title);
-        if text.name != name {
-            self.node.rename_document(text.id, &name).await?;
-        }
-        Ok(self.node.accept_hand_in(&self.round, author, text).await?)
     }
 }
 
@@ -128,7 +117,7 @@ pub async fn list(_: NoParameters, pupil: Pupil) -> ApiResult<impl IntoResponse>
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct HandInParameters {
-    /// The file name. Its extension helps to detect the format
+    /// The file name. Its extension helps to detect the format. Without it, UTF-8 is stored as it is
     #[param(max_length = 150)]
     name: Option<String>,
     /// The text's title. By default, the file name
@@ -148,8 +137,8 @@ fn tidy(name: Option<String>) -> ApiResult<Option<String>> {
 
 /// Hand in a text, or correct it
 ///
-/// The round's token opens this route too. The text replaces the one with the same `wordraft-client-key`, and `wordraft-client` names
-/// its author.
+/// The round's token opens this route too. `wordraft-client` names the text's author. It replaces the text with the same name and the
+/// same `wordraft-client-key`, which stays as an earlier version.
 #[utoipa::path(
     post, path = "/rounds/{round}/texts", tag = "rooms", operation_id = "hand_in",
     params(("round" = u32, Path, description = "The round's number"), HandInParameters),
@@ -161,7 +150,7 @@ fn tidy(name: Option<String>) -> ApiResult<Option<String>> {
         (status = 200, body = HandInView),
         (status = 202, body = HandInView, description = "Sent instead of 200 through a proxy, if storing takes longer than 15 s"),
         (status = 409, description = "`conflict`: the round is closed"),
-        (status = 413, description = "`too_large`: the file has more than 32 MiB"),
+        (status = 413, description = "`too_large`: the file or its text has more than 32 MiB"),
         (status = 415, description = "`unreadable_file`: the hint says what to do"),
         (status = 507, description = "`storage_full`"),
     ),
@@ -177,33 +166,37 @@ pub async fn add(
         return Err(error.hint("send the headers wordraft-client and wordraft-client-key"));
     };
     check_open(&pupil.round)?;
-    let file = tidy(parameters.name)?.unwrap_or_else(|| "Untitled".to_owned());
-    let title = tidy(parameters.title)?.unwrap_or_else(|| file.clone());
-    let name = named(pupil.round.text_name(&file))?;
+    let file = tidy(parameters.name)?;
+    let title = tidy(parameters.title)?.or_else(|| file.clone()).unwrap_or_else(|| "Untitled".to_owned());
     let permit = quotas::CONTRIBUTED.admit(Contributor::Client(author.id)).await?;
 
     let is_proxied = pupil.is_proxied;
     let add = |reading| async move {
         let _permit = permit;
-        let mut bytes = 0;
-        let file = text(body, reading).map(move |piece| {
-            bytes += piece.as_ref().map_or(0, |piece| piece.len() as u64);
-            if bytes > HAND_IN_BYTES_MAX { Err(too_large()) } else { piece }
-        });
-        let stored =
-            pupil.node.store_file(name, Extraction::default(), Retention::Keep, |_| None, file).await?;
-
-        let stored: Vec<Document> = stored.texts.into_iter().map(|text| text.document).collect();
-        if let Err(error) = pupil.accept(&author, &stored, &title).await {
-            // After a timeout, the text may have replaced the earlier one, which then counts again.
-            for text in stored {
-                let _goes_with_the_next_hand_in = pupil.node.delete_document(text.id).await;
-            }
-            return Err(error);
-        }
+        let content = whole(text(body, reading)).await?;
+        let text = match HandIn::typed(&content).filter(|_| file.is_none()) {
+            Some(text) => text,
+            None => pupil.node.read_hand_in::<ApiError>(file.unwrap_or_default(), content).await?,
+        };
+        pupil
+            .node
+            .hand_in(&pupil.round, catalogue::Pupil::new(author.id, &author.name), &title, text)
+            .await?;
         Ok(Json(pupil.view().await?).into_response())
     };
     Ok(keep_alive::answer_change(is_proxied, add).await)
+}
+
+async fn whole(file: impl Stream<Item = ApiResult<Bytes>>) -> ApiResult<Bytes> {
+    let mut file = std::pin::pin!(file);
+    let mut content = BytesMut::new();
+    while let Some(piece) = file.next().await {
+        content.extend_from_slice(&piece?);
+        if content.len() as u64 > HAND_IN_BYTES_MAX {
+            return Err(too_large());
+        }
+    }
+    Ok(content.freeze())
 }
 
 fn too_large() -> ApiError {

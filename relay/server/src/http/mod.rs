@@ -36,6 +36,7 @@ pub mod origin;
 mod packed;
 pub(crate) mod page;
 mod preview;
+mod project;
 mod query;
 mod redirect;
 mod relays;
@@ -48,6 +49,7 @@ mod stop_words;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls_onboarding;
+mod trash;
 mod uploads;
 mod versions;
 mod words;
@@ -138,6 +140,8 @@ fn described(state: &AppState) -> Described {
         .of_room(Contribute, routes!(documents::add))
         .of_room_with_lists(Contribute, routes!(documents::describe))
         .of_room_with_lists(Contribute, routes!(versions::make_current))
+        .of_room_with_lists(Manage, routes!(trash::list, trash::change, trash::empty))
+        .of_room_with_lists(Manage, routes!(project::show, project::change))
         .of_room(View, routes!(documents::show))
         .of_room(Contribute, routes!(documents::rename, documents::remove))
         .of_room(Read, routes!(documents::content))

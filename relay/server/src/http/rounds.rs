@@ -6,8 +6,8 @@ use super::body::{Buffered, json};
 use super::error::{ApiError, ApiResult};
 use super::joining::{expiry, open_door, uncached};
 use super::query::NoParameters;
-use crate::service::Round;
-use api::{HandInToken, NewRound, ROUNDS_MAX, RoundChange, RoundList, RoundState, RoundView};
+use crate::api::view::round_state;
+use api::{HandInToken, NewRound, ROUNDS_MAX, RoundChange, RoundList, RoundView};
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -15,7 +15,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use base::ids::RoomName;
 use base::time::Time;
-use node::state_machine::Condition;
+use catalogue::{Edit, Round, RoundKey, RoundState};
 use node::wire::identity::RoomToken;
 use relay::os;
 use rooms::Door;
@@ -26,13 +26,30 @@ const NAME_MAX: usize = 60;
 /// Hexadecimal digits, for as many bits as an invitation has.
 const TAG_DIGITS: usize = 24;
 
+/// The hexadecimal digits of a round's key, with which its tags begin.
+const KEY_DIGITS: usize = 16;
+
 /// A relay without a secret lets everyone do everything, so its tokens only name a round.
-pub(super) fn token(secret: Option<&RoomToken>, room: &RoomName, round: u32, until: u64) -> HandInToken {
-    let mut token = HandInToken { room: room.to_string(), round, until, tag: String::new() };
+pub(super) fn token(
+    secret: Option<&RoomToken>,
+    room: &RoomName,
+    round: u32,
+    key: Option<RoundKey>,
+    until: u64,
+) -> HandInToken {
+    let tag = key.map(|RoundKey(key)| format!("{key:0KEY_DIGITS$x}")).unwrap_or_default();
+    let mut token = HandInToken { room: room.to_string(), round, until, tag };
     if let Some(secret) = secret {
-        token.tag = secret.tag(token.to_string().as_bytes()).to_text()[..TAG_DIGITS].to_owned();
+        let proof = secret.tag(token.to_string().as_bytes()).to_text();
+        token.tag += &proof[..TAG_DIGITS];
     }
     token
+}
+
+/// The key that a token claims. The rounds of release 0.4.0 have none.
+pub(super) fn key_in(token: &HandInToken) -> Option<RoundKey> {
+    let digits = token.tag.get(..KEY_DIGITS).filter(|_| token.tag.len() % TAG_DIGITS == KEY_DIGITS)?;
+    u64::from_str_radix(digits, 16).ok().map(RoundKey)
 }
 
 fn seconds(until: Option<Time>) -> u64 {
@@ -53,9 +70,9 @@ pub(super) async fn token_for_code(
     let Some(number) = (1..=ROUNDS_MAX).find(has_code) else { return Ok(None) };
 
     let rounds = node_in(state, room).await?.rounds().await?;
-    let is_open = rounds.iter().any(|round| round.number == number && round.state == RoundState::Open);
+    let round = rounds.iter().find(|round| round.number == number && round.state == RoundState::Open);
     let until = seconds(door.links_until().map(|until| until.time()));
-    Ok(is_open.then(|| token(secret, room, number, until)))
+    Ok(round.map(|round| token(secret, room, number, round.key, until)))
 }
 
 /// Neither the token nor the code outlasts the link that asks.
@@ -64,10 +81,10 @@ fn view(state: &Shared, room: &RoomName, headers: &HeaderMap, round: Round) -> R
     let door = open_door(state, room, headers).filter(|_| round.state == RoundState::Open);
     RoundView {
         round: round.number,
-        token: token(secret, room, round.number, seconds(expiry(headers))).to_string(),
+        token: token(secret, room, round.number, round.key, seconds(expiry(headers))).to_string(),
         code: door.and_then(|door| door.round_code(secret, room, round.number, os::now())),
         name: round.name,
-        state: round.state,
+        state: round_state(round.state),
     }
 }
 
@@ -82,7 +99,7 @@ pub async fn list(
     State(state): State<Shared>,
     headers: HeaderMap,
 ) -> ApiResult<impl IntoResponse> {
-    let rounds = access.node.rounds().await?.into_iter();
+    let rounds = access.node.rounds().await?.into_iter().rev();
     Ok(uncached(RoundList {
         rounds: rounds.map(|round| view(&state, &access.room, &headers, round)).collect(),
     }))
@@ -113,7 +130,7 @@ pub async fn open(
         return Err(ApiError::bad_request(message).hint("choose another name"));
     }
 
-    let round = access.node.open_round(name).await?;
+    let round = access.node.open_round(name, RoundKey(u64::from_le_bytes(os::random_bytes()))).await?;
     Ok((StatusCode::CREATED, Json(view(&state, &access.room, &headers, round))))
 }
 
@@ -133,7 +150,11 @@ pub async fn change(
     Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Json<RoundView>> {
     let change: RoundChange = json(body, r#"send {"state":"closed"}, or "revealed" or "open""#)?;
-    let round = Round { state: change.state, ..access.node.round(number).await? };
-    access.node.save_round(&round, Condition::Present).await?;
+    let wanted = match change.state {
+        api::RoundState::Open => RoundState::Open,
+        api::RoundState::Closed => RoundState::Closed,
+        api::RoundState::Revealed => RoundState::Revealed,
+    };
+    let round = access.node.change_round(Edit::SetRound { number, state: wanted }).await?;
     Ok(Json(view(&state, &access.room, &headers, round)))
 }

@@ -6,7 +6,8 @@ use super::error::ApiResult;
 use super::query::NoParameters;
 use api::{CurrentVersions, OtherVersions};
 use axum::Json;
-use node::state_machine::Document;
+use node::api::ErrorCode;
+use stored::chosen::refusal;
 
 /// Make texts the current versions of their sources
 ///
@@ -23,6 +24,14 @@ pub async fn make_current(
 ) -> ApiResult<Json<OtherVersions>> {
     let hint = r#"send {"documents":["ID"]} with Content-Type: application/json"#;
     let Json(CurrentVersions { documents }) = body.map_err(|error| error.hint(hint))?;
-    let may_change = |text: &Document| access.check_own(text.by.as_ref());
-    Ok(Json(access.node.make_current(documents.into_iter().collect(), may_change).await?))
+
+    // Nothing is changed unless all of them can be.
+    let listed = access.node.catalogue().await?;
+    for id in &documents {
+        let text = listed
+            .text(*id)
+            .ok_or_else(|| refusal(ErrorCode::NotFound, format!("there is no text with the id {id}")))?;
+        access.check_own(text.by.as_ref())?;
+    }
+    Ok(Json(access.node.make_current(documents.into_iter().collect(), access.rights()).await?))
 }

@@ -10,7 +10,7 @@ use base::ids::{DocumentId, JobId};
 use bytes::Bytes;
 use futures_util::future::{OptionFuture, join_all};
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
-use node::api::RequestError;
+use node::api::{ErrorCode, RequestError};
 use node::state_machine::{BlockRef, Document, Job};
 use questions::survey::{Order, Take};
 use questions::{Budget, Count};
@@ -137,7 +137,7 @@ impl NodeHandle {
         if texts.job.is_some() {
             return Ok(texts.job.clone());
         }
-        Ok(texts.newest_count(&self.jobs().await?).cloned().map(Arc::new))
+        Ok(texts.newest_count(&self.intact_jobs().await?).cloned().map(Arc::new))
     }
 
     async fn documents_by_id(&self, ids: &[DocumentId]) -> ServiceResult<Vec<Document>> {
@@ -194,6 +194,14 @@ impl StoredCount {
     pub fn new(cluster: &Blocking, job: Arc<Job>) -> Result<StoredCount> {
         Ok(StoredCount { cluster: cluster.clone(), totals: result_of(&job)?.summary.totals, job })
     }
+
+    /// Notes that the result has lost a block, if that is why it could not be read.
+    fn check<T>(&self, read: ServiceResult<T>) -> ServiceResult<T> {
+        if read.as_ref().is_err_and(|error| error.code == ErrorCode::NotFound) {
+            self.cluster.node.damaged_results.insert(self.job.id);
+        }
+        read
+    }
 }
 
 impl Count for StoredCount {
@@ -217,7 +225,7 @@ impl Count for StoredCount {
         offset: u64,
         visit: impl FnMut(Entry<'_>) -> ControlFlow<()>,
     ) -> Result<()> {
-        Ok(table::for_each_from(&self.cluster, result_of(&self.job)?, word, offset, visit)?)
+        Ok(self.check(table::for_each_from(&self.cluster, result_of(&self.job)?, word, offset, visit))?)
     }
 
     fn join<S: Send>(
@@ -229,7 +237,9 @@ impl Count for StoredCount {
         let results = [result_of(&self.job)?, result_of(&other.job)?];
         in_parallel(table::slices(results), &|range| {
             let mut state = begin();
-            table::join(&self.cluster, results, &range, |word, counts| visit(&mut state, word, counts))?;
+            let read =
+                table::join(&self.cluster, results, &range, |word, counts| visit(&mut state, word, counts));
+            other.check(self.check(read))?;
             Ok(state)
         })
     }

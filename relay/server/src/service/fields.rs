@@ -1,13 +1,13 @@
 //! Sets the fields (metadata) of stored texts, resolving names and paths to documents.
 
 use super::ServiceResult;
+use super::placing::tidy;
 use crate::driver::NodeHandle;
-use api::OtherVersions;
 use base::ids::DocumentId;
 use node::api::{ErrorCode, Request, RequestError};
 use node::sources::{Sources, TABLE};
 use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
-use questions::fields::{normalised, value_of};
+use questions::fields::value_of;
 use std::collections::{BTreeMap, BTreeSet};
 use stored::chosen::{AllFields, refusal, unknown};
 use stored::names::Names;
@@ -31,40 +31,10 @@ impl NodeHandle {
         Ok(texts.len() - catalogue.sources().redundant(&texts, &BTreeSet::new()).len())
     }
 
-    /// See [`Sources::make_current`].
-    pub async fn make_current<E: From<RequestError>>(
-        &self,
-        chosen: BTreeSet<DocumentId>,
-        may_change: impl Fn(&Document) -> Result<(), E>,
-    ) -> Result<OtherVersions, E> {
-        let catalogue = self.catalogue().await?;
-        for id in &chosen {
-            let at = catalogue.texts.binary_search_by_key(id, |text| text.id);
-            let at =
-                at.map_err(|_| refusal(ErrorCode::NotFound, format!("there is no text with the id {id}")))?;
-            may_change(&catalogue.texts[at])?;
-        }
-
-        let plan = catalogue.sources().make_current(&chosen, &|text| may_change(text).is_ok());
-        self.set_fields(plan.changes).await?;
-        Ok(OtherVersions { replaced: plan.replaced, kept: plan.kept })
-    }
-
-    /// Field names keep their existing spelling: `Year` becomes `year` if other texts have that.
     pub async fn set_fields(&self, texts: AllFields) -> ServiceResult<()> {
-        if texts.is_empty() {
-            return Ok(());
-        }
-        let known = self.fields().await?.into_values().flatten();
-        let known: BTreeMap<String, String> =
-            known.map(|(name, _)| (normalised(&name).to_lowercase(), name)).collect();
-        let spelt = |(name, value): (String, String)| {
-            let name = normalised(&name);
-            (known.get(&name.to_lowercase()).cloned().unwrap_or(name), normalised(&value))
-        };
         let (mut batch, mut bytes) = (AllFields::new(), 0);
         for (id, fields) in texts {
-            let fields: TextFields = fields.into_iter().map(spelt).collect();
+            let fields = tidy(fields);
             bytes += fields.iter().map(|(name, value)| name.len() + value.len() + 32).sum::<usize>();
             batch.insert(id, fields);
             if bytes > BATCH_BYTES {

@@ -1,22 +1,26 @@
 //! Stores the texts of an uploaded file while it is being read.
 
+use super::placing::{Part, Placing, Target, tidy};
+use super::rows::Tables;
+use super::upload::{About, Placed};
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Event, Extracted, Extraction, Preview, Refusal, Task, Unreadable};
+use crate::intake::{self, Event, Extracted, Extraction, Kind, Preview, Refusal, Task, Unreadable};
 use crate::long_work;
+use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
+use catalogue::released::{is_of_table, is_own_field};
+use catalogue::{Edit, Fields, Origin, Placement, Report, Upload};
 use futures_util::stream::FuturesOrdered;
-use futures_util::{Stream, StreamExt as _, TryStreamExt as _};
+use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
-use node::program::Level;
-use node::sources::{self, IMPORTING, Import, TableNames};
+use node::sources::own_fields;
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::HashMap;
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
-use stored::chosen::AllFields;
 use stored::names::some_of;
 use tokio::sync::{Semaphore, mpsc};
 
@@ -36,169 +40,159 @@ pub struct StoredFile {
     pub texts: Vec<StoredText>,
     /// Files in an archive that cannot be read, by name.
     pub refused: Vec<(String, Unreadable)>,
+    /// `None` unless the file was to replace texts.
+    pub versions: Option<OtherVersions>,
+    /// The number of texts that have gone to the trash.
+    pub trashed: usize,
 }
 
 #[derive(Debug)]
 pub struct StoredText {
     pub document: Document,
     pub notes: Vec<String>,
-    /// The other columns, if the text is a table row.
+    /// Its own fields. Those of a row begin with the other columns, in their order.
     pub fields: Vec<(String, String)>,
+    /// The room had this text already.
+    pub is_unchanged: bool,
+    /// Set if it belongs to a table, and so has no fields yet.
+    pub(super) row: Option<Part>,
 }
 
-impl StoredText {
-    fn new(document: Document, Extracted { origin, notes, fields }: Extracted) -> StoredText {
-        // Report the origin even if the cluster's level is too low to store it.
-        StoredText { document: Document { origin: Some(origin), ..document }, notes, fields }
+/// A text, with what its commit has done.
+struct Taken(StoredText, Report);
+
+impl Taken {
+    fn new(placed: Placed, row: Option<Part>, read: Option<Extracted>) -> Taken {
+        let is_unchanged = placed.is_unchanged();
+        let Placed { document, fields, report } = placed;
+        let own = own_fields(Some(&fields)).into_iter().collect();
+        let mut text = StoredText { document, notes: Vec::new(), fields: own, is_unchanged, row };
+
+        if let Some(Extracted { origin, notes, fields }) = read {
+            // Report the origin even if the cluster's level is too low to store it.
+            text.document.origin = Some(origin);
+            text.notes = notes;
+            if text.row.is_some() {
+                text.fields = fields;
+            }
+        }
+        text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
+        Taken(text, report)
     }
 }
 
 impl StoredFile {
-    /// Returns the fields that fit the limits. Dropped columns are noted on the first text.
-    fn fit_fields(&mut self, mut tables: Option<TableNames>) -> AllFields {
-        let (mut columns, mut unfit) = (Vec::new(), BTreeMap::new());
-        for (name, value) in self.texts.iter().flat_map(|text| &text.fields) {
-            if let Err(why) = check_fields(&TextFields::from([(name.clone(), value.clone())])) {
-                unfit.entry(name.clone()).or_insert(why);
-            }
-            if !columns.contains(name) {
-                columns.push(name.clone());
-            }
+    fn new(placing: &Placing) -> StoredFile {
+        StoredFile {
+            versions: placing.target.replace().map(|_| OtherVersions::default()),
+            ..StoredFile::default()
         }
-        columns.retain(|name| !unfit.contains_key(name));
-        let too_many = columns.split_off(FIELDS_MAX.min(columns.len()));
-        self.texts.iter_mut().for_each(|text| text.fields.retain(|(name, _)| columns.contains(name)));
-        if let Some(first) = self.texts.first_mut() {
-            let left_out = |(name, why): (String, String)| {
-                format!("the column \"{name}\" was left out of the fields: {why}")
-            };
-            first.notes.extend(unfit.into_iter().map(left_out));
-            if !too_many.is_empty() {
-                let names = some_of(too_many.iter().map(String::as_str));
-                first.notes.push(format!(
-                    "a text has at most {FIELDS_MAX} fields; these columns were left out: {names}"
-                ));
-            }
-        }
+    }
 
-        let mut all = AllFields::new();
-        for text in &self.texts {
-            let source =
-                tables.as_mut().map(|tables| (sources::TABLE.to_owned(), tables.of(&text.document.name)));
-            let fields: TextFields = text.fields.iter().cloned().chain(source).take(FIELDS_MAX).collect();
-            if !fields.is_empty() {
-                all.insert(text.document.id, fields);
-            }
+    fn push(&mut self, Taken(text, report): Taken) {
+        self.texts.push(text);
+        self.trashed += report.trashed;
+        if let Some(versions) = &mut self.versions {
+            versions.append(OtherVersions { replaced: report.replaced, kept: report.kept });
         }
-        all
+    }
+}
+
+/// A file, and how it is stored.
+pub struct NewFile {
+    pub name: String,
+    pub retention: Retention,
+    pub placing: Placing,
+}
+
+impl NewFile {
+    /// Temporary texts replace nothing, and make no way for themselves.
+    fn details(&self, upload: Upload) -> Option<(Upload, catalogue::Rights)> {
+        let is_needed = self.retention == Retention::Keep || !upload.fields.is_empty();
+        Some((upload, self.placing.rights)).filter(|_| is_needed)
     }
 }
 
 impl NodeHandle {
+    /// Stores a file's bytes as one text.
+    pub async fn store_unchanged<E: From<RequestError>>(
+        &self,
+        file: NewFile,
+        id: Option<DocumentId>,
+        content: impl Stream<Item = Result<Bytes, E>>,
+    ) -> Result<StoredFile, E> {
+        let upload = file.placing.upload(&Part::whole(file.name.clone()), Fields::new());
+        let about = || About { origin: None, details: file.details(upload.clone()) };
+        let placed = self.store_text(file.name.clone(), file.retention, id, content, about).await?;
+
+        let mut taken = StoredFile::new(&file.placing);
+        taken.push(Taken::new(placed, None, None));
+        self.finish_file(&file, &mut taken).await?;
+        Ok(taken)
+    }
+
     /// Stores all texts of a file. If it cannot be read to the end, they are deleted again.
     ///
     /// `id` may assign a fixed id to each text by its index. The texts are then kept after an error, so that a retry can
     /// reuse them.
     pub async fn store_file<E: From<RequestError> + From<Unreadable>>(
         &self,
-        name: String,
+        file: NewFile,
         extraction: Extraction,
-        retention: Retention,
         id: impl Fn(usize) -> Option<DocumentId> + Sync,
-        file: impl Stream<Item = Result<Bytes, E>>,
+        content: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
-        let column = extraction.options.column.as_ref();
-        let mut tables =
-            column.map(|column| TableNames::new(&name, extraction.sheet.as_deref(), &column.name));
-        // Earlier releases would show the table as one of the user's fields.
-        if tables.is_some() && self.cluster().await?.level < Level::LOCALITY {
-            tables = None;
-        }
-        let has_rows = retention == Retention::Keep && column.is_some_and(|column| column.by_row);
-        let import =
-            tables.as_ref().filter(|_| has_rows).map(|tables| Import::new(tables.first().to_owned(), 0));
-
+        let tables = Tables::of(&file, &extraction);
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let events = intake::extract(name, source, Task { extraction, preview: None });
-        let (flight, taken) = (FuturesOrdered::new(), StoredFile::default());
-        let mut storing =
-            Storing { node: self, retention, id: &id, import: import.clone(), events, flight, taken };
+        let mut storing = Storing {
+            node: self,
+            file: &file,
+            id: &id,
+            tables,
+            names: HashMap::new(),
+            events: intake::extract(file.name.clone(), source, Task { extraction, preview: None }),
+            flight: FuturesOrdered::new(),
+            taken: StoredFile::new(&file.placing),
+        };
         let mut stored = tokio::select! {
             stored = storing.store() => stored,
-            Err(broken) = feed(file, pieces) => Err(broken),
+            Err(broken) = feed(content, pieces) => Err(broken),
         };
+
         // Wait for the texts in flight even after an error.
         while let Some(text) = storing.flight.next().await {
-            storing.taken.texts.extend(text.ok());
+            text.into_iter().for_each(|text| storing.taken.push(text));
         }
-        let mut taken = storing.taken;
-        if stored.is_ok() {
-            stored = match (taken.texts.is_empty(), taken.refused.pop()) {
-                (true, Some((_, why))) => Err(why.into()),
-                (true, None) => {
-                    Err(Unreadable::from(Refusal::damaged("archive", "there is no text in it")).into())
-                }
-                (false, refused) => {
-                    taken.refused.extend(refused);
-                    long_work::run_async(self.describe_file(&mut taken, tables, import))
-                        .await
-                        .map_err(E::from)
-                }
+        let Storing { mut taken, tables, .. } = storing;
+        if stored.is_ok() && taken.texts.is_empty() {
+            let why = taken.refused.pop().map(|(_, why)| why);
+            stored = Err(why
+                .unwrap_or_else(|| Refusal::damaged("archive", "there is no text in it").into())
+                .into());
+        } else if stored.is_ok() {
+            let finishing = async {
+                self.describe_rows(&file, &mut taken, tables).await?;
+                self.finish_file(&file, &mut taken).await
             };
+            stored = long_work::run_async(finishing).await.map_err(E::from);
         }
+
         // The id of a deleted document cannot be reused.
         if stored.is_err() && id(0).is_none() {
-            let stored: Vec<DocumentId> = taken.texts.iter().map(|text| text.document.id).collect();
-            let deletions = stored.into_iter().map(|text| self.delete_document(text));
+            let added = taken.texts.iter().filter(|text| !text.is_unchanged).map(|text| text.document.id);
             // Best effort: any leftovers appear in the document list.
-            let _: Vec<ServiceResult<()>> = futures_util::stream::iter(deletions)
-                .buffer_unordered(limits::SMALL_TEXTS_MAX)
-                .collect()
-                .await;
+            let _stay = self.delete_all(added.collect()).await;
         }
         stored.map(|()| taken)
     }
 
-    async fn describe_file(
-        &self,
-        file: &mut StoredFile,
-        tables: Option<TableNames>,
-        import: Option<Import>,
-    ) -> ServiceResult<()> {
-        let mut fields = file.fit_fields(tables);
-        let Some(import) = import else { return self.set_fields(fields).await };
-
-        // The marks go last. This import also completes an earlier one that was interrupted.
-        let catalogue = self.catalogue().await?;
-        let sources = catalogue.sources();
-        let own: BTreeSet<DocumentId> = file.texts.iter().map(|text| text.document.id).collect();
-        let member = |text: &Document| text.by.as_ref().map(|by| by.id);
-        let importer = file.texts.first().and_then(|text| member(&text.document));
-        let mut last = AllFields::new();
-        let mut leftovers = BTreeSet::new();
-        for (first, earlier) in sources.imports().iter().filter(|(_, it)| it.is_of(&import.table)) {
-            let mut unmarked = fields.remove(&first.id).unwrap_or_default();
-            unmarked.insert(IMPORTING.to_owned(), String::new());
-            last.insert(first.id, unmarked);
-
-            // The file may have changed since.
-            if !own.contains(&first.id) && member(first) == importer {
-                let rows =
-                    catalogue.texts.iter().filter(|text| sources.is_certainly_imported(text, first, earlier));
-                let rows = rows.filter(|text| !own.contains(&text.id) && member(text) == importer);
-                leftovers.extend(rows.map(|text| text.id));
-            }
+    /// Tells a project that its file has no further texts.
+    async fn finish_file(&self, file: &NewFile, taken: &mut StoredFile) -> ServiceResult<()> {
+        if let Target::Project(reading) = &file.placing.target {
+            taken.trashed += self.edit(Edit::FinishFile(reading.clone()), file.placing.rights).await?.trashed;
         }
-        self.set_fields(fields).await?;
-
-        let (marked, others): (Vec<_>, Vec<_>) =
-            leftovers.into_iter().partition(|id| last.remove(id).is_some());
-        for rows in [others, marked] {
-            let deletions = futures_util::stream::iter(rows).map(|row| self.delete_document(row));
-            deletions.buffer_unordered(limits::SMALL_TEXTS_MAX).try_collect::<()>().await?;
-        }
-        self.set_fields(last).await
+        Ok(())
     }
 
     /// Describes a file, and stores nothing.
@@ -237,15 +231,17 @@ pub(super) async fn feed<E>(
     Ok(())
 }
 
-type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<StoredText>> + Send + 'a>>;
+type Sending<'a> = Pin<Box<dyn Future<Output = ServiceResult<Taken>> + Send + 'a>>;
 
 /// The state of storing one file's texts.
 struct Storing<'a, I> {
     node: &'a NodeHandle,
-    retention: Retention,
+    file: &'a NewFile,
     id: &'a I,
-    /// Marks the first text as the start of a table.
-    import: Option<Import>,
+    /// Set if a column is read.
+    tables: Option<Tables>,
+    /// How many texts have had each name.
+    names: HashMap<String, usize>,
     events: mpsc::Receiver<Event>,
     /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
@@ -271,7 +267,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             let has_room = self.flight.len() < limits::SMALL_TEXTS_MAX;
             tokio::select! {
                 biased;
-                Some(text) = self.flight.next() => self.taken.texts.push(text?),
+                Some(text) = self.flight.next() => self.taken.push(text?),
                 next = self.events.recv(), if has_room => return Ok(next),
             }
         }
@@ -279,12 +275,20 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
 
     async fn drain(&mut self) -> ServiceResult<()> {
         while let Some(text) = self.flight.next().await {
-            self.taken.texts.push(text?);
+            self.taken.push(text?);
         }
         Ok(())
     }
 
     async fn take<E: From<RequestError> + From<Unreadable>>(&mut self, name: String) -> Result<(), E> {
+        let seen = self.names.entry(name.clone()).or_default();
+        let part = Part { is_inner: !self.file.name.ends_with(&name), namesakes: *seen, name };
+        *seen += 1;
+        // A text must find its namesake stored, or it would be replaced by it.
+        if part.namesakes > 0 && self.tables.is_none() {
+            self.drain().await?;
+        }
+
         let (mut begun, mut bytes) = (Vec::new(), 0);
         let number = self.taken.texts.len() + self.flight.len();
         // The first text may be the only one, so it is always streamed.
@@ -295,7 +299,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                     begun.push(piece);
                 }
                 Some(Event::End(about)) => {
-                    self.send((self.id)(number), name, begun, about);
+                    self.send((self.id)(number), part, begun, about);
                     return Ok(());
                 }
                 Some(Event::Refused { name, why }) => {
@@ -323,16 +327,23 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             })
         });
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);
-        let origin = || about.get().map(|about: &Extracted| about.origin.clone());
-        match self.node.store_text(name, self.retention, (self.id)(number), text, origin).await {
-            Ok(document) => {
-                let about = about.into_inner().ok_or_else(unexpected_reply)?;
-                let id = document.id;
-                self.taken.texts.push(StoredText::new(document, about));
-                if let Some(import) = self.import.take() {
-                    self.node
-                        .set_fields([(id, [(IMPORTING.to_owned(), import.to_string())].into())].into())
-                        .await?;
+        let (file, has_column) = (self.file, self.tables.is_some());
+        let describe = || match about.get() {
+            Some(read) if !is_row(has_column, &part, read) => file.about(&part, read),
+            // Until it is known to be no row, it is described only by whose it is.
+            read => About {
+                origin: read.map(|read| read.origin.clone()),
+                details: file.details(Upload::new(Placement::New { file: None }, Fields::new())),
+            },
+        };
+        match self.node.store_text(part.name.clone(), file.retention, (self.id)(number), text, describe).await
+        {
+            Ok(placed) => {
+                let id = placed.document.id;
+                let read = about.into_inner().ok_or_else(unexpected_reply)?;
+                self.taken.push(taken(placed, has_column, part, read));
+                if self.taken.texts.len() == 1 {
+                    self.node.begin_rows(id, &mut self.tables).await?;
                 }
             }
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
@@ -342,15 +353,58 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(())
     }
 
-    fn send(&mut self, id: Option<DocumentId>, name: String, text: Vec<Bytes>, about: Extracted) {
-        let (node, retention) = (self.node, self.retention);
+    fn send(&mut self, id: Option<DocumentId>, part: Part, text: Vec<Bytes>, read: Extracted) {
+        let (node, file, has_column) = (self.node, self.file, self.tables.is_some());
         self.flight.push_back(Box::pin(async move {
             let _permit = PERMITS.acquire().await;
             let text = futures_util::stream::iter(text.into_iter().map(ServiceResult::Ok));
-            let origin = || Some(about.origin.clone());
-            let document = node.store_text(name, retention, id, text, origin).await?;
-            Ok(StoredText::new(document, about))
+            let describe = || match is_row(has_column, &part, &read) {
+                true => About { origin: Some(read.origin.clone()), details: None },
+                false => file.about(&part, &read),
+            };
+            let placed = node.store_text(part.name.clone(), file.retention, id, text, describe).await?;
+            Ok(taken(placed, has_column, part, read))
         }));
+    }
+}
+
+/// A room's download can have rows too.
+fn is_row(has_column: bool, part: &Part, read: &Extracted) -> bool {
+    has_column || part.is_inner && is_of_table(&part.name, &read.fields.iter().cloned().collect())
+}
+
+fn taken(placed: Placed, has_column: bool, part: Part, mut read: Extracted) -> Taken {
+    if is_row(has_column, &part, &read) {
+        return Taken::new(placed, Some(part), Some(read));
+    }
+
+    let kept = fitting_fields(&read);
+    let left_out = read.fields.iter().map(|(name, _)| name.as_str());
+    let left_out: Vec<&str> =
+        left_out.filter(|name| is_own_field(name) && !kept.contains_key(*name)).collect();
+    if !left_out.is_empty() {
+        read.notes.push(format!(
+            "these fields are too long or too many, and were left out: {}",
+            some_of(left_out.into_iter())
+        ));
+    }
+    Taken::new(placed, None, Some(read))
+}
+
+/// Those of the fields that a file has for its text which a room can store.
+fn fitting_fields(read: &Extracted) -> TextFields {
+    let fits = |(name, value): &(String, String)| {
+        is_own_field(name) && check_fields(&[(name.clone(), value.clone())].into()).is_ok()
+    };
+    read.fields.iter().cloned().filter(fits).take(FIELDS_MAX).collect()
+}
+
+impl NewFile {
+    fn about(&self, part: &Part, read: &Extracted) -> About {
+        // Plain texts have fields only in a room's download, where someone may have typed them. An e-mail has them from its header.
+        let origin = if read.origin.kind == Kind::Plain.as_str() { Origin::Unknown } else { Origin::Read };
+        let upload = self.placing.upload(part, origin.of(tidy(fitting_fields(read))));
+        About { origin: Some(read.origin.clone()), details: self.details(upload) }
     }
 }
 

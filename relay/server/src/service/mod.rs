@@ -3,27 +3,33 @@
 //! They hold at most a few chunks of a text and one block of a table at a time, however large those are.
 
 mod archive;
-mod catalogue;
+mod attempts;
 mod corpus;
+mod edits;
 mod fields;
 mod files;
 mod keys;
+mod listing;
 mod one_text;
+mod placing;
 mod report;
 mod requests;
 mod rounds;
+mod rows;
 mod sides;
 mod survey;
 mod table;
 mod upload;
 mod word_lists;
 
-pub(crate) use catalogue::CatalogueCache;
+pub(crate) use attempts::{Attempts, DamagedResults};
 pub(crate) use corpus::Admitted;
 pub use corpus::{Blocking, StoredCount};
-pub use files::{StoredFile, StoredText};
+pub use files::{NewFile, StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
+pub(crate) use listing::CatalogueCache;
 pub use local::{stop_list, stop_lists};
+pub use placing::{Placing, Target};
 pub use questions::fields::value_of;
 #[doc(hidden)] // The released names.
 pub use questions::{
@@ -31,7 +37,7 @@ pub use questions::{
     word_list::{Order, Rank as Place, Selection},
 };
 pub use report::report;
-pub(crate) use rounds::Round;
+pub(crate) use rounds::HandIn;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
 pub use stored::chosen::Stored;
 pub use stored::names::some_of;

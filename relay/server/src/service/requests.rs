@@ -3,7 +3,9 @@
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, JobId, NodeId};
+use base::limits;
 use bytes::Bytes;
+use futures_util::{StreamExt as _, stream};
 use node::api::{ClusterView, ErrorCode, MemberAnswer, Reply, Request};
 use node::state_machine::{Action, BlockRef, Document, Job, JobKind, JobOptions, JobState, MemberPolicy};
 use raft::Index;
@@ -62,6 +64,13 @@ impl NodeHandle {
     /// Deletes a text, and keeps its results.
     pub async fn delete_document_only(&self, document: DocumentId) -> ServiceResult<()> {
         self.delete(document, Request::DeleteDocumentOnly { document }).await
+    }
+
+    pub(super) async fn delete_all(&self, documents: Vec<DocumentId>) -> ServiceResult<()> {
+        let deletions = stream::iter(documents).map(|document| self.delete_document(document));
+        let outcomes: Vec<ServiceResult<()>> =
+            deletions.buffer_unordered(limits::SMALL_TEXTS_MAX).collect().await;
+        outcomes.into_iter().collect()
     }
 
     /// Cancels the counts of the text that questions have started, since no client asked for them. Any other running job is a conflict.

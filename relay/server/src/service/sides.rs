@@ -8,8 +8,11 @@ use futures_util::future::try_join;
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
 use std::sync::Arc;
+use std::time::Duration;
 use stored::sides::{Counted, TOP, common_rules, is_count_of, mode_in_use, refusal, sides};
 use words::Mode;
+
+const DELETION_TIME: Duration = Duration::from_millis(250);
 
 impl NodeHandle {
     /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
@@ -27,8 +30,9 @@ impl NodeHandle {
                 cluster.wait(try_join(cluster.node.catalogue(), cluster.node.jobs()))??;
             ServiceResult::Ok((sides(&catalogue, &jobs, &a, &b, &|| cluster.checkpoint())?, jobs))
         };
-        let (sides, jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
+        let (sides, mut jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
         let mode = self.mode_in_use(mode).await?;
+        jobs.retain(|job| !self.damaged_results.contains(job.id));
 
         let (mode, kind) = common_rules(&sides, mode)?;
         let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
@@ -54,8 +58,8 @@ impl NodeHandle {
         mode: Mode,
         may_count: bool,
     ) -> ServiceResult<Arc<Job>> {
-        let texts = Counted::Texts(texts.iter().map(|text| text.id).collect());
-        self.finished(texts, &self.jobs().await?, (mode, JobKind::Words), may_count).await
+        let texts = Counted::Texts(texts.to_vec());
+        self.finished(texts, &self.intact_jobs().await?, (mode, JobKind::Words), may_count).await
     }
 
     async fn finished(
@@ -65,11 +69,13 @@ impl NodeHandle {
         rules: (Mode, JobKind),
         may_count: bool,
     ) -> ServiceResult<Arc<Job>> {
-        let documents = match counted {
+        let texts = match counted {
             Counted::Job(job) => return Ok(job),
-            Counted::Texts(documents) => documents,
+            Counted::Texts(texts) => texts,
         };
+        let documents: Vec<DocumentId> = texts.iter().map(|text| text.id).collect();
         let set = documents.iter().copied().collect();
+
         // A view-only link cannot count again, so it keeps the counts from before an upgrade.
         let mut modes = vec![rules.0];
         if !may_count {
@@ -78,7 +84,8 @@ impl NodeHandle {
         }
         let newest = |is_so: fn(&JobState) -> bool| {
             let known = jobs.iter().filter(|job| is_so(&job.state));
-            let known = known.filter(|job| modes.iter().any(|mode| is_count_of(job, &set, (*mode, rules.1))));
+            let known =
+                known.filter(|job| modes.iter().any(|mode| is_count_of(job, &texts, (*mode, rules.1))));
             known.max_by_key(|job| (job.submitted_at, job.id))
         };
         if let Some(done) = newest(|state| matches!(state, JobState::Done(_))) {
@@ -93,7 +100,13 @@ impl NodeHandle {
             }
             None => self.submit_common_job(Job::common_id(&set, rules.0, rules.1), documents, rules).await?,
         };
-        self.await_job(id).await.map(Arc::new)
+
+        let job = self.await_job(id).await?;
+        if matches!(job.state, JobState::Cancelled { .. }) {
+            // A deletion cancels the counts of its text first. A question that starts again must not get in its way.
+            tokio::time::sleep(self.timeout_scale.of(DELETION_TIME)).await;
+        }
+        Ok(Arc::new(job))
     }
 
     async fn submit_common_job(
@@ -104,8 +117,11 @@ impl NodeHandle {
     ) -> ServiceResult<JobId> {
         let options = JobOptions { mode, top: TOP, verify: 1 };
         match self.submit_job(Some(common), documents.clone(), options, kind).await {
-            Ok(job) if matches!(job.state, JobState::Running | JobState::Done(_)) => Ok(common),
-            // An earlier one failed, had the texts in another order, or was counted by a cluster that did not know the mode.
+            Ok(job) if job.state == JobState::Running => Ok(common),
+            Ok(job) if matches!(job.state, JobState::Done(_)) && !self.damaged_results.contains(common) => {
+                Ok(common)
+            }
+            // An earlier one failed, is damaged, had the texts in another order, or was counted by a cluster that did not know the mode.
             Ok(_) | Err(RequestError { code: ErrorCode::Reused, .. }) => {
                 self.submit_job(None, documents, options, kind).await.map(|job| job.id)
             }

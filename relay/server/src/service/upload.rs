@@ -1,19 +1,42 @@
 //! Streams a text into the cluster, with a bounded window of chunks in flight.
 
-use super::{ServiceResult, unexpected_reply, unpack};
+use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
 use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
 use base::time::Duration;
 use bytes::Bytes;
+use catalogue::{Fate, Report, Rights, Upload};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::state_machine::{Document, Origin, Retention};
+use node::state_machine::{Document, Origin, Retention, TextFields};
 use std::future::Future;
 use std::pin::{Pin, pin};
 use tokio::time::Instant;
 use words::Chunker;
+
+/// What is known of a text besides its content. A reader knows some of it only at the end.
+#[derive(Default)]
+pub(crate) struct About {
+    pub origin: Option<Origin>,
+    /// `None`: the text replaces nothing, and has no fields.
+    pub details: Option<(Upload, Rights)>,
+}
+
+/// The text that stands for an upload.
+#[derive(Debug)]
+pub(crate) struct Placed {
+    pub document: Document,
+    pub fields: TextFields,
+    pub report: Report,
+}
+
+impl Placed {
+    pub fn is_unchanged(&self) -> bool {
+        matches!(self.report.upload, Some((_, Fate::Unchanged)))
+    }
+}
 
 impl NodeHandle {
     /// Stores a text under `id`, or a random id. On return it is durable and survives the failure of any minority. If the
@@ -25,20 +48,20 @@ impl NodeHandle {
         id: Option<DocumentId>,
         text: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<Document, E> {
-        self.store_text(name, retention, id, text, || None).await
+        Ok(self.store_text(name, retention, id, text, About::default).await?.document)
     }
 
-    /// Like [`Self::store_document`], for a text extracted from a file. `origin` is called after the stream ends.
-    pub async fn store_text<E: From<RequestError>>(
+    /// Like [`Self::store_document`], with its fields and its source. `about` is called before the stream begins, and after it ends.
+    pub(crate) async fn store_text<E: From<RequestError>>(
         &self,
         name: String,
         retention: Retention,
         id: Option<DocumentId>,
         text: impl Stream<Item = Result<Bytes, E>>,
-        origin: impl Fn() -> Option<Origin>,
-    ) -> Result<Document, E> {
+        about: impl Fn() -> About,
+    ) -> Result<Placed, E> {
         let open = Request::OpenUpload { name, retention, document: id };
-        store(limits::UPLOAD_KEEP_INTERVAL, self, open, text, origin).await
+        store(limits::UPLOAD_KEEP_INTERVAL, self, open, text, about).await
     }
 }
 
@@ -47,13 +70,18 @@ async fn store<E: From<RequestError>>(
     node: &NodeHandle,
     open: Request,
     text: impl Stream<Item = Result<Bytes, E>>,
-    origin: impl Fn() -> Option<Origin>,
-) -> Result<Document, E> {
+    about: impl Fn() -> About,
+) -> Result<Placed, E> {
     let Reply::UploadOpened { upload } = node.request(open).await? else {
         return Err(unexpected_reply().into());
     };
     let (window, sent_at) = (FuturesUnordered::new(), Instant::now());
     let mut flight = InFlight { node, upload, position: 0, window, sent_at, finished: false };
+
+    // If the voters run out of space, it matters whose upload this is.
+    let described = about().details;
+    flight.describe(described.clone()).await?;
+
     let mut chunker = Chunker::new();
     let mut text = pin!(text);
     loop {
@@ -84,10 +112,23 @@ async fn store<E: From<RequestError>>(
     while let Some(stored) = flight.window.next().await {
         stored?;
     }
-    let origin = origin().map(|origin| origin.counted_by(&chunker));
+
+    let About { origin, details } = about();
+    if details != described {
+        flight.describe(details).await?;
+    }
+    let origin = origin.map(|origin| origin.counted_by(&chunker));
     let finished = node.request(Request::FinishUpload { upload, origin }).await?;
     flight.finished = true;
-    Ok(unpack!(finished, Reply::Document(document) => *document)?)
+    match finished {
+        Reply::Placed { document, fields, report } => {
+            Ok(Placed { document: *document, fields, report: *report })
+        }
+        Reply::Document(document) => {
+            Ok(Placed { document: *document, fields: TextFields::new(), report: Report::default() })
+        }
+        _ => Err(unexpected_reply().into()),
+    }
 }
 
 type PendingChunk<'a> = Pin<Box<dyn Future<Output = ServiceResult<Reply>> + Send + 'a>>;
@@ -104,6 +145,12 @@ struct InFlight<'a> {
 }
 
 impl InFlight<'_> {
+    async fn describe(&mut self, details: Option<(Upload, Rights)>) -> ServiceResult<()> {
+        let Some((details, rights)) = details else { return Ok(()) };
+        let request = Request::DescribeUpload { upload: self.upload, details: Box::new(details), rights };
+        self.node.request(request).await.map(drop).map_err(given_up)
+    }
+
     async fn send(&mut self, bytes: Bytes) -> ServiceResult<()> {
         while self.window.len() >= limits::UPLOAD_WINDOW_CHUNKS {
             self.window.next().await.transpose()?;
@@ -190,7 +237,7 @@ mod tests {
             }
         };
         tokio::select! {
-            stored = store(keep_interval, &node, open, text, || None) => panic!("{stored:?}"),
+            stored = store(keep_interval, &node, open, text, About::default) => panic!("{stored:?}"),
             heard = tokio::time::timeout(TIMEOUT, until_heard) => heard.expect("the node hears of it"),
         }
     }

@@ -279,10 +279,13 @@ async fn upload_files(
     check_number(inputs.len())?;
     let mut documents = Vec::with_capacity(inputs.len());
     let names = local::document_names(&inputs);
-    let refused = upload::all(client, &inputs, names, &arguments.reading, arguments.keep, |_, document| {
-        documents.push(document.document.id);
-        if !arguments.keep {
-            cleanup.documents.lock().push(document.document.id);
+    let send = async |_: &local::Input, file: api::client::Upload<'_>| client.upload(file).await;
+    let refused = upload::all(send, &inputs, names, &arguments.reading, arguments.keep, |added| {
+        for text in added.into_documents() {
+            documents.push(text.document.id);
+            if !arguments.keep {
+                cleanup.documents.lock().push(text.document.id);
+            }
         }
         Ok(())
     })

@@ -3,11 +3,13 @@
 use super::client::Client;
 use super::cluster_job::check_number;
 use super::failure::Failure;
+use super::fields::{Fields, Place};
 use super::name_fields;
 use super::reading::Reading;
 use super::table_file::TableFile;
-use super::{fields, input, upload};
-use api::{DescribedText, Options, RefusedFile, Submission};
+use super::{input, upload};
+use api::client::Upload;
+use api::{Options, RefusedFile, Submission};
 use local::{Files, Input, NamePattern};
 use questions::Common;
 use std::num::NonZeroUsize;
@@ -78,23 +80,19 @@ impl CorpusArguments {
         check_number(inputs.len())?;
         let names = local::document_names(&inputs);
         let mut sent = Vec::new();
-        let mut described = Vec::new();
-        let refused = upload::all(client, &inputs, names, &self.reading, false, |input, uploaded| {
-            let id = uploaded.document.id;
-            let path = input.path_of(&uploaded.document.name);
-            let mut fields = input.partition_fields(&uploaded.document.name);
-            fields.extend(self.fields.iter().flat_map(|pattern| name_fields::fields(pattern, path)));
-            if !fields.is_empty() {
-                described.push(DescribedText { text: id.to_string(), fields });
-            }
-            sent.push(id);
+        let placing = client.placing().await;
+        let fields = Fields::of_names(self.fields.clone());
+        let send = async |input: &Input, file: Upload<'_>| {
+            fields.store(&placing, input, file, Place::default()).await
+        };
+        let refused = upload::all(send, &inputs, names, &self.reading, false, |added| {
+            sent.extend(added.into_documents().iter().map(|text| text.document.id));
             Ok(())
         })
         .await?;
         if sent.is_empty() {
             super::reading::check_refused(&refused)?;
         }
-        fields::describe(client, described).await?;
 
         // An archive can contain many texts.
         check_number(sent.len())?;

@@ -1,19 +1,22 @@
 //! `wordraft documents`: lists, adds, prints, renames and deletes stored texts.
 
-use super::client::{self, Client};
+use super::client::{self, Client, Http};
 use super::failure::Failure;
-use super::fields::Fields;
+use super::fields::{Fields, Place};
 use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
 use super::size::thousands;
 use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload, versions};
-use api::client::{Method, Request};
-use api::{AddedDocument, DescribedText, DocumentList, DocumentView, MissingChunks, RefusedFile, Renaming};
+use api::client::{Method, Placing, Request, Upload};
+use api::{
+    AddedDocument, AddedFile, DescribedText, DocumentList, DocumentView, MissingChunks, OtherVersions,
+    Renaming, Replace,
+};
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
-use node::state_machine::TextFields;
+use questions::internal::guesses_alternatives;
 use server::service::{some_of, sort_key};
 use std::path::PathBuf;
 
@@ -97,14 +100,17 @@ pub struct Storing {
     #[arg(long, conflicts_with = "group")]
     by_folder: bool,
     #[command(flatten)]
-    reading: Reading,
+    pub reading: Reading,
 }
 
 impl Storing {
     /// Expands the files, and checks the fields that they would get.
     pub fn inputs(&self, files: Vec<PathBuf>) -> Result<Vec<Input>, Failure> {
         let inputs = input::all(files)?;
-        inputs.iter().try_for_each(|input| fields::check(&self.fields_of(input)))?;
+        for input in &inputs {
+            let group = self.folder_of(input).map(|folder| (fields::GROUP.to_owned(), folder));
+            fields::check(&group.into_iter().chain(self.fields.all()).collect())?;
+        }
         Ok(inputs)
     }
 
@@ -113,8 +119,25 @@ impl Storing {
         fields::check(&self.fields.all())
     }
 
-    fn fields_of(&self, input: &Input) -> TextFields {
-        if self.by_folder { self.fields.with_folder(input) } else { self.fields.all() }
+    fn folder_of(&self, input: &Input) -> Option<String> {
+        input.folder().filter(|_| self.by_folder)
+    }
+
+    /// Sends a file with its fields.
+    pub async fn send(
+        &self,
+        placing: &Placing<'_, Http>,
+        input: &Input,
+        file: Upload<'_>,
+        replace: Option<Replace>,
+        source: Option<String>,
+    ) -> Result<AddedFile, api::Error> {
+        // A pipe has no source, so only its name can say what it replaces.
+        let replace =
+            if replace == Some(Replace::File) && source.is_none() { Some(Replace::Name) } else { replace };
+        self.fields
+            .store(placing, input, file, Place { replace, source, folder: self.folder_of(input) })
+            .await
     }
 
     /// The ids of these options.
@@ -213,9 +236,8 @@ async fn add(
         return Err(Failure::usage("--name is for one file").hint("add the files one by one"));
     }
 
-    let names = name.map_or_else(|| local::document_names(&inputs), |name| vec![name]);
     let mut documents = Vec::with_capacity(inputs.len());
-    let end = store(client, &inputs, names, storing, |document| {
+    let end = store(client, &inputs, name, storing, replaces.then_some(Replace::Name), |document| {
         if !output.is_json() {
             let DocumentView { id, name, .. } = &document.document;
             match output.is_terminal() {
@@ -231,47 +253,40 @@ async fn add(
 
     // A script learns which texts were stored, even if a later one failed.
     output.json_if_wanted(serde_json::json!({"documents": documents}))?;
-    if replaces {
-        return end.and(versions::replace(client, &documents).await.map_err(Failure::from));
-    }
     end
 }
 
-/// Stores the inputs permanently with their fields, and calls `stored` for each text.
+/// Stores the inputs permanently with their fields, and calls `stored` for each text. Says which texts they have replaced.
 pub async fn store(
     client: &Client,
     inputs: &[Input],
-    names: Vec<String>,
+    name: Option<String>,
     storing: &Storing,
+    replace: Option<Replace>,
     mut stored: impl FnMut(AddedDocument) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    check_refused(&store_readable(client, inputs, names, storing, |_, document| stored(document)).await?)
-}
+    if inputs.is_empty() {
+        return Ok(());
+    }
 
-/// Like [`store`], but returns the unreadable files.
-pub async fn store_readable(
-    client: &Client,
-    inputs: &[Input],
-    names: Vec<String>,
-    storing: &Storing,
-    mut stored: impl FnMut(&Input, AddedDocument) -> Result<(), Failure>,
-) -> Result<Vec<RefusedFile>, Failure> {
-    let mut described = Vec::new();
-    let sent = upload::all(client, inputs, names, &storing.reading, true, |input, document| {
-        let name = &document.document.name;
-        let mut fields = input.partition_fields(name);
-        fields.extend(storing.fields.with_path(input.path_of(name), storing.fields_of(input)));
-        if !fields.is_empty() {
-            described.push(DescribedText { text: document.document.id.to_string(), fields });
-        }
-        stored(input, document)
+    // Scripts write one file again and again, and give each text its own name.
+    let has_source = name.is_none();
+    let names = name.map_or_else(|| local::document_names(inputs), |name| vec![name]);
+    let placing = client.placing().await;
+    let send = async |input: &Input, file: Upload<'_>| {
+        storing
+            .send(&placing, input, file, replace, local::internal::source_of(input).filter(|_| has_source))
+            .await
+    };
+
+    let mut others = OtherVersions::default();
+    let refused = upload::all(send, inputs, names, &storing.reading, true, |mut added| {
+        others.append(added.versions.take().unwrap_or_default());
+        added.into_documents().into_iter().try_for_each(&mut stored)
     })
     .await;
-
-    // Set the fields of the stored texts even if a later upload failed.
-    let described = fields::describe(client, described).await;
-    let refused = sent?;
-    described.map(|_| refused)
+    versions::report(&others);
+    check_refused(&refused?)
 }
 
 async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Output) -> Result<(), Failure> {
@@ -283,12 +298,10 @@ async fn describe(client: &Client, which: &str, fields: &Fields, output: &mut Ou
     fields::check(&fields.all())?;
 
     let texts = chosen(client, which, Some(true)).await?.into_iter();
-    let texts = texts.map(|text| DescribedText {
-        text: text.id.to_string(),
-        fields: fields.with_path(&text.name, fields.all()),
-    });
+    let texts =
+        texts.map(|text| DescribedText { text: text.id.to_string(), fields: fields.with_path(&text.name) });
     let texts = texts.filter(|text| !text.fields.is_empty());
-    let described = fields::describe(client, texts.collect()).await?;
+    let described = client.describe(&texts.collect::<Vec<_>>()).await?;
     match output.is_json() {
         true => output.json(&described),
         false => output.line(fields::summary(described.described)),
@@ -341,13 +354,23 @@ pub async fn delete(client: &Client, document: DocumentId, keep_results: bool) -
     client.delete(&format!("documents/{document}{query}")).await
 }
 
-pub async fn delete_all(
+async fn delete_all(
     client: &Client,
     documents: impl IntoIterator<Item = &DocumentId>,
     keep_results: bool,
 ) -> Result<(), api::Error> {
     let removals = documents.into_iter().map(|document| delete(client, *document, keep_results));
     futures_util::stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE).try_collect().await
+}
+
+/// Once the text with `genre=Action|Comedy` is gone, the same selection must not go on to delete those of both genres.
+fn check_bars(selections: &[String], all: &[DocumentView]) -> Result<(), Failure> {
+    let fields: Vec<_> = all.iter().map(|text| &text.fields).collect();
+    match selections.iter().find(|which| guesses_alternatives(&which.as_str().into(), &fields)) {
+        Some(which) => Err(Failure::conflict(format!("no text has {}", printable(which)))
+            .hint("other values of this field have a bar too. To delete texts with several values, give a selection for each")),
+        None => Ok(()),
+    }
 }
 
 async fn remove(
@@ -368,6 +391,7 @@ async fn remove(
 
     // Earlier versions would count again. They go first, in case the command is interrupted.
     let all = chosen(client, "", None).await?;
+    check_bars(which, &all)?;
     let earlier = all
         .iter()
         .filter(|text| text.replaced_by.is_some_and(|id| seen.contains(&id)) && !seen.contains(&text.id));

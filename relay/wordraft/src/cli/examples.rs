@@ -49,6 +49,8 @@ const OTHERS: &[Example] = &[
     ("Find the keywords of one author", "wordraft compare --stored author=Flett"),
     ("List the texts before 1900", "wordraft documents ls 'year<1900'"),
     ("Set a field of one author's texts", "wordraft documents describe author=Flett --field job=keeper"),
+    ("List the texts that a project has removed", "wordraft trash ls"),
+    ("Erase them after a week, instead of a month", "wordraft trash keep 7"),
     ("List counts with their ids", "wordraft jobs ls"),
     ("Create a room that the relay keeps, and print its link", "wordraft rooms create 'Class 7b'"),
     ("Print a code by which people join it", "wordraft rooms code 'Class 7b'"),

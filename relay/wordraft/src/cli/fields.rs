@@ -1,13 +1,13 @@
 //! Sets the metadata fields of texts, from options, file names or a table.
 
-use super::client::Client;
+use super::client::{Client, Http};
 use super::failure::Failure;
 use super::output::Output;
 use super::reading::remark_on;
 use super::{documents, name_fields};
-use api::client::{Method, Request};
+use api::client::{Details, Placing, Upload};
 use api::naming::NameIndex;
-use api::{Described, DescribedText, Description, DocumentView};
+use api::{AddedFile, Described, DescribedText, DocumentView, Replace};
 use base::ids::DocumentId;
 use base::paths::are_alike;
 use local::{Input, NamePattern};
@@ -47,40 +47,60 @@ impl Fields {
         self.fields.iter().cloned().chain(group).collect()
     }
 
-    /// The fields in a text's path, and the `given` ones, which take precedence.
-    pub fn with_path(&self, path: &str, given: TextFields) -> TextFields {
-        self.pattern.iter().flat_map(|pattern| name_fields::fields(pattern, path)).chain(given).collect()
+    pub fn of_names(pattern: Option<NamePattern>) -> Fields {
+        Fields { pattern, ..Fields::default() }
     }
 
-    /// All fields, with the input's folder as the group.
-    pub fn with_folder(&self, input: &Input) -> TextFields {
-        let group = input.folder().map(|folder| (GROUP.to_owned(), folder));
-        group.into_iter().chain(self.all()).collect()
+    /// The fields in a text's path, and the given ones, which take precedence.
+    pub fn with_path(&self, path: &str) -> TextFields {
+        self.pattern.iter().flat_map(|pattern| name_fields::fields(pattern, path)).chain(self.all()).collect()
     }
+
+    /// Uploads a file with these fields, and warns of each text whose name does not match the pattern.
+    pub async fn store(
+        &self,
+        placing: &Placing<'_, Http>,
+        input: &Input,
+        file: Upload<'_>,
+        place: Place,
+    ) -> Result<AddedFile, api::Error> {
+        let Place { replace, source, folder } = place;
+        let derive = |name: &str| {
+            let mut fields = local::internal::fields_of(input, name, self.pattern.as_ref());
+            fields.extend(folder.clone().map(|folder| (GROUP.to_owned(), folder)));
+            fields
+        };
+        let name_fields = self.pattern.as_ref().map(local::internal::written);
+        let details = Details {
+            replace,
+            source,
+            fields: self.all(),
+            path_fields: derive(input.name()),
+            name_fields,
+            derive: &derive,
+        };
+        let added = placing.store(file, &details).await?;
+
+        if let Some(pattern) = &self.pattern {
+            for text in added.clone().into_documents() {
+                name_fields::fields(pattern, input.path_of(&text.document.name));
+            }
+        }
+        Ok(added)
+    }
+}
+
+/// Where a file comes from, and what it replaces.
+#[derive(Default)]
+pub struct Place {
+    pub replace: Option<Replace>,
+    pub source: Option<String>,
+    /// Its texts' group.
+    pub folder: Option<String>,
 }
 
 pub fn check(fields: &TextFields) -> Result<(), Failure> {
     check_fields(fields).map_err(Failure::usage)
-}
-
-/// The size of one request, half of the API's limit. The server goes over all texts for each, so there should be few.
-const REQUEST_BYTES: usize = 1 << 20;
-
-pub async fn describe(client: &Client, texts: Vec<DescribedText>) -> Result<Described, Failure> {
-    let mut described = 0;
-    let mut bytes = 0;
-    let fits = |text: &DescribedText, _: &DescribedText| {
-        bytes += serde_json::to_vec(text).map_or(0, |json| json.len());
-        bytes = if bytes < REQUEST_BYTES { bytes } else { 0 };
-        bytes > 0
-    };
-    for texts in texts.chunk_by(fits) {
-        let description = Description { texts: texts.to_vec() };
-        let request = Request::new(Method::PATCH, "documents").json(&description);
-        let told: Described = client.fetch(request).await?;
-        described += told.described;
-    }
-    Ok(Described { described })
 }
 
 /// Sets fields from a table with one row per text and one column per field.
@@ -90,7 +110,7 @@ pub async fn take_table(client: &Client, path: &Path, output: &mut Output) -> Re
         Failure::usage(format!("{} has no column with the names of texts", path.display()))
             .hint("add a first row such as: text, author, year")
     })?;
-    let Described { described } = describe(client, texts).await?;
+    let Described { described } = client.describe(&texts).await?;
     match output.is_json() {
         true => output.json(&json!({ "described": described })),
         false => output.line(summary(described)),

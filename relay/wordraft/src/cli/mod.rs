@@ -44,7 +44,6 @@ mod relay;
 mod relays;
 #[cfg(test)]
 mod released;
-mod reopened;
 mod replay;
 mod report;
 mod rooms;
@@ -58,6 +57,7 @@ mod table_file;
 mod text_table;
 mod time;
 mod tls;
+mod trash;
 mod upload;
 mod versions;
 #[cfg(windows)]
@@ -113,6 +113,7 @@ enum Command {
     Question(ask::Arguments),
     Preview(preview::Arguments),
     Documents(documents::Arguments),
+    Trash(trash::Arguments),
     Jobs(jobs::Arguments),
     Rooms(rooms::Arguments),
     Kv(kv::Arguments),
@@ -231,6 +232,7 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
         Command::Compare(arguments) => compare::run(global, arguments, output).await,
         Command::Question(arguments) => arguments.run(global, output).await,
         Command::Documents(arguments) => documents::run(global, arguments, output).await,
+        Command::Trash(arguments) => trash::run(global, arguments, output).await,
         Command::Jobs(arguments) => jobs::run(global, arguments, output).await,
         Command::Rooms(arguments) => rooms::run(global, arguments, output).await,
         Command::Kv(arguments) => kv::run(global, arguments, output).await,

@@ -6,9 +6,9 @@ use super::failure::Failure;
 use super::link::Link;
 use super::output::{Output, printable};
 use super::project::{self, Project};
-use super::{Global, client, local_network, relay, reopened, signals};
+use super::{Global, client, local_network, relay, signals};
 use api::client::{Request, StatusCode};
-use api::{Options, Submission};
+use api::{Options, Replace, Submission};
 use local::Input;
 use server::api::ClusterView;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -174,14 +174,23 @@ async fn show(
     output: &mut Output,
 ) -> Result<(), Failure> {
     let mut stored = Vec::new();
-    let names = local::document_names(inputs);
+    let mut known = 0;
     let client = client::of(link)?;
-    let end = documents::store(&client, inputs, names, &arguments.options.storing, |document| {
-        stored.push(document);
-        Ok(())
-    })
+    let end = documents::store(
+        &client,
+        inputs,
+        None,
+        &arguments.options.storing,
+        Some(Replace::File),
+        |document| {
+            match document.unchanged {
+                true => known += 1,
+                false => stored.push(document),
+            }
+            Ok(())
+        },
+    )
     .await;
-    let known = reopened::tidy(&client, &mut stored).await;
     if !stored.is_empty() && !arguments.no_browser {
         let _the_page_offers_it_too = count_all(&client).await;
     }
@@ -190,14 +199,14 @@ async fn show(
     if output.is_json() {
         output.json(&serde_json::json!({"link": shown, "documents": stored}))?;
     } else {
-        match (stored.len(), known.clone().unwrap_or_default()) {
+        match (stored.len(), known) {
             (0, 0) => {}
             (new, known) => print_message!("Texts: {new} added, {known} already stored."),
         }
         output.line(shown)?;
     }
     output.flush()?;
-    end.and(start_browser(link, arguments)).and(known.map(drop))
+    end.and(start_browser(link, arguments))
 }
 
 /// Gives the page an answer to open on.
@@ -233,7 +242,7 @@ async fn follow(
         return browser;
     };
     if let Ok(changes) = &update {
-        print_message!("{changes}");
+        project.report(changes);
     }
     for failure in [browser.as_ref().err(), update.as_ref().err()].into_iter().flatten() {
         failure.report(output.is_json());

@@ -11,16 +11,11 @@ use api::client::{Method, Request};
 use api::{InvitationList, JoinCode, NewRoom, ROOM_TITLE_MAX, ROOMS_PATH, RoomList, RoomView, code};
 use base::ids::RoomName;
 use base::time::Time;
-use node::program::Level;
 use node::wire::fragment::{Fragment, Pass};
 use serde_json::json;
-use server::api::{ClusterView, LinkList};
+use server::api::LinkList;
 use std::io::{BufReader, Write as _};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-/// An empty room reaches the newest protocol level in about a second.
-const UPGRADE_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Create, list, download and delete the rooms that the relays keep
 ///
@@ -135,8 +130,7 @@ pub async fn create_unique(link: &Link, title: &str) -> Result<RoomName, Failure
         rooms.list().await?.rooms.iter().map(|room| room.name.to_lowercase()).collect();
     taken.push(link.room().to_string());
 
-    let title: String =
-        title.replace(char::is_control, " ").trim().chars().take(ROOM_TITLE_MAX - 4).collect();
+    let title = shortened(title);
     let mut name = title.clone();
     for number in 2.. {
         if !taken.contains(&name.to_lowercase()) {
@@ -145,6 +139,21 @@ pub async fn create_unique(link: &Link, title: &str) -> Result<RoomName, Failure
         name = format!("{title} {number}");
     }
     id_of(&rooms.create(name).await?)
+}
+
+/// The rooms that [`create_unique`] may have made for this title.
+pub async fn called_after(link: &Link, title: &str) -> Result<Vec<RoomName>, Failure> {
+    let rooms = Rooms { client: client::of(link)?, link }.list().await?.rooms;
+    rooms
+        .iter()
+        .filter(|room| room.kept.is_some() && room.name.starts_with(&shortened(title)))
+        .map(id_of)
+        .collect()
+}
+
+/// Leaves space for a number.
+fn shortened(title: &str) -> String {
+    title.replace(char::is_control, " ").trim().chars().take(ROOM_TITLE_MAX - 4).collect()
 }
 
 fn path(room: &RoomView, below: &str) -> String {
@@ -162,18 +171,7 @@ impl Rooms<'_> {
     }
 
     async fn create(&self, name: String) -> Result<RoomView, api::Error> {
-        let room = self.client.fetch(Request::new(Method::POST, ROOMS_PATH).json(&NewRoom { name })).await?;
-
-        // A text that arrives earlier has no author, and delays the remaining levels.
-        let cluster = path(&room, "/cluster");
-        let upgraded = async {
-            while self.client.get::<ClusterView>(&cluster).await.is_ok_and(|view| view.level < Level::NEWEST)
-            {
-                tokio::time::sleep(UPGRADE_TIME_MAX / 30).await;
-            }
-        };
-        let _the_relay_may_hold_it_back = tokio::time::timeout(UPGRADE_TIME_MAX, upgraded).await;
-        Ok(room)
+        self.client.fetch(Request::new(Method::POST, ROOMS_PATH).json(&NewRoom { name })).await
     }
 
     async fn list(&self) -> Result<RoomList, Failure> {

@@ -1,6 +1,5 @@
 //! Uploads files to the cluster, several at a time, with a progress bar.
 
-use super::client::Client;
 use super::failure::Failure;
 use super::progress;
 use super::reading::{Reading, remark_on};
@@ -19,36 +18,38 @@ use tokio::sync::mpsc;
 const PIECES_WAITING: usize = 8;
 
 /// Concurrent uploads. Small ones mostly wait for disks.
-const UPLOADS_AT_ONCE: usize = 8;
+pub const UPLOADS_AT_ONCE: usize = 8;
+
+/// Sends a file to the relay.
+pub trait Sending: AsyncFn(&Input, Upload<'_>) -> Result<AddedFile, api::Error> {}
+
+impl<F: AsyncFn(&Input, Upload<'_>) -> Result<AddedFile, api::Error>> Sending for F {}
 
 /// Uploads the inputs under `names`, permanently or for a day, and calls `stored` in input order. Returns the
 /// unreadable files. After any other failure, no more uploads are started.
 pub async fn all(
-    client: &Client,
+    send: impl Sending,
     inputs: &[Input],
     names: Vec<String>,
     reading: &Reading,
     keep: bool,
-    mut stored: impl FnMut(&Input, AddedDocument) -> Result<(), Failure>,
+    mut stored: impl FnMut(AddedFile) -> Result<(), Failure>,
 ) -> Result<Vec<RefusedFile>, Failure> {
     inputs.iter().try_for_each(Input::check)?;
     let bar = progress::bytes("sending", inputs.iter().map(Input::size).sum());
     let failure = OnceCell::new();
     let texts = inputs.iter().zip(names).take_while(|_| failure.get().is_none());
-    let sent = &bar;
-    let uploads = texts
-        .map(|(input, name)| async move { (input, upload(client, input, name, reading, keep, sent).await) });
+    let uploads = texts.map(|(input, name)| one(&send, input, name, reading, keep, &bar));
     let mut uploads = std::pin::pin!(futures_util::stream::iter(uploads).buffered(UPLOADS_AT_ONCE));
+
     let mut refused = Vec::new();
     let mut remarks = Vec::new();
-    while let Some((input, added)) = uploads.next().await {
+    while let Some(added) = uploads.next().await {
         let taken = match added {
             Ok(Ok(added)) => {
                 refused.extend(added.refused.iter().cloned());
-                added.into_documents().into_iter().try_for_each(|document| {
-                    remarks.push(document.clone());
-                    stored(input, document)
-                })
+                remarks.extend(added.clone().into_documents());
+                stored(added)
             }
             Ok(Err(file)) => {
                 refused.push(file);
@@ -60,16 +61,21 @@ pub async fn all(
             failure.get_or_init(|| error);
         }
     }
+
     bar.finish_and_clear();
-    for AddedDocument { document, notes } in &remarks {
-        let guess = document.encoding.as_deref().filter(|_| document.encoding_guessed);
-        remark_on(&document.name, guess, notes);
-    }
+    remarks.iter().for_each(remark);
     failure.get().cloned().map_or(Ok(refused), Err)
 }
 
-async fn upload(
-    client: &Client,
+/// Says what was guessed or left out.
+pub fn remark(AddedDocument { document, notes, .. }: &AddedDocument) {
+    let guess = document.encoding.as_deref().filter(|_| document.encoding_guessed);
+    remark_on(&document.name, guess, notes);
+}
+
+/// The inner error is that of a file which the relay cannot read.
+pub async fn one(
+    send: &impl Sending,
     input: &Input,
     name: String,
     reading: &Reading,
@@ -98,7 +104,7 @@ async fn upload(
     let waiting = show_waiting(bar);
     let is_rereadable = input.size().is_some();
     let file = Upload { name: input.name(), parameters, is_rereadable, open: &open, waiting: &waiting };
-    match client.upload(file).await {
+    match send(input, file).await {
         Ok(added) => Ok(Ok(added)),
         Err(api::Error { code, message, hint, .. }) if code == code::UNREADABLE_FILE => {
             Ok(Err(RefusedFile { name: input.name().to_owned(), message, hint }))

@@ -1,16 +1,11 @@
-//! Replaces the earlier versions of texts, and restores them.
+//! Restores an earlier version of a text, and reports which versions count.
 
 use super::client::Client;
 use super::failure::Failure;
 use super::output::{Output, printable};
-use api::{AddedDocument, DocumentView, OtherVersions};
+use api::{DocumentView, OtherVersions};
 use base::ids::DocumentId;
 use questions::report::counted;
-
-pub async fn replace(client: &Client, added: &[AddedDocument]) -> Result<(), api::Error> {
-    report(&client.make_current(added.iter().map(|added| &added.document).collect()).await?);
-    Ok(())
-}
 
 pub async fn restore(client: &Client, id: DocumentId, output: &mut Output) -> Result<(), Failure> {
     let text: DocumentView = client.get(&format!("documents/{id}")).await?;
@@ -27,7 +22,7 @@ pub async fn restore(client: &Client, id: DocumentId, output: &mut Output) -> Re
     output.line(format_args!("Restored {}", printable(&text.name)))
 }
 
-fn report(OtherVersions { replaced, kept }: &OtherVersions) {
+pub fn report(OtherVersions { replaced, kept }: &OtherVersions) {
     if let [first, others @ ..] = &replaced[..] {
         let id = if others.is_empty() { first.to_string() } else { "ID".to_owned() };
         print_message!(
@@ -37,7 +32,7 @@ fn report(OtherVersions { replaced, kept }: &OtherVersions) {
     }
     if !kept.is_empty() {
         print_message!(
-            "Still counted: {} that could not be replaced. `wordraft documents ls` shows whether they are outdated.",
+            "Still counted: {} of the same name, from another file, author or day. `wordraft documents ls` shows them.",
             counted(kept.len() as u64, "text")
         );
     }

@@ -37,8 +37,10 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     ana.click("#correct").await;
     ana.run("document.querySelector('#pupil-text').value = ''").await;
     ana.type_into("#pupil-text", "We swam in the sea.").await;
+    ana.run("window.confirm = question => (window.asked = question, true)").await;
     ana.click("#send").await;
     shows(&ana, "#own .essay", "the sea.").await;
+    assert!(ana.run("return window.asked").await.as_str().unwrap().contains("“Summer” by Ana"));
     ana.has_no_barriers("hand-in-receipt").await;
 
     // Another phone, which types the code.

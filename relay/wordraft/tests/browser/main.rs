@@ -50,6 +50,7 @@ mod tables;
 mod texts;
 mod tiny_page;
 mod translation;
+mod trash;
 mod unusual;
 mod upgrade;
 mod uploads;

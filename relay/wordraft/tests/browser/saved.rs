@@ -57,6 +57,33 @@ async fn a_saved_answer_names_the_texts_that_changed_and_loses_the_quotations_of
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn an_answer_that_is_saved_after_a_correction_never_calls_stale_figures_unchanged() {
+    let relay = TestRelay::start(1).await;
+    let add = async |name: &str, year: u32| {
+        let path = format!(r#"documents?name={name}&replace=name&fields={{"year":{year}}}"#);
+        relay.room().post(&path, format!("the sea of {name}")).await.unwrap().ok();
+    };
+    add("first", 1900).await;
+    add("second", 1910).await;
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.joined().await;
+    tab.type_into("#phrase", "sea").await;
+    tab.click("#tab-trend").await;
+    tab.until("document.querySelector('#trend')?.textContent.includes('1900')", TIMEOUT).await;
+
+    // The new text shows that the page has heard of the correction.
+    add("first", 1990).await;
+    relay.room().post("documents?name=later&keep=false", "land").await.unwrap().ok();
+    shows(&tab, "body", "later").await;
+    save(&tab).await;
+    tab.element("#saved .same, #saved .changes").await;
+    let card = tab.run("return document.querySelector('#saved article').textContent").await.to_string();
+    assert!(card.contains("1990") || !card.contains("are unchanged"), "{card}");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn the_commands_of_every_saved_answer_run() {
     let relay = TestRelay::start(1).await;
     let browser = Browser::start().await;

@@ -43,6 +43,7 @@ async fn only_the_texts_of_a_folder_are_counted_whatever_their_names() {
         (b"Bread.html", "<p>bread"),
         (b"Bread_files/frame.html", "<p>advertisement"),
         (b"Bread_files/main.js.download", "function"),
+        (b"Bread_files/style.css", "colour"),
         (b"desktop.ini", "icon"),
         (b"~$letter.docx", "owner"),
         (b"rule.txt", "-----"),

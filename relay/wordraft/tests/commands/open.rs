@@ -9,7 +9,7 @@ use testkit::{Process, reserve_port, until, wordraft_binary};
 /// A user with an empty data directory and a reserved port.
 pub struct User {
     pub home: TempDir,
-    address: String,
+    pub address: String,
 }
 
 impl User {
@@ -71,6 +71,31 @@ async fn the_first_call_starts_a_relay_and_later_ones_use_it() {
     let (_, listed) = user.run(&["documents", "ls"]).await;
     assert!(listed.contains("author=Ash, year=1901") && listed.contains("1902 Birch.txt"), "{listed}");
     assert!(!relay.log().concat().contains("majority lost"));
+}
+
+#[tokio::test]
+async fn only_the_same_file_is_replaced_and_not_against_its_fields() {
+    let user = User::new();
+    let _relay = user.start(&["open", "--no-browser"], "Ctrl-C").await;
+    let open = async |path: &str, text: &str, arguments: &[&str]| {
+        let file = user.home.path().join(path);
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, text).unwrap();
+        assert_eq!(user.run(&[&["open", "--no-browser"], arguments].concat()).await.0, Some(0));
+    };
+
+    open("north/notes.txt", "north", &["north/notes.txt"]).await;
+    open("south/notes.txt", "south", &["south/notes.txt"]).await;
+    open("report.txt", "rain", &["report.txt", "--field=day=mon"]).await;
+    open("report.txt", "sun", &["report.txt", "--field=day=tue"]).await;
+    // The second subfolder changes the names of the texts.
+    open("letters/1851/a.txt", "draft", &["letters"]).await;
+    open("letters/1852/b.txt", "beta", &["letters"]).await;
+    open("letters/1851/a.txt", "alpha", &["letters"]).await;
+
+    let table = String::from_utf8(user.output(&["words", "--order=word", "--csv"]).await.stdout).unwrap();
+    let words: Vec<&str> = table.lines().skip(1).map(|row| row.split(',').next().unwrap()).collect();
+    assert_eq!(words, ["alpha", "beta", "north", "rain", "south", "sun"]);
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ use base::rng::Rng;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::PathBuf;
+use std::time::Duration;
 use testkit::cluster::TIMEOUT;
 use testkit::{Process, until};
 
@@ -42,6 +43,15 @@ impl Folder<'_> {
         let mut texts: Vec<Value> = current.map(|text| json!([text["name"], text["fields"]])).collect();
         texts.sort_by_key(Value::to_string);
         Ok(texts.into())
+    }
+
+    async fn mark(&self, file: &str, mark: &str) {
+        let field = format!("--field=mark={mark}");
+        self.json(&["documents", "describe", file, &field, "--room", self.name]).await.unwrap();
+    }
+
+    async fn trash(&self, arguments: &[&str]) -> Result<Value, String> {
+        self.json(&[&["trash"], arguments, &["--room", self.name]].concat()).await
     }
 
     async fn see_texts(&self, expected: Value) {
@@ -147,6 +157,124 @@ async fn versions_and_corrected_fields_outlast_renames_damage_and_a_start_withou
 }
 
 #[tokio::test]
+async fn the_trash_is_listed_restored_and_emptied_by_command() {
+    let user = User::new();
+    let letters = Folder { user: &user, name: "letters" };
+    for name in ["stays", "zqanna", "zqben"] {
+        letters.write(&format!("{name}.txt"), name);
+    }
+    let mut process = letters.open().await;
+    letters.mark("zqanna.txt", "zqmark").await;
+    for name in ["zqanna.txt", "zqben.txt"] {
+        fs::remove_file(letters.path(name)).unwrap();
+    }
+    letters.see_texts(json!([["letters/stays.txt", {}]])).await;
+    process.logged("how to erase", |line| line.find("wordraft trash empty --room")).await;
+
+    let trash = letters.trash(&["ls"]).await.unwrap();
+    assert_eq!([&trash["total"], &trash["days"]], [2, 30]);
+    assert_eq!(trash["texts"][0]["reason"], "file_missing");
+    for file in fs::read_dir(user.home.path().join("wordraft/projects")).unwrap() {
+        assert!(!fs::read_to_string(file.unwrap().path()).unwrap().contains("zq"));
+    }
+
+    letters.trash(&["restore", "zqanna.txt"]).await.unwrap();
+    let (code, printed) = user.run(&["trash", "rm", "stays.txt", "--room=letters"]).await;
+    assert!(code != Some(0) && printed.contains("the trash has no text"), "{printed}");
+    assert_eq!(letters.trash(&["empty", "--yes"]).await.unwrap()["erased"].as_array().unwrap().len(), 1);
+
+    // The restored text stays, although its file is still gone.
+    letters.write("later.txt", "later");
+    let restored = json!(["letters/zqanna.txt", {"mark": "zqmark"}]);
+    letters.see_texts(json!([["letters/later.txt", {}], ["letters/stays.txt", {}], restored])).await;
+}
+
+#[tokio::test]
+async fn a_restored_room_keeps_its_texts_and_catches_up_even_without_the_cache() {
+    let user = User::new();
+    let letters = Folder { user: &user, name: "letters" };
+    letters.write("a.txt", "one");
+    let mut process = letters.open().await;
+    letters.mark("a.txt", "typed").await;
+    assert_eq!(user.run(&["backup", "monday.backup"]).await.0, Some(0));
+    letters.write("a.txt", "two");
+    process.logged("the edit", |line| line.find("1 updated")).await;
+    process.stop().await;
+
+    fs::remove_dir_all(user.home.path().join("wordraft")).unwrap();
+    assert_eq!(user.run(&["restore", "monday.backup", "--data", "restored"]).await.0, Some(0));
+    let _relay = user.start(&["relay", "--listen", &user.address, "--data", "restored"], "open").await;
+    let _process = letters.open().await;
+
+    assert_eq!(letters.texts().await.unwrap(), json!([["letters/a.txt", {"mark": "typed"}]]));
+    letters.see_local_word_list().await;
+    let all = letters.json(&["documents", "ls", "--room=letters"]).await.unwrap();
+    assert_eq!(all["documents"].as_array().unwrap().len(), 2);
+}
+
+#[tokio::test]
+async fn swapped_evicted_and_growing_files_each_settle_by_themselves() {
+    let user = User::new();
+    let talks = Folder { user: &user, name: "talks" };
+    for (name, text) in [("1.txt", "good"), ("2.txt", "poor"), ("cafe\u{301}.txt", "diary")] {
+        talks.write(name, text);
+        // Files from one archive agree in their times.
+        let file = fs::File::options().write(true).open(talks.path(name)).unwrap();
+        file.set_modified(std::time::UNIX_EPOCH + Duration::from_secs(1_000_000_000)).unwrap();
+    }
+    talks.write("1.txt.bak", "leftover");
+    let _process = talks.open().await;
+    talks.mark("1.txt", "consent").await;
+    talks.mark("café.txt", "private").await;
+
+    for (from, to) in [("1.txt", ".x"), ("2.txt", "1.txt"), (".x", "2.txt")] {
+        fs::rename(talks.path(from), talks.path(to)).unwrap();
+    }
+    talks.write(".cafe\u{301}.txt.icloud", "bplist00");
+    fs::remove_file(talks.path("cafe\u{301}.txt")).unwrap();
+    talks.write("later.txt", "later");
+
+    let record = async {
+        for length in 1.. {
+            talks.write("interview.wav", &format!("RIFF\0\0\0\0WAVEfmt {}", "\0".repeat(length)));
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    let expected = json!([
+        ["talks/1.txt", {}],
+        ["talks/2.txt", {"mark": "consent"}],
+        ["talks/cafe\u{301}.txt", {"mark": "private"}],
+        ["talks/later.txt", {}],
+    ]);
+    tokio::select! {
+        () = record => {}
+        () = talks.see_texts(expected) => {}
+    }
+}
+
+#[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux: /proc")]
+async fn an_unchanged_file_is_not_read_again_at_the_next_start() {
+    const FILM_BYTES: u64 = 20_000_000;
+    let user = User::new();
+    let _relay = user.start(&["open", "--no-browser"], "Ctrl-C").await;
+    let talks = Folder { user: &user, name: "talks" };
+    talks.write("letter.txt", "dear");
+    talks.write("film.mp4", "\0\0\0\x18ftypmp42\0\0\0\0mp42isom");
+    let film = fs::File::options().write(true).open(talks.path("film.mp4")).unwrap();
+    film.set_len(FILM_BYTES).unwrap();
+    film.set_modified(std::time::UNIX_EPOCH + Duration::from_secs(1_000_000_000)).unwrap();
+
+    for reads_film in [true, false] {
+        let mut process = talks.open().await;
+        let io = fs::read_to_string(format!("/proc/{}/io", process.pid())).unwrap();
+        let read: u64 = io.split_whitespace().nth(1).unwrap().parse().unwrap();
+        assert_eq!(read >= FILM_BYTES, reads_film, "{io}");
+        process.stop().await;
+    }
+}
+
+#[tokio::test]
 async fn fields_follow_the_rows_of_an_edited_table() {
     let user = User::new();
     let survey = Folder { user: &user, name: "survey" };
@@ -192,7 +320,7 @@ async fn a_project_equals_its_folder_after_random_edits_renames_deletions_and_re
             }
         }
         // The pauses let changes and kills fall into every phase of a pass.
-        tokio::time::sleep(std::time::Duration::from_millis(rng.below(2) * rng.below(1100))).await;
+        tokio::time::sleep(Duration::from_millis(rng.below(2) * rng.below(1100))).await;
         if step % 20 == 0 {
             folder.see_local_word_list().await;
         }

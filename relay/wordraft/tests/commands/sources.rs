@@ -68,6 +68,36 @@ async fn a_version_replaces_another_only_on_request_and_can_be_restored() {
 }
 
 #[tokio::test]
+async fn a_repeated_deletion_of_a_value_with_a_bar_deletes_no_other() {
+    let room = Room::start().await;
+    room.add("films.csv", "genre,text\nAction|Comedy,one\nAction,two\nComedy,three\nDrama|War,four\n", &ROWS)
+        .await;
+    for _ in 0..2 {
+        room.run(&["documents", "rm", "genre=Action|Comedy"]).await;
+    }
+    assert_eq!(room.run(&["words"]).await.json()["total"], 3);
+}
+
+#[tokio::test]
+async fn a_table_in_a_new_room_is_one_table_and_its_download_brings_all_its_fields() {
+    let room = Room { relay: TestRelay::start(1).await, folder: tempfile::tempdir().unwrap() };
+    for name in ["a", "b"] {
+        let columns: String = (0..20).map(|column| format!(",{name}{column}")).collect();
+        room.add(&format!("{name}.csv"), &format!("text{columns}\nanswer{}\n", ",v".repeat(20)), &ROWS).await;
+    }
+
+    let other = TestRelay::start(1).await;
+    let download = room.relay.room().get("download").await.unwrap().ok().body;
+    other.room().post("documents?name=room.zip", download).await.unwrap().ok();
+    for relay in [&room.relay, &other] {
+        let rows = relay.room().get("documents").await.unwrap().json()["documents"].take();
+        for row in [&rows[0], &rows[1]] {
+            assert!(row["table"].is_string() && row["fields"].as_object().unwrap().len() == 20, "{row}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn dates_group_and_select_stored_texts_like_files() {
     let room = Room::start().await;
     let table = "date,text\n05.02.2025,late\n25.12.2024,late again\n05.12.2024,on time\n";

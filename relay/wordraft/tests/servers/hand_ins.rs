@@ -168,6 +168,7 @@ async fn a_pupil_corrects_only_the_own_text_and_only_while_the_round_is_open() {
         .as_array()
         .unwrap()
         .iter()
+        .filter(|text| text["replaced_by"].is_null())
         .map(|text| format!("{} {}", text["name"], text["fields"]))
         .collect();
     texts.sort();
@@ -175,10 +176,48 @@ async fn a_pupil_corrects_only_the_own_text_and_only_while_the_round_is_open() {
         [r#"{"author":"Ana","mark":"B","round":"Holidays"}"#, r#"{"author":"Ana","round":"Holidays"}"#];
     assert_eq!(texts, expected.map(|fields| format!("\"Holidays/Sea\" {fields}")));
 
+    assert_eq!(class.teacher.get(&format!("documents/{draft}/content")).await.unwrap().text(), "first words");
+
     class.set(1, "closed").await;
     assert_eq!(ana.hand_in(1, "Sea", "late words").await.status, 409);
     assert_eq!(join().await.status, 404);
     let own = own_id(ana.get("1/texts").await);
     assert_eq!(ana.get(&format!("1/texts/{own}")).await.text(), "better words");
     assert_eq!(class.teacher.post_json("rounds", &json!({"name": "holidays"})).await.unwrap().status, 409);
+}
+
+#[tokio::test]
+async fn pupils_who_share_a_browser_keep_their_own_texts_exactly_as_typed() {
+    const DIALOGUE: &str =
+        "At the station\n\nAnna: When?\nClerk: At ten.\nAnna: Where?\nClerk: Here.\nAnna: Thanks.";
+    const MARKUP: &str = "<html> is how a page begins, and <b> is a tag";
+    let class = Class::start().await;
+    let token = class.open("Holidays").await;
+    let ana = own_id(class.pupil(&token, "Ana", "shared").hand_in(1, "Sea", DIALOGUE).await);
+    let ben = own_id(class.pupil(&token, "Ben", "shared").hand_in(1, "Sea", MARKUP).await);
+
+    for (id, text) in [(ana, DIALOGUE), (ben, MARKUP)] {
+        assert_eq!(class.teacher.get(&format!("documents/{id}/content")).await.unwrap().text(), text);
+        assert_eq!(
+            class.teacher.get(&format!("documents/{id}")).await.unwrap().json()["replaced_by"],
+            Value::Null
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_download_of_another_class_puts_nothing_into_a_round() {
+    let [first, second] = [Class::start().await, Class::start().await];
+    let old_token = first.open("Week 1").await;
+    first.pupil(&old_token, "Ana", "one").hand_in(1, "Home", "my parents quarrelled").await.ok();
+    let download = first.teacher.get("download").await.unwrap().ok().body;
+
+    let zoe = second.pupil(&second.open("Week 1").await, "Zoe", "two");
+    second.set(1, "revealed").await;
+    second.teacher.post("documents?name=7a.zip", download).await.unwrap().ok();
+    assert_eq!(second.teacher.get("words").await.unwrap().json()["total"], 3);
+    assert_eq!(zoe.get("1/texts").await.json()["others"], json!([]));
+
+    // The secret, the room and the number agree, as they do after a restore.
+    assert_eq!(second.pupil(&old_token, "Ana", "one").get("1/texts").await.status, 403);
 }

@@ -111,7 +111,7 @@ fn files_with(place: &Path, part: &str) -> Vec<(PathBuf, usize)> {
     Vec::from_iter(memchr::memmem::find(&bytes, part.as_bytes()).map(|at| (place.to_owned(), at)))
 }
 
-fn damage(place: &Path, part: &str) {
+pub fn damage(place: &Path, part: &str) {
     let (path, at) = files_with(place, part).pop().expect("a file with these bytes");
     testkit::os::write_at(&std::fs::File::options().write(true).open(path).unwrap(), b"?", at as u64)
         .unwrap();

@@ -4,6 +4,8 @@ mod acme;
 mod api_clients;
 mod bad_network;
 mod cancel;
+mod catalogue_upgrade;
+mod changing_texts;
 mod client_failover;
 mod client_faults;
 mod cluster;

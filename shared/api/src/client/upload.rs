@@ -33,6 +33,7 @@ pub fn read_piece(source: &mut dyn Read) -> io::Result<Option<Bytes>> {
 }
 
 /// A file to store.
+#[derive(Clone)]
 pub struct Upload<'a> {
     /// Its name in messages.
     pub name: &'a str,

@@ -189,6 +189,24 @@ pub enum Request {
     },
     /// Answered with [`Reply::TextsVersion`]. Like the lists of texts, it reflects every acknowledged change.
     GetTextsVersion,
+    /// Says which text an open upload replaces, and which fields it has. [`Request::FinishUpload`] then makes all that one change, and
+    /// is answered with [`Reply::Placed`].
+    DescribeUpload {
+        upload: UploadId,
+        details: Box<catalogue::Upload>,
+        rights: catalogue::Rights,
+    },
+    /// Answered with [`Reply::Edited`].
+    Edit {
+        edit: Box<catalogue::Edit>,
+        rights: catalogue::Rights,
+    },
+    /// Answered with [`Reply::Catalogue`].
+    ReadCatalogue {
+        query: catalogue::Query,
+    },
+    /// Answered with [`Reply::Texts`].
+    ListTexts,
 }
 
 impl Request {
@@ -209,6 +227,7 @@ impl Request {
             | Request::SetFields { .. }
             | Request::RenameDocument { .. }
             | Request::ForgetJob { .. }
+            | Request::Edit { .. }
             | Request::Report { .. } => true,
             Request::OpenUpload { .. }
             | Request::UploadChunk { .. }
@@ -234,6 +253,9 @@ impl Request {
             | Request::Survey { .. }
             | Request::SetMetered { .. }
             | Request::GetTextsVersion
+            | Request::DescribeUpload { .. }
+            | Request::ReadCatalogue { .. }
+            | Request::ListTexts
             | Request::AskMembers => false,
         }
     }
@@ -329,6 +351,21 @@ pub enum Reply {
     Findings(Vec<Bytes>),
     /// Grows whenever a text or its fields change. It is valid only on this node, and until that restarts.
     TextsVersion(u64),
+    /// The text that stands for an upload. It is an older one if the room had the text already.
+    Placed {
+        document: Box<Document>,
+        fields: TextFields,
+        report: Box<catalogue::Report>,
+    },
+    Edited(Box<catalogue::Report>),
+    Catalogue(catalogue::Answer),
+    /// All texts and their fields at one moment. Two separate lists could each have one half of a replacement.
+    Texts {
+        /// See [`Reply::TextsVersion`].
+        version: u64,
+        documents: Vec<Document>,
+        fields: BTreeMap<DocumentId, TextFields>,
+    },
 }
 
 /// How a member sees the cluster, and how long its answer took.

@@ -102,7 +102,7 @@ impl LossDetector {
         let here = placement::places(context).into_iter().map(|place| place.node).collect();
         let away = expected(context);
         self.left.retain(|node, _| away.contains(node));
-        for manifest in self.backlog.take(context.state) {
+        for manifest in self.backlog.take(context.machine) {
             if let Manifest::Document(id) = manifest {
                 self.scan(context, map, id, (&here, &away));
             }
@@ -129,7 +129,7 @@ impl LossDetector {
         (here, away): (&BTreeSet<NodeId>, &BTreeSet<NodeId>),
     ) {
         let manifest = Manifest::Document(id);
-        let document = context.state.documents.get(&id);
+        let document = context.machine.stored_text(id);
         let blocks = document.map_or(0, |document| document.blocks.len());
         let age = document.map_or(Duration::ZERO, |document| context.cluster_time().since(document.added_at));
         let has_reported = |node: &NodeId| {

@@ -28,7 +28,7 @@ use crate::wire::peer::{
     TaskMessage,
 };
 use crate::wire::session::Class;
-use base::ids::NodeId;
+use base::ids::{DocumentId, NodeId};
 use base::time::Time;
 use blocks::bookmark::{self, Bookmark};
 use blocks::census::Census;
@@ -113,6 +113,11 @@ impl DataPlane {
         self.uploads.request(context, &mut self.blocks, id, request);
     }
 
+    /// The room has the text of the uploads with this id.
+    pub fn upload_ended(&mut self, context: &mut Context<'_>, document: DocumentId) {
+        self.uploads.document_added(context, document);
+    }
+
     pub fn woke(&mut self, now: Time) {
         self.blocks.woke(now);
         self.uploads.woke(now);
@@ -186,8 +191,9 @@ impl DataPlane {
                 }
             }
             BlockMessage::Confirm { texts } => {
-                let is_known =
-                    |id: &_| context.leader == Some(from) && context.state.documents.contains_key(id);
+                let is_known = |id: &DocumentId| {
+                    context.leader == Some(from) && context.machine.stored_text(*id).is_some()
+                };
                 for id in texts.into_iter().filter(is_known) {
                     self.blocks.announcer.at_once(Manifest::Document(id), context.now);
                 }
@@ -215,7 +221,7 @@ impl DataPlane {
     fn receive_holdings(&mut self, context: &Context<'_>, from: NodeId, held: Vec<(Manifest, Bytes)>) {
         let Some(leading) = &mut self.leading else { return };
         for (manifest, bits) in held {
-            let has_changed = leading.holders.receive(context.state, from, manifest, &bits);
+            let has_changed = leading.holders.receive(context.machine, from, manifest, &bits);
             leading.losses.receive(from, manifest, has_changed, context.now);
             if !matches!(manifest, Manifest::Partials(_)) {
                 leading.repair.schedule_scan(manifest, context.now);
@@ -318,9 +324,12 @@ impl DataPlane {
                         leading.spreading.text_added(*id, context.now);
                     }
                 }
-                Change::DocumentRemoved(id) => {
+                Change::DocumentRemoved(id) | Change::TextErased(id) => {
                     if let Some(leading) = &mut self.leading {
-                        leading.holders.forget(Manifest::Document(*id));
+                        // The trash keeps its copies.
+                        if context.machine.stored_text(*id).is_none() {
+                            leading.holders.forget(Manifest::Document(*id));
+                        }
                         leading.scheduler.tables.forget(*id);
                         leading.losses.schedule_scan(*id, context.now);
                     }
@@ -343,6 +352,8 @@ impl DataPlane {
                     self.leading.iter_mut().for_each(|leading| leading.scheduler.wake());
                 }
                 Change::DocumentsDescribed(_)
+                | Change::UploadRepeated { .. }
+                | Change::ValueDropped
                 | Change::DocumentRenamed(_)
                 | Change::Key(_)
                 | Change::PolicyChanged(_)

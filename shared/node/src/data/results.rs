@@ -61,7 +61,7 @@ pub(super) struct Reporter {
 impl Reporter {
     /// Marks the results that contain this block as being read.
     pub fn read(&mut self, context: &Context<'_>, block: Hash) {
-        self.read_at.extend(context.indexes.results_with(block).map(|job| (job, context.now)));
+        self.read_at.extend(context.machine.indexes().results_with(block).map(|job| (job, context.now)));
     }
 
     /// The report that is due now, if there is one.

@@ -13,6 +13,7 @@ use crate::state_machine::{Command, MemberRecord};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Kind, NodeId};
 use base::time::{Duration, Time};
+use catalogue::released::Conversion;
 use raft::{Index, PeerState, PeerStatus, Status, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +25,9 @@ const UNWANTED_FOR: Duration = Duration::from_secs(5);
 
 /// The minimum interval between commands that expire keys and sessions.
 const KEY_EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Changes to the catalogue wait for its conversion, so that does not follow the autopilot's pace.
+const CONVERSION_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A voter is behind if it lacks an entry that was committed this long ago. A number of entries would depend on the load.
 const BEHIND_AFTER: Duration = Duration::from_secs(2);
@@ -255,6 +259,10 @@ impl LeaderDuties {
             self.level = level;
             wanted.push(Command::RaiseLevel { level });
         }
+        if let Some(Conversion::After(after)) = env.machine.pending_conversion() {
+            wanted.push(Command::Convert { after });
+            self.due = Some(env.now + CONVERSION_INTERVAL);
+        }
         self.submitted
             .retain(|(command, at)| wanted.contains(command) && env.now.since(*at) < SUBMIT_AGAIN_AFTER);
         wanted.retain(|command| self.submitted.iter().all(|(submitted, _)| submitted != command));
@@ -302,7 +310,8 @@ impl LeaderDuties {
         }
         self.expiry_due = env.now + env.config.expiry_interval;
         let (now, indexes) = (env.stamp(), env.machine.indexes());
-        if indexes.expired(now).chain(indexes.old_tombstones(now)).next().is_some() {
+        let trash = env.machine.catalogue().expired(now);
+        if indexes.expired(now).chain(indexes.old_tombstones(now)).chain(trash).next().is_some() {
             env.submit(Command::Expire);
         }
     }
@@ -383,7 +392,8 @@ pub(crate) struct LevelUpgrade {
 }
 
 impl LevelUpgrade {
-    /// Returns the next level once all members have supported it for a while; without delay if nothing is stored yet.
+    /// Returns the next level once all members have supported it for a while. If nothing is stored yet, it returns the
+    /// highest level that they share, without delay.
     pub fn update(&mut self, env: &Env) -> Option<Level> {
         let state = env.machine.state();
         let online = env.peers.iter().chain([(&env.me, &env.profile)]);
@@ -392,18 +402,21 @@ impl LevelUpgrade {
         members.extend(env.settled.members());
         self.seen.retain(|node, _| members.contains(node));
         let next = state.programs.level().next();
-        let speaks = |node: &NodeId| {
-            self.seen
-                .get(node)
-                .or_else(|| state.programs.get(*node))
-                .is_some_and(|program| program.speaks(next))
+        let all_speak = |level: Level| {
+            let program = |node: &NodeId| self.seen.get(node).or_else(|| state.programs.get(*node));
+            members.iter().all(|node| program(node).is_some_and(|program| program.speaks(level)))
         };
-        if !members.iter().all(speaks) {
+        if !all_speak(next) {
             self.since = None;
             return None;
         }
+
+        if env.machine.is_unused() {
+            let levels = (next.get()..=Level::NEWEST.get()).filter_map(Level::spoken);
+            return levels.take_while(|level| all_speak(*level)).last();
+        }
         let since = *self.since.get_or_insert(env.now);
-        (state.is_unused() || env.now.since(since) >= env.config.autopilot.raise_after).then_some(next)
+        (env.now.since(since) >= env.config.autopilot.raise_after).then_some(next)
     }
 }
 

@@ -178,7 +178,7 @@ fn join(
     let hard_state = HardState { term: term.max(consensus.raft.status().term), vote: Some(env.me) };
     let mut stored = raft::Stored::default();
     let writes = [StorageOp::HardState(hard_state), StorageOp::Snapshot(nothing)];
-    if env.machine.state().is_unused() {
+    if env.machine.is_unused() {
         // The cluster may be older than this node, and its leader may send the log from the first entry: the log on disk has to match.
         writes.iter().for_each(|write| stored.apply(write.clone()));
     }

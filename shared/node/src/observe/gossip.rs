@@ -142,8 +142,7 @@ impl Gossip {
             let (behind, next_voters) = (duties.behind(env, &status), duties.next_voters(env, &status));
             let mut joined = duties.joined(env, &status, &next_voters);
             // A count from before a server's return says nothing about the copies that it has missed.
-            let state = env.machine.state();
-            if copies.is_some() && !(state.documents.is_empty() && state.jobs.is_empty()) {
+            if copies.is_some() && env.machine.has_blocks() {
                 let before = &env.health.redundancy.joined;
                 joined.retain(|node| {
                     is_observer(env, *node) || data.has_counted(*node).unwrap_or(before.contains(node))

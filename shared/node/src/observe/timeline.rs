@@ -205,7 +205,11 @@ pub(crate) fn applied(env: &Env, at: Option<Time>, by: Option<&str>, changes: &[
                 ready.events.push(Event::JobForgotten(*id));
                 continue;
             }
-            Change::MemberChanged(_) | Change::Key(_) => continue,
+            Change::MemberChanged(_)
+            | Change::Key(_)
+            | Change::TextErased(_)
+            | Change::UploadRepeated { .. }
+            | Change::ValueDropped => continue,
         };
         if let Some(at) = at {
             report(at, what, ready);

@@ -122,6 +122,16 @@ impl Proposals {
         }
     }
 
+    /// Brings forward the timeout of a request's operation.
+    pub fn expire_at(&mut self, request: RequestId, at: Time) {
+        let Some(ticket) = self.by_request.get(&request).copied() else { return };
+        let Some(operation) = self.open.get_mut(&ticket) else { return };
+        operation.expires_at = operation.expires_at.min(at);
+        if at < operation.due {
+            reschedule(&mut self.due, ticket, operation, at);
+        }
+    }
+
     /// Lets the commands that add texts time out now.
     pub fn give_up_texts(&mut self, now: Time) {
         for (ticket, operation) in &mut self.open {

@@ -4,6 +4,7 @@ use crate::api::{KeyQuery, RequestError};
 use crate::context::Env;
 use crate::contract::RequestId;
 use crate::errors;
+use crate::internal::Uploaded;
 use crate::state_machine::{Author, Call, Command, Key, KeyChange, Outcome, Rejection, TextFields, Version};
 use crate::wire::peer::ForwardError;
 use base::codec;
@@ -32,6 +33,10 @@ pub(crate) enum Query {
     /// The fields of one text, or of all.
     Fields(Option<DocumentId>),
     TextsVersion,
+    /// All texts with their fields.
+    Texts,
+    /// For [`Edits`](crate::edits::Edits), which reads the state itself.
+    Catalogue,
 }
 
 /// Bounds of the exponential back-off after a refusal.
@@ -83,6 +88,7 @@ pub(crate) enum Change {
     Key(KeyChange),
     Fields(BTreeMap<DocumentId, TextFields>),
     Name(DocumentId, String),
+    Commit(Option<Box<Uploaded>>, Box<catalogue::Commit>),
 }
 
 impl Change {
@@ -91,6 +97,7 @@ impl Change {
             Change::Key(change) => Command::ChangeKey { call, change },
             Change::Fields(texts) => Command::SetFields { call, texts },
             Change::Name(id, name) => Command::RenameDocument { call, id, name },
+            Change::Commit(uploaded, commit) => Command::Commit { call, uploaded, commit },
         }
     }
 }
@@ -116,6 +123,15 @@ pub(crate) enum Finished {
     Write { command: Command, request: RequestId, result: Result<(), RequestError> },
     Read { request: RequestId, question: Query, result: Result<(), RequestError> },
     Call { request: RequestId, result: Result<Outcome, RequestError> },
+}
+
+impl Finished {
+    pub fn request(&self) -> RequestId {
+        let (Finished::Write { request, .. }
+        | Finished::Read { request, .. }
+        | Finished::Call { request, .. }) = self;
+        *request
+    }
 }
 
 impl Operation {
@@ -211,9 +227,12 @@ impl Operation {
         self.stage = Stage::Waiting { retry_at: now + wait };
     }
 
-    /// The index that must be applied locally before replying. Calls need none, as their outcome is the reply.
+    /// The index that must be applied locally before replying. Most calls need none, as their outcome is the reply.
     pub fn needs(&self) -> Option<Index> {
         match (&self.stage, &self.kind) {
+            (Stage::Decided { index, .. }, OperationKind::Call { change: Change::Commit(..), .. }) => {
+                Some(*index)
+            }
             (Stage::Decided { .. }, OperationKind::Call { .. } | OperationKind::Open) => Some(Index::ZERO),
             (Stage::Decided { index, .. }, _) => Some(*index),
             _ => None,

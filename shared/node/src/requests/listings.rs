@@ -34,6 +34,7 @@ pub(super) struct Listings {
 pub(super) enum Listing {
     Documents(BTreeMap<DocumentId, Document>),
     Fields(BTreeMap<DocumentId, TextFields>),
+    Texts(BTreeMap<DocumentId, Document>, BTreeMap<DocumentId, TextFields>),
     Jobs(BTreeMap<JobId, Job>),
 }
 
@@ -44,7 +45,7 @@ impl Listings {
 
     /// Takes an empty listing. A short list is answered at once.
     pub fn begin(&mut self, context: &mut Context<'_>, request: RequestId, listing: Listing) {
-        if let Some(listing) = listing.copy_page(context, request) {
+        if let Some(listing) = listing.copy_page(context, request, self.texts_version) {
             if self.waiting.is_empty() {
                 self.due = context.now + PAGE_INTERVAL;
             }
@@ -58,7 +59,7 @@ impl Listings {
         {
             self.due = context.now + PAGE_INTERVAL;
             listing
-                .copy_page(context, request)
+                .copy_page(context, request, self.texts_version)
                 .into_iter()
                 .for_each(|rest| self.waiting.push_front((request, rest)));
         }
@@ -84,6 +85,7 @@ impl Listings {
             match listing {
                 Listing::Documents(copy) => copy.clear(),
                 Listing::Fields(copy) => copy.clear(),
+                Listing::Texts(..) => *listing = Listing::Texts([].into(), [].into()),
                 Listing::Jobs(copy) => copy.clear(),
             }
         }
@@ -96,16 +98,23 @@ impl Listings {
 
 impl Listing {
     /// Replies if the list is complete, and otherwise returns it.
-    fn copy_page(mut self, context: &mut Context<'_>, request: RequestId) -> Option<Listing> {
+    fn copy_page(mut self, context: &mut Context<'_>, request: RequestId, version: u64) -> Option<Listing> {
         let is_complete = match &mut self {
             Listing::Documents(copy) => copy_page(&context.state.documents, copy),
             Listing::Fields(copy) => copy_page(context.state.fields.all(), copy),
+            Listing::Texts(documents, fields) => {
+                copy_page(&context.state.documents, documents)
+                    && copy_page(context.state.fields.all(), fields)
+            }
             Listing::Jobs(copy) => copy_page(&context.state.jobs, copy),
         };
         let reply = match self {
             _ if !is_complete => return Some(self),
             Listing::Documents(copy) => Reply::Documents(copy.into_values().collect()),
             Listing::Fields(copy) => Reply::Fields(copy),
+            Listing::Texts(documents, fields) => {
+                Reply::Texts { version, documents: documents.into_values().collect(), fields }
+            }
             Listing::Jobs(copy) => {
                 Reply::Jobs(copy.into_values().map(|job| job.shown(context.state)).collect())
             }
@@ -115,26 +124,37 @@ impl Listing {
     }
 
     fn update(&mut self, state: &State, change: &Change) {
-        match (self, change) {
-            (
-                Listing::Documents(copy),
-                Change::DocumentAdded(id) | Change::DocumentRenamed(id) | Change::DocumentRemoved(id),
-            ) => {
-                update(&state.documents, copy, id);
+        match self {
+            Listing::Documents(copy) => update_documents(state, copy, change),
+            Listing::Fields(copy) => update_fields(state, copy, change),
+            Listing::Texts(documents, fields) => {
+                update_documents(state, documents, change);
+                update_fields(state, fields, change);
             }
-            (Listing::Fields(copy), Change::DocumentRemoved(id)) => update(state.fields.all(), copy, id),
-            (Listing::Fields(copy), Change::DocumentsDescribed(ids)) => {
-                ids.iter().for_each(|id| update(state.fields.all(), copy, id));
-            }
-            (
-                Listing::Jobs(copy),
-                Change::JobSubmitted(id)
+            Listing::Jobs(copy) => {
+                if let Change::JobSubmitted(id)
                 | Change::JobEnded(id)
                 | Change::JobForgotten(id)
-                | Change::ResultDeleted(id),
-            ) => update(&state.jobs, copy, id),
-            _ => {}
+                | Change::ResultDeleted(id) = change
+                {
+                    update(&state.jobs, copy, id);
+                }
+            }
         }
+    }
+}
+
+fn update_documents(state: &State, copy: &mut BTreeMap<DocumentId, Document>, change: &Change) {
+    if let Change::DocumentAdded(id) | Change::DocumentRenamed(id) | Change::DocumentRemoved(id) = change {
+        update(&state.documents, copy, id);
+    }
+}
+
+fn update_fields(state: &State, copy: &mut BTreeMap<DocumentId, TextFields>, change: &Change) {
+    match change {
+        Change::DocumentRemoved(id) => update(state.fields.all(), copy, id),
+        Change::DocumentsDescribed(ids) => ids.iter().for_each(|id| update(state.fields.all(), copy, id)),
+        _ => {}
     }
 }
 

@@ -9,10 +9,11 @@ use super::context::{Acting, Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
+use crate::internal::has_read;
 use crate::program::Level;
 use crate::state_machine::{
-    Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State, Version,
-    mode_at,
+    Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State,
+    TextFields, Version, mode_at,
 };
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
@@ -99,7 +100,7 @@ impl Requests {
     pub fn finished(&mut self, context: &mut Context<'_>, finished: Finished) {
         match finished {
             Finished::Write { command, request, result } => {
-                let reply = result.and_then(|()| outcome_of(&command, context.state));
+                let reply = result.and_then(|()| outcome_of(&command, context));
                 context.reply(request, reply);
             }
             Finished::Call { request, result } => {
@@ -116,12 +117,16 @@ impl Requests {
         let state = context.state;
         let reply = match question {
             Query::Documents => return self.listings.begin(context, request, Listing::Documents([].into())),
+            Query::Texts => {
+                return self.listings.begin(context, request, Listing::Texts([].into(), [].into()));
+            }
             Query::Fields(None) => return self.listings.begin(context, request, Listing::Fields([].into())),
             Query::Fields(Some(id)) => {
                 let fields = state.fields.all().get(&id).map(|fields| (id, fields.clone()));
                 Ok(Reply::Fields(fields.into_iter().collect()))
             }
             Query::TextsVersion => Ok(Reply::TextsVersion(self.listings.texts_version)),
+            Query::Catalogue => Ok(Reply::Done),
             Query::Jobs => return self.listings.begin(context, request, Listing::Jobs([].into())),
             Query::Document(id) => document(state, id),
             Query::Job(id) => job(state, id),
@@ -225,6 +230,19 @@ pub(super) fn change_texts(
     Ok(())
 }
 
+/// The names of fields keep their existing spelling: `Year` becomes `year` if other texts have that.
+pub(super) fn spelt(
+    env: &Env,
+    mut texts: BTreeMap<DocumentId, TextFields>,
+) -> BTreeMap<DocumentId, TextFields> {
+    for fields in texts.values_mut() {
+        for (name, value) in std::mem::take(fields) {
+            fields.insert(env.machine.indexes().spelling(&name).map_or(name, str::to_owned), value);
+        }
+    }
+    texts
+}
+
 pub(super) fn delete_only_command(env: &Env, document: DocumentId) -> Command {
     // At the earlier levels, no deletion affects results. Only an earlier program keeps the cluster at one of them until the command
     // is applied.
@@ -274,14 +292,24 @@ fn can_be_verified(env: &Env, job: Option<JobId>, options: JobOptions) -> Result
     if is_enough { Ok(()) } else { Err(errors::too_few_to_verify(wanted, trusted.len())) }
 }
 
-fn outcome_of(command: &Command, state: &State) -> Result<Reply, RequestError> {
+fn outcome_of(command: &Command, context: &Context<'_>) -> Result<Reply, RequestError> {
+    let state = context.state;
     match command {
         Command::AddDocument { id, .. } | Command::AddText { id, .. } => document(state, *id),
-        Command::SubmitJob { id, .. } | Command::SubmitJobOf { id, .. } | Command::CancelJob { id } => {
+        Command::SubmitJob { id, .. } | Command::SubmitJobOf { id, .. } => {
+            if is_of_former_texts(state, *id) && !context.config.broken(Mutation::CountsFollowIds) {
+                return Err(errors::rejected(Rejection::OtherRequest));
+            }
             job(state, *id)
         }
+        Command::CancelJob { id } => job(state, *id),
         _ => Ok(Reply::Done),
     }
+}
+
+fn is_of_former_texts(state: &State, job: JobId) -> bool {
+    let Some(job) = state.jobs.get(&job).filter(|job| job.state != JobState::Running) else { return false };
+    job.documents.iter().filter_map(|id| state.documents.get(id)).any(|text| !has_read(job, text))
 }
 
 fn document(state: &State, id: DocumentId) -> Result<Reply, RequestError> {

@@ -1,7 +1,7 @@
 //! Applies commands in log order.
 
 use super::command::{Action, Command, Outcome, Rejection, Stamped};
-use super::fields::{TextFields, check_name};
+use super::fields::check_name;
 use super::jobs::JobKind;
 use super::key::KeyEvent;
 use super::policies::{MemberPolicy, PolicyRecord};
@@ -10,18 +10,22 @@ use super::sessions::Call;
 use super::snapshot::{Encoder, Slot};
 use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
 use super::sums::{Fingerprint, Sums};
+use super::texts::Trashed;
 use crate::naming::{distinct, friendly_name};
 use crate::program::Level;
+use crate::steps::Map;
 use base::codec::DecodeError;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::limits;
 use base::time::Time;
-use std::collections::BTreeMap;
+use catalogue::Catalogue;
 
 /// The replicated state, with its running digest and size.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StateMachine {
     pub(super) state: State,
+    pub(super) trash: Map<DocumentId, Trashed>,
+    pub(super) catalogue: Catalogue,
     pub(super) sums: Sums,
     pub(super) indexes: Indexes,
     pub(super) encoder: Slot<Encoder>,
@@ -31,6 +35,7 @@ pub struct StateMachine {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
     DocumentAdded(DocumentId),
+    /// It was deleted, or moved to the trash.
     DocumentRemoved(DocumentId),
     /// The fields of these documents changed.
     DocumentsDescribed(Vec<DocumentId>),
@@ -48,6 +53,15 @@ pub enum Change {
     PolicyChanged(NodeId),
     Reported(Action),
     DocumentRenamed(DocumentId),
+    /// A text was erased from the trash.
+    TextErased(DocumentId),
+    /// An upload has ended without a new text, because `text` has the same blocks.
+    UploadRepeated {
+        upload: DocumentId,
+        text: DocumentId,
+    },
+    /// The value of a field, or the path of a project's file, was changed or cleared.
+    ValueDropped,
 }
 
 impl StateMachine {
@@ -58,7 +72,12 @@ impl StateMachine {
     /// Returns the hash of the whole state. Members at the same applied index must agree on it.
     pub fn digest(&self) -> u64 {
         let counters = (self.state.keys.version(), self.state.sessions.opened());
-        self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash
+        let digest = self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash;
+        if self.has_catalogue() {
+            digest ^ Fingerprint::of("catalogue", &(), self.catalogue.settings()).hash
+        } else {
+            digest
+        }
     }
 
     /// About the size of a snapshot.
@@ -67,11 +86,11 @@ impl StateMachine {
     }
 
     pub fn snapshot(&self) -> Vec<u8> {
-        self.state.encode()
+        self.state.encode_with(&self.trash, &self.catalogue)
     }
 
     pub fn restore(snapshot: &[u8]) -> Result<StateMachine, DecodeError> {
-        let mut state = State::decode(snapshot)?;
+        let (mut state, (trash, mut catalogue)) = State::decode(snapshot)?;
         let mut sums = Sums::default();
         let documents = state.documents.values().map(Document::fingerprint);
         let removed = state.removed.iter().map(|(id, at)| Fingerprint::of("removed", id, at));
@@ -84,7 +103,12 @@ impl StateMachine {
         state.programs.restore(&mut sums);
         state.fields.restore(&mut sums);
         state.policies.restore(&mut sums);
-        Ok(StateMachine { indexes: Indexes::of(&state), state, sums, encoder: Slot::default() })
+        catalogue.rebuild_indexes();
+
+        let indexes = Indexes::of(&state);
+        let mut machine = StateMachine { state, trash, catalogue, sums, indexes, encoder: Slot::default() };
+        machine.sum_catalogue();
+        Ok(machine)
     }
 
     /// Prepares the state for a new cluster: removes all members, and skips key versions that the old cluster may have used.
@@ -139,6 +163,7 @@ impl StateMachine {
             | Command::DeleteResults { .. }
             | Command::ForgetJob { .. }
             | Command::SetPolicy { .. }
+            | Command::Commit { .. }
             | Command::Report { .. })
                 if self.state.programs.level() < command.level() =>
             {
@@ -161,11 +186,24 @@ impl StateMachine {
             Command::For { .. } => Err(Rejection::Invalid("a client has no clients".to_owned())),
             Command::SetFields { call, texts } => {
                 return self.once(at, by, call, |machine| {
-                    machine.set_fields(texts, changes).map(|()| Outcome::Done)
+                    machine.set_fields(at, texts, changes).map(|()| Outcome::Done)
                 });
             }
             Command::RenameDocument { call, id, name } => {
                 return self.once(at, by, call, |machine| machine.rename_document(id, name, changes));
+            }
+            Command::Commit { call, uploaded, commit } => {
+                let uploaded = uploaded.map(|uploaded| *uploaded);
+                return self
+                    .once(at, by, call, |machine| machine.commit((at, author), uploaded, *commit, changes));
+            }
+            Command::Convert { .. } => {
+                self.convert(at, changes);
+                Ok(())
+            }
+            Command::Evict { texts } => {
+                self.evict(at, texts, changes);
+                Ok(())
             }
             Command::SubmitJobOf { id, documents, options, kind } => {
                 self.submit_job((at, author), id, documents, options, kind, changes)
@@ -213,6 +251,7 @@ impl StateMachine {
             Command::ForgetJob { id } => self.forget_job(id, changes),
             Command::RaiseLevel { level } => {
                 self.state.programs.raise(level, &mut self.sums, changes);
+                self.convert(at, changes);
                 Ok(())
             }
             Command::SetProgram { node, program } => {
@@ -231,7 +270,7 @@ impl StateMachine {
     }
 
     /// Returns a member as an author, with a unique name.
-    fn author(&self, id: NodeId) -> Author {
+    pub(crate) fn author(&self, id: NodeId) -> Author {
         let chosen = |id| {
             self.state.members.get(id).map(|record| record.name.as_str()).filter(|name| !name.is_empty())
         };
@@ -256,20 +295,35 @@ impl StateMachine {
         Ok(outcome)
     }
 
-    fn add_document(&mut self, document: Document, changes: &mut Vec<Change>) -> Result<(), Rejection> {
-        let id = document.id;
-        if let Some(known) = self.state.documents.get(&id) {
+    /// Whether a text with this id is stored, and is the same.
+    pub(crate) fn repeats(&self, document: &Document) -> bool {
+        self.state.documents.get(&document.id).is_some_and(|known| {
             let is_kept = known.expires_at.is_none() == document.expires_at.is_none();
-            let is_same = known.name == document.name && known.blocks == document.blocks && is_kept;
-            return if is_same { Ok(()) } else { Err(Rejection::OtherRequest) };
-        }
-        // A delayed duplicate must not restore a deleted document.
-        if self.state.removed.contains_key(&id) {
-            return Err(Rejection::NoDocument(id));
-        }
+            known.name == document.name && known.blocks == document.blocks && is_kept
+        })
+    }
+
+    pub(super) fn check_document_limit(&self) -> Result<(), Rejection> {
         if self.state.documents.len() >= limits::DOCUMENTS_MAX {
             return Err(Rejection::TooManyDocuments { documents_max: limits::DOCUMENTS_MAX as u32 });
         }
+        Ok(())
+    }
+
+    pub(super) fn add_document(
+        &mut self,
+        document: Document,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let id = document.id;
+        if self.state.documents.contains_key(&id) {
+            return if self.repeats(&document) { Ok(()) } else { Err(Rejection::OtherRequest) };
+        }
+        // A delayed duplicate must not restore a deleted document.
+        if self.state.removed.contains_key(&id) || self.trash.contains_key(&id) {
+            return Err(Rejection::NoDocument(id));
+        }
+        self.check_document_limit()?;
         if document.blocks.len() > limits::DOCUMENT_CHUNKS_MAX {
             return Err(Rejection::Invalid(format!(
                 "a document has at most {} chunks: split the text",
@@ -305,25 +359,7 @@ impl StateMachine {
         Ok(Outcome::Done)
     }
 
-    fn set_fields(
-        &mut self,
-        texts: BTreeMap<DocumentId, TextFields>,
-        changes: &mut Vec<Change>,
-    ) -> Result<(), Rejection> {
-        if let Some(unknown) = texts.keys().find(|id| !self.state.documents.contains_key(id)) {
-            return Err(Rejection::NoDocument(*unknown));
-        }
-        self.sums.check_room()?;
-        let described = texts.keys().copied().collect();
-        if let Some(encoder) = &mut self.encoder.0 {
-            texts.keys().for_each(|id| encoder.fields.preserve(id, self.state.fields.all()));
-        }
-        self.state.fields.set(texts, &mut self.sums)?;
-        changes.push(Change::DocumentsDescribed(described));
-        Ok(())
-    }
-
-    fn delete_document(
+    pub(super) fn delete_document(
         &mut self,
         at: Time,
         id: DocumentId,
@@ -332,8 +368,10 @@ impl StateMachine {
         if let Some(job) = self.running_job_of(id) {
             return Err(Rejection::DocumentInUse { document: id, job });
         }
-        self.remove_document(at, id).ok_or(Rejection::NoDocument(id))?;
+        self.take_document(id).ok_or(Rejection::NoDocument(id))?;
+        self.insert_tombstone(at, id);
         changes.push(Change::DocumentRemoved(id));
+        self.change_catalogue(at, changes, |catalogue, texts| catalogue.forget(id, texts));
         Ok(())
     }
 
@@ -345,6 +383,7 @@ impl StateMachine {
         for id in self.indexes.old_tombstones(at).collect::<Vec<_>>() {
             self.remove_tombstone(id);
         }
+        self.evict(at, self.catalogue.expired(at), changes);
     }
 
     fn set_policy(

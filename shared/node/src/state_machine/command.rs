@@ -2,11 +2,12 @@
 
 use super::fields::TextFields;
 use super::jobs::JobKind;
-use super::key::{KeyChange, Version};
+use super::key::{KeyChange, KeyOperation, Version, is_reserved};
 use super::policies::MemberPolicy;
 use super::sessions::{Call, SessionId};
 use super::state::{Author, JobOptions, JobResult, MemberRecord, Origin, Retention};
 use crate::block::BlockRef;
+use crate::internal::Uploaded;
 use crate::program::{Level, Program};
 use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
@@ -71,7 +72,7 @@ pub enum Command {
     Pardon {
         node: NodeId,
     },
-    /// Deletes the documents that have expired by the command's timestamp.
+    /// Deletes the documents that have expired by the command's timestamp, and those whose time in the trash is over.
     Expire,
     /// Opens a session for the sender. A duplicate opens a second one, which stays unused.
     OpenSession,
@@ -141,6 +142,20 @@ pub enum Command {
         id: DocumentId,
         name: String,
     },
+    /// Changes the catalogue in one step, and adds an uploaded text with it.
+    Commit {
+        call: Call,
+        uploaded: Option<Box<Uploaded>>,
+        commit: Box<catalogue::Commit>,
+    },
+    /// Enters further texts of an earlier level in the catalogue. `after` only tells the commands apart.
+    Convert {
+        after: Option<DocumentId>,
+    },
+    /// Erases texts to free disk space, if they are in the trash or are earlier versions in a project.
+    Evict {
+        texts: Vec<DocumentId>,
+    },
 }
 
 /// A user's action that no other command records.
@@ -170,6 +185,7 @@ impl Command {
             | Command::SetPolicy { .. }
             | Command::Report { .. } => Level::RETENTION,
             Command::DeleteDocumentOnly { .. } | Command::RenameDocument { .. } => Level::KEPT_RESULTS,
+            Command::Commit { .. } | Command::Convert { .. } | Command::Evict { .. } => Level::CATALOGUE,
             Command::ChangeKey { change, .. } => change.level(),
             Command::For { command, .. } => command.level().max(Level::RETENTION),
             Command::AddDocument { .. }
@@ -205,8 +221,11 @@ impl Command {
             | Command::SubmitJobOf { .. }
             | Command::RenameDocument { .. }
             | Command::SetFields { .. }
+            | Command::Commit { .. }
             | Command::ChangeKey { .. } => true,
             Command::DeleteDocument { .. }
+            | Command::Convert { .. }
+            | Command::Evict { .. }
             | Command::CancelJob { .. }
             | Command::FinishJob { .. }
             | Command::FailJob { .. }
@@ -244,6 +263,8 @@ impl Command {
             | Command::SetPolicy { .. }
             | Command::Report { .. }
             | Command::OpenSession
+            | Command::Commit { .. }
+            | Command::Evict { .. }
             | Command::ChangeKey { .. } => true,
             Command::For { command, .. } => command.is_for_members(),
             Command::FinishJob { .. }
@@ -255,31 +276,37 @@ impl Command {
             | Command::ExpireKeys
             | Command::RaiseLevel { .. }
             | Command::SetProgram { .. }
+            | Command::Convert { .. }
             | Command::DeleteResults { .. } => false,
         }
     }
 
-    /// Whether it may delete a text or a result.
+    /// Whether it may delete a user's words: a text, a result, a name, a field's value or a saved answer.
     pub(crate) fn deletes(&self) -> bool {
         match self {
             Command::For { command, .. } => command.deletes(),
+            Command::ChangeKey { change, .. } => {
+                change.operation == KeyOperation::Delete && is_reserved(&change.key)
+            }
             Command::DeleteDocument { .. }
             | Command::DeleteDocumentOnly { .. }
             | Command::Expire
             | Command::DeleteResults { .. }
+            | Command::RenameDocument { .. }
+            | Command::SetFields { .. }
+            | Command::Commit { .. }
+            | Command::Evict { .. }
             | Command::ForgetJob { .. } => true,
             Command::AddDocument { .. }
             | Command::AddText { .. }
             | Command::SubmitJob { .. }
             | Command::SubmitJobOf { .. }
-            | Command::RenameDocument { .. }
-            | Command::SetFields { .. }
+            | Command::Convert { .. }
             | Command::CancelJob { .. }
             | Command::Pardon { .. }
             | Command::SetPolicy { .. }
             | Command::Report { .. }
             | Command::OpenSession
-            | Command::ChangeKey { .. }
             | Command::FinishJob { .. }
             | Command::FailJob { .. }
             | Command::SetMember { .. }

@@ -1,6 +1,5 @@
 //! User-defined metadata of texts, such as author or year.
 
-use super::command::Rejection;
 use super::sums::{Fingerprint, Sums};
 use crate::steps::Map;
 use base::ids::DocumentId;
@@ -10,7 +9,7 @@ use std::collections::BTreeMap;
 use words::lowercase_of;
 
 /// The maximum number of fields per text.
-pub const FIELDS_MAX: usize = 32;
+pub const FIELDS_MAX: usize = catalogue::FIELDS_MAX;
 pub const FIELD_NAME_BYTES_MAX: usize = 64;
 pub const FIELD_VALUE_BYTES_MAX: usize = base::limits::FIELD_VALUE_BYTES_MAX;
 
@@ -32,36 +31,26 @@ impl Fields {
         self.texts.get(&text).cloned().unwrap_or_default()
     }
 
-    /// Updates all texts atomically. An empty value removes a field.
-    pub(super) fn set(
-        &mut self,
-        changes: BTreeMap<DocumentId, TextFields>,
-        sums: &mut Sums,
-    ) -> Result<(), Rejection> {
-        let changed = |(id, changes): (DocumentId, TextFields)| {
-            let mut fields = self.of(id);
-            fields.retain(|known, _| !changes.keys().any(|name| is_same(name, known)));
-            fields.extend(changes);
-            fields.retain(|_, value| !value.is_empty());
-            check_fields(&fields).map_err(Rejection::Invalid).map(|()| (id, fields))
-        };
-        let changed: Vec<(DocumentId, TextFields)> =
-            changes.into_iter().map(changed).collect::<Result<_, _>>()?;
-        for (id, fields) in changed {
-            self.forget(id, sums);
-            if !fields.is_empty() {
-                sums.add(Fingerprint::of("fields", &id, &fields));
-                self.texts.insert(id, fields);
-            }
-        }
-        Ok(())
+    /// A text's fields after these changes. An empty value removes a field.
+    pub(super) fn with_changes(&self, id: DocumentId, changes: &TextFields) -> TextFields {
+        let mut fields = self.of(id);
+        fields.retain(|known, _| !changes.keys().any(|name| is_same(name, known)));
+        fields.extend(changes.clone());
+        fields.retain(|_, value| !value.is_empty());
+        fields
     }
 
-    /// Removes the fields of a deleted text.
-    pub(super) fn forget(&mut self, id: DocumentId, sums: &mut Sums) {
-        if let Some(fields) = self.texts.remove(&id) {
-            sums.remove(Fingerprint::of("fields", &id, &fields));
+    /// Returns the former ones.
+    pub(super) fn replace(&mut self, id: DocumentId, fields: TextFields, sums: &mut Sums) -> TextFields {
+        let former = self.texts.remove(&id);
+        if let Some(former) = &former {
+            sums.remove(Fingerprint::of("fields", &id, former));
         }
+        if !fields.is_empty() {
+            sums.add(Fingerprint::of("fields", &id, &fields));
+            self.texts.insert(id, fields);
+        }
+        former.unwrap_or_default()
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {

@@ -95,6 +95,11 @@ pub enum KeyHappened {
     Expired,
 }
 
+/// Whether the page keeps something of a user under this key, such as a saved answer.
+pub(crate) fn is_reserved(key: &Key) -> bool {
+    key.as_str().starts_with("wordraft/")
+}
+
 impl KeyChange {
     /// Returns the level needed to decode the change.
     pub fn level(&self) -> Level {

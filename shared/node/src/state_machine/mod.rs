@@ -1,4 +1,4 @@
-//! The replicated state machine: documents, jobs, keys and member records, changed only by [`Command`]s in log order.
+//! The replicated state machine: documents, their catalogue, jobs, keys and member records, changed only by [`Command`]s in log order.
 //!
 //! It is deterministic, and knows nothing of Raft, clocks or networks. Its only time source is the leader's timestamp on each
 //! command, so members that apply the same log have identical state, which [`StateMachine::digest`] verifies.
@@ -20,6 +20,7 @@ mod state;
 mod sums;
 #[cfg(test)]
 mod tests;
+mod texts;
 mod versions;
 
 pub use crate::block::BlockRef;
@@ -28,6 +29,7 @@ pub use command::{Action, Command, Outcome, Rejection, Stamped, mode_at};
 pub(crate) use fields::check_name;
 pub use fields::{FIELD_NAME_BYTES_MAX, FIELD_VALUE_BYTES_MAX, FIELDS_MAX, Fields, TextFields, check_fields};
 pub use jobs::JobKind;
+pub(crate) use key::is_reserved;
 pub use key::{
     CacheOperation, Condition, Entry, Key, KeyChange, KeyError, KeyEvent, KeyHappened, KeyOperation, Until,
     Version,
@@ -36,10 +38,10 @@ pub use keys::Keys;
 pub use policies::{MemberPolicy, Policies, PolicyRecord};
 pub use programs::Programs;
 pub use quarantine::{Quarantine, Quarantined};
-pub(crate) use records::Indexes;
 pub use sessions::{Call, Sequence, SessionId, Sessions};
 pub use state::{
     Author, DeletedResult, Deletion, Document, Job, JobOptions, JobResult, JobState, MemberRecord, Origin,
     Retention, State, TablePart, TableRange, WorkerShare,
 };
+pub(crate) use texts::{Lent, content_of};
 pub use versions::STATE_VERSION;

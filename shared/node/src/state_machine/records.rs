@@ -1,11 +1,17 @@
-//! The only code that writes texts, tombstones and jobs. It keeps the sums, the indexes and a snapshot in progress up to date.
+//! The only code that writes texts, their fields, the trash, tombstones and jobs. It keeps the sums, the indexes and a snapshot in progress up to date.
 
-use super::apply::StateMachine;
+use super::apply::{Change, StateMachine};
+use super::fields::TextFields;
+use super::snapshot::MapEncoder;
 use super::state::{Document, Job, JobState, State};
-use super::sums::Fingerprint;
+use super::sums::{Fingerprint, Sums};
+use super::texts::{Trashed, content_of};
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use base::time::Time;
+use catalogue::released::is_own_field;
+use catalogue::{Catalogue, IndexKey, Table};
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Secondary indexes, so that no lookup goes over all texts.
@@ -19,6 +25,10 @@ pub(crate) struct Indexes {
     inputs: BTreeMap<JobId, Vec<DocumentId>>,
     /// The blocks of all results.
     tables: BTreeSet<(Hash, JobId)>,
+    /// The texts by their names and their content.
+    texts: BTreeSet<(IndexKey, DocumentId)>,
+    /// For each field's name in lower case: how many texts spell it in each way.
+    spellings: BTreeMap<String, BTreeMap<String, u32>>,
 }
 
 impl Indexes {
@@ -26,8 +36,10 @@ impl Indexes {
         let mut indexes = Indexes {
             temporary: state.documents.values().filter_map(expiry).collect(),
             tombstones: state.removed.iter().map(|(id, at)| (*at, *id)).collect(),
+            texts: state.documents.values().flat_map(index_keys).collect(),
             ..Indexes::default()
         };
+        state.fields.all().values().for_each(|fields| indexes.add_spellings(fields));
         state.jobs.values().for_each(|job| indexes.add_job(job));
         indexes
     }
@@ -39,6 +51,35 @@ impl Indexes {
             self.inputs.insert(job.id, documents);
         }
         self.tables.extend(table(job));
+    }
+
+    fn add_spellings(&mut self, fields: &TextFields) {
+        for name in fields.keys() {
+            *self.spellings.entry(name.to_lowercase()).or_default().entry(name.clone()).or_default() += 1;
+        }
+    }
+
+    fn remove_spellings(&mut self, fields: &TextFields) {
+        for name in fields.keys() {
+            let lowercase = name.to_lowercase();
+            let Some(spellings) = self.spellings.get_mut(&lowercase) else { continue };
+            spellings.entry(name.clone()).and_modify(|texts| *texts -= 1);
+            spellings.retain(|_, texts| *texts > 0);
+            if spellings.is_empty() {
+                self.spellings.remove(&lowercase);
+            }
+        }
+    }
+
+    /// The most common spelling of a field's name.
+    pub fn spelling(&self, name: &str) -> Option<&str> {
+        let spellings = self.spellings.get(&name.to_lowercase())?;
+        spellings.iter().max_by_key(|(_, texts)| **texts).map(|(name, _)| name.as_str())
+    }
+
+    pub(super) fn texts_with(&self, key: IndexKey) -> impl Iterator<Item = DocumentId> {
+        let all = (key, DocumentId::from_bytes([0; 10]))..=(key, DocumentId::from_bytes([u8::MAX; 10]));
+        self.texts.range(all).map(|(_, id)| *id)
     }
 
     /// The texts that have expired by then.
@@ -68,6 +109,10 @@ fn expiry(document: &Document) -> Option<(Time, DocumentId)> {
     Some((document.expires_at?, document.id))
 }
 
+fn index_keys(document: &Document) -> [(IndexKey, DocumentId); 2] {
+    IndexKey::all(&document.name, content_of(&document.blocks)).map(|key| (key, document.id))
+}
+
 fn table(job: &Job) -> impl Iterator<Item = (Hash, JobId)> {
     let blocks = if let JobState::Done(result) = &job.state { result.table.as_slice() } else { &[] };
     blocks.iter().map(|block| (block.hash, job.id))
@@ -85,26 +130,92 @@ impl StateMachine {
         }
         self.sums.add(document.fingerprint());
         self.indexes.temporary.extend(expiry(&document));
+        let keys = index_keys(&document);
         if let Some(replaced) = self.state.documents.insert(document.id, document) {
             self.sums.remove(replaced.fingerprint());
+            index_keys(&replaced).iter().for_each(|key| _ = self.indexes.texts.remove(key));
         }
+        self.indexes.texts.extend(keys);
     }
 
-    /// Replaces a text and its fields with a tombstone. Returns `None` if there is no such text.
-    pub(super) fn remove_document(&mut self, at: Time, id: DocumentId) -> Option<()> {
+    /// Takes a text and its fields out of the state.
+    pub(super) fn take_document(&mut self, id: DocumentId) -> Option<(Document, TextFields)> {
         if let Some(encoder) = &mut self.encoder.0 {
             encoder.documents.preserve(&id, &self.state.documents);
-            encoder.removed.preserve(&id, &self.state.removed);
-            encoder.fields.preserve(&id, self.state.fields.all());
         }
         let document = self.state.documents.remove(&id)?;
         self.sums.remove(document.fingerprint());
         expiry(&document).iter().for_each(|expiry| _ = self.indexes.temporary.remove(expiry));
-        self.state.fields.forget(id, &mut self.sums);
+        index_keys(&document).iter().for_each(|key| _ = self.indexes.texts.remove(key));
+        Some((document, self.replace_fields(id, TextFields::new())))
+    }
+
+    /// Returns the former ones.
+    fn replace_fields(&mut self, id: DocumentId, fields: TextFields) -> TextFields {
+        if let Some(encoder) = &mut self.encoder.0 {
+            encoder.fields.preserve(&id, self.state.fields.all());
+        }
+        self.indexes.add_spellings(&fields);
+        let former = self.state.fields.replace(id, fields, &mut self.sums);
+        self.indexes.remove_spellings(&former);
+        former
+    }
+
+    /// Replaces all fields of a text.
+    pub(super) fn write_fields(&mut self, id: DocumentId, fields: TextFields, changes: &mut Vec<Change>) {
+        let former = self.replace_fields(id, fields);
+        let fields = self.state.fields.all().get(&id);
+        let is_dropped = |(name, value): (&String, &String)| {
+            is_own_field(name) && fields.and_then(|fields| fields.get(name)) != Some(value)
+        };
+        if former.iter().any(is_dropped) && changes.last() != Some(&Change::ValueDropped) {
+            changes.push(Change::ValueDropped);
+        }
+    }
+
+    /// Returns what the trash had under this id.
+    pub(super) fn set_trashed(&mut self, id: DocumentId, text: Option<Trashed>) -> Option<Trashed> {
+        if let Some(encoder) = &mut self.encoder.0 {
+            encoder.trash.preserve(&id, &self.trash);
+        }
+        let former = self.trash.remove(&id);
+        if let Some(former) = &former {
+            self.sums.remove(Fingerprint::of(TRASH, &id, former));
+        }
+        if let Some(text) = text {
+            self.sums.add(Fingerprint::of(TRASH, &id, &text));
+            self.trash.insert(id, text);
+        }
+        former
+    }
+
+    /// Accounts for what the catalogue has written to its tables.
+    pub(super) fn record_catalogue_changes(&mut self) {
+        let Catalogue { entries, sources, files, rounds, .. } = &mut self.catalogue;
+        let mut encoder = self.encoder.0.as_deref_mut();
+        record(ENTRIES, entries, encoder.as_mut().map(|it| &mut it.entries), &mut self.sums);
+        record(SOURCES, sources, encoder.as_mut().map(|it| &mut it.sources), &mut self.sums);
+        record(FILES, files, encoder.as_mut().map(|it| &mut it.files), &mut self.sums);
+        record(ROUNDS, rounds, encoder.as_mut().map(|it| &mut it.rounds), &mut self.sums);
+    }
+
+    /// Adds the trash and the catalogue to the sums, after a snapshot was loaded.
+    pub(super) fn sum_catalogue(&mut self) {
+        let Catalogue { entries, sources, files, rounds, .. } = &self.catalogue;
+        sum(TRASH, &self.trash, &mut self.sums);
+        sum(ENTRIES, entries, &mut self.sums);
+        sum(SOURCES, sources, &mut self.sums);
+        sum(FILES, files, &mut self.sums);
+        sum(ROUNDS, rounds, &mut self.sums);
+    }
+
+    pub(super) fn insert_tombstone(&mut self, at: Time, id: DocumentId) {
+        if let Some(encoder) = &mut self.encoder.0 {
+            encoder.removed.preserve(&id, &self.state.removed);
+        }
         self.sums.add(Fingerprint::of("removed", &id, &at));
         self.indexes.tombstones.insert((at, id));
         self.state.removed.insert(id, at);
-        Some(())
     }
 
     pub(super) fn remove_tombstone(&mut self, id: DocumentId) {
@@ -139,6 +250,38 @@ impl StateMachine {
     pub(super) fn set_job_state(&mut self, id: JobId, state: JobState) {
         if let Some(job) = self.take_job(id) {
             self.insert_job(Job { state, ..job });
+        }
+    }
+}
+
+// The names of tables in the digest.
+const TRASH: &str = "trash";
+const ENTRIES: &str = "entry";
+const SOURCES: &str = "source";
+const FILES: &str = "file";
+const ROUNDS: &str = "round";
+
+fn sum<K: Serialize, V: Serialize>(name: &str, table: &BTreeMap<K, V>, sums: &mut Sums) {
+    for (key, value) in table {
+        sums.add(Fingerprint::of(name, key, value));
+    }
+}
+
+fn record<K: Clone + Ord + Serialize, V: Clone + Serialize>(
+    name: &str,
+    table: &mut Table<K, V>,
+    mut encoder: Option<&mut MapEncoder<K, V>>,
+    sums: &mut Sums,
+) {
+    for (key, former) in table.take_former() {
+        if let Some(value) = table.get(&key) {
+            sums.add(Fingerprint::of(name, &key, value));
+        }
+        if let Some(value) = &former {
+            sums.remove(Fingerprint::of(name, &key, value));
+        }
+        if let Some(encoder) = &mut encoder {
+            encoder.preserve_value(&key, || former);
         }
     }
 }

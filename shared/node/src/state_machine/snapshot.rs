@@ -1,14 +1,16 @@
-//! Encodes a snapshot in slices, while the state keeps changing. The result is what [`State::encode`] gave at the start.
+//! Encodes a snapshot in slices, while the state keeps changing. The result is what [`StateMachine::snapshot`] gave at the start.
 
 use super::apply::StateMachine;
 use super::fields::TextFields;
 use super::state::{Document, Job, State};
+use super::texts::Trashed;
 use super::versions::version;
 use crate::program::Level;
-use crate::steps::Map;
+use crate::steps;
 use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
+use catalogue::{Catalogue, Entry, File, Round, Source, SourceId};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -22,10 +24,19 @@ pub(super) struct Encoder {
     pub removed: MapEncoder<DocumentId, Time>,
     pub jobs: MapEncoder<JobId, Job>,
     pub fields: MapEncoder<DocumentId, TextFields>,
+    pub trash: MapEncoder<DocumentId, Trashed>,
+    pub entries: MapEncoder<DocumentId, Entry>,
+    pub sources: MapEncoder<SourceId, Source>,
+    pub files: MapEncoder<String, File>,
+    pub rounds: MapEncoder<u32, Round>,
+    /// Whether the snapshot's level has the trash and the catalogue.
+    has_catalogue: bool,
 }
 
 impl Encoder {
-    fn new(state: &mut State, capacity: usize) -> Encoder {
+    fn new(machine: &mut StateMachine) -> Encoder {
+        let has_catalogue = machine.has_catalogue();
+        let StateMachine { state, trash, catalogue, sums, .. } = machine;
         let State {
             documents,
             removed,
@@ -40,7 +51,7 @@ impl Encoder {
             policies,
         } = state;
         // Postcard writes a struct as its fields, and a map as its length and its pairs.
-        let mut bytes = Vec::with_capacity(capacity);
+        let mut bytes = Vec::with_capacity(sums.bytes as usize);
         codec::append(&mut bytes, &(version(programs.level()), documents.len()));
         let after_keys = (keys.version(), sessions, now, programs, fields.all().len());
         keys.encoder.0 = Some(Box::new(MapEncoder::followed_by(&after_keys)));
@@ -50,19 +61,36 @@ impl Encoder {
             documents: MapEncoder::followed_by(&removed.len()),
             removed: MapEncoder::followed_by(&jobs.len()),
             jobs: MapEncoder::followed_by(&(members, quarantined, keys.len())),
-            fields: MapEncoder::followed_by(policies),
+            fields: match has_catalogue {
+                true => MapEncoder::followed_by(&(policies, trash.len())),
+                false => MapEncoder::followed_by(policies),
+            },
+            trash: MapEncoder::followed_by(&catalogue.entries.len()),
+            entries: MapEncoder::followed_by(&catalogue.sources.len()),
+            sources: MapEncoder::followed_by(&catalogue.files.len()),
+            files: MapEncoder::followed_by(&catalogue.rounds.len()),
+            rounds: MapEncoder::followed_by(catalogue.settings()),
+            has_catalogue,
         }
     }
 
     /// Encodes about `slice_bytes` more. Returns whether the snapshot is complete.
-    fn advance(&mut self, state: &mut State, slice_bytes: usize) -> bool {
+    fn advance(&mut self, machine: &mut StateMachine, slice_bytes: usize) -> bool {
+        let StateMachine { state, trash, catalogue, .. } = machine;
+        let Catalogue { entries, sources, files, rounds, .. } = catalogue;
         let (until, bytes) = (self.bytes.len() + slice_bytes, &mut self.bytes);
         let mut keys = state.keys.encoder.0.take().expect("it was set with this encoder");
         let is_complete = self.documents.advance(&state.documents, bytes, until)
             && self.removed.advance(&state.removed, bytes, until)
             && self.jobs.advance(&state.jobs, bytes, until)
             && keys.advance(state.keys.entries(), bytes, until)
-            && self.fields.advance(state.fields.all(), bytes, until);
+            && self.fields.advance(state.fields.all(), bytes, until)
+            && (!self.has_catalogue
+                || self.trash.advance(trash, bytes, until)
+                    && self.entries.advance(entries, bytes, until)
+                    && self.sources.advance(sources, bytes, until)
+                    && self.files.advance(files, bytes, until)
+                    && self.rounds.advance(rounds, bytes, until));
         state.keys.encoder.0 = (!is_complete).then_some(keys);
         self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
         is_complete
@@ -88,16 +116,22 @@ impl<K: Clone + Ord + Serialize, V: Clone + Serialize> MapEncoder<K, V> {
     }
 
     /// Must be called before each change of a key.
-    pub fn preserve(&mut self, key: &K, map: &Map<K, V>) {
+    pub fn preserve(&mut self, key: &K, map: &BTreeMap<K, V>) {
+        self.preserve_value(key, || map.get(key).cloned());
+    }
+
+    /// The same after the change, for a caller that has kept the `former` value.
+    pub fn preserve_value(&mut self, key: &K, former: impl FnOnce() -> Option<V>) {
         if self.end.is_some() && Some(key) > self.cursor.as_ref() && !self.former.contains_key(key) {
-            self.former.insert(key.clone(), map.get(key).cloned());
+            self.former.insert(key.clone(), former());
         }
     }
 
     /// Encodes until `bytes` has this length. Returns whether the map is complete.
-    fn advance(&mut self, map: &Map<K, V>, bytes: &mut Vec<u8>, until: usize) -> bool {
+    fn advance(&mut self, map: &BTreeMap<K, V>, bytes: &mut Vec<u8>, until: usize) -> bool {
         let from = self.cursor.clone().map_or(Bound::Unbounded, Bound::Excluded);
-        let (mut pairs, mut last) = (map.range((from, Bound::Unbounded)).peekable(), None);
+        let (mut pairs, mut last) =
+            (map.range((from, Bound::Unbounded)).inspect(|_| steps::step()).peekable(), None);
         while self.end.is_some() && bytes.len() < until {
             let is_next = |key: &K| pairs.peek().is_none_or(|(next, _)| key <= *next);
             if self.former.keys().next().is_some_and(is_next)
@@ -130,9 +164,9 @@ impl StateMachine {
                 let hash = Hash::of(&snapshot);
                 return Some((snapshot, hash));
             }
-            None => Box::new(Encoder::new(&mut self.state, self.sums.bytes as usize)),
+            None => Box::new(Encoder::new(self)),
         };
-        if encoder.advance(&mut self.state, slice_bytes) {
+        if encoder.advance(self, slice_bytes) {
             return Some((encoder.bytes, Hash::from_bytes(*encoder.hasher.finalize().as_bytes())));
         }
         self.encoder.0 = Some(encoder);

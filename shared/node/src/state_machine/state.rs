@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use words::{CharacterCounts, Mode, Summary, TableReader, Totals};
 
-/// Everything a snapshot holds.
+/// Everything a snapshot holds, apart from the trash and the catalogue of sources. A text in the trash looks deleted here.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct State {
     pub documents: Map<DocumentId, Document>,

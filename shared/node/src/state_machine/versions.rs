@@ -6,9 +6,13 @@
 
 use super::command::Stamped;
 use super::state::{Origin, State};
+use super::texts::Trashed;
 use crate::program::Level;
+use crate::steps::Map;
 use base::codec::{self, DecodeError};
+use base::ids::DocumentId;
 use base::limits;
+use catalogue::Catalogue;
 use serde::{Deserialize, Serialize};
 use words::CharacterCounts;
 
@@ -41,29 +45,40 @@ impl Stamped {
     }
 }
 
+/// What a snapshot has after the [`State`], from [`Level::CATALOGUE`] on.
+pub(super) type Private = (Map<DocumentId, Trashed>, Catalogue);
+
 impl State {
-    /// Encodes a snapshot in the version of the cluster's level.
+    /// Encodes a snapshot in the version of the cluster's level. It lacks the trash and the catalogue, which
+    /// [`StateMachine::snapshot`](super::StateMachine::snapshot) includes. Whoever loads it derives the versions from the fields again.
     pub fn encode(&self) -> Vec<u8> {
+        self.encode_with(&Map::default(), &Catalogue::default())
+    }
+
+    pub(super) fn encode_with(&self, trash: &Map<DocumentId, Trashed>, catalogue: &Catalogue) -> Vec<u8> {
         match self.programs.level() {
             Level::FIRST => earlier::encode_5(self),
             Level::PROGRAMS => earlier::encode_6(self),
             Level::SEQUENCES => earlier::encode_7(self),
-            level => codec::encode(version(level), self),
+            level if level < Level::CATALOGUE => codec::encode(version(level), self),
+            level => codec::encode(version(level), &(self, trash, catalogue)),
         }
     }
 
-    pub(super) fn decode(bytes: &[u8]) -> Result<State, DecodeError> {
-        match known(*bytes.first().ok_or(DecodeError::Empty)?)? {
-            5 => earlier::decode_5(bytes),
-            6 => earlier::decode_6(bytes),
-            7 => earlier::decode_7(bytes),
-            theirs => {
-                let state: State = codec::decode(theirs, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?;
-                // At another level it would be written in another version.
-                let is_of_its_level = version(state.programs.level()) == theirs;
-                if is_of_its_level { Ok(state) } else { Err(DecodeError::Malformed) }
-            }
-        }
+    pub(super) fn decode(bytes: &[u8]) -> Result<(State, Private), DecodeError> {
+        let theirs = known(*bytes.first().ok_or(DecodeError::Empty)?)?;
+        let alone = |state: State| (state, Private::default());
+        let (state, private) = match theirs {
+            5 => return earlier::decode_5(bytes).map(alone),
+            6 => return earlier::decode_6(bytes).map(alone),
+            7 => return earlier::decode_7(bytes).map(alone),
+            8..=10 => alone(codec::decode(theirs, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?),
+            _ => codec::decode(theirs, bytes, limits::RAFT_SNAPSHOT_BYTES_MAX)?,
+        };
+
+        // At another level it would be written in another version.
+        let is_of_its_level = version(state.programs.level()) == theirs;
+        if is_of_its_level { Ok((state, private)) } else { Err(DecodeError::Malformed) }
     }
 }
 

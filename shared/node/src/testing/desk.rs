@@ -1,7 +1,7 @@
 //! A node's environment without the node, for testing single components message by message.
 
 use crate::context::{Context, Env};
-use crate::state_machine::{BlockRef, Command, JobOptions, Outcome, Retention, Stamped};
+use crate::state_machine::{BlockRef, Command, JobOptions, Outcome, Retention, Stamped, StateMachine};
 use crate::wire::peer::PeerMessage;
 use crate::wire::session::Profile;
 use crate::{NodeConfig, Ready};
@@ -20,6 +20,12 @@ pub(crate) struct Desk {
 
 pub(crate) fn node(n: u8) -> NodeId {
     NodeId::from_bytes([n; 10])
+}
+
+pub(crate) fn add_empty_text(machine: &mut StateMachine, id: DocumentId) {
+    let command =
+        Command::AddDocument { id, name: String::new(), blocks: Vec::new(), retention: Retention::Keep };
+    machine.apply(Stamped { at: Time::ZERO, by: node(0), command }, &mut Vec::new());
 }
 
 fn profile(n: u8) -> Profile {

@@ -18,7 +18,7 @@ fn old_cluster(seed: u64) -> (Cluster, Vec<NodeId>) {
     cluster_up_to(Level::FIRST, seed)
 }
 
-fn cluster_up_to(level: Level, seed: u64) -> (Cluster, Vec<NodeId>) {
+pub(super) fn cluster_up_to(level: Level, seed: u64) -> (Cluster, Vec<NodeId>) {
     let mut cluster = Cluster::new(seed);
     cluster.program = Program::up_to(level);
     let nodes: Vec<NodeId> = (0..3).map(|_| cluster.start(Kind::Server)).collect();
@@ -51,7 +51,8 @@ fn the_level_rises_when_the_last_member_supports_it() {
         assert_eq!(cluster.node(nodes[0]).state().programs.get(*node), Some(&Program::this()));
     }
     let told = cluster.told_by(nodes[0]);
-    assert!(told.contains(&&What::LevelRaised { level: Level::PROGRAMS }), "{told:?}");
+    assert!(told.contains(&&What::LevelRaised { level: Level::NEWEST }), "{told:?}");
+    assert!(!told.contains(&&What::LevelRaised { level: Level::PROGRAMS }), "it has stored nothing yet");
 }
 
 #[test]

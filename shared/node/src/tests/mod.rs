@@ -4,6 +4,7 @@ mod absences;
 mod authors;
 mod autopilot;
 mod bugs;
+mod catalogue;
 mod chaos;
 mod chores;
 mod cluster;

@@ -1,5 +1,6 @@
 //! Parses and evaluates conditions on fields, such as `author=Jane Austen & year<1815`.
 
+use super::span::Span;
 use crate::fields::{FieldName, normalised, number_of, spelling_of, value_of};
 use crate::{Error, ErrorKind};
 use search::collation::compare_names;
@@ -105,6 +106,13 @@ impl Condition {
             .any(|value| normalised(value).to_lowercase() == whole)
     }
 
+    /// Whether its alternatives could just as well be one value, because other values of the field have a bar.
+    pub(crate) fn guesses_alternatives(&self, all: &[&Fields]) -> bool {
+        let name = self.field(all).name;
+        let mut values = all.iter().filter_map(|fields| value_of(fields, name));
+        self.sign == "=" && self.has_alternatives(all) && values.any(|value| value.contains(OR))
+    }
+
     fn test_value(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
         let FieldName { name, order, period } = self.field(all);
         let tally = |texts: &[&Fields]| {
@@ -114,7 +122,13 @@ impl Condition {
             let holds = |value: &String| match dates
                 .and_then(|(spelling, bound)| Some((spelling.read(value)?, bound)))
             {
-                Some((date, bound)) => self.holds_for_date(date, bound),
+                Some((date, bound)) if period.is_some() => {
+                    self.holds_for_span(Span::of(date), Span::of(bound))
+                }
+                Some((date, bound)) => {
+                    let [date, bound] = Span::as_exact_as_bound((date, value), (bound, &self.value));
+                    self.holds_for_span(date, bound)
+                }
                 // A word or an amount is neither before nor after a date.
                 None if dates.is_some() && number_of(value).is_none_or(|year| year < 100.0) => {
                     self.sign == "!="
@@ -175,13 +189,13 @@ impl Condition {
     }
 
     /// `>2023` begins after that year, and `<=2023` includes all of it.
-    fn holds_for_date(&self, date: Interval, bound: Interval) -> bool {
+    fn holds_for_span(&self, date: Span, bound: Span) -> bool {
         match self.sign {
             ">" => date.start >= bound.end,
             ">=" => date.start >= bound.start,
             "<" => date.end <= bound.start,
             "<=" => date.end <= bound.end,
-            sign => bound.contains(date) == (sign == "="),
+            sign => (bound.start <= date.start && date.end <= bound.end) == (sign == "="),
         }
     }
 
@@ -224,6 +238,24 @@ mod tests {
         let texts: Vec<Fields> = ["a|b", "a"].map(|value| [("tags".into(), value.into())].into()).into();
         let texts: Vec<&Fields> = texts.iter().collect();
         assert_eq!(Condition::read("tags=A|b").unwrap().test(&texts, &texts).unwrap(), [true, false]);
+        assert!(!Condition::read("tags=a|b").unwrap().guesses_alternatives(&texts));
+        assert!(Condition::read("tags=a|c").unwrap().guesses_alternatives(&texts));
+        assert!(!Condition::read("tags=a|c").unwrap().guesses_alternatives(&texts[1..]));
+    }
+
+    #[test]
+    fn fractions_and_zones_count_if_the_bound_has_them() {
+        let values = "2024-03-01T09:00:00.100Z|2024-03-01T09:00:00.900Z|2024-03-01T09:00:00+02:00|2024-03-01T09:00:00Z";
+        for (condition, expected) in [
+            ("date=2024-03-01T09:00:00.100Z", "x---"),
+            ("date>2024-03-01T09:00:00.1Z", "-x--"),
+            ("date=2024-03-01T09:00:00Z", "---x"),
+            ("date<2024-03-01T08:00:00+0000", "--x-"),
+            ("date=2024-03-01T09:00:00", "xxxx"),
+            ("date=2024-03-01", "xxxx"),
+        ] {
+            assert_eq!(selected(condition, values).unwrap(), expected, "{condition}");
+        }
     }
 
     #[test]

@@ -1,7 +1,10 @@
 //! What the answer on show rests on: its requests, and its texts if it has left some out.
 
+use crate::page::browser::http::Fetched;
+use api::client::Request;
 use base::ids::DocumentId;
-use std::collections::BTreeSet;
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -12,10 +15,26 @@ pub struct Basis {
     /// Paths below the room's address.
     pub requests: Vec<String>,
     pub texts: Option<Ids>,
+    /// Of the texts that an answer is about, by the path of its request.
+    fingerprints: BTreeMap<String, String>,
+}
+
+impl Basis {
+    /// Those of the answers about exactly this selection.
+    pub fn fingerprints_of(&self, selection: &str) -> Vec<String> {
+        let parameter =
+            |path: &str| path.split(['?', '&']).find(|it| it.starts_with("documents=")).map(str::to_owned);
+        let wanted = parameter(
+            &Request::get("").parameter("documents", Some(selection).filter(|it| !it.is_empty())).into_path(),
+        );
+        let requests = self.requests.iter().filter(|path| parameter(path) == wanted);
+        requests.filter_map(|path| self.fingerprints.get(path).cloned()).collect()
+    }
 }
 
 pub enum Change {
     Asked(String),
+    Answered { path: String, fingerprint: String },
     Ended(String),
     Used(Option<Ids>),
 }
@@ -34,7 +53,9 @@ impl Reducible for Basis {
                 if let Some(at) = basis.requests.iter().position(|other| *other == path) {
                     basis.requests.remove(at);
                 }
+                basis.fingerprints.retain(|path, _| basis.requests.contains(path));
             }
+            Change::Answered { path, fingerprint } => _ = basis.fingerprints.insert(path, fingerprint),
             Change::Used(texts) => basis.texts = texts,
         }
         Rc::new(basis)
@@ -54,6 +75,24 @@ pub fn use_reported_request(path: String) {
         let path = Some(path.clone()).filter(|path| !path.is_empty());
         path.iter().for_each(|path| reporter.dispatch(Change::Asked(path.clone())));
         move || path.into_iter().for_each(|path| reporter.dispatch(Change::Ended(path)))
+    });
+}
+
+#[derive(Deserialize)]
+struct Fingerprinted {
+    fingerprint: String,
+}
+
+/// Reports which state of the texts an answer is about.
+#[hook]
+pub fn use_reported_answer(answer: Option<Rc<Fetched>>) {
+    let reporter = use_reporter();
+    use_effect_with(answer, move |answer| {
+        if let Some(answer) = answer
+            && let Ok(Fingerprinted { fingerprint }) = answer.parse()
+        {
+            reporter.dispatch(Change::Answered { path: answer.path.clone(), fingerprint });
+        }
     });
 }
 

@@ -123,9 +123,9 @@ impl Field {
         let label = labels.join(" or ");
 
         let written = values.iter().map(|value| &*value.label).collect::<Vec<_>>().join("|");
-        let is_plain =
-            |value: &&Value| value.condition.is_some() && (values.len() == 1 || !value.label.contains('|'));
-        let is_clear = values.iter().all(is_plain) && (values.len() == 1 || self.value(&written).is_none());
+        // If any value has a bar, a condition takes it literally.
+        let may_join = values.len() == 1 || self.values.iter().all(|value| !value.label.contains('|'));
+        let is_clear = may_join && values.iter().all(|value| value.condition.is_some());
         Value {
             // The name can be a long question, and labels are cut off at their end.
             label: if labels.iter().all(is_telling) { label } else { format!("{label} ({})", self.name) },

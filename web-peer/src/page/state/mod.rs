@@ -30,6 +30,7 @@ pub mod top_words;
 pub mod upkeep;
 pub mod upload;
 pub mod usefulness;
+pub mod versions;
 pub mod warnings;
 pub mod watcher;
 pub mod word_lists;

@@ -10,6 +10,7 @@ use crate::page::browser::address;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::count;
 use crate::page::browser::reading::InputFile;
+use api::OtherVersions;
 use base::ids::{DocumentId, JobId, NodeId};
 use bridge::files::TextsOfJob;
 use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
@@ -107,8 +108,8 @@ pub struct Model {
     pub is_pasting: bool,
     /// The texts that the user added last, until their confirmation is dismissed.
     pub arrived: Vec<DocumentId>,
-    /// Those of them that were given fields. The event with the fields can come later than the reply.
-    pub described: Vec<DocumentId>,
+    /// What became of their other versions.
+    pub versions: OtherVersions,
     pub end: Option<End>,
 }
 
@@ -242,7 +243,7 @@ pub enum Action {
     Select(Option<JobId>),
     Pasting(bool),
     Arrived(Vec<DocumentId>),
-    Described(Vec<DocumentId>),
+    Replaced(OtherVersions),
     Deleting(DocumentId, Deletion),
     /// The deletion was undone or rejected.
     Kept(DocumentId),
@@ -732,7 +733,7 @@ impl Reducible for Model {
             Action::Select(job) => model.selected = job,
             Action::Pasting(is_open) => model.is_pasting = is_open,
             Action::Arrived(texts) => model.arrived = texts,
-            Action::Described(texts) => model.described = texts,
+            Action::Replaced(versions) => model.versions = versions,
             Action::Deleting(document, deletion) => {
                 model.deletions.insert(document, deletion);
             }

@@ -1,7 +1,7 @@
 //! Fills in requests from the page's settings. Each question says which of them it takes, as for the command line.
 
 use super::analysis::use_analysis;
-use super::basis::use_reported_request;
+use super::basis::{use_reported_answer, use_reported_request};
 use super::hidden_words::use_hidden;
 use super::warnings::use_warnings_of;
 use super::word_rules::use_mode;
@@ -145,5 +145,6 @@ pub fn use_asked(path: String, revision: u32) -> Option<Rc<Fetched>> {
     let latest = use_fetched(path.clone(), revision);
     let current = latest.filter(|fetched| fetched.path == path);
     use_warnings_of(current.clone());
+    use_reported_answer(current.clone());
     current
 }

@@ -2,17 +2,19 @@
 
 use super::controller::Controller;
 use super::model::{Action, Model, may_change};
-use super::upload::{SMALL_UPLOADS_AT_ONCE, Taken};
+use super::upload::{SMALL_UPLOADS_AT_ONCE, StoredText, Taken};
 use crate::client::Client;
 use crate::page::browser::address;
 use crate::page::browser::lifecycle::Listener;
 use crate::page::browser::reading::{Found, InputFile, Plain, ReadText, Reading};
+use api::OtherVersions;
 use base::ids::{DocumentId, Hash};
 use base::limits;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use node::api::{Request, RequestError};
-use node::sources::{IMPORTING, Import, TABLE};
-use node::state_machine::TextFields;
+use node::api::{Reply, Request, RequestError};
+use node::internal::catalogue::Rights;
+use node::sources::{IMPORTING, Import, REPLACED_BY, Sources, TABLE};
+use node::state_machine::{Document, TextFields};
 use std::collections::{BTreeMap, BTreeSet};
 use words::Mode;
 
@@ -77,6 +79,29 @@ impl Controller {
         });
     }
 
+    /// Lets new rows take the place of their table's earlier ones, or restores earlier rows.
+    pub(super) async fn replace_rows(&self, rows: &BTreeSet<DocumentId>) -> OtherVersions {
+        let Some(Ok(Reply::Texts { documents, fields, .. })) =
+            (if rows.is_empty() { None } else { self.ask(Request::ListTexts).await })
+        else {
+            return OtherVersions::default();
+        };
+
+        let author = |text: &Document| text.by.as_ref().map(|by| by.id);
+        let me = documents.iter().find(|text| rows.contains(&text.id)).and_then(author);
+        let rights = if address::is_for_manager() { Rights::All } else { Rights::Own(me) };
+        let plan =
+            Sources::new(&documents, &fields).make_current(rows, &|text| rights.cover_member(author(text)));
+        self.set_fields(plan.changes.into_iter().collect()).await;
+        OtherVersions { replaced: plan.replaced, kept: plan.kept }
+    }
+
+    /// Lets earlier rows count again, besides their successors.
+    pub(super) async fn separate_rows(&self, rows: &BTreeSet<DocumentId>) {
+        let unmarked = |id: &DocumentId| (*id, [(REPLACED_BY.to_owned(), String::new())].into());
+        self.set_fields(rows.iter().map(unmarked).collect()).await;
+    }
+
     async fn import_files(
         &self,
         client: &Client,
@@ -131,10 +156,17 @@ impl Controller {
         let store = async |row: ReadText| {
             for interrupted in earlier {
                 if let Some(document) = interrupted.stored(&row).await {
-                    return Ok(Taken::Stored { document, file, fields: row.0.fields, guess: None });
+                    let row = Some(row.0.fields);
+                    return Ok(Taken::Stored(StoredText {
+                        document,
+                        file,
+                        row,
+                        guess: None,
+                        report: Box::default(),
+                    }));
                 }
             }
-            self.upload(client, file, row, Box::new(drop)).await
+            self.upload(client, file, row, None, Box::new(drop)).await
         };
 
         let mut rows = rows.into_iter();
@@ -173,7 +205,7 @@ impl Controller {
 
 /// The change that gives a row its fields, and removes a mark.
 fn described(row: &mut Taken) -> Option<(DocumentId, TextFields)> {
-    let Taken::Stored { document, fields, .. } = row else { return None };
+    let Taken::Stored(StoredText { document, row: Some(fields), .. }) = row else { return None };
     let mut fields = std::mem::take(fields);
     fields.insert(IMPORTING.to_owned(), String::new());
     Some((*document, fields))

@@ -6,17 +6,20 @@ use super::model::{Action, EncodingQuestion, PendingTable, Problem, Upload};
 use crate::client::Client;
 use crate::page::browser::reading::{Found, InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
 use crate::page::browser::{address, person};
+use api::OtherVersions;
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use bridge::files::RefusedFile;
-use bridge::{UploadOptions, UploadProgress};
+use bridge::{UploadOptions, UploadProgress, Uploaded};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::authorship::{AUTHOR, author_in};
+use node::internal::catalogue::released::{is_of_table, is_own_field};
+use node::internal::catalogue::{Fate, Field, Origin, Placement, Report, Upload as Details};
 use node::state_machine::{JobKind, Retention, TextFields};
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use words::Mode;
 
 const UPLOADS_AT_ONCE: usize = 4;
@@ -31,8 +34,18 @@ const ATTEMPT_INTERVAL_MS: u32 = 500;
 /// The maximum number of files named in a message.
 const NAMED_MAX: usize = 20;
 
+pub(super) struct StoredText {
+    pub document: DocumentId,
+    pub file: usize,
+    /// Set if it is read from a table. It does not have these fields yet.
+    pub row: Option<TextFields>,
+    /// The encoding, and words that would show if that is wrong.
+    pub guess: Option<(String, Vec<String>)>,
+    pub report: Box<Report>,
+}
+
 pub(super) enum Taken {
-    Stored { document: DocumentId, file: usize, fields: TextFields, guess: Option<(String, Vec<String>)> },
+    Stored(StoredText),
     Refused { why: RefusedFile, file: usize },
     Table { preview: String, file: usize },
 }
@@ -41,6 +54,51 @@ pub(super) enum Taken {
 fn may_be_own(file: &InputFile) -> bool {
     let has_year = file.name.as_bytes().split(|byte| !byte.is_ascii_digit()).any(|digits| digits.len() == 4);
     file.choice.is_none() && (file.title.is_some() || !has_year)
+}
+
+/// What to say of each text that was `found` in one of the files. Rows get `None`. `given` takes the place of a text's own fields.
+fn details_of(
+    files: &[InputFile],
+    at: usize,
+    given: Option<&TextFields>,
+    found: &[Found],
+) -> Vec<Option<Box<Details>>> {
+    let file = &files[at];
+    let mut names = BTreeMap::<&str, usize>::new();
+    for text in found {
+        if let Found::Text((text, _)) = text {
+            *names.entry(&text.name).or_default() += 1;
+        }
+    }
+    let has_namesake = files.iter().filter(|other| other.name == file.name).count() > 1;
+
+    let details = |found_text: &Found| {
+        let Found::Text((text, _)) = found_text else { return None };
+        if is_of_table(&text.name, &text.fields) {
+            return None;
+        }
+
+        let mut own = text.fields.clone();
+        own.retain(|name, _| is_own_field(name));
+        let mut fields =
+            given.map_or_else(|| Origin::Unknown.of(own), |given| Origin::Typed.of(given.clone()));
+        // Someone who adds many texts at once has usually collected them.
+        if let (1, 1, Some(value)) = (files.len(), found.len(), person::name())
+            && may_be_own(file)
+            && given.is_none()
+            && author_in(&text.fields).is_none()
+        {
+            fields.insert(AUTHOR.to_owned(), Field { value, origin: Origin::Typed });
+        }
+
+        // Texts that arrive together are no versions of each other.
+        let is_from_archive = !file.name.ends_with(&text.name);
+        let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_from_archive && files.len() > 1;
+        let placement =
+            if may_collide { Placement::New { file: None } } else { Placement::Namesake { file: None } };
+        Some(Box::new(Details { placement, fields, is_from_archive }))
+    };
+    found.iter().map(details).collect()
 }
 
 impl Controller {
@@ -68,27 +126,18 @@ impl Controller {
         self.dispatch(Action::Arrived(Vec::new()));
         self.dispatch(Action::FilesAdded(files.len()));
         let done = Cell::new(0);
-        let taken = self.take(&client, &files, &done).await;
+        let taken = self.take(&client, &files, &fields, &done).await;
         self.dispatch(Action::FilesDone(files.len() - done.get()));
         let Ok(mut taken) = taken.inspect_err(|error| self.complain(error)) else { return false };
         let are_accepted = !taken.iter().any(|text| matches!(text, Taken::Refused { .. }));
-        // Someone who adds many texts at once has usually collected them.
-        if let ([file], [Taken::Stored { fields, .. }], Some(name)) =
-            (&files[..], &mut taken[..], person::name())
-            && may_be_own(file)
-            && author_in(fields).is_none()
-        {
-            fields.insert(AUTHOR.to_owned(), name);
-        }
-        let described = taken.iter().filter_map(|text| match text {
-            Taken::Stored { document, file, fields: own, .. } => {
-                Some((*document, fields.get(*file).unwrap_or(own).clone()))
+
+        let mut rows = Vec::new();
+        for text in &mut taken {
+            if let Taken::Stored(StoredText { document, row: Some(fields), .. }) = text {
+                rows.push((*document, std::mem::take(fields)));
             }
-            Taken::Refused { .. } | Taken::Table { .. } => None,
-        });
-        let described: Vec<_> = described.filter(|(_, fields)| !fields.is_empty()).collect();
-        self.dispatch(Action::Described(described.iter().map(|(text, _)| *text).collect()));
-        self.set_fields(described).await;
+        }
+        self.set_fields(rows).await;
         self.count_taken(files, taken, mode).await;
         are_accepted
     }
@@ -120,6 +169,7 @@ impl Controller {
         &self,
         client: &Client,
         files: &[InputFile],
+        fields: &[TextFields],
         done: &Cell<usize>,
     ) -> Result<Vec<Taken>, RequestError> {
         let is_small =
@@ -134,23 +184,24 @@ impl Controller {
                 self.dispatch(Action::UploadStarted(Upload { key, name: file.name.clone(), progress: None }));
                 let texts = reading.read(file, plain.next().await?, &self.build_notice()).await;
                 self.dispatch(Action::UploadEnded(key));
-                let texts = texts.into_iter().map(move |text| (at, text));
+                let details = details_of(files, at, fields.get(at), &texts);
+                let texts = texts.into_iter().zip(details).map(move |(text, details)| (at, text, details));
                 Some((stream::iter(texts), (reading, plain, at + 1)))
             });
-        let stored = read.flatten().map(|(file, text)| async move {
+        let stored = read.flatten().map(|(file, text, details)| async move {
             match text {
                 Found::Text(mut text) => {
                     if let InputFile { title: Some(title), choice: None, .. } = &files[file] {
                         text.0.name.clone_from(title);
                     }
-                    self.store(client, file, text).await
+                    self.store(client, file, text, details).await
                 }
                 Found::Refused(why) => Ok(Taken::Refused { why, file }),
                 Found::Table(preview) => Ok(Taken::Table { preview, file }),
             }
         });
         // Results arrive in order, so all earlier files are done.
-        let advance = |(Taken::Stored { file, .. }
+        let advance = |(Taken::Stored(StoredText { file, .. })
                        | Taken::Refused { file, .. }
                        | Taken::Table { file, .. }): &Taken| {
             self.dispatch(Action::FilesDone(file - done.replace(*file)));
@@ -159,14 +210,20 @@ impl Controller {
     }
 
     /// Uploads a text, and shows its progress.
-    async fn store(&self, client: &Client, file: usize, text: ReadText) -> Result<Taken, RequestError> {
+    async fn store(
+        &self,
+        client: &Client,
+        file: usize,
+        text: ReadText,
+        details: Option<Box<Details>>,
+    ) -> Result<Taken, RequestError> {
         let key = self.next_key();
         let progress = Some(UploadProgress { bytes: text.1.size(), bytes_stored: 0 });
         self.dispatch(Action::UploadStarted(Upload { key, name: text.0.name.clone(), progress }));
 
         let controller = self.clone();
         let on_progress = move |to| controller.dispatch(Action::UploadProgress(key, to));
-        let taken = self.upload(client, file, text, Box::new(on_progress)).await;
+        let taken = self.upload(client, file, text, details, Box::new(on_progress)).await;
         self.dispatch(Action::UploadEnded(key));
         taken
     }
@@ -175,28 +232,42 @@ impl Controller {
         &self,
         client: &Client,
         file: usize,
-        (text, content): ReadText,
+        (mut text, content): ReadText,
+        details: Option<Box<Details>>,
         on_progress: Box<dyn Fn(UploadProgress)>,
     ) -> Result<Taken, RequestError> {
         let origin = text.origin;
         let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
-        let options = UploadOptions { name: text.name, retention: Retention::Keep, origin: Some(origin) };
-        let document = client.upload(content, options, on_progress).await?;
+        let row = Some(text.fields).filter(|_| details.is_none());
+        let options =
+            UploadOptions { name: text.name, retention: Retention::Keep, origin: Some(origin), details };
+        let Uploaded { document, report } = client.upload(content, options, on_progress).await?;
+
+        text.notes.extend(api::notes_on_fields(&report.guessed_fields, &report.fields_left_behind));
         if !text.notes.is_empty() {
             self.dispatch(Action::Noted(document, text.notes));
         }
-        Ok(Taken::Stored { document, file, fields: text.fields, guess })
+        Ok(Taken::Stored(StoredText { document, file, row, guess, report }))
     }
 
     pub(super) async fn count_taken(&self, files: Vec<InputFile>, taken: Vec<Taken>, mode: Mode) {
         let mut documents = Vec::new();
+        let mut added = Vec::new();
+        let mut rows = BTreeSet::new();
+        let mut versions = OtherVersions::default();
         let mut refused = Vec::new();
         // Ask once per guessed encoding.
         let mut questions: BTreeMap<Option<String>, (Vec<usize>, Vec<String>)> = BTreeMap::new();
         for text in taken {
             let (file, encoding, words) = match text {
-                Taken::Stored { document, file, guess, .. } => {
+                Taken::Stored(StoredText { document, file, row, guess, report }) => {
                     documents.push(document);
+                    rows.extend(row.map(|_| document));
+                    // Reading the files again discards only what they have added.
+                    if !matches!(report.upload, Some((_, Fate::Unchanged))) {
+                        added.push(document);
+                    }
+                    versions.append(OtherVersions { replaced: report.replaced, kept: report.kept });
                     let Some((encoding, foreign)) = guess else { continue };
                     (file, Some(encoding), foreign)
                 }
@@ -219,13 +290,19 @@ impl Controller {
             shown.extend(words);
         }
         self.name_refused(&refused);
+        versions.append(self.replace_rows(&rows).await);
+        self.dispatch(Action::Replaced(versions));
+
+        // Two equal files can stand for one text.
+        let mut seen = BTreeSet::new();
+        documents.retain(|id| seen.insert(*id));
         self.dispatch(Action::Arrived(documents.clone()));
         let job = if documents.is_empty() { None } else { self.submit(documents.clone(), mode).await };
         for (encoding, (unsure, mut shown)) in questions {
             shown.truncate(NAMED_MAX);
             let key = self.next_key();
             let files = files.clone();
-            let documents = documents.clone();
+            let documents = added.clone();
             let question = EncodingQuestion { key, files, unsure, encoding, shown, documents, job, mode };
             self.dispatch(Action::Asked(question));
         }

@@ -39,7 +39,12 @@ pub async fn store(controller: &Controller, mut file: InputFile) -> Result<Strin
         name: [WORD_LIST_PREFIX, &file.name].concat(),
         retention: Retention::Keep,
         origin: None,
+        details: None,
     };
     let client = controller.client().ok_or("this link is view-only")?;
-    client.upload(content, options, |_| {}).await.map(|id| id.to_string()).map_err(|error| describe(&error))
+    client
+        .upload(content, options, |_| {})
+        .await
+        .map(|list| list.document.to_string())
+        .map_err(|error| describe(&error))
 }

@@ -4,6 +4,7 @@ use crate::driver::NodeHandle;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use base::time::Time;
+use catalogue::Query;
 use node::api::{ClusterView, ErrorCode, Event, QuorumView, Reply, Request, RequestError, TroubleCode};
 use node::program::Level;
 use node::state_machine::{
@@ -86,7 +87,7 @@ impl FakeCluster {
                 self.blocks.insert(hash, bytes);
                 Ok(Reply::Done)
             }
-            Request::KeepUpload { upload } => {
+            Request::KeepUpload { upload } | Request::DescribeUpload { upload, .. } => {
                 self.uploads.get(&upload).map(|_| Reply::Done).ok_or_else(not_found)
             }
             Request::FinishUpload { upload, .. } => self.finish_upload(upload),
@@ -107,6 +108,20 @@ impl FakeCluster {
                 Ok(Reply::Done)
             }
             Request::GetTextsVersion => Ok(Reply::TextsVersion(self.rng.below(u64::MAX))),
+            Request::ListTexts => {
+                let documents = self.documents.values().cloned().collect();
+                Ok(Reply::Texts { version: 0, documents, fields: self.fields.clone() })
+            }
+            Request::Edit { .. } => Ok(Reply::Edited(Box::default())),
+            Request::ReadCatalogue { query } => Ok(Reply::Catalogue(match query {
+                Query::Trash { .. } => catalogue::Answer::Trash(Default::default()),
+                Query::Rounds => catalogue::Answer::Rounds(Vec::new()),
+                Query::HandIns { .. } => catalogue::Answer::HandIns(Vec::new()),
+                Query::Files { .. } => {
+                    catalogue::Answer::Files { folder: None, files: Vec::new(), has_more: false }
+                }
+                Query::TextsOfFile(_) => catalogue::Answer::Texts(Vec::new()),
+            })),
             Request::ListDocuments => Ok(Reply::Documents(self.documents.values().cloned().collect())),
             Request::GetDocument { document } => {
                 let document = self.documents.get(&document).ok_or_else(not_found)?;

@@ -71,12 +71,13 @@ pub async fn put(
     let uploads = state.uploads.of(access.room.clone());
     // The task that stores an open upload has its permit already.
     let permit = if part.first > 0 && uploads.is_open(&name) { None } else { access.admit_upload().await? };
+    let rights = access.rights();
     let store = move |parameters: AddParameters, file: File| async move {
         let _permit = permit;
-        documents::store(&node, parameters.check()?, &key, "uploads", file.into_stream()).await
+        documents::store(&node, parameters.check(rights)?, &key, "uploads", file.into_stream()).await
     };
     let upload = if part.first == 0 {
-        parameters.clone().check()?;
+        parameters.clone().check(rights)?;
         uploads.begin(&name, parameters, store)?
     } else {
         uploads.resume(&name, store).await?

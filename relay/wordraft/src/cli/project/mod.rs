@@ -1,29 +1,40 @@
 //! `wordraft open --project`: keeps a room's texts equal to the files of a folder. See `docs/decisions/0019-projects.md`.
+//!
+//! [`catalogue::project`] says what differs. This module looks at the folder, and sends the requests.
 
+mod cache;
+mod handover;
 mod options;
-mod record;
+mod room;
 mod scan;
+mod stamp;
 
+#[cfg(windows)]
+pub use cache::latest;
 pub use options::Options;
 
 use super::client::{self, Client};
-use super::documents::{self, Storing};
+use super::documents::Storing;
 use super::failure::{Failure, Kind};
 use super::link::Link;
 use super::output::printable;
 use super::reading::check_refused;
-use super::{fields, rooms};
-use api::client::{Method, Request};
-use api::{AddedDocument, DescribedText, DocumentView, Renaming};
-use base::ids::{DocumentId, Hash};
+use super::size::counted;
+use super::{progress, rooms, upload};
+use api::client::Upload;
+use api::{FolderView, ProjectChange, Replace};
+use base::ids::Hash;
+use cache::{Cache, Paths};
+use catalogue::project::{Listing, Seen};
+use catalogue::released::FOLDER;
+use catalogue::{File, Reading};
+use futures_util::{StreamExt as _, stream};
+use handover::Record;
 use local::Input;
-use node::authorship::FOLDER;
-use node::program::Level;
-use record::{Record, StoredFile};
-use scan::{Scan, ScannedFile, Scanner};
-use server::api::ClusterView;
-use std::collections::BTreeMap;
-use std::fs::{self, File};
+use questions::fields::normalised;
+use scan::{Scanner, Stamps};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::task::block_in_place;
@@ -36,21 +47,28 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(3);
 /// This often, the room is compared with an unchanged folder too, in case someone has deleted a text.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
-/// An interruption loses the uploads of at most this many files.
-const FILES_PER_STEP: usize = 1000;
+/// Renames are told from edits best once all have been made. But a file that keeps growing holds back the others only for this many scans.
+const DEFERRALS_MAX: u32 = 3;
 
 pub struct Project {
     /// The link to its room.
     pub link: Link,
     client: Client,
+    folder: FolderView,
     storing: Storing,
     scanner: Scanner,
-    record: Record,
-    record_path: PathBuf,
+    paths: Paths,
+    cache: Cache,
+    /// What the cache on disk has.
+    saved_stamps: Stamps,
+    /// Set until the room has taken it over.
+    record: Option<Record>,
     /// `None` if another process follows the folder.
-    lock: Option<File>,
-    /// The digests of the files that the relay could not read. Each is tried and reported once.
-    refused: BTreeMap<String, Hash>,
+    lock: Option<fs::File>,
+    /// Files that changed while they were uploaded, so that the room may have a later state than it knows.
+    suspect: BTreeSet<String>,
+    /// What was sent to a room that is too old to know its files.
+    sent: BTreeMap<String, File>,
 }
 
 /// What one pass has changed, in files.
@@ -59,17 +77,16 @@ pub struct Changes {
     added: usize,
     updated: usize,
     removed: usize,
-}
-
-impl std::fmt::Display for Changes {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Files: {} added, {} updated, {} removed.", self.added, self.updated, self.removed)
-    }
+    /// In texts.
+    trashed: usize,
 }
 
 /// The absolute path of a project's folder.
 pub fn folder(path: &Path) -> Result<PathBuf, Failure> {
-    let folder = fs::canonicalize(path).map_err(|error| Failure::input(&path.to_string_lossy(), &error))?;
+    // Some network drives have no canonical paths.
+    let absolute =
+        fs::canonicalize(path).or_else(|_| fs::metadata(path).and_then(|_| std::path::absolute(path)));
+    let folder = absolute.map_err(|error| Failure::input(&path.to_string_lossy(), &error))?;
     if !folder.is_dir() || folder.parent().is_none() {
         let message = format!("{} is not a folder that can be a project", path.display());
         return Err(
@@ -79,64 +96,73 @@ pub fn folder(path: &Path) -> Result<PathBuf, Failure> {
     Ok(folder)
 }
 
-fn records() -> Result<PathBuf, Failure> {
-    let directory = server::driver::user_directory().map_err(|error| super::relay::unusable(&error))?;
-    Ok(directory.join("projects"))
-}
-
-/// The folder of the project that was opened last, if it still exists.
-#[cfg(windows)]
-pub fn latest() -> Option<PathBuf> {
-    let paths = fs::read_dir(records().ok()?).ok()?.flatten().map(|entry| entry.path());
-    let paths = paths.filter(|path| path.extension().is_some_and(|extension| extension == "json"));
-    let path = paths.max_by_key(|path| fs::metadata(path).and_then(|file| file.modified()).ok())?;
-    let record: Record = os::read_json(&path).ok()??;
-    Some(PathBuf::from(record.folder)).filter(|folder| folder.is_dir())
-}
-
 impl Project {
     /// Finds the folder's room on this relay, or creates one.
-    pub async fn open(relay: &Link, folder: &Path, given: &Options) -> Result<Project, Failure> {
-        // One relay on this computer has several names.
-        let origin = relay.origin().replace("//localhost:", "//127.0.0.1:");
-        let name = Hash::of(&[origin.as_bytes(), b" ", folder.as_os_str().as_encoded_bytes()].concat());
-        let record_path = records()?.join(format!("{:.32}.json", name.to_string()));
-        let unwritable = |error| Failure::unwritable(&record_path, &error);
-        os::make_folders(os::folder_of(&record_path)).map_err(unwritable)?;
-        let lock = File::create(record_path.with_extension("lock")).map_err(unwritable)?;
-        let lock = lock.try_lock().is_ok().then_some(lock);
-
-        let known: Option<Record> = os::read_json(&record_path).map_err(|error| {
-            Failure::input(&record_path.to_string_lossy(), &error)
+    pub async fn open(relay: &Link, path: &Path, given: &Options) -> Result<Project, Failure> {
+        let paths = Paths::of(relay, path)?;
+        let lock = paths.lock()?;
+        let mut record: Option<Record> = os::read_json(&paths.record()).map_err(|error| {
+            Failure::input(&paths.record().to_string_lossy(), &error)
                 .hint("delete it to give the folder a new room")
         })?;
-        let mut record = match known {
-            Some(record) if rooms::exists(relay, &record.room).await? => record,
+        let mut folder = FolderView {
+            path: Hash::of(path.as_os_str().as_encoded_bytes()),
+            computer: Hash::of(os::host_name().as_bytes()),
+            options: given.words.clone(),
+        };
+
+        let new_cache = |room, options| Cache {
+            folder: path.to_string_lossy().into_owned(),
+            room,
+            options,
+            stamps: Stamps::default(),
+        };
+        let cached = paths
+            .load()
+            .or_else(|| record.as_ref().map(|record| new_cache(record.room.clone(), record.options.clone())));
+        let title = path.file_name().unwrap_or_default().to_string_lossy();
+        let mut cache = match cached {
+            Some(cache) if rooms::exists(relay, &cache.room).await? => cache,
             _ if lock.is_none() => {
                 return Err(Failure::conflict("another program is opening this folder").hint("try again"));
             }
-            _ => {
-                let title = folder.file_name().unwrap_or_default().to_string_lossy();
-                Record::new(folder, rooms::create_unique(relay, &title).await?)
-            }
+            _ => match room::find(relay, &title, &folder).await? {
+                Some(room) => new_cache(room, Vec::new()),
+                None => new_cache(rooms::create_unique(relay, &title).await?, Vec::new()),
+            },
         };
-
-        if !given.words.is_empty() {
-            record.options.clone_from(&given.words);
-        } else if !record.options.is_empty() {
-            print_message!("The files are read as before, with {}", printable(&record.options.join(" ")));
+        if record.take_if(|record| record.room != cache.room).is_some() {
+            discard(&paths.record())?;
         }
-        let storing = Options::parse(&record.options)?.storing;
 
-        let link = relay.to_room(record.room.clone());
+        let link = relay.to_room(cache.room.clone());
         let client = client::named(&link, FOLDER)?;
-        let scanner = Scanner::new(folder, &record.options);
-        let project =
-            Project { link, client, storing, scanner, record, record_path, lock, refused: BTreeMap::new() };
-        if project.is_followed_here() {
-            project.save()?;
+        if given.words.is_empty() && lock.is_some() {
+            let followed = room::read(&client).await?.and_then(|known| known.folder);
+            folder.options = followed.map_or_else(|| cache.options.clone(), |followed| followed.options);
+            if !folder.options.is_empty() {
+                print_message!("The files are read as before, with {}", printable(&folder.options.join(" ")));
+            }
         }
-        Ok(project)
+        if lock.is_some() {
+            cache.options.clone_from(&folder.options);
+            paths.save(&cache)?;
+        }
+
+        Ok(Project {
+            link,
+            client,
+            storing: Options::parse(&folder.options)?.storing,
+            folder,
+            scanner: Scanner::new(path),
+            paths,
+            saved_stamps: cache.stamps.clone(),
+            cache,
+            record,
+            lock,
+            suspect: BTreeSet::new(),
+            sent: BTreeMap::new(),
+        })
     }
 
     pub fn is_followed_here(&self) -> bool {
@@ -145,183 +171,242 @@ impl Project {
 
     /// Brings the room up to date once.
     pub async fn update(&mut self) -> Result<Changes, Failure> {
-        let scan = block_in_place(|| self.scanner.scan())?;
-        self.mirror(&scan).await
+        let scan = block_in_place(|| self.scanner.scan(&mut self.cache.stamps))?;
+        self.mirror(&scan.listing).await
     }
 
     /// Keeps the room up to date. A failure is reported once, and outlasted. `trouble` has been reported already.
     pub async fn follow(mut self, mut trouble: Option<Failure>, json: bool) -> ! {
-        let mut previous = None;
-        let mut mirrored: Option<(Scan, Instant)> = None;
+        let mut mirrored: Option<(Listing, Instant)> = None;
+        let mut deferrals = 0;
         loop {
             let started = Instant::now();
-            let scan = block_in_place(|| self.scanner.scan());
+            let scan = block_in_place(|| self.scanner.scan(&mut self.cache.stamps));
             let mut pause = PAUSE.max(10 * started.elapsed().min(CHECK_INTERVAL / 10));
 
-            // Programs save a file in several steps, so a scan counts once the next agrees with it.
-            let has_settled = previous.replace(scan.clone()).as_ref() == Some(&scan);
-            let is_done =
-                |(done, at): &(Scan, Instant)| scan.as_ref() == Ok(done) && at.elapsed() < CHECK_INTERVAL;
-            if has_settled && !mirrored.as_ref().is_some_and(is_done) {
-                let outcome = match &scan {
-                    Ok(scan) => self.mirror(scan).await,
-                    Err(failure) => Err(failure.clone()),
-                };
-                mirrored = scan.ok().filter(|_| outcome.is_ok()).map(|scan| (scan, Instant::now()));
-                if outcome.as_ref().is_err_and(|failure| failure.kind != Kind::NotFound) {
-                    pause = PAUSE_AFTER_FAILURE;
+            let is_done = |listing: &Listing| {
+                mirrored.as_ref().is_some_and(|(done, at)| done == listing && at.elapsed() < CHECK_INTERVAL)
+            };
+            let outcome = match scan {
+                Ok(scan) if is_done(&scan.listing) && self.suspect.is_empty() => None,
+                Ok(scan) if scan.is_changing && deferrals < DEFERRALS_MAX => {
+                    deferrals += 1;
+                    None
                 }
-                report(outcome, &mut trouble, json);
+                Ok(scan) => {
+                    deferrals = 0;
+                    let outcome = self.mirror(&scan.listing).await;
+                    mirrored = Some((scan.listing, Instant::now())).filter(|_| outcome.is_ok());
+                    Some(outcome)
+                }
+                Err(failure) => {
+                    mirrored = None;
+                    Some(Err(failure))
+                }
+            };
+
+            match outcome {
+                None => {}
+                Some(Ok(changes)) if changes != Changes::default() => {
+                    trouble = None;
+                    self.report(&changes);
+                }
+                Some(Ok(_)) if trouble.take().is_some() => print_message!("The room is up to date again."),
+                Some(Ok(_)) => {}
+                Some(Err(failure)) => {
+                    if failure.kind != Kind::NotFound {
+                        pause = PAUSE_AFTER_FAILURE;
+                    }
+                    if trouble.as_ref() != Some(&failure) {
+                        trouble.insert(failure).report(json);
+                    }
+                }
             }
             tokio::time::sleep(pause).await;
         }
     }
 
-    async fn mirror(&mut self, scan: &Scan) -> Result<Changes, Failure> {
-        // Below that level, nothing would tell the folder's texts from those that people add.
-        if self.client.get::<ClusterView>("cluster").await?.level < Level::RETENTION {
-            let message = format!(
-                "a project needs protocol level {}, which its room has not reached",
-                Level::RETENTION
+    pub fn report(&self, Changes { added, updated, removed, trashed }: &Changes) {
+        print_message!("Files: {added} added, {updated} updated, {removed} removed.");
+        if *trashed > 0 {
+            let texts = counted(*trashed as u64, "text");
+            print_message!(
+                "Moved {texts} to the trash. To erase what is there now, run: wordraft trash empty --room {}",
+                self.link.room()
             );
-            return Err(Failure::conflict(message)
-                .hint("wait a moment, or update the relay and start it without --level-max"));
         }
+    }
 
-        let stored = self.sweep().await?;
-        // A drive that is not mounted looks like this.
-        if scan.is_empty() && !self.record.files.is_empty() {
-            let message = format!("{} is empty", printable(&self.record.folder));
-            return Err(Failure::new(Kind::NotFound, message).hint(scan::TEXTS_STAY));
-        }
-
-        let mut names = self.record.outdated(scan, &stored);
-        names.retain(|name| self.refused.get(*name) != scan[*name].digest.as_ref());
-        let updated = names.iter().filter(|name| self.record.files.contains_key(**name)).count();
-        let removed = self.record.retire(scan, &names, &stored, os::now());
-        let changes = Changes { added: names.len() - updated, updated, removed };
-        if changes == Changes::default() {
-            return Ok(changes);
-        }
-
-        // The fields of the texts that go must be on disk first.
-        self.save()?;
-        for some in names.chunks(FILES_PER_STEP) {
-            self.store(scan, some).await?;
+    async fn mirror(&mut self, listing: &Listing) -> Result<Changes, Failure> {
+        let outcome = match self.known_files().await? {
+            Some(known) => self.apply_difference(listing, known).await,
+            None => self.send_changed_files(listing).await,
+        };
+        if self.cache.stamps != self.saved_stamps {
             self.save()?;
         }
-        self.sweep().await?;
+        outcome
+    }
+
+    /// The room's files, once it follows this folder. `None` if it is too old for that.
+    async fn known_files(&mut self) -> Result<Option<BTreeMap<String, File>>, Failure> {
+        let Some(mut known) = room::read(&self.client).await? else { return Ok(None) };
+        if known.folder.as_ref() != Some(&self.folder) {
+            room::change(
+                &self.client,
+                ProjectChange { folder: Some(self.folder.clone()), ..ProjectChange::default() },
+            )
+            .await?;
+        }
+        if !std::mem::take(&mut self.cache.options).is_empty() {
+            self.save()?;
+        }
+
+        if let Some(record) = &self.record {
+            record.hand_over(&self.client, &known.files).await?;
+            discard(&self.paths.record())?;
+            self.record = None;
+            known = room::read(&self.client).await?.unwrap_or(known);
+        }
+        Ok(Some(known.files))
+    }
+
+    async fn apply_difference(
+        &mut self,
+        listing: &Listing,
+        mut known: BTreeMap<String, File>,
+    ) -> Result<Changes, Failure> {
+        if listing.seems_unplugged(&known) {
+            let message = format!("{} is empty", printable(&self.cache.folder));
+            return Err(Failure::new(Kind::NotFound, message).hint(scan::TEXTS_STAY));
+        }
+        for path in std::mem::take(&mut self.suspect) {
+            known.entry(path).and_modify(|file| file.is_complete = false);
+        }
+
+        let difference = listing.compare(&known, self.options(), &normalised);
+
+        // A renamed file is reported as removed and added.
+        let is_vacated = |path: &String| !known[path].is_missing && !listing.files.contains_key(path);
+        let vacated = difference.moved.iter().filter(|(from, _)| is_vacated(from)).count();
+        let mut changes = Changes { removed: difference.missing.len() + vacated, ..Changes::default() };
+        for edit in difference.edits() {
+            changes.trashed += room::change(&self.client, room::request_for(edit)).await?;
+        }
+
+        let is_unread = |path: &String| difference.unread.iter().any(|reading| reading.path == *path);
+        changes.added += difference.returned.iter().filter(|path| !is_unread(path)).count();
+        let counted: BTreeSet<&String> =
+            known.iter().filter(|(_, file)| !file.is_missing).map(|(path, _)| path).collect();
+        self.upload(&difference.unread, Replace::Project, &counted, &mut changes).await?;
         Ok(changes)
     }
 
-    /// Stores files, with the fields that they had before.
-    async fn store(&mut self, scan: &Scan, names: &[&str]) -> Result<(), Failure> {
-        let inputs: Vec<Input> = names.iter().map(|name| Input::file(scan[*name].path.clone())).collect();
-        let mut added = BTreeMap::<String, Vec<DocumentView>>::new();
-        let names_of_texts = names.iter().map(ToString::to_string).collect();
-        let stored = |input: &Input, AddedDocument { document, .. }| {
-            added.entry(input.name().to_owned()).or_default().push(document);
-            Ok(())
-        };
-        let refused =
-            documents::store_readable(&self.client, &inputs, names_of_texts, &self.storing, stored).await?;
+    /// A room without a trash gets new and edited files, and loses nothing. It catches up once it has reached the level.
+    async fn send_changed_files(&mut self, listing: &Listing) -> Result<Changes, Failure> {
+        if self.sent.is_empty() {
+            print_message!(
+                "wordraft: renamed and deleted files are not followed until the relay and all members are updated"
+            );
+        }
+
+        let options = self.options();
+        let mut unread = Vec::new();
+        for (path, seen) in &listing.files {
+            if let Seen::Content(content) = *seen
+                && self.sent.get(path).is_none_or(|file| file.content != Some(content))
+            {
+                unread.push(Reading { path: path.clone(), content, options });
+            }
+        }
+
+        let mut changes = Changes::default();
+        let sent = self.sent.clone();
+        self.upload(&unread, Replace::File, &sent.keys().collect(), &mut changes).await?;
+        for Reading { path, content, .. } in unread {
+            self.sent.insert(path, File { content: Some(content), ..File::default() });
+        }
+        Ok(changes)
+    }
+
+    /// A file that fails holds back no other. `counted` are the paths that had texts before.
+    async fn upload(
+        &mut self,
+        files: &[Reading],
+        replace: Replace,
+        counted: &BTreeSet<&String>,
+        changes: &mut Changes,
+    ) -> Result<(), Failure> {
+        let mut files: Vec<(&Reading, Input)> =
+            files.iter().filter_map(|file| Some((file, self.scanner.input(&file.path)?))).collect();
+        files.retain(|(file, _)| !self.cache.stamps.is_refused(&file.path, file.options));
+        if files.is_empty() {
+            return Ok(());
+        }
+
+        let placing = &self.client.placing().await;
+        let bar = &progress::bytes("sending", files.iter().map(|(_, input)| input.size()).sum());
+        let storing = &self.storing;
+        let uploads = files.iter().map(|(reading, input)| async move {
+            let send = async |input: &Input, mut file: Upload<'_>| {
+                if replace != Replace::Project {
+                    return storing
+                        .send(placing, input, file, Some(replace), local::internal::source_of(input))
+                        .await;
+                }
+                file.parameters.push(("reading", format!("{}.{}", reading.content, reading.options)));
+                storing.send(placing, input, file, Some(replace), None).await
+            };
+            upload::one(&send, input, reading.path.clone(), &storing.reading, true, bar).await
+        });
+        let outcomes: Vec<_> = stream::iter(uploads).buffered(upload::UPLOADS_AT_ONCE).collect().await;
+        bar.finish_and_clear();
+
+        let mut refused = Vec::new();
+        let mut first_failure = None;
+        for ((file, _), outcome) in files.iter().zip(outcomes) {
+            let has_changed = self.scanner.has_changed(&file.path);
+            match outcome {
+                Ok(Ok(mut added)) => {
+                    *(if counted.contains(&file.path) {
+                        &mut changes.updated
+                    } else {
+                        &mut changes.added
+                    }) += 1;
+                    changes.trashed += added.trashed;
+                    refused.append(&mut added.refused);
+                    added.into_documents().iter().for_each(upload::remark);
+                    if has_changed {
+                        self.suspect.insert(file.path.clone());
+                    }
+                }
+                _ if has_changed => {}
+                // A damaged file keeps its text.
+                Ok(Err(why)) => {
+                    self.cache.stamps.refuse(&file.path, file.options);
+                    refused.push(why);
+                }
+                Err(failure) => _ = first_failure.get_or_insert(failure),
+            }
+        }
+
         if let Err(failure) = check_refused(&refused) {
             failure.report(false);
         }
+        first_failure.map_or(Ok(()), Err)
+    }
 
-        // Only a listing has the fields that the options have set, which take precedence.
-        let listed = self.list().await?;
-        let mut inherited = Vec::new();
-        let mut files = Vec::new();
-        for (name, input) in names.iter().zip(&inputs) {
-            let texts: Vec<&DocumentView> = added
-                .get(input.name())
-                .into_iter()
-                .flatten()
-                .filter_map(|text| listed.get(&text.id))
-                .collect();
-            let fields = self.record.inherited(name, &scan[*name], &texts).into_iter();
-            inherited.extend(fields.map(|(id, fields)| DescribedText { text: id.to_string(), fields }));
-            files.push((*name, texts));
-        }
-        fields::describe(&self.client, inherited).await?;
-        self.client.make_current(files.iter().flat_map(|(_, texts)| texts).copied().collect()).await?;
+    fn options(&self) -> Hash {
+        Hash::of(self.folder.options.join("\n").as_bytes())
+    }
 
-        let listed = self.list().await?;
-        for (name, texts) in files {
-            // The upload may have read a later state of the file than the scan.
-            let file = &scan[name];
-            let digest = file.digest.filter(|_| file.is_unchanged());
-            let texts = match texts[..] {
-                // A damaged file keeps its text.
-                [] => {
-                    self.refused.extend(digest.map(|digest| (name.to_owned(), digest)));
-                    continue;
-                }
-                [text] => {
-                    vec![self.keep_original(name, file, listed.get(&text.id).unwrap_or(text), &listed).await?]
-                }
-                _ => texts.iter().map(|text| text.id).collect(),
-            };
-            let ScannedFile { content, options, .. } = *file;
-            self.record.files.insert(name.to_owned(), StoredFile { digest, content, options, texts });
-            self.refused.remove(name);
-        }
+    fn save(&mut self) -> Result<(), Failure> {
+        block_in_place(|| self.paths.save(&self.cache))?;
+        self.saved_stamps = self.cache.stamps.clone();
         Ok(())
-    }
-
-    /// Returns the text that stands for a file: the `new` one, or its [original](Record::original) with the new name and fields.
-    async fn keep_original(
-        &self,
-        name: &str,
-        file: &ScannedFile,
-        new: &DocumentView,
-        stored: &record::Texts,
-    ) -> Result<DocumentId, Failure> {
-        let Some(old) = self.record.original(name, file, new, stored) else { return Ok(new.id) };
-        if old.name != new.name {
-            let request = Request::new(Method::PATCH, format!("documents/{}", old.id));
-            self.client.fetch::<DocumentView>(request.json(&Renaming { name: new.name.clone() })).await?;
-        }
-        if old.fields != new.fields {
-            let described = DescribedText { text: old.id.to_string(), fields: new.fields.clone() };
-            fields::describe(&self.client, vec![described]).await?;
-        }
-        Ok(old.id)
-    }
-
-    async fn list(&self) -> Result<record::Texts, Failure> {
-        let texts = documents::chosen(&self.client, "", None).await?;
-        Ok(texts.into_iter().map(|text| (text.id, text)).collect())
-    }
-
-    /// Deletes the texts that no file stands for, and returns the others.
-    async fn sweep(&self) -> Result<record::Texts, Failure> {
-        let mut stored = self.list().await?;
-        for surplus in self.record.surplus(&stored) {
-            documents::delete_all(&self.client, &surplus, false).await?;
-            stored.retain(|id, _| !surplus.contains(id));
-        }
-        Ok(stored)
-    }
-
-    fn save(&self) -> Result<(), Failure> {
-        let name = self.record_path.file_name().unwrap_or_default().to_string_lossy();
-        let json = serde_json::to_vec(&self.record).expect("its maps have strings as keys");
-        block_in_place(|| os::replace_file(os::folder_of(&self.record_path), &name, &json))
-            .map_err(|error| Failure::unwritable(&self.record_path, &error))
     }
 }
 
-fn report(outcome: Result<Changes, Failure>, trouble: &mut Option<Failure>, json: bool) {
-    match outcome {
-        Ok(changes) if changes != Changes::default() => {
-            *trouble = None;
-            print_message!("{changes}");
-        }
-        Ok(_) if trouble.take().is_some() => print_message!("The room is up to date again."),
-        Ok(_) => {}
-        Err(failure) if trouble.as_ref() == Some(&failure) => {}
-        Err(failure) => _ = trouble.insert(failure).report(json),
-    }
+fn discard(record: &Path) -> Result<(), Failure> {
+    fs::remove_file(record).map_err(|error| Failure::unwritable(record, &error))
 }

@@ -1,12 +1,11 @@
 //! Manifests that wait to be examined. They are taken in pages, so that no input takes longer because more texts are stored.
 
 use super::holdings;
-use crate::state_machine::State;
+use crate::state_machine::StateMachine;
 use crate::wire::peer::Manifest;
 use base::ids::DocumentId;
 use base::time::Duration;
 use std::collections::BTreeSet;
-use std::ops::Bound;
 
 /// Texts per page.
 pub(crate) const PAGE: usize = 1024;
@@ -22,11 +21,10 @@ pub(crate) struct Walk {
 
 impl Walk {
     /// Returns the next page, and whether it is the last; the walk then starts over. The first page also has the jobs.
-    pub fn page(&mut self, state: &State) -> (Vec<Manifest>, bool) {
-        let from = self.after.map_or(Bound::Unbounded, Bound::Excluded);
-        let mut ids = state.documents.range((from, Bound::Unbounded)).map(|(id, _)| *id);
+    pub fn page(&mut self, machine: &StateMachine) -> (Vec<Manifest>, bool) {
+        let mut ids = machine.stored_texts(self.after);
         let texts: Vec<DocumentId> = ids.by_ref().take(PAGE).collect();
-        let jobs = self.after.is_none().then(|| holdings::manifests_of_jobs(state));
+        let jobs = self.after.is_none().then(|| holdings::manifests_of_jobs(machine.state()));
         self.after = ids.next().and(texts.last().copied());
         let page = texts.into_iter().map(Manifest::Document).chain(jobs.into_iter().flatten());
         (page.collect(), self.after.is_none())
@@ -55,21 +53,21 @@ impl Backlog {
     }
 
     /// Takes a page of the manifests that were added one by one, and a page of the others.
-    pub fn take_apart(&mut self, state: &State) -> (Vec<Manifest>, Vec<Manifest>) {
+    pub fn take_apart(&mut self, machine: &StateMachine) -> (Vec<Manifest>, Vec<Manifest>) {
         // Jobs sort last, and go first: the scheduler is waiting for them.
         let mut named: Vec<Manifest> = std::iter::from_fn(|| self.named.pop_last()).take(2 * PAGE).collect();
         named.reverse();
         if self.walks == 0 {
             return (named, Vec::new());
         }
-        let (mut others, is_last) = self.walk.page(state);
+        let (mut others, is_last) = self.walk.page(machine);
         self.walks -= u8::from(is_last);
         others.retain(|manifest| named.binary_search(manifest).is_err());
         (named, others)
     }
 
-    pub fn take(&mut self, state: &State) -> Vec<Manifest> {
-        let (named, others) = self.take_apart(state);
+    pub fn take(&mut self, machine: &StateMachine) -> Vec<Manifest> {
+        let (named, others) = self.take_apart(machine);
         [named, others].concat()
     }
 }
@@ -77,16 +75,17 @@ impl Backlog {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state_machine::Document;
-    use base::time::Time;
+    use crate::testing::desk::add_empty_text;
 
-    fn state_with(texts: usize) -> State {
-        let document = |number: usize| {
-            let id = DocumentId::from_bytes(std::array::from_fn(|at| (number >> (8 * (at % 4))) as u8));
-            let (name, blocks, added_at) = (String::new(), Vec::new(), Time::ZERO);
-            (id, Document { id, name, bytes: 0, blocks, added_at, expires_at: None, origin: None, by: None })
-        };
-        State { documents: (0..texts).map(document).collect(), ..State::default() }
+    fn state_with(texts: usize) -> StateMachine {
+        let mut machine = StateMachine::default();
+        for number in 0..texts {
+            add_empty_text(
+                &mut machine,
+                DocumentId::from_bytes(std::array::from_fn(|at| (number >> (8 * (at % 4))) as u8)),
+            );
+        }
+        machine
     }
 
     #[test]

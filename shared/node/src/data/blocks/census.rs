@@ -87,7 +87,7 @@ impl Census {
         let Some(tally) = self.tally.as_mut().filter(|tally| tally.next_page_at <= context.now) else {
             return;
         };
-        let (mut page, is_last) = tally.walk.page(context.state);
+        let (mut page, is_last) = tally.walk.page(context.machine);
         page.retain(|manifest| !(tally.skips_fresh && self.fresh.contains_key(manifest)));
         page.into_iter().for_each(|manifest| tally.add(context, map, manifest, incomplete));
         (tally.pages, tally.next_page_at) = (tally.pages + 1, context.now + PAGE_INTERVAL);
@@ -138,7 +138,7 @@ impl Tally {
             Manifest::Document(id) => incomplete.iter().any(|text| text.document == id),
             Manifest::Table(_) | Manifest::Partials(_) => true,
         };
-        for index in 0..holdings::refs_of(context.state, manifest).len() as u32 {
+        for index in 0..holdings::refs_of(context.machine, manifest).len() as u32 {
             let holders: Vec<NodeId> = map.holders(manifest, index).collect();
             if holders.iter().any(|holder| context.is_online(*holder)) || !may_be_gone() {
                 *self.blocks.entry(holders).or_default() += 1;

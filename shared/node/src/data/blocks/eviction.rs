@@ -40,10 +40,10 @@ impl Eviction {
         // A copy that could not be made again for lack of space is no spare one.
         keepers.iter_mut().for_each(|place| place.is_full = false);
 
-        let (page, is_last) = self.walk.page(context.state);
+        let (page, is_last) = self.walk.page(context.machine);
         let mut blocks = Vec::new();
         for manifest in page.into_iter().filter(|_| may_evict(context, *node)) {
-            for (index, block) in (0..).zip(holdings::refs_of(context.state, manifest)) {
+            for (index, block) in (0..).zip(holdings::refs_of(context.machine, manifest)) {
                 if *bytes == 0
                     || blocks.len() >= limits::REPAIRS_QUEUED_MAX
                     || !map.holds(*node, manifest, index)

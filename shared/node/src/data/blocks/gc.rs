@@ -10,6 +10,7 @@ use super::holdings;
 use super::inventory::{Held, Inventory};
 use super::leftovers::{Leftovers, is_running};
 use crate::compute::server::{IS_BUILT_IN, word_tables};
+use crate::config::Mutation;
 use crate::context::Context;
 use crate::contract::{BlockName, BlockOp};
 use crate::state_machine::{JobState, State};
@@ -202,15 +203,21 @@ impl Sweep {
     /// Returns whether all manifests are marked.
     fn mark_page(&mut self, context: &Context<'_>) -> bool {
         let Some(walk) = &mut self.marking else { return true };
-        let (page, is_last) = walk.page(context.state);
+        let (page, is_last) = walk.page(context.machine);
         for manifest in page {
-            self.referenced.extend(holdings::blocks_of(context.state, manifest));
+            let is_trashed =
+                matches!(manifest, Manifest::Document(id) if !context.state.documents.contains_key(&id));
+            if is_trashed && context.config.broken(Mutation::TrashIsGarbage) {
+                continue;
+            }
+
+            self.referenced.extend(holdings::blocks_of(context.machine, manifest));
             if IS_BUILT_IN
                 && self.clears_cache
                 && context.profile.kind == Kind::Server
                 && matches!(manifest, Manifest::Document(_))
             {
-                self.referenced.extend(word_tables::stems_of(holdings::refs_of(context.state, manifest)));
+                self.referenced.extend(word_tables::stems_of(holdings::refs_of(context.machine, manifest)));
             }
         }
         self.marking.take_if(|_| is_last);

@@ -4,7 +4,7 @@ use super::backlog::{Backlog, PAGE_INTERVAL, Walk};
 use crate::context::Context;
 use crate::contract::{BlockName, Ticket};
 use crate::data::blocks::inventory::Inventory;
-use crate::state_machine::{BlockRef, JobState, State};
+use crate::state_machine::{BlockRef, JobState, State, StateMachine};
 use crate::steps;
 use crate::wire::peer::Manifest;
 use base::ids::{JobId, NodeId};
@@ -16,12 +16,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The size of the largest bitmap.
 const HOLDINGS_BYTES_MAX: usize = limits::JOB_TASKS_MAX / 8;
 
-/// The blocks of a text or a table, in order; empty if it does not exist. The state does not list partials.
-pub(crate) fn refs_of(state: &State, manifest: Manifest) -> &[BlockRef] {
+/// The blocks of a text, also in the trash, or of a table, in order; empty if it does not exist. The state does not list partials.
+pub(crate) fn refs_of(machine: &StateMachine, manifest: Manifest) -> &[BlockRef] {
     steps::step();
     match manifest {
-        Manifest::Document(id) => state.documents.get(&id).map_or(&[], |document| &document.blocks),
-        Manifest::Table(id) => match state.jobs.get(&id).map(|job| &job.state) {
+        Manifest::Document(id) => machine.stored_text(id).map_or(&[], |document| &document.blocks),
+        Manifest::Table(id) => match machine.state().jobs.get(&id).map(|job| &job.state) {
             Some(JobState::Done(result)) => &result.table,
             _ => &[],
         },
@@ -29,12 +29,13 @@ pub(crate) fn refs_of(state: &State, manifest: Manifest) -> &[BlockRef] {
     }
 }
 
-pub(crate) fn blocks_of(state: &State, manifest: Manifest) -> Vec<BlockName> {
-    refs_of(state, manifest).iter().map(BlockName::of_ref).collect()
+pub(crate) fn blocks_of(machine: &StateMachine, manifest: Manifest) -> Vec<BlockName> {
+    refs_of(machine, manifest).iter().map(BlockName::of_ref).collect()
 }
 
-pub(crate) fn manifests(state: &State) -> impl Iterator<Item = Manifest> {
-    state.documents.keys().copied().map(Manifest::Document).chain(manifests_of_jobs(state))
+/// Everything whose blocks must be kept. Collection, repair and backups all start from here, or from a [`Walk`] over the same.
+pub(crate) fn manifests(machine: &StateMachine) -> impl Iterator<Item = Manifest> {
+    machine.stored_texts(None).map(Manifest::Document).chain(manifests_of_jobs(machine.state()))
 }
 
 pub(super) fn manifests_of_jobs(state: &State) -> impl Iterator<Item = Manifest> {
@@ -59,12 +60,12 @@ pub(crate) struct HolderMap {
 
 impl HolderMap {
     /// Records an announcement, possibly for a manifest that is not (or never) applied. Returns whether it differs.
-    pub fn receive(&mut self, state: &State, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
-        if !is_in(state, manifest) {
+    pub fn receive(&mut self, machine: &StateMachine, node: NodeId, manifest: Manifest, bits: &[u8]) -> bool {
+        if !is_in(machine, manifest) {
             if self.ahead.len() >= AHEAD_MAX {
                 // Safe to drop: valid announcements are repeated periodically.
                 let never_came =
-                    std::mem::take(&mut self.ahead).into_iter().filter(|ahead| !is_in(state, *ahead));
+                    std::mem::take(&mut self.ahead).into_iter().filter(|ahead| !is_in(machine, *ahead));
                 never_came.for_each(|manifest| self.forget(manifest));
             }
             self.ahead.insert(manifest);
@@ -132,10 +133,10 @@ impl HolderMap {
     }
 }
 
-fn is_in(state: &State, manifest: Manifest) -> bool {
+fn is_in(machine: &StateMachine, manifest: Manifest) -> bool {
     match manifest {
-        Manifest::Document(id) => state.documents.contains_key(&id),
-        Manifest::Table(id) | Manifest::Partials(id) => state.jobs.contains_key(&id),
+        Manifest::Document(id) => machine.stored_text(id).is_some(),
+        Manifest::Table(id) | Manifest::Partials(id) => machine.state().jobs.contains_key(&id),
     }
 }
 
@@ -207,7 +208,7 @@ impl Announcer {
     }
 
     fn search_page(&mut self, context: &Context<'_>) {
-        for manifest in self.search.take(context.state) {
+        for manifest in self.search.take(context.machine) {
             if self.dropped.iter().any(|name| manifest.may_name(*name))
                 && self.blocks(context, manifest).iter().any(|name| self.dropped.contains(name))
             {
@@ -233,7 +234,7 @@ impl Announcer {
     fn blocks(&self, context: &Context<'_>, manifest: Manifest) -> Vec<BlockName> {
         match manifest {
             Manifest::Partials(id) => self.receipts.get(&id).cloned().unwrap_or_default(),
-            _ => blocks_of(context.state, manifest),
+            _ => blocks_of(context.machine, manifest),
         }
     }
 
@@ -247,7 +248,11 @@ impl Announcer {
 
     fn refresh(&mut self, context: &Context<'_>) {
         if self.refresh_at.is_some_and(|at| at <= context.now) {
-            self.refreshed.page(context.state).0.into_iter().for_each(|manifest| self.backlog.add(manifest));
+            self.refreshed
+                .page(context.machine)
+                .0
+                .into_iter()
+                .for_each(|manifest| self.backlog.add(manifest));
             self.due = Some(context.now);
         }
         if self.refresh_at.is_none_or(|at| at <= context.now) {
@@ -282,7 +287,7 @@ impl Announcer {
             return Vec::new();
         }
         self.search_page(context);
-        let (changed, others) = self.backlog.take_apart(context.state);
+        let (changed, others) = self.backlog.take_apart(context.machine);
         let goes_on = self.has_work() && self.unacknowledged.len() < IN_FLIGHT_MAX;
         self.due = goes_on.then(|| context.now + PAGE_INTERVAL);
         // Skip empty bitmaps, unless they may correct an earlier announcement.
@@ -326,7 +331,7 @@ fn batches(sent: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state_machine::Document;
+    use crate::testing::desk::add_empty_text;
     use base::ids::DocumentId;
 
     fn node(n: u8) -> NodeId {
@@ -365,7 +370,7 @@ mod tests {
 
     #[test]
     fn unknown_manifests_do_not_crowd_out_known_ones() {
-        let (mut map, mut state) = (HolderMap::default(), State::default());
+        let (mut map, mut state) = (HolderMap::default(), StateMachine::default());
         let document = |n: u16| {
             let mut id = [0; 10];
             id[..2].copy_from_slice(&n.to_be_bytes());
@@ -373,13 +378,7 @@ mod tests {
         };
         let known = Manifest::Document(document(u16::MAX));
         map.receive(&state, node(1), known, &[1]);
-        let blocks = Vec::new();
-        let Manifest::Document(id) = known else { unreachable!("made above") };
-        let (name, at) = (String::new(), Time::ZERO);
-        state.documents.insert(
-            id,
-            Document { id, name, bytes: 0, blocks, added_at: at, expires_at: None, origin: None, by: None },
-        );
+        add_empty_text(&mut state, document(u16::MAX));
         for n in 0..3 * AHEAD_MAX as u16 {
             map.receive(&state, node(2), Manifest::Document(document(n)), &[1]);
             assert!(map.held.len() <= AHEAD_MAX + 1);

@@ -137,7 +137,7 @@ impl Blocks {
         let state = context.state;
         let has_come = match manifest {
             Manifest::Document(id) => {
-                state.documents.contains_key(&id)
+                context.machine.stored_text(id).is_some()
                     || state.removed.get(&id).is_some_and(|at| context.now.since(*at) < LATE_COPY_AGE_MAX)
             }
             Manifest::Table(id) | Manifest::Partials(id) => {
@@ -146,7 +146,7 @@ impl Blocks {
         };
         if !has_come {
             self.inventory.claim(name, manifest, context.now);
-        } else if holdings::refs_of(state, manifest).is_empty() {
+        } else if holdings::refs_of(context.machine, manifest).is_empty() {
             // It was deleted while this copy was on its way.
             self.gc.soon(context.now);
         }
@@ -308,9 +308,19 @@ impl Blocks {
                     self.inventory.release_all_claims(Manifest::Document(*id));
                     self.gc.clear_cache(context);
                 }
+                Change::TextErased(_) => {
+                    self.gc.clear_cache(context);
+                    self.gc.at_once(context.now);
+                }
+                Change::UploadRepeated { upload, text } => {
+                    // The upload may have brought back blocks that the text had lost.
+                    self.has_come(context, Manifest::Document(*text));
+                    self.inventory.release_all_claims(Manifest::Document(*upload));
+                }
                 Change::JobForgotten(_) => self.gc.soon(context.now),
                 Change::ResultDeleted(_) => self.gc.at_once(context.now),
                 Change::DocumentsDescribed(_)
+                | Change::ValueDropped
                 | Change::DocumentRenamed(_)
                 | Change::JobSubmitted(_)
                 | Change::LevelRaised(_)
@@ -325,7 +335,7 @@ impl Blocks {
     }
 
     fn has_come(&mut self, context: &Context<'_>, manifest: Manifest) {
-        let blocks = holdings::blocks_of(context.state, manifest);
+        let blocks = holdings::blocks_of(context.machine, manifest);
         self.gc.mark(&blocks);
         self.inventory.release_claims(blocks, manifest);
         self.announcer.at_once(manifest, context.now);
@@ -333,8 +343,8 @@ impl Blocks {
 
     /// Handles an installed snapshot.
     pub fn restored(&mut self, context: &Context<'_>) {
-        for manifest in holdings::manifests(context.state) {
-            let blocks = holdings::blocks_of(context.state, manifest);
+        for manifest in holdings::manifests(context.machine) {
+            let blocks = holdings::blocks_of(context.machine, manifest);
             self.inventory.release_claims(blocks, manifest);
         }
         for id in context.state.removed.keys() {

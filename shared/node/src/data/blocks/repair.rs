@@ -113,8 +113,8 @@ impl Repair {
     fn scan(&mut self, context: &Context<'_>, map: &HolderMap) {
         let all = placement::places(context);
         let (keepers, copies) = placement::keepers(context);
-        for manifest in self.backlog.take(context.state) {
-            let names = holdings::blocks_of(context.state, manifest);
+        for manifest in self.backlog.take(context.machine) {
+            let names = holdings::blocks_of(context.machine, manifest);
             for (index, name) in (0..).zip(names) {
                 let BlockName::Content(hash) = name else { continue };
                 let holding = online_holders(&keepers, map, manifest, index);
@@ -147,7 +147,7 @@ impl Repair {
             let mut fit = keepers.clone();
             fit.retain(|place| holding.contains(&place.node) || !self.unfit.contains_key(&place.node));
             let first =
-                holdings::refs_of(context.state, manifest).get(placement::first_of_run(index) as usize);
+                holdings::refs_of(context.machine, manifest).get(placement::first_of_run(index) as usize);
             let key =
                 first.filter(|_| matches!(manifest, Manifest::Document(_))).map_or(hash, |first| first.hash);
             for to in placement::choose(key, &fit, &holding, copies) {

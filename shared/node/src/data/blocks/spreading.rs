@@ -185,7 +185,7 @@ impl Lane {
 
     fn scan(&mut self, context: &Context<'_>, map: &HolderMap, pace: &Pace) {
         self.not_before = context.now + PAGE_INTERVAL;
-        for manifest in self.backlog.take(context.state) {
+        for manifest in self.backlog.take(context.machine) {
             steps::step();
             let Manifest::Document(id) = manifest else { continue };
             // A text that expires was stored for one count.

@@ -21,7 +21,7 @@ pub(super) struct Finishing {
     pub waiting: Vec<RequestId>,
 }
 
-/// A request to finish an upload while writes are held. The voters often change meanwhile, so its copies are checked afterwards.
+/// A request to finish an upload while writes are held, or a new cluster is reaching its level. The voters often change meanwhile, so its copies are checked afterwards.
 #[derive(Debug)]
 pub(super) struct Held {
     pub request: RequestId,
@@ -71,9 +71,14 @@ impl Uploads {
     /// The gossip's timer is enough for the timeouts.
     pub(super) fn release_held(&mut self, context: &mut Context<'_>) {
         for held in std::mem::take(&mut self.held) {
-            if held.until <= context.now {
+            let is_over = held.until <= context.now;
+            if is_over && let Some(upload) = self.uploads.get_mut(&held.upload) {
+                upload.has_awaited_level = true;
+            }
+
+            if is_over && context.holds_writes {
                 context.reply(held.request, Err(errors::writes_held("")));
-            } else if context.holds_writes {
+            } else if !is_over && (context.holds_writes || context.awaits_level) {
                 self.held.push(held);
             } else if let Some(reply) =
                 self.finish(context, held.request, held.upload, held.origin).transpose()
@@ -116,8 +121,9 @@ impl Uploads {
     pub(super) fn end_finishing(&mut self, context: &mut Context<'_>, upload: UploadId) {
         let finishing = self.uploads.get_mut(&upload).and_then(|upload| upload.finishing.take());
         let Some(Finishing { origin, waiting, .. }) = finishing else { return };
-        let Some(command) = self.command(context, upload, origin) else { return };
-        waiting.into_iter().for_each(|request| context.submit(command.clone(), Some(request)));
+        for request in waiting {
+            self.commit(context, upload, origin.clone(), request);
+        }
         self.forget_if_committed(context, upload);
     }
 }

@@ -1,6 +1,7 @@
 //! Uploads. Each chunk is replicated to its holders before the manifest is committed, so a committed text is durable.
 
 mod chunk;
+mod eviction;
 mod finishing;
 mod refusals;
 mod renewal;
@@ -10,10 +11,11 @@ mod tests;
 use super::blocks::{Blocks, placement};
 use super::results;
 use crate::api::{Reply, RequestError};
-use crate::context::Context;
+use crate::context::{Arrival, Context, Details};
 use crate::contract::{RequestId, Ticket};
 use crate::errors;
-use crate::state_machine::{BlockRef, Command, Origin, Rejection, Retention};
+use crate::internal::NewText;
+use crate::state_machine::{BlockRef, Origin, Rejection, Retention};
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
 use crate::wire::session::Class;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
@@ -37,6 +39,8 @@ pub(crate) struct Uploads {
     /// The documents of finished uploads, for clients that retry.
     finished: VecDeque<(UploadId, DocumentId)>,
     held: Vec<Held>,
+    /// Until when the members may be freeing the space of the texts that were evicted last.
+    evicting_until: Time,
     wake: Option<Time>,
 }
 
@@ -54,6 +58,7 @@ struct Asked {
 pub(crate) enum UploadRequest {
     Open { name: String, retention: Retention, document: Option<DocumentId> },
     Chunk { upload: UploadId, position: u32, hash: Hash, bytes: bytes::Bytes },
+    Describe { upload: UploadId, details: Details },
     Keep(UploadId),
     Finish { upload: UploadId, origin: Option<Origin> },
     Abort(UploadId),
@@ -78,6 +83,7 @@ impl Uploads {
                 let chunk = Chunk::new(block, bytes, id, context.now);
                 self.take(context, blocks, (upload, position), chunk)
             }
+            UploadRequest::Describe { upload, details } => self.describe(upload, details),
             UploadRequest::Keep(upload) => self.keep(context, upload),
             UploadRequest::Finish { upload, origin } => self.finish(context, id, upload, origin),
             UploadRequest::Abort(upload) => self.abort(context, upload),
@@ -119,6 +125,8 @@ impl Uploads {
             is_named,
             is_finished: false,
             was_deleted: context.state.removed.contains_key(&document),
+            details: None,
+            has_awaited_level: false,
             finishing: None,
             renewal: Renewal::default(),
         };
@@ -179,6 +187,12 @@ impl Uploads {
         Ok(None)
     }
 
+    fn describe(&mut self, upload_id: UploadId, details: Details) -> Answer {
+        let upload = self.uploads.get_mut(&upload_id).ok_or_else(|| refusals::no_upload(upload_id))?;
+        upload.details = Some(details);
+        Ok(Some(Reply::Done))
+    }
+
     fn keep(&mut self, context: &Context<'_>, upload_id: UploadId) -> Answer {
         let upload = self.uploads.get_mut(&upload_id).ok_or_else(|| refusals::no_upload(upload_id))?;
         upload.fed_at = context.now;
@@ -205,7 +219,7 @@ impl Uploads {
         if upload.was_deleted {
             return Err(errors::rejected(Rejection::NoDocument(upload.document)));
         }
-        if context.holds_writes {
+        if context.holds_writes || context.awaits_level && !upload.has_awaited_level {
             let until = context.now + context.config.request_timeout;
             self.held.push(Held { request: id, upload: upload_id, origin, until });
             return Ok(None);
@@ -224,22 +238,31 @@ impl Uploads {
             self.wake = None;
             return Ok(None);
         }
-        if let Some(command) = self.command(context, upload_id, origin) {
-            context.submit(command, Some(id));
-        }
+        self.commit(context, upload_id, origin, id);
         self.forget_if_committed(context, upload_id);
         Ok(None)
     }
 
     /// A retry uses the same document id, so the state machine adds the text only once.
-    fn command(&self, context: &Context<'_>, upload_id: UploadId, origin: Option<Origin>) -> Option<Command> {
-        let upload = self.uploads.get(&upload_id)?;
-        let (id, name, retention) = (upload.document, upload.name.clone(), upload.retention);
-        let blocks = upload.stored.values().map(|stored| stored.block).collect();
-        Some(match origin.and_then(|origin| origin.at_level(context.state.programs.level())) {
-            Some(origin) => Command::AddText { id, name, blocks, retention, origin },
-            None => Command::AddDocument { id, name, blocks, retention },
-        })
+    fn commit(
+        &self,
+        context: &mut Context<'_>,
+        upload_id: UploadId,
+        origin: Option<Origin>,
+        request: RequestId,
+    ) {
+        let Some(upload) = self.uploads.get(&upload_id) else { return };
+        let text = NewText {
+            id: upload.document,
+            name: upload.name.clone(),
+            blocks: upload.stored.values().map(|stored| stored.block).collect(),
+            retention: upload.retention,
+            origin: origin.and_then(|origin| origin.at_level(context.state.programs.level())),
+        };
+        match upload.details.clone() {
+            Some(details) => context.arrivals.push(Arrival { request, text, details }),
+            None => context.submit(text.released_command(), Some(request)),
+        }
     }
 
     /// If the document exists already, no `DocumentAdded` will arrive to end this upload.
@@ -286,7 +309,17 @@ impl Uploads {
         let Some(upload) = self.uploads.get_mut(&upload_id) else { return };
         let Some(chunk) = upload.under_way.get_mut(&position) else { return };
         let (keepers, copies) = placement::keepers(context);
-        match chunk.next(&keepers, copies, context.now) {
+        let next = chunk.next(&keepers, copies, context.now);
+        let may_wait = matches!(next, Next::Full) && chunk.may_wait_for_space(context.now);
+
+        // Results can be counted again, so they go first.
+        let may_evict = upload.details.as_ref().is_some_and(|details| eviction::is_allowed(context, details));
+        if may_wait && may_evict && !results::can_make_way(context) && self.evicting_until <= context.now {
+            let stored: u64 = upload.stored.values().map(|stored| u64::from(stored.block.bytes)).sum();
+            self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
+        }
+
+        match next {
             Next::Wait => {}
             Next::Stored(holders) => {
                 let block = chunk.block;
@@ -296,7 +329,9 @@ impl Uploads {
                 }
                 self.settle(context, (upload_id, position), Ok(Reply::Done));
             }
-            Next::Full if chunk.may_wait_for_space(context.now) && results::can_make_way(context) => {
+            Next::Full
+                if may_wait && (results::can_make_way(context) || context.now < self.evicting_until) =>
+            {
                 chunk.wait_for_space(context.now);
             }
             Next::Full => self.settle(context, (upload_id, position), Err(refusals::full())),
@@ -386,9 +421,8 @@ impl Uploads {
             while is_finished
                 && let Some(request) =
                     self.uploads.get_mut(&id).and_then(|upload| upload.renewal.waiting.pop())
-                && let Some(command) = self.command(context, id, None)
             {
-                context.submit(command, Some(request));
+                self.commit(context, id, None, request);
             }
             self.drop_upload(context, id, &refusals::name_taken());
             if is_finished {
@@ -498,6 +532,9 @@ struct Upload {
     is_finished: bool,
     /// A text with its id has been deleted, so members do not keep its chunks.
     was_deleted: bool,
+    details: Option<Details>,
+    /// It has waited in vain for a new cluster's level.
+    has_awaited_level: bool,
     finishing: Option<Finishing>,
     renewal: Renewal,
 }

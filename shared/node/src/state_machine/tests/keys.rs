@@ -52,6 +52,16 @@ impl Store {
         self.apply(Command::SetFields { call, texts })
     }
 
+    /// Does nothing if the planner refuses.
+    pub fn edit(&mut self, edit: &catalogue::Edit) {
+        let texts = Lent(&self.machine);
+        let planner = catalogue::Planner::new(self.machine.catalogue(), &texts, catalogue::Rights::All);
+        if let Ok(plan) = planner.edit(edit) {
+            let call = self.call();
+            self.apply(Command::Commit { call, uploaded: None, commit: Box::new(plan.commit) });
+        }
+    }
+
     pub fn change(&mut self, key: &Key, condition: Condition, operation: KeyOperation) -> Outcome {
         let (call, change) = (self.call(), KeyChange { key: key.clone(), condition, operation });
         self.apply(Command::ChangeKey { call, change })

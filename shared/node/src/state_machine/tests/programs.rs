@@ -84,7 +84,7 @@ fn a_command_has_the_version_that_it_needs_and_no_other() {
     assert_eq!((old.encode()[0], new.encode()[0]), (5, 6));
     assert_eq!(Stamped::decode(&new.encode()), Ok(new.clone()));
     assert_eq!(Stamped::decode(&encode(5, &new)), Err(DecodeError::Malformed));
-    assert_eq!(Stamped::decode(&encode(11, &new)), Err(DecodeError::Version { ours: 10, theirs: 11 }));
+    assert_eq!(Stamped::decode(&encode(12, &new)), Err(DecodeError::Version { ours: 11, theirs: 12 }));
 }
 
 fn origin_with_characters() -> Origin {

@@ -6,6 +6,7 @@ use crate::state_machine::*;
 use base::ids::Hash;
 use base::rng::Rng;
 use base::time::Duration;
+use catalogue::{Edit, Reading, RoundKey};
 
 fn change_at_random(store: &mut Store, rng: &mut Rng) {
     let ttl = (rng.below(3) == 0).then(|| Duration::from_secs(rng.below(30)));
@@ -26,6 +27,7 @@ fn change_at_random(store: &mut Store, rng: &mut Rng) {
         8 => store.apply(Command::DeleteResults { jobs: vec![id] }),
         _ => store.set_field(super::document(text), ["", "a", "bb"][usize::from(job % 3)]),
     };
+    store.edit(&random_edit(rng));
     if rng.below(100) == 0 {
         store.now = store.now + Duration::from_secs(13 * 60 * 60);
         store.apply(Command::Expire);
@@ -34,6 +36,23 @@ fn change_at_random(store: &mut Store, rng: &mut Rng) {
     if rng.below(10) == 0 {
         store.now = store.now + Duration::from_secs(5);
         store.apply(Command::ExpireKeys);
+    }
+}
+
+fn random_edit(rng: &mut Rng) -> Edit {
+    let texts: Vec<_> = (0..10).map(|_| super::document(rng.below(120) as u8)).collect();
+    let [path, other] = [(); 2].map(|()| rng.below(8).to_string());
+    let reading = Reading { path: path.clone(), content: Hash::of(other.as_bytes()), options: Hash::of(b"") };
+    match rng.below(10) {
+        0 | 1 => Edit::Adopt { reading, texts },
+        2 => Edit::FinishFile(reading),
+        3 => Edit::MissFiles(vec![path]),
+        4 => Edit::ReturnFiles(vec![path]),
+        5 => Edit::MoveFiles(vec![(path, other)]),
+        6 => Edit::Recover(vec![texts[0]]),
+        7 => Edit::Erase(vec![texts[0]]),
+        8 => Edit::KeepTrashFor { days: rng.below(2) as u16 },
+        _ => Edit::OpenRound { name: path + &other, key: RoundKey(1) },
     }
 }
 

@@ -17,9 +17,9 @@ use crate::page::state::word_lists;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::About;
 use api::client::Request;
-use base::ids::{DocumentId, Hash};
+use base::ids::DocumentId;
 use bridge::files::OwnedSheet;
-use node::sources::{is_own_field, own_fields};
+use node::sources::own_fields;
 use questions::word_list::WordList;
 use questions::{Analysis, Subject as _};
 use std::collections::BTreeSet;
@@ -30,8 +30,6 @@ use yew::prelude::*;
 
 /// A citation names this many texts. The export has the list of all.
 const CITED_MAX: usize = 60;
-
-const FINGERPRINT_DIGITS: usize = 12;
 
 /// The texts that a selection has, as of a `revision`. `None` while the relay is being asked.
 #[hook]
@@ -95,21 +93,12 @@ pub fn use_selection(model: &Model, which: &str) -> Selection {
     Selection { name: (*name).clone(), ids }
 }
 
-/// Changes with the content, the name or a field of any of these texts, but not with their ids. Equal texts in another room have the same.
+/// Of these texts as this tab has them now.
 pub fn fingerprint(model: &Model, texts: &BTreeSet<DocumentId>) -> String {
-    let of_text = |id: &DocumentId| {
-        let text = model.documents.get(id)?;
-        let mut bytes: Vec<u8> = text.blocks.iter().flat_map(|block| *block.hash.as_bytes()).collect();
-        let fields = model.fields.get(id).into_iter().flatten().filter(|(name, _)| is_own_field(name));
-        for part in fields.flat_map(|(name, value)| [name, value]).chain([&text.name]) {
-            bytes.push(0);
-            bytes.extend_from_slice(part.as_bytes());
-        }
-        Some(*Hash::of(&bytes).as_bytes())
-    };
-    let mut hashes: Vec<[u8; 32]> = texts.iter().filter_map(of_text).collect();
-    hashes.sort_unstable();
-    Hash::of(hashes.as_flattened()).to_string()[..FINGERPRINT_DIGITS].to_owned()
+    node::internal::fingerprint(
+        &mut texts.iter().filter_map(|id| Some(&**model.documents.get(id)?)),
+        &model.fields,
+    )
 }
 
 fn list_of_texts(model: &Model, texts: &BTreeSet<DocumentId>) -> OwnedSheet {
@@ -142,6 +131,8 @@ pub struct Described {
     pub selected: Option<Ids>,
     /// What a command would ask.
     pub requests: Vec<String>,
+    /// Those that the answers on show give for the selection.
+    pub fingerprints: Vec<String>,
 }
 
 fn describe(question: &Question) -> String {
@@ -319,7 +310,8 @@ pub fn use_about(
     };
     let cited = names.as_ref().as_ref().map_or("", |(_, cited)| cited);
     let citation = format!("{} The word rules are: {}. {cited}", about.sentences(), mode.description());
-    Described { about, question: described, citation, selection, selected, requests }
+    let fingerprints = basis.fingerprints_of(&selection);
+    Described { about, question: described, citation, selection, selected, requests, fingerprints }
 }
 
 /// The tables among these texts whose import has not finished.

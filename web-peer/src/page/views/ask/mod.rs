@@ -148,7 +148,7 @@ pub fn Ask(props: &ModelProps) -> Html {
     });
 
     let basis = use_reducer(Basis::default);
-    let Described { about, question: title, citation, selection, selected, requests } =
+    let Described { about, question: title, citation, selection, selected, requests, fingerprints } =
         use_about(model, counted_in, &filter, &counted, &basis);
     let frame = use_node_ref();
     use_effect_with((model.asked.clone(), frame.clone()), |(asked, frame)| {
@@ -183,7 +183,7 @@ pub fn Ask(props: &ModelProps) -> Html {
                         }
                         if has_figures && address::is_for_manager() {
                             <Popover id="save" label="Save">
-                                <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} />
+                                <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} {fingerprints} />
                             </Popover>
                         }
                         <export::Menu ..about />

@@ -126,6 +126,12 @@ fn command(model: &Model, logged: &Command) -> String {
     match logged {
         Command::For { client, command: inner } => format!("{} (by {})", command(model, inner), client.name),
         Command::AddDocument { name, .. } | Command::AddText { name, .. } => format!("Add {name}"),
+        Command::Commit { uploaded, .. } => match uploaded.as_deref() {
+            Some(node::internal::Uploaded::New(text)) => format!("Add {}", text.name),
+            _ => "Change the catalogue of texts".to_owned(),
+        },
+        Command::Convert { .. } => "Enter older texts in the catalogue".to_owned(),
+        Command::Evict { texts: erased } => format!("Erase {} to free space", texts(erased.len())),
         Command::RenameDocument { name, .. } => format!("Rename a text to {name}"),
         Command::DeleteDocument { id } | Command::DeleteDocumentOnly { id } => {
             format!("Delete {}", model.deleted.get(id).map_or("a text", String::as_str))

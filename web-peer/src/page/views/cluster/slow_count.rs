@@ -67,13 +67,18 @@ async fn start(
         None => {
             let client = controller.client().ok_or("This page is not a member of the cluster.")?;
             let text = blob_of(&generate().await).ok_or("The browser has no memory for the text.")?;
-            let options =
-                UploadOptions { name: TEXT_NAME.to_owned(), retention: Retention::Transient, origin: None };
+            let options = UploadOptions {
+                name: TEXT_NAME.to_owned(),
+                retention: Retention::Transient,
+                origin: None,
+                details: None,
+            };
             let on_progress = move |progress: UploadProgress| stored.set(Some(progress.bytes_stored));
             client
                 .upload(Attachment::Blob(text), options, on_progress)
                 .await
                 .map_err(|error| describe(&error))?
+                .document
         }
     };
     let id = Job::slow_id(((js_sys::Math::random() * f64::from(u32::MAX)) as u32).to_le_bytes());

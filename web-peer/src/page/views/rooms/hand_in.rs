@@ -8,6 +8,7 @@ use crate::page::widgets::markup::{value_in, warning};
 use api::{HandInToken, HandInView, HandedIn, RoundState};
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
+use node::internal::catalogue;
 use web_sys::{Blob, HtmlInputElement};
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -73,7 +74,7 @@ pub fn HandIn(props: &Props) -> Html {
             let draft = (*draft)
                 .clone()
                 .unwrap_or_else(|| Draft { name: person::name().unwrap_or_default(), ..Draft::default() });
-            html! { <Form pupil={pupil.clone()} {draft} is_correction={own.is_some()} {is_open} {on_done} /> }
+            html! { <Form pupil={pupil.clone()} {draft} earlier={own.clone()} {is_open} {on_done} /> }
         }
         Some(own) => {
             let on_correct = is_open.then(|| Callback::from(move |draft| correct.set(Some(draft))));
@@ -107,10 +108,21 @@ pub fn HandIn(props: &Props) -> Html {
 struct FormProps {
     pupil: Pupil,
     draft: Draft,
-    is_correction: bool,
+    /// The text that was last handed in from this browser.
+    earlier: Option<HandedIn>,
     is_open: bool,
     /// With the new state of the round, unless the correction was cancelled.
     on_done: Callback<Option<HandInView>>,
+}
+
+/// At a shared computer, the next pupil may find the previous one's text.
+fn question_before_correction(HandedIn { title, author, .. }: &HandedIn, name: &str) -> String {
+    if catalogue::Pupil::is_same_name(author, name) {
+        return format!(
+            "Replace “{title}” by {author}? If you are not {author}, choose Cancel and enter your own name."
+        );
+    }
+    format!("Hand this in as {name}? “{title}” by {author} stays handed in too.")
 }
 
 #[component]
@@ -137,6 +149,7 @@ fn Form(props: &FormProps) -> Html {
     let send = {
         let pupil = props.pupil.clone();
         let on_done = props.on_done.clone();
+        let earlier = props.earlier.clone();
         let typed = typed.clone();
         async move |file: Option<(String, Blob)>| {
             let draft = typed();
@@ -144,6 +157,13 @@ fn Form(props: &FormProps) -> Html {
                 address::focus("pupil-name");
                 return Err("Enter your name first.".to_owned());
             }
+            if earlier
+                .as_ref()
+                .is_some_and(|earlier| !address::confirm(&question_before_correction(earlier, &draft.name)))
+            {
+                return Ok(());
+            }
+
             person::set_name(&draft.name).await;
             on_done.emit(Some(pupil.hand_in(&draft, file).await?));
             Ok(())
@@ -177,7 +197,7 @@ fn Form(props: &FormProps) -> Html {
             <div class="choices">
                 <button id="send" class="primary" disabled={!props.is_open}>{ if work.is_busy() { "Sending …" } else { "Hand in" } }</button>
                 <label class="button">{ "Or choose a file" }<input id="pupil-file" class="unseen" type="file" disabled={!props.is_open} onchange={on_file} /></label>
-                if props.is_correction {
+                if props.earlier.is_some() {
                     <button type="button" class="link" onclick={props.on_done.reform(|_| None)}>{ "Cancel" }</button>
                 }
             </div>

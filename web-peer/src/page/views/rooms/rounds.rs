@@ -15,6 +15,8 @@ use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, R
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
 use node::authorship::author_in;
+use node::internal::catalogue::released::round_of;
+use node::program::Level;
 use node::wire::session::Kind;
 use web_sys::{Element, HtmlDialogElement};
 use yew::prelude::*;
@@ -32,7 +34,11 @@ pub struct Props {
 fn handed_in<'a>(model: &'a Model, round: &RoundView) -> Vec<(&'a str, DocumentId)> {
     let texts = model.texts();
     let with_fields = texts.iter().filter_map(|text| Some((model.fields.get(&text.id)?, text.id)));
+    let has_catalogue = model.level() >= Level::CATALOGUE;
     let own = with_fields.filter(|(fields, _)| {
+        if has_catalogue {
+            return round_of(fields) == Some(round.round);
+        }
         fields.iter().any(|(name, value)| name.eq_ignore_ascii_case(ROUND_FIELD) && *value == round.name)
     });
     let mut people: Vec<_> = own.map(|(fields, id)| (author_in(fields).unwrap_or("No name"), id)).collect();

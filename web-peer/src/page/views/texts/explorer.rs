@@ -37,12 +37,15 @@ pub fn Explorer(props: &ModelProps) -> Html {
                     <p class="quiet" id="readers">{ sentences::readers() }{ " " }<span>{ sentences::lifetime(model) }</span></p>
                 }
                 <Later><documents::Documents model={model.clone()} /></Later>
+                if address::is_for_manager() {
+                    <super::trash::Trash model={model.clone()} />
+                }
             </div>
             <div class="work">
                 if !address::only_watches() {
                     <button class="skip" onclick={|_| _ = address::focus("to-texts")}>{ "Skip back to the header" }</button>
                     <arrival::Arrival model={model.clone()} />
-                    <versions::Replacing model={model.clone()} />
+                    <versions::Replaced model={model.clone()} />
                     <names::Suggestion model={model.clone()} />
                 }
                 <tables::Incomplete model={model.clone()} />

@@ -15,6 +15,7 @@ mod rename;
 mod result;
 mod selection;
 mod tables;
+mod trash;
 mod undo;
 mod versions;
 

@@ -35,6 +35,7 @@ pub struct Props {
     pub selected: Option<Ids>,
     pub citation: String,
     pub requests: Vec<String>,
+    pub fingerprints: Vec<String>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -125,6 +126,10 @@ pub fn SaveForm(props: &Props) -> Html {
 fn summary(props: &Props, title: String) -> Summary {
     let now = js_sys::Date::now() as u64;
     let selected = props.selected.clone().unwrap_or_default();
+
+    // The texts may have changed while the answer was on show.
+    let current = fingerprint(&props.model, &selected);
+    let outdated = props.fingerprints.iter().find(|of_answer| **of_answer != current).cloned();
     Summary {
         id: format!("{now:014}-{:04x}", (js_sys::Math::random() * 65536.0) as u16),
         title,
@@ -133,7 +138,7 @@ fn summary(props: &Props, title: String) -> Summary {
         query: props.query.clone(),
         selection: props.selection.clone(),
         texts: selected.len(),
-        fingerprint: fingerprint(&props.model, &selected),
+        fingerprint: outdated.unwrap_or(current),
     }
 }
 

@@ -3,7 +3,6 @@
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
 use base::ids::DocumentId;
-use futures_util::future::try_join;
 use node::api::{Reply, Request};
 use node::state_machine::{Document, TextFields};
 use parking_lot::Mutex;
@@ -63,19 +62,19 @@ impl NodeHandle {
 
     /// Has every change that was acknowledged before the call.
     pub(crate) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
-        // The version is read first. If the lists turn out newer, it will never be current again.
-        let version = self.texts_version().await?;
-        if let Some(catalogue) = self.catalogue_cache.get(version) {
+        if let Some(catalogue) = self.catalogue_cache.get(self.texts_version().await?) {
             return Ok(catalogue);
         }
 
-        let (texts, fields) = try_join(self.documents(), self.fields()).await?;
-        let catalogue = Arc::new(Catalogue { version, texts, fields: Arc::new(fields) });
+        let reply = self.request(Request::ListTexts).await?;
+        let catalogue = Arc::new(unpack!(reply, Reply::Texts { version, documents, fields } => {
+            Catalogue { version, texts: documents, fields: Arc::new(fields) }
+        })?);
         self.catalogue_cache.keep(catalogue.clone());
         Ok(catalogue)
     }
 
-    async fn texts_version(&self) -> ServiceResult<u64> {
+    pub(super) async fn texts_version(&self) -> ServiceResult<u64> {
         unpack!(self.request(Request::GetTextsVersion).await?, Reply::TextsVersion(version) => version)
     }
 }

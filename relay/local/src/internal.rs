@@ -1,0 +1,24 @@
+//! Only for wordraft's own crates. Any release may change or remove these items.
+
+use crate::{Fields, Input, NamePattern};
+use base::ids::Hash;
+
+/// Identifies a file on disk without telling its path.
+pub fn source_of(input: &Input) -> Option<String> {
+    // Some network drives have no canonical paths.
+    let path = input.on_disk().filter(|path| path.is_file())?;
+    let path = path.canonicalize().or_else(|_| std::path::absolute(path)).ok()?;
+    Some(Hash::of(path.as_os_str().as_encoded_bytes()).to_string())
+}
+
+/// The fields in the path of an input's text with this name.
+pub fn fields_of(input: &Input, text: &str, pattern: Option<&NamePattern>) -> Fields {
+    let mut fields = input.partition_fields(text);
+    fields.extend(pattern.and_then(|pattern| pattern.fields(input.path_of(text))).unwrap_or_default());
+    fields
+}
+
+/// A pattern in a form that can be parsed again.
+pub fn written(pattern: &NamePattern) -> String {
+    pattern.0.iter().map(|names| names.join(" ")).collect::<Vec<_>>().join("/")
+}

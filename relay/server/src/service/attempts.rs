@@ -1,0 +1,67 @@
+//! A question starts again if it has lost one of its texts, or the stored result that it was reading.
+
+use super::ServiceResult;
+use crate::driver::NodeHandle;
+use base::ids::JobId;
+use node::state_machine::Job;
+use parking_lot::Mutex;
+use std::collections::BTreeSet;
+
+/// Where texts are deleted faster than they can be read, a question fails in the end.
+const ATTEMPTS_MAX: u32 = 20;
+
+/// The jobs of whose results a block could not be read. Questions count their texts again.
+#[derive(Debug, Default)]
+pub struct DamagedResults(Mutex<BTreeSet<JobId>>);
+
+impl DamagedResults {
+    pub(super) fn insert(&self, job: JobId) {
+        self.0.lock().insert(job);
+    }
+
+    pub(super) fn contains(&self, job: JobId) -> bool {
+        self.0.lock().contains(&job)
+    }
+}
+
+/// What the outcome of a question depends on.
+#[derive(PartialEq)]
+struct Basis {
+    texts_version: u64,
+    damaged: BTreeSet<JobId>,
+}
+
+pub(crate) struct Attempts {
+    node: NodeHandle,
+    basis: Basis,
+    made: u32,
+}
+
+impl Attempts {
+    pub async fn begin(node: &NodeHandle) -> ServiceResult<Attempts> {
+        Ok(Attempts { node: node.clone(), basis: node.basis().await?, made: 1 })
+    }
+
+    /// After something was not found: whether another attempt can end differently.
+    pub async fn is_worth_another(&mut self) -> bool {
+        let Ok(basis) = self.node.basis().await else { return false };
+        self.made += 1;
+        std::mem::replace(&mut self.basis, basis) != self.basis && self.made <= ATTEMPTS_MAX
+    }
+}
+
+impl NodeHandle {
+    async fn basis(&self) -> ServiceResult<Basis> {
+        let texts_version = self.texts_version().await?;
+        Ok(Basis { texts_version, damaged: self.damaged_results.0.lock().clone() })
+    }
+
+    /// The jobs whose results a question may reuse.
+    pub(super) async fn intact_jobs(&self) -> ServiceResult<Vec<Job>> {
+        let mut jobs = self.jobs().await?;
+        let mut damaged = self.damaged_results.0.lock();
+        damaged.retain(|id| jobs.iter().any(|job| job.id == *id && stored::result_of(job).is_ok()));
+        jobs.retain(|job| !damaged.contains(&job.id));
+        Ok(jobs)
+    }
+}

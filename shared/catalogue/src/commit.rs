@@ -1,0 +1,312 @@
+//! One atomic change: what it expects of the state, and its steps. Commits are in the log, so the meaning of a step never changes.
+
+use crate::records::{File, Folder, Place, Reading, Round, SourceId, Why};
+use crate::released::is_own_field;
+use crate::texts::digest;
+use crate::{Catalogue, Fields, IndexKey, Texts, TextsMut};
+use base::ids::DocumentId;
+use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Commit {
+    /// All that the planner has read, with a digest of what it found.
+    pub(crate) expected: Vec<(Lookup, u64)>,
+    pub steps: Vec<Step>,
+}
+
+/// A part of the state that a plan can depend on.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Lookup {
+    /// A text with its fields and its source, or its absence.
+    Text(DocumentId),
+    /// Which texts have this key.
+    Indexed(IndexKey),
+    /// Which sources are at this place.
+    Place(Place),
+    File(String),
+    Round(u32),
+    Folder,
+}
+
+/// Add new steps at the end.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Step {
+    /// Replaces all of a text's own fields.
+    Describe {
+        text: DocumentId,
+        fields: Fields,
+    },
+    Rename {
+        text: DocumentId,
+        name: String,
+    },
+    /// Makes `new` the current version of the source of `old`. If it has another source, the two become one.
+    Supersede {
+        old: DocumentId,
+        new: DocumentId,
+    },
+    /// Makes an earlier version a loose source of its own.
+    Separate(DocumentId),
+    /// Records where a text's source is.
+    Place {
+        text: DocumentId,
+        place: Place,
+    },
+    Trash {
+        text: DocumentId,
+        why: Why,
+    },
+    /// Takes a text out of the trash.
+    Recover(DocumentId),
+    /// Erases a text that is in the trash.
+    Erase(DocumentId),
+    KeepTrashFor {
+        days: u16,
+    },
+    Round(Round),
+    Follow(Folder),
+    /// The project's file has this text.
+    PartRead {
+        text: DocumentId,
+        part: String,
+        reading: Reading,
+    },
+    /// The file has no further texts. Those of its earlier readings go to the trash.
+    FileRead(Reading),
+    /// The file's texts go to the trash.
+    FileMissing(String),
+    /// The texts that went to the trash with the file come back.
+    FileReturned(String),
+    /// Files have new paths, all at once. The texts of a file that one of them overwrites go to the trash.
+    FilesMoved(Vec<(String, String)>),
+}
+
+impl Step {
+    /// The texts that it names.
+    pub fn texts(&self) -> Vec<DocumentId> {
+        match self {
+            Step::Supersede { old, new } => vec![*old, *new],
+            Step::Describe { text, .. }
+            | Step::Rename { text, .. }
+            | Step::Separate(text)
+            | Step::Place { text, .. }
+            | Step::Trash { text, .. }
+            | Step::Recover(text)
+            | Step::Erase(text)
+            | Step::PartRead { text, .. } => vec![*text],
+            Step::KeepTrashFor { .. }
+            | Step::Round(_)
+            | Step::Follow(_)
+            | Step::FileRead(_)
+            | Step::FileMissing(_)
+            | Step::FileReturned(_)
+            | Step::FilesMoved(_) => Vec::new(),
+        }
+    }
+
+    /// Whether a contributor may take it, provided that they have added its texts.
+    pub fn is_for_contributors(&self) -> bool {
+        matches!(
+            self,
+            Step::Describe { .. }
+                | Step::Rename { .. }
+                | Step::Supersede { .. }
+                | Step::Separate(_)
+                | Step::Place { place: Place::File(_), .. }
+        )
+    }
+}
+
+impl Catalogue {
+    pub(crate) fn look_up(&self, lookup: &Lookup, texts: &dyn Texts) -> u64 {
+        match lookup {
+            Lookup::Text(id) => digest(&(texts.text(*id), self.entries.get(id), self.source_of(*id))),
+            Lookup::Indexed(key) => digest(&texts.indexed(*key)),
+            Lookup::Place(place) => digest(&self.sources_at(place)),
+            Lookup::File(path) => digest(&self.files.get(path)),
+            Lookup::Round(number) => digest(&self.rounds.get(number)),
+            Lookup::Folder => digest(&self.settings.folder),
+        }
+    }
+
+    /// Whether the commit can be applied. `new` is the text that its command adds first.
+    pub fn admits(&self, commit: &Commit, new: Option<DocumentId>, texts: &dyn Texts) -> bool {
+        let is_expected = |(lookup, found): &(Lookup, u64)| self.look_up(lookup, texts) == *found;
+        let exists = |id: DocumentId| Some(id) == new || texts.text(id).is_some();
+        let is_possible = |step: &Step| {
+            step.texts().into_iter().all(exists)
+                && !self.trashed_by(step).into_iter().any(|text| texts.is_in_use(text))
+        };
+        commit.expected.iter().all(is_expected) && commit.steps.iter().all(is_possible)
+    }
+
+    /// The texts that a step would move to the trash.
+    pub(crate) fn trashed_by(&self, step: &Step) -> Vec<DocumentId> {
+        let mut sources = Vec::new();
+        match step {
+            Step::Trash { text, .. } => return vec![*text],
+            Step::FileMissing(path) => sources = self.sources_in_file(path),
+            Step::FileRead(reading) => {
+                let mark = Some(reading.mark());
+                sources = self.sources_in_file(&reading.path);
+                sources.retain(|source| self.sources[source].seen_in != mark);
+            }
+            Step::FilesMoved(moves) => {
+                for path in overwritten(moves) {
+                    sources.extend(self.sources_in_file(path));
+                }
+            }
+            _ => {}
+        }
+        sources.iter().flat_map(|source| self.live_versions(&self.sources[source])).collect()
+    }
+
+    /// Applies a commit that it [admits](Catalogue::admits).
+    pub fn apply(&mut self, commit: Commit, at: Time, texts: &mut dyn TextsMut) {
+        let mut touched = BTreeSet::new();
+        for step in commit.steps {
+            // A version that is separated leaves these behind.
+            for text in step.texts() {
+                touched.extend(self.versions_of(text));
+            }
+
+            // An earlier step may have erased it.
+            if step.texts().into_iter().all(|text| texts.text(text).is_some()) {
+                touched.extend(self.take_step(step, at, texts));
+            }
+        }
+
+        let sources: BTreeSet<SourceId> =
+            touched.iter().filter_map(|text| Some(self.entries.get(text)?.source)).collect();
+        for source in sources {
+            self.derive_fields(source, texts);
+        }
+    }
+
+    /// Returns the texts that it has changed without naming them.
+    fn take_step(&mut self, step: Step, at: Time, texts: &mut dyn TextsMut) -> Vec<DocumentId> {
+        let trashed = self.trashed_by(&step);
+        let mut trash = |catalogue: &mut Catalogue, why: Why| {
+            for text in &trashed {
+                catalogue.put_in_trash(*text, why, at, texts);
+            }
+        };
+
+        match step {
+            Step::Describe { text, fields } => self.describe(text, fields, texts),
+            Step::Rename { text, name } => texts.rename(text, &name),
+            Step::Supersede { old, new } => self.supersede(old, new),
+            Step::Separate(text) => self.separate(text),
+            Step::Place { text, place } => {
+                let source = self.enter(text);
+                self.set_place(source, place);
+            }
+            Step::Trash { why, .. } => trash(self, why),
+            Step::Recover(text) => {
+                self.take_from_trash(text, texts);
+                return vec![text];
+            }
+            Step::Erase(text) => self.erase(text, texts),
+            Step::KeepTrashFor { days } => self.settings.trash_days = days,
+            Step::Round(round) => self.rounds.insert(round.number, round),
+            Step::Follow(folder) => self.settings.folder = Some(folder),
+            Step::PartRead { text, part, reading } => self.read_part(text, part, reading),
+            Step::FileRead(reading) => {
+                trash(self, Why::LeftFile);
+                if let Some(file) = self.files.get_mut(&reading.path) {
+                    *file = File { is_complete: true, ..file_of(&reading) };
+                }
+            }
+            Step::FileMissing(path) => {
+                trash(self, Why::FileMissing);
+                if let Some(file) = self.files.get_mut(&path) {
+                    file.is_missing = true;
+                }
+            }
+            Step::FileReturned(path) => return self.return_file(&path, texts),
+            Step::FilesMoved(moves) => {
+                trash(self, Why::Overwritten);
+                self.move_files(&moves);
+            }
+        }
+        trashed
+    }
+
+    fn describe(&mut self, text: DocumentId, fields: Fields, texts: &mut dyn TextsMut) {
+        let mut values = texts.text(text).map(|text| text.values.clone()).unwrap_or_default();
+        values.retain(|name, _| !is_own_field(name));
+        let origins = &mut self.entry_mut(text).origins;
+        origins.clear();
+
+        for (name, field) in fields.into_iter().filter(|(name, _)| is_own_field(name)) {
+            origins.insert(name.clone(), field.origin);
+            values.insert(name, field.value);
+        }
+        texts.set_values(text, values);
+    }
+
+    fn read_part(&mut self, text: DocumentId, part: String, reading: Reading) {
+        let source = self.enter(text);
+        self.set_place(source, Place::Project { path: reading.path.clone(), part });
+        self.source_mut(source).seen_in = Some(reading.mark());
+        self.files.insert(reading.path.clone(), file_of(&reading));
+    }
+
+    fn return_file(&mut self, path: &str, texts: &mut dyn TextsMut) -> Vec<DocumentId> {
+        if let Some(file) = self.files.get_mut(&path.to_owned()) {
+            file.is_missing = false;
+        }
+
+        let sources = self.sources_in_file(path);
+        let mut returning: Vec<DocumentId> =
+            sources.iter().flat_map(|source| self.sources[source].versions.clone()).collect();
+        returning.retain(|text| self.why_trashed(*text) == Some(Why::FileMissing));
+        for text in &returning {
+            self.take_from_trash(*text, texts);
+        }
+        returning
+    }
+
+    fn move_files(&mut self, moves: &[(String, String)]) {
+        for path in overwritten(moves) {
+            for source in self.sources_in_file(path) {
+                self.set_place(source, Place::Loose);
+            }
+        }
+
+        // All leave before any arrives, since files can swap their names.
+        let mut arrivals = Vec::new();
+        for (from, to) in moves {
+            if let Some(file) = self.files.remove(from) {
+                arrivals.push((to, file, self.sources_in_file(from)));
+            }
+        }
+        for (path, file, sources) in arrivals {
+            // The names of its texts, and the fields that are read from them, come with the next reading.
+            self.files.insert(path.clone(), File { is_complete: false, options: None, ..file });
+            for source in sources {
+                if let Place::Project { part, .. } = self.sources[&source].place.clone() {
+                    self.swap_place(source, Place::Project { path: path.clone(), part });
+                }
+            }
+        }
+    }
+}
+
+/// A file whose reading has begun.
+fn file_of(reading: &Reading) -> File {
+    File {
+        content: Some(reading.content),
+        options: Some(reading.options),
+        is_complete: false,
+        is_missing: false,
+    }
+}
+
+/// The paths at which a file arrives, and from which none leaves.
+fn overwritten(moves: &[(String, String)]) -> Vec<&str> {
+    let left: BTreeSet<&str> = moves.iter().map(|(from, _)| from.as_str()).collect();
+    moves.iter().map(|(_, to)| to.as_str()).filter(|to| !left.contains(to)).collect()
+}

@@ -1,0 +1,150 @@
+//! What clients ask for, and what they are told.
+
+use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
+use crate::{Fields, ROUNDS_MAX, Text};
+use base::ids::{DocumentId, Hash, NodeId};
+use serde::{Deserialize, Serialize};
+
+/// Which texts a client may change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Rights {
+    /// It manages the room.
+    All,
+    /// Those that it has added. `None`: it has not proven who it is.
+    Own(Option<NodeId>),
+}
+
+impl Rights {
+    pub(crate) fn cover(self, text: &Text<'_>) -> bool {
+        self.cover_member(text.by.map(|by| by.id))
+    }
+
+    /// Whether they allow changes to what this member has added.
+    pub fn cover_member(self, member: Option<NodeId>) -> bool {
+        match self {
+            Rights::All => true,
+            Rights::Own(me) => me.is_some() && me == member,
+        }
+    }
+}
+
+/// What a client knows of a text that it uploads.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Upload {
+    pub placement: Placement,
+    /// An empty value keeps a field from being passed on.
+    pub fields: Fields,
+    /// An archive is often an old copy of the room's texts, so its texts never undo a correction.
+    pub is_from_archive: bool,
+}
+
+impl Upload {
+    pub fn new(placement: Placement, fields: Fields) -> Upload {
+        Upload { placement, fields, is_from_archive: false }
+    }
+}
+
+/// Which text an upload replaces.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Placement {
+    /// None. It always gets its own id. `file` is the digest of its absolute path.
+    New { file: Option<Hash> },
+    /// Those of its name or its file, unless they may be someone else's.
+    Namesake { file: Option<Hash> },
+    /// Only that of the same file, and not if the typed fields contradict its own.
+    SameFile(Hash),
+    /// That at the same place in the project.
+    Project { reading: Reading, part: String },
+    /// The pupil's earlier one.
+    HandIn { round: u32, pupil: Pupil },
+}
+
+/// A change that adds no text. A list has at most [`BATCH_MAX`](crate::BATCH_MAX) items, except that of moves.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Edit {
+    /// Lets texts replace their namesakes, or restores earlier versions.
+    MakeCurrent(Vec<DocumentId>),
+    /// Lets earlier versions count as texts of their own.
+    Separate(Vec<DocumentId>),
+    /// Takes texts out of the trash, with the versions that went there with them.
+    Recover(Vec<DocumentId>),
+    /// Erases texts that are in the trash.
+    Erase(Vec<DocumentId>),
+    KeepTrashFor {
+        days: u16,
+    },
+    OpenRound {
+        name: String,
+        key: RoundKey,
+    },
+    SetRound {
+        number: u32,
+        state: RoundState,
+    },
+    /// Makes the room the project of a folder.
+    Follow(Folder),
+    /// Old and new paths of the project's files.
+    MoveFiles(Vec<(String, String)>),
+    MissFiles(Vec<String>),
+    ReturnFiles(Vec<String>),
+    /// Stored texts, such as the rows of a table, belong to a file of the project.
+    Adopt {
+        reading: Reading,
+        texts: Vec<DocumentId>,
+    },
+    /// All texts of the file have been uploaded or adopted.
+    FinishFile(Reading),
+}
+
+/// What a commit does.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Report {
+    /// The text that stands for an upload, and what became of that.
+    pub upload: Option<(DocumentId, Fate)>,
+    /// Texts that have become earlier versions.
+    pub replaced: Vec<DocumentId>,
+    /// Texts that may be earlier versions, and still count: that is uncertain, or the client may not change them.
+    pub kept: Vec<DocumentId>,
+    /// The names of fields that were passed on although nobody is known to have typed them.
+    pub guessed_fields: Vec<String>,
+    /// The names of fields that stay with the earlier version, because the new one has too many.
+    pub fields_left_behind: Vec<String>,
+    /// The number of texts that went to the trash.
+    pub trashed: usize,
+    pub recovered: Vec<DocumentId>,
+    pub erased: Vec<DocumentId>,
+    /// The round that was opened or changed.
+    pub round: Option<Round>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Fate {
+    Added,
+    /// The room had this text already, which keeps its id.
+    Unchanged,
+}
+
+/// Why nothing was changed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    #[error("there is no text with the id {0}")]
+    NoText(DocumentId),
+    #[error("the trash has no text with the id {0}")]
+    NotInTrash(DocumentId),
+    #[error("this link does not allow that")]
+    NotPermitted,
+    #[error("a running count reads the text {0}")]
+    InUse(DocumentId),
+    #[error("there is no such round")]
+    NoRound,
+    #[error("this round is closed")]
+    RoundClosed,
+    #[error("there is a round called \"{0}\"")]
+    RoundExists(String),
+    #[error("a room has at most {ROUNDS_MAX} rounds")]
+    TooManyRounds,
+    #[error("this room follows another folder")]
+    OtherFolder,
+    #[error("the trash can be kept for at most {} days", crate::TRASH_DAYS_MAX)]
+    PeriodTooLong,
+}

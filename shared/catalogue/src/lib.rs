@@ -1,0 +1,54 @@
+//! What a room's texts are: their sources and versions, the origins of their fields, rounds of hand-ins, and the trash.
+//! See `docs/decisions/0017-sources-and-versions.md`.
+//!
+//! A change takes three steps:
+//!
+//! 1. A client asks for an [`Edit`], or describes an [`Upload`].
+//! 2. Its node's [`Planner`] turns that into one [`Commit`] and a [`Report`].
+//! 3. Every member applies the commit, unless something that the planner has read has changed since. The node then plans again.
+//!
+//! Only the planner guesses. It may change with any release, whereas applying a commit is part of the log's format.
+//!
+//! The crate knows nothing of blocks, jobs or Raft. The state machine keeps the texts themselves, and lends them as [`Texts`].
+
+mod commit;
+mod edit;
+mod fields;
+mod plan;
+pub mod project;
+mod query;
+mod records;
+pub mod released;
+mod state;
+mod table;
+#[cfg(test)]
+mod tests;
+mod texts;
+
+pub use commit::{Commit, Step};
+pub use edit::{Edit, Fate, Placement, Refusal, Report, Rights, Upload};
+pub use fields::{Field, Fields, Origin, Values};
+pub use plan::{Plan, Planner};
+pub use query::{Answer, HandIn, Query, TrashPage, TrashedText};
+pub use records::{
+    Entry, File, Folder, Place, Pupil, Reading, Round, RoundKey, RoundState, Source, SourceId, Why,
+};
+pub use state::{Catalogue, Settings};
+pub use table::Table;
+pub use texts::{IndexKey, Person, Text, Texts, TextsMut};
+
+/// The fields of one text.
+pub const FIELDS_MAX: usize = 32;
+
+/// The rounds of one room.
+pub const ROUNDS_MAX: u32 = 200;
+
+/// How long a new room keeps its trash.
+pub const TRASH_DAYS_DEFAULT: u16 = 30;
+pub const TRASH_DAYS_MAX: u16 = 3650;
+
+/// The earlier versions of a project's file. Programs that save every few seconds would otherwise fill the room.
+pub const EARLIER_VERSIONS_MAX: usize = 5;
+
+/// The texts or files in one edit, in one answer, or in one step of a conversion or an expiry. It keeps commands small and quick.
+pub const BATCH_MAX: usize = 256;

@@ -1,0 +1,286 @@
+//! Decides which texts a new one replaces. If in doubt, both count, nothing is passed on, and the report says so.
+
+use super::{Candidate, Planner};
+use crate::fields::{Inheritance, contradict, named};
+use crate::records::Place;
+use crate::released::{AUTHOR, is_named_after_field, is_of_table};
+use crate::{Fields, IndexKey, Origin, Refusal, Step, Text};
+use base::ids::{DocumentId, Hash};
+use base::paths::are_alike;
+
+/// The methods that place a candidate return the text that stands for it.
+impl<'a> Planner<'a> {
+    pub(super) fn add_alone(&mut self, new: &Candidate<'a>, file: Option<Hash>) -> DocumentId {
+        let stands = self.replace(new, Vec::new());
+        self.record_file(stands, file);
+        stands
+    }
+
+    pub(super) fn replace_namesakes(
+        &mut self,
+        new: &Candidate<'a>,
+        file: Option<Hash>,
+        is_from_archive: bool,
+    ) -> DocumentId {
+        if is_from_archive && let Some(known) = self.earlier_copy(new) {
+            return known;
+        }
+
+        let mut rivals = self.rivals(new, file);
+        if is_from_archive {
+            self.spare_namesakes(new, &mut rivals);
+        }
+        let stands = self.replace_if_certain(new, rivals);
+        self.record_file(stands, file);
+        stands
+    }
+
+    pub(super) fn replace_file(
+        &mut self,
+        new: &Candidate<'a>,
+        file: Hash,
+        is_from_archive: bool,
+    ) -> DocumentId {
+        if is_from_archive && let Some(known) = self.earlier_copy(new) {
+            return known;
+        }
+
+        // The file of a loose text is not known, so it is taken for this one, once.
+        let given = typed(&new.fields);
+        let is_same_file = |old: &Text<'_>, planner: &Planner<'_>| {
+            let place = planner.catalogue.place_of(old.id);
+            (*place == Place::Loose || *place == Place::File(file))
+                && !contradict(&given, &planner.catalogue.fields_of(old))
+        };
+        let (mut rivals, others): (Vec<Text<'a>>, Vec<Text<'a>>) =
+            self.rivals(new, Some(file)).into_iter().partition(|old| is_same_file(old, self));
+
+        // Reports of several days share their file. Nothing says which of them is corrected.
+        let fields: Vec<Fields> = rivals.iter().map(|old| typed(&self.catalogue.fields_of(old))).collect();
+        let mut kept = others;
+        if fields.iter().any(|one| fields.iter().any(|other| contradict(one, other))) {
+            kept.extend(rivals.extract_if(.., |old| old.content != new.text.content));
+        }
+
+        if is_from_archive {
+            self.spare_namesakes(new, &mut rivals);
+        }
+
+        // The same content from another folder would count once in any case.
+        if rivals.is_empty() {
+            let mut copies = self.copies(new);
+            copies.retain(|copy| self.catalogue.is_current(copy.id) && self.rights.cover(copy));
+            rivals.extend(copies.first());
+        }
+
+        let stands = self.replace_if_certain(new, rivals);
+        if stands == new.text.id {
+            self.report.kept.extend(kept.iter().map(|old| old.id));
+        }
+        self.record_file(stands, Some(file));
+        stands
+    }
+
+    /// An archive can have several texts of one name, so one of them does not replace several.
+    fn spare_namesakes(&mut self, new: &Candidate<'a>, rivals: &mut Vec<Text<'a>>) {
+        if rivals.iter().any(|old| old.content != rivals[0].content) {
+            let others: Vec<Text<'a>> =
+                rivals.extract_if(.., |old| old.content != new.text.content).collect();
+            if rivals.is_empty() {
+                self.report.kept.extend(others.iter().map(|old| old.id));
+            }
+        }
+    }
+
+    /// An unchanged text stays with the file that it came from first.
+    fn record_file(&mut self, text: DocumentId, file: Option<Hash>) {
+        let belongs_elsewhere =
+            |id: &DocumentId| matches!(self.catalogue.place_of(*id), Place::Project { .. });
+        if let Some(file) = file
+            && *self.catalogue.place_of(text) == Place::Loose
+            && !self.report.replaced.iter().any(belongs_elsewhere)
+        {
+            self.steps.push(Step::Place { text, place: Place::File(file) });
+        }
+    }
+
+    /// The current texts of the candidate's name or file that it could be a version of.
+    fn rivals(&mut self, new: &Candidate<'a>, file: Option<Hash>) -> Vec<Text<'a>> {
+        let mut rivals = self.indexed(IndexKey::of_name(new.text.name), new);
+        rivals.retain(|old| old.name == new.text.name);
+        if let Some(file) = file {
+            rivals.extend(
+                self.at_place(Place::File(file), new).into_iter().filter(|old| old.name != new.text.name),
+            );
+        }
+
+        // Only its pupil replaces a hand-in.
+        rivals.retain(|old| {
+            self.catalogue.is_current(old.id)
+                && !self.is_row(old)
+                && !matches!(self.catalogue.place_of(old.id), Place::HandIn { .. })
+                && may_have_one_author(new, old)
+        });
+        rivals
+    }
+
+    /// Rows are replaced with their table. Only a text that an earlier release has stored can be one without saying so.
+    fn is_row(&self, text: &Text<'_>) -> bool {
+        let is_unknown = !self.catalogue.entries.contains_key(&text.id);
+        is_of_table(text.name, text.values) || is_unknown && is_named_after_field(text.name, text.values)
+    }
+
+    /// The texts with the candidate's content and name, unless their fields show them to be someone else's.
+    fn copies(&mut self, new: &Candidate<'a>) -> Vec<Text<'a>> {
+        let given = typed(&new.fields);
+        let mut copies = self.indexed(IndexKey::of_copy(new.text.name, new.text.content), new);
+        copies.retain(|old| {
+            old.content == new.text.content
+                && are_alike(old.name, new.text.name)
+                && !self.is_row(old)
+                && may_have_one_author(new, old)
+                && !contradict(&given, &self.catalogue.fields_of(old))
+        });
+        copies
+    }
+
+    /// A stored text that the candidate only repeats, and that has been corrected since or was handed in.
+    fn earlier_copy(&mut self, new: &Candidate<'a>) -> Option<DocumentId> {
+        let is_settled = |old: &Text<'_>, planner: &Planner<'_>| {
+            !planner.catalogue.is_current(old.id)
+                || matches!(planner.catalogue.place_of(old.id), Place::HandIn { .. })
+        };
+        let copies = if new.is_stored { Vec::new() } else { self.copies(new) };
+        copies.iter().find(|old| is_settled(old, self) && self.rights.cover(old)).map(|old| old.id)
+    }
+
+    fn replace_if_certain(&mut self, new: &Candidate<'a>, mut rivals: Vec<Text<'a>>) -> DocumentId {
+        // Nothing says whose essay this one replaces.
+        let mut authors = rivals.iter().filter_map(|old| named(old.values, AUTHOR));
+        let has_several_authors = authors.next().is_some_and(|first| authors.any(|other| other != first));
+
+        for old in rivals.extract_if(.., |old| has_several_authors || !self.rights.cover(old)) {
+            if old.content != new.text.content {
+                self.report.kept.push(old.id);
+            }
+        }
+        self.replace(new, rivals)
+    }
+
+    /// Outside projects, a field that was read from a name holds for as long as the name does, or until it is read again.
+    pub(super) fn replace(&mut self, new: &Candidate<'a>, rivals: Vec<Text<'a>>) -> DocumentId {
+        let is_read_again = new.fields.values().any(|field| field.origin == Origin::Read);
+        let has_same_name = rivals.iter().all(|old| are_alike(old.name, new.text.name));
+        let inheritance =
+            Inheritance { keeps_read: has_same_name && !is_read_again, unknown_is_correction: false };
+        self.replace_with(new, rivals, inheritance)
+    }
+
+    /// Makes the candidate the current version of all its `rivals`, unless one of them is equal to it.
+    pub(super) fn replace_with(
+        &mut self,
+        new: &Candidate<'a>,
+        mut rivals: Vec<Text<'a>>,
+        inheritance: Inheritance,
+    ) -> DocumentId {
+        rivals.sort_by_key(|old| (old.added_at, old.id));
+        let copy = rivals.iter().find(|old| old.content == new.text.content).copied();
+        let current = copy.unwrap_or(new.text);
+        rivals.retain(|old| old.content != new.text.content);
+
+        // A client that has stored a copy knows its id, and may delete it again. It stays a text of its own.
+        let stands = if new.is_stored { new.text } else { current };
+        let ancestor = if stands.id == new.text.id { rivals.last().or(copy.as_ref()) } else { copy.as_ref() };
+        let earlier = ancestor.map(|old| self.catalogue.fields_of(old)).unwrap_or_default();
+        let heir = inheritance.apply(&new.fields, &earlier);
+        if heir.fields != self.catalogue.fields_of(&stands) {
+            self.steps.push(Step::Describe { text: stands.id, fields: heir.fields });
+        }
+        if stands.id == new.text.id {
+            self.report.guessed_fields.extend(heir.guessed);
+            self.report.fields_left_behind.extend(heir.left_behind);
+        }
+
+        // Each comes before the versions that its successor has so far, so the newest is first.
+        for old in rivals.iter().rev() {
+            self.steps.push(Step::Supersede { old: old.id, new: current.id });
+        }
+        self.report.replaced.extend(rivals.iter().map(|old| old.id));
+        stands.id
+    }
+
+    /// A text that the client has named.
+    fn own_text(&mut self, id: DocumentId) -> Result<Text<'a>, Refusal> {
+        let text =
+            self.text(id).filter(|_| self.catalogue.why_trashed(id).is_none()).ok_or(Refusal::NoText(id))?;
+        if self.rights.cover(&text) { Ok(text) } else { Err(Refusal::NotPermitted) }
+    }
+
+    pub(super) fn make_current(&mut self, ids: &[DocumentId]) -> Result<(), Refusal> {
+        for id in ids {
+            let text = self.own_text(*id)?;
+            let is_handed_in = matches!(self.catalogue.place_of(*id), Place::HandIn { .. });
+            if !self.catalogue.is_current(*id) {
+                self.restore(text);
+            } else if !text.is_temporary && !self.is_row(&text) && !is_handed_in {
+                let new = Candidate { text, fields: self.catalogue.fields_of(&text), is_stored: true };
+                let mut rivals = self.rivals(&new, None);
+                rivals.retain(|old| !ids.contains(&old.id) && !self.report.replaced.contains(&old.id));
+                self.replace_if_certain(&new, rivals);
+            }
+        }
+        Ok(())
+    }
+
+    fn restore(&mut self, text: Text<'a>) {
+        let Some(current) = self.catalogue.versions_of(text.id).pop().and_then(|id| self.text(id)) else {
+            return;
+        };
+        if !self.rights.cover(&current) {
+            self.report.kept.push(current.id);
+            self.steps.push(Step::Separate(text.id));
+            return;
+        }
+
+        // A copy of the current version would go on counting.
+        let counted =
+            Candidate { text: current, fields: self.catalogue.fields_of(&current), is_stored: true };
+        let mut retired = self.rivals(&counted, None);
+        retired.retain(|copy| copy.content == current.content && self.rights.cover(copy));
+        retired.push(current);
+        for old in retired {
+            self.steps.push(Step::Supersede { old: old.id, new: text.id });
+            self.report.replaced.push(old.id);
+        }
+    }
+
+    pub(super) fn separate(&mut self, ids: &[DocumentId]) -> Result<(), Refusal> {
+        for id in ids {
+            self.own_text(*id)?;
+            self.steps.push(Step::Separate(*id));
+        }
+        Ok(())
+    }
+}
+
+/// Those that do not merely repeat a name or an option.
+fn typed(fields: &Fields) -> Fields {
+    let mut typed = fields.clone();
+    typed.retain(|_, field| field.origin != Origin::Read);
+    typed
+}
+
+/// An essay that its author has added is replaced only in that name, or by the same member.
+fn may_have_one_author(new: &Candidate<'_>, old: &Text<'_>) -> bool {
+    // Members with the same name get a suffix.
+    let has_added = |text: &Text<'_>, author: &str| text.by.is_some_and(|by| by.name.starts_with(author));
+    let is_same_member = new.text.by.map(|by| by.id) == old.by.map(|by| by.id);
+
+    let new_author = named(&new.fields, AUTHOR).map(|field| &field.value).filter(|author| !author.is_empty());
+    match (new_author, named(old.values, AUTHOR)) {
+        (Some(one), Some(other)) => one == other,
+        (Some(author), None) => is_same_member || !has_added(&new.text, author),
+        (None, Some(author)) => is_same_member || !has_added(old, author),
+        (None, None) => true,
+    }
+}

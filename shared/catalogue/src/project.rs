@@ -1,0 +1,172 @@
+//! Compares the listing of a project's folder with the catalogue. See `docs/decisions/0019-projects.md`.
+
+use crate::records::{File, Reading};
+use crate::{BATCH_MAX, Edit};
+use base::ids::Hash;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a look at the folder has found.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Listing {
+    /// By their paths.
+    pub files: BTreeMap<String, Seen>,
+    /// The paths of the folders that could not be listed, each with a slash at its end.
+    pub closed_folders: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Seen {
+    /// The digest of its bytes.
+    Content(Hash),
+    /// It is being written, locked, damaged, or only in the cloud. Its texts stay as they are.
+    Unavailable,
+}
+
+/// What it takes to make the room equal to the folder, in this order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Difference {
+    /// Old and new paths.
+    pub moved: Vec<(String, String)>,
+    pub missing: Vec<String>,
+    pub returned: Vec<String>,
+    /// The files to upload. Each is followed by [`Edit::FinishFile`].
+    pub unread: Vec<Reading>,
+}
+
+impl Listing {
+    fn get(&self, path: &str) -> Option<Seen> {
+        let is_hidden = self.closed_folders.iter().any(|folder| path.starts_with(folder));
+        if is_hidden { Some(Seen::Unavailable) } else { self.files.get(path).copied() }
+    }
+
+    /// A drive that is not mounted looks like an empty folder, so nothing may follow from that.
+    pub fn seems_unplugged(&self, known: &BTreeMap<String, File>) -> bool {
+        self.files.is_empty() && known.values().any(|file| !file.is_missing)
+    }
+
+    /// `known` are the room's files, and `options` is the digest of those with which files are read. Paths that are equal once they are
+    /// `normalised` are one file, as after a copy from a Mac.
+    pub fn compare(
+        &self,
+        known: &BTreeMap<String, File>,
+        options: Hash,
+        normalised: &dyn Fn(&str) -> String,
+    ) -> Difference {
+        if self.seems_unplugged(known) {
+            return Difference::default();
+        }
+
+        let mut moved = self.moves(known);
+        self.add_respellings(known, normalised, &mut moved);
+        let mut files = known.clone();
+        for (from, _) in &moved {
+            files.remove(from);
+        }
+        for (from, to) in &moved {
+            files.insert(to.clone(), File { is_complete: false, ..known[from] });
+        }
+
+        let mut difference = Difference { moved, ..Difference::default() };
+        for (path, file) in &files {
+            match self.get(path) {
+                None if !file.is_missing => difference.missing.push(path.clone()),
+                Some(Seen::Content(_)) if file.is_missing => difference.returned.push(path.clone()),
+                _ => {}
+            }
+        }
+        for (path, seen) in &self.files {
+            let Seen::Content(content) = *seen else { continue };
+            let is_read = |file: &File| {
+                file.is_complete && file.content == Some(content) && file.options == Some(options)
+            };
+            if !files.get(path).is_some_and(is_read) {
+                difference.unread.push(Reading { path: path.clone(), content, options });
+            }
+        }
+        difference
+    }
+
+    fn add_respellings(
+        &self,
+        known: &BTreeMap<String, File>,
+        normalised: &dyn Fn(&str) -> String,
+        moves: &mut Vec<(String, String)>,
+    ) {
+        let moving: BTreeSet<String> =
+            moves.iter().flat_map(|(from, to)| [from.clone(), to.clone()]).collect();
+        let gone = known.keys().filter(|path| self.get(path).is_none() && !moving.contains(*path));
+        let mut gone: BTreeMap<String, &String> = gone.map(|path| (normalised(path), path)).collect();
+        for path in self.files.keys().filter(|path| !known.contains_key(*path) && !moving.contains(*path)) {
+            moves.extend(gone.remove(&normalised(path)).map(|from| (from.clone(), path.clone())));
+        }
+    }
+
+    /// A file has moved if its content has left exactly one path, and has arrived at exactly one. Anything else would be a guess.
+    fn moves(&self, known: &BTreeMap<String, File>) -> Vec<(String, String)> {
+        let mut left = BTreeMap::<Hash, Vec<&String>>::new();
+        for (path, file) in known {
+            let Some(content) = file.content else { continue };
+            if self.get(path).is_none_or(|seen| seen != Seen::Unavailable && seen != Seen::Content(content)) {
+                left.entry(content).or_default().push(path);
+            }
+        }
+
+        let mut arrived = BTreeMap::<Hash, Vec<&String>>::new();
+        for (path, seen) in &self.files {
+            if let Seen::Content(content) = *seen
+                && known.get(path).is_none_or(|file| file.content != Some(content))
+            {
+                arrived.entry(content).or_default().push(path);
+            }
+        }
+
+        let mut moves = Vec::new();
+        for (content, from) in left {
+            let (&[from], Some(&[to])) = (from.as_slice(), arrived.get(&content).map(Vec::as_slice)) else {
+                continue;
+            };
+            // A file that was deleted earlier does not overwrite one that counts. That one has been edited.
+            let is_edit = known[from].is_missing && known.get(to).is_some_and(|file| !file.is_missing);
+            if !is_edit {
+                moves.push((from.clone(), to.clone()));
+            }
+        }
+        moves
+    }
+}
+
+impl Difference {
+    /// The edits that come before the uploads.
+    pub fn edits(&self) -> Vec<Edit> {
+        let mut edits: Vec<Edit> = self.moves_in_batches().into_iter().map(Edit::MoveFiles).collect();
+        edits.extend(self.missing.chunks(BATCH_MAX).map(|paths| Edit::MissFiles(paths.to_vec())));
+        edits.extend(self.returned.chunks(BATCH_MAX).map(|paths| Edit::ReturnFiles(paths.to_vec())));
+        edits
+    }
+
+    /// Moves that share a path stay together, or one would overwrite a file that is about to leave.
+    fn moves_in_batches(&self) -> Vec<Vec<(String, String)>> {
+        let mut by_origin: BTreeMap<&String, &String> =
+            self.moved.iter().map(|(from, to)| (from, to)).collect();
+        let origins: BTreeMap<&String, &String> = self.moved.iter().map(|(from, to)| (to, from)).collect();
+
+        let mut batches: Vec<Vec<(String, String)>> = Vec::new();
+        while let Some((&first, _)) = by_origin.first_key_value() {
+            let mut chain = Vec::new();
+            let mut paths = vec![first];
+            while let Some(from) = paths.pop() {
+                if let Some(to) = by_origin.remove(from) {
+                    chain.push((from.clone(), to.clone()));
+                    paths.push(to);
+                    paths.extend(origins.get(from));
+                }
+            }
+
+            match batches.last_mut() {
+                Some(batch) if batch.len() + chain.len() <= BATCH_MAX => batch.append(&mut chain),
+                _ => batches.push(chain),
+            }
+        }
+        batches
+    }
+}

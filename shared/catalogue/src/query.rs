@@ -1,0 +1,148 @@
+//! What clients can read of the catalogue, beyond the lists of texts and fields.
+
+use crate::fields::named;
+use crate::records::{File, Folder, Place, Pupil, Round, Why};
+use crate::released::AUTHOR;
+use crate::{BATCH_MAX, Catalogue, Texts};
+use base::ids::DocumentId;
+use base::time::Time;
+use serde::{Deserialize, Serialize};
+use std::ops::Bound;
+
+/// Files are small, and a project lists all of them for each comparison.
+const FILES_PER_PAGE: usize = 16 * BATCH_MAX;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Query {
+    /// A page of the trash, newest first. It continues after a [`TrashedText`]'s `since` and `id`.
+    Trash {
+        after: Option<(Time, DocumentId)>,
+    },
+    Rounds,
+    /// The current texts of a round.
+    HandIns {
+        round: u32,
+    },
+    /// A page of the project's files, by their paths.
+    Files {
+        after: Option<String>,
+    },
+    /// The current texts of one of these files.
+    TextsOfFile(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Answer {
+    Trash(TrashPage),
+    /// By their numbers.
+    Rounds(Vec<Round>),
+    HandIns(Vec<HandIn>),
+    Files {
+        folder: Option<Folder>,
+        files: Vec<(String, File)>,
+        has_more: bool,
+    },
+    Texts(Vec<DocumentId>),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TrashPage {
+    /// How long texts stay.
+    pub days: u16,
+    /// The number of texts on all pages.
+    pub total: usize,
+    pub texts: Vec<TrashedText>,
+    pub has_more: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TrashedText {
+    pub id: DocumentId,
+    pub name: String,
+    pub bytes: u64,
+    pub added_at: Time,
+    pub since: Time,
+    pub why: Why,
+    /// Whether its source has a later version.
+    pub is_earlier_version: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct HandIn {
+    pub id: DocumentId,
+    pub name: String,
+    pub added_at: Time,
+    pub pupil: Pupil,
+    /// The name that the pupil typed, unless a teacher has corrected it.
+    pub author: String,
+}
+
+impl Catalogue {
+    pub fn answer(&self, query: &Query, texts: &dyn Texts) -> Answer {
+        match query {
+            Query::Trash { after } => Answer::Trash(self.trash_page(*after, texts)),
+            Query::Rounds => Answer::Rounds(self.rounds.values().cloned().collect()),
+            Query::HandIns { round } => Answer::HandIns(self.hand_ins(*round, texts)),
+            Query::Files { after } => {
+                let start = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+                let mut later = self.files.range::<String, _>((start, Bound::Unbounded));
+                let files =
+                    later.by_ref().take(FILES_PER_PAGE).map(|(path, file)| (path.clone(), *file)).collect();
+                Answer::Files {
+                    folder: self.settings.folder.clone(),
+                    files,
+                    has_more: later.next().is_some(),
+                }
+            }
+            Query::TextsOfFile(path) => {
+                let sources = self.sources_in_file(path).into_iter();
+                Answer::Texts(
+                    sources.filter_map(|source| self.live_versions(&self.sources[&source]).pop()).collect(),
+                )
+            }
+        }
+    }
+
+    fn trash_page(&self, after: Option<(Time, DocumentId)>, texts: &dyn Texts) -> TrashPage {
+        let mut older =
+            self.trash.range((Bound::Unbounded, after.map_or(Bound::Unbounded, Bound::Excluded))).rev();
+        let describe = |&(since, id): &(Time, DocumentId)| {
+            let text = texts.text(id)?;
+            Some(TrashedText {
+                id,
+                name: text.name.to_owned(),
+                bytes: text.bytes,
+                added_at: text.added_at,
+                since,
+                why: self.why_trashed(id)?,
+                is_earlier_version: self.source_of(id)?.versions.last() != Some(&id),
+            })
+        };
+
+        let page = older.by_ref().take(BATCH_MAX).filter_map(describe).collect();
+        TrashPage {
+            days: self.settings.trash_days,
+            total: self.trash.len(),
+            texts: page,
+            has_more: older.next().is_some(),
+        }
+    }
+
+    fn hand_ins(&self, round: u32, texts: &dyn Texts) -> Vec<HandIn> {
+        let mut hand_ins = Vec::new();
+        for source in self.sources_in_round(round) {
+            let source = &self.sources[&source];
+            let current = self.live_versions(source).pop().and_then(|id| texts.text(id));
+            if let (Some(text), Place::HandIn { pupil, .. }) = (current, &source.place) {
+                hand_ins.push(HandIn {
+                    id: text.id,
+                    name: text.name.to_owned(),
+                    added_at: text.added_at,
+                    pupil: pupil.clone(),
+                    author: named(text.values, AUTHOR).cloned().unwrap_or_default(),
+                });
+            }
+        }
+        hand_ins
+    }
+}

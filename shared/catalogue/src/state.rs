@@ -1,0 +1,300 @@
+//! The catalogue's tables, and the operations that keep them consistent with each other and with the texts.
+
+use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
+use crate::released::{self, Conversion};
+use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
+use base::ids::DocumentId;
+use base::time::{Duration, Time};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The tables are public so that they can be hashed and encoded in slices. Only this crate can change them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Catalogue {
+    pub entries: Table<DocumentId, Entry>,
+    pub sources: Table<SourceId, Source>,
+    /// By their paths.
+    pub files: Table<String, File>,
+    /// By their numbers.
+    pub rounds: Table<u32, Round>,
+    pub(crate) settings: Settings,
+    /// The sources that are not loose.
+    #[serde(skip)]
+    places: BTreeSet<(Place, SourceId)>,
+    /// Oldest first.
+    #[serde(skip)]
+    pub(crate) trash: BTreeSet<(Time, DocumentId)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Settings {
+    pub(crate) conversion: Conversion,
+    last_source: SourceId,
+    pub(crate) trash_days: u16,
+    pub(crate) folder: Option<Folder>,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            conversion: Conversion::After(None),
+            last_source: SourceId::default(),
+            trash_days: TRASH_DAYS_DEFAULT,
+            folder: None,
+        }
+    }
+}
+
+impl Catalogue {
+    /// Must be called after decoding.
+    pub fn rebuild_indexes(&mut self) {
+        for (id, source) in self.sources.iter().filter(|(_, source)| source.place != Place::Loose) {
+            self.places.insert((source.place.clone(), *id));
+        }
+        for (id, entry) in self.entries.iter() {
+            self.trash.extend(entry.trashed.map(|(since, _)| (since, *id)));
+        }
+    }
+
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Whether nobody has stored or set anything in it.
+    pub fn is_unused(&self) -> bool {
+        let Settings { trash_days, folder, .. } = &self.settings;
+        self.entries.is_empty()
+            && self.rounds.is_empty()
+            && folder.is_none()
+            && *trash_days == TRASH_DAYS_DEFAULT
+    }
+
+    pub(crate) fn source_of(&self, text: DocumentId) -> Option<&Source> {
+        self.sources.get(&self.entries.get(&text)?.source)
+    }
+
+    pub fn place_of(&self, text: DocumentId) -> &Place {
+        self.source_of(text).map_or(&Place::Loose, |source| &source.place)
+    }
+
+    pub fn why_trashed(&self, text: DocumentId) -> Option<Why> {
+        Some(self.entries.get(&text)?.trashed?.1)
+    }
+
+    /// The versions of a text's source that are not in the trash. The last is the current one.
+    pub fn versions_of(&self, text: DocumentId) -> Vec<DocumentId> {
+        self.source_of(text).map_or_else(|| vec![text], |source| self.live_versions(source))
+    }
+
+    pub(crate) fn live_versions(&self, source: &Source) -> Vec<DocumentId> {
+        source.versions.iter().copied().filter(|text| self.why_trashed(*text).is_none()).collect()
+    }
+
+    pub fn is_current(&self, text: DocumentId) -> bool {
+        self.versions_of(text).last() == Some(&text)
+    }
+
+    /// A text's own fields, without the released ones.
+    pub fn fields_of(&self, text: &Text<'_>) -> Fields {
+        let origins = self.entries.get(&text.id).map(|entry| &entry.origins);
+        let mut fields = Fields::new();
+        for (name, value) in text.values.iter().filter(|(name, _)| released::is_own_field(name)) {
+            let origin = origins.and_then(|origins| origins.get(name)).copied().unwrap_or(Origin::Unknown);
+            fields.insert(name.clone(), Field { value: value.clone(), origin });
+        }
+        fields
+    }
+
+    fn places_from(&self, first: Place, is_within: impl Fn(&Place) -> bool) -> Vec<SourceId> {
+        let later = self.places.range((first, SourceId::default())..);
+        later.take_while(|(place, _)| is_within(place)).map(|(_, source)| *source).collect()
+    }
+
+    pub(crate) fn sources_at(&self, place: &Place) -> Vec<SourceId> {
+        self.places_from(place.clone(), |other| other == place)
+    }
+
+    pub(crate) fn sources_in_file(&self, path: &str) -> Vec<SourceId> {
+        self.places_from(first_part(path), |place| place.path() == Some(path))
+    }
+
+    pub(crate) fn sources_in_round(&self, number: u32) -> Vec<SourceId> {
+        let first = Place::HandIn { round: number, pupil: Pupil::FIRST };
+        self.places_from(first, |place| matches!(place, Place::HandIn { round, .. } if *round == number))
+    }
+
+    /// The next texts whose time in the trash is over.
+    pub fn expired(&self, now: Time) -> Vec<DocumentId> {
+        let period = Duration::from_hours(24 * u64::from(self.settings.trash_days));
+        let expired = self.trash.iter().take_while(|(since, _)| now.since(*since) >= period);
+        expired.map(|(_, text)| *text).take(BATCH_MAX).collect()
+    }
+
+    /// Whether the text may be erased when the voters have run out of space.
+    pub fn is_expendable(&self, text: DocumentId) -> bool {
+        self.why_trashed(text).is_some() || self.place_of(text).path().is_some() && !self.is_current(text)
+    }
+
+    /// Expendable texts of about this size: the oldest of the trash, or else the project's oldest versions.
+    pub fn expendable(&self, texts: &dyn Texts, bytes: u64) -> Vec<DocumentId> {
+        // The set orders them by age, as the trash is.
+        let mut versions = BTreeSet::new();
+        if self.trash.is_empty() {
+            for source in self.places_from(first_part(""), |place| place.path().is_some()) {
+                let mut earlier = self.live_versions(&self.sources[&source]);
+                earlier.pop();
+                earlier.retain(|text| !texts.is_in_use(*text));
+                versions.extend(earlier.into_iter().filter_map(|id| Some((texts.text(id)?.added_at, id))));
+            }
+        }
+
+        let mut chosen = Vec::new();
+        let mut freed = 0;
+        for (_, id) in self.trash.iter().chain(&versions).take(BATCH_MAX) {
+            if freed >= bytes {
+                break;
+            }
+            freed += texts.text(*id).map_or(0, |text| text.bytes);
+            chosen.push(*id);
+        }
+        chosen
+    }
+}
+
+fn first_part(path: &str) -> Place {
+    Place::Project { path: path.to_owned(), part: String::new() }
+}
+
+/// The operations that steps are made of.
+impl Catalogue {
+    fn new_source(&mut self, text: DocumentId) -> SourceId {
+        self.settings.last_source.0 += 1;
+        let source = Source { place: Place::Loose, versions: vec![text], seen_in: None };
+        self.sources.insert(self.settings.last_source, source);
+        self.settings.last_source
+    }
+
+    /// Gives a text an entry, unless it has one. Returns its source.
+    pub(crate) fn enter(&mut self, text: DocumentId) -> SourceId {
+        if let Some(entry) = self.entries.get(&text) {
+            return entry.source;
+        }
+        let source = self.new_source(text);
+        self.entries.insert(text, Entry { source, origins: Default::default(), trashed: None });
+        source
+    }
+
+    pub(crate) fn entry_mut(&mut self, text: DocumentId) -> &mut Entry {
+        self.enter(text);
+        self.entries.get_mut(&text).expect("it was just entered")
+    }
+
+    pub(crate) fn source_mut(&mut self, source: SourceId) -> &mut Source {
+        self.sources.get_mut(&source).expect("entries and indexes name only sources that exist")
+    }
+
+    /// Returns the former place. The caller decides what becomes of that place's file.
+    pub(crate) fn swap_place(&mut self, source: SourceId, place: Place) -> Place {
+        let former = std::mem::replace(&mut self.source_mut(source).place, place.clone());
+        self.places.remove(&(former.clone(), source));
+        if place != Place::Loose {
+            self.places.insert((place, source));
+        }
+        former
+    }
+
+    pub(crate) fn set_place(&mut self, source: SourceId, place: Place) {
+        let former = self.swap_place(source, place);
+
+        // A path is a user's words, which must not outlast the file's texts.
+        let Some(path) = former.path() else { return };
+        let next = self.places.range((first_part(path), SourceId::default())..).next();
+        if next.is_none_or(|(place, _)| place.path() != Some(path)) {
+            self.files.remove(&path.to_owned());
+        }
+    }
+
+    /// Makes `new` the current version of `old`'s source. If it has another source, the two become one.
+    pub(crate) fn supersede(&mut self, old: DocumentId, new: DocumentId) {
+        let former = self.enter(old);
+        let source = self.enter(new);
+        if former != source {
+            let Source { place, mut versions, seen_in } = self.sources[&former].clone();
+            if self.sources[&source].place == Place::Loose {
+                self.set_place(source, place);
+                self.source_mut(source).seen_in = seen_in;
+            }
+            self.remove_source(former);
+
+            for text in &versions {
+                self.entry_mut(*text).source = source;
+            }
+            versions.append(&mut self.source_mut(source).versions);
+            self.source_mut(source).versions = versions;
+        }
+
+        let versions = &mut self.source_mut(source).versions;
+        versions.retain(|text| *text != new);
+        versions.push(new);
+    }
+
+    /// Makes an earlier version a loose source of its own.
+    pub(crate) fn separate(&mut self, text: DocumentId) {
+        if !self.is_current(text) {
+            let former = self.enter(text);
+            self.source_mut(former).versions.retain(|version| *version != text);
+            self.entry_mut(text).source = self.new_source(text);
+        }
+    }
+
+    fn remove_source(&mut self, source: SourceId) {
+        self.set_place(source, Place::Loose);
+        self.sources.remove(&source);
+    }
+
+    /// Must be called when a text has been deleted or erased. If it was the current version, the previous one counts again.
+    pub fn forget(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
+        // A project brings back the text of a file that still exists.
+        let path = self.place_of(text).path().map(str::to_owned);
+        let was_counted = self.is_current(text) || self.why_trashed(text) == Some(Why::FileMissing);
+        if was_counted && let Some(file) = path.and_then(|path| self.files.get_mut(&path)) {
+            file.is_complete = false;
+        }
+
+        let Some(Entry { source, trashed, .. }) = self.entries.remove(&text) else { return };
+        if let Some((since, _)) = trashed {
+            self.trash.remove(&(since, text));
+        }
+        self.source_mut(source).versions.retain(|version| *version != text);
+        if self.sources[&source].versions.is_empty() {
+            self.remove_source(source);
+        } else {
+            self.derive_fields(source, texts);
+        }
+    }
+
+    /// The caller derives the fields of the other versions afterwards.
+    pub(crate) fn put_in_trash(&mut self, text: DocumentId, why: Why, at: Time, texts: &mut dyn TextsMut) {
+        if self.why_trashed(text).is_none() {
+            self.entry_mut(text).trashed = Some((at, why));
+            self.trash.insert((at, text));
+            texts.hide(text);
+        }
+    }
+
+    /// The caller derives the fields of its versions afterwards.
+    pub(crate) fn take_from_trash(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
+        if let Some((since, _)) = self.entry_mut(text).trashed.take() {
+            self.trash.remove(&(since, text));
+            texts.show(text);
+        }
+    }
+
+    /// Erases a text if it is in the trash.
+    pub fn erase(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
+        if self.why_trashed(text).is_some() {
+            texts.erase(text);
+            self.forget(text, texts);
+        }
+    }
+}

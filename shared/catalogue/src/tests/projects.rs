@@ -1,0 +1,218 @@
+use super::*;
+use crate::project::{Difference, Listing, Seen};
+use base::time::Duration;
+
+/// Stands for the content of a file that cannot be read.
+const LOCKED: &str = "locked";
+
+fn compare(room: &Room, files: &[(&str, &str)]) -> Difference {
+    let mut listing = Listing::default();
+    for (path, words) in files {
+        let seen =
+            if *words == LOCKED { Seen::Unavailable } else { Seen::Content(Hash::of(words.as_bytes())) };
+        listing.files.insert((*path).to_owned(), seen);
+    }
+    listing.compare(&room.catalogue.files, Hash::of(b"options"), &|path| path.replace("e\u{301}", "é"))
+}
+
+/// Makes the room equal to a folder. Returns the paths that had to be read.
+fn follow(room: &mut Room, files: &[(&str, &str)]) -> Vec<String> {
+    let difference = compare(room, files);
+    for edit in difference.edits() {
+        room.edit(edit).unwrap();
+    }
+    for reading in &difference.unread {
+        let (path, words) = files.iter().find(|(path, _)| *path == reading.path).unwrap();
+        let placement = Placement::Project { reading: reading.clone(), part: String::new() };
+        room.upload(path, words, placement, Fields::new());
+        room.edit(Edit::FinishFile(reading.clone())).unwrap();
+    }
+
+    assert_eq!(compare(room, files), Difference::default());
+    difference.unread.into_iter().map(|reading| reading.path).collect()
+}
+
+fn text_of(room: &Room, path: &str) -> DocumentId {
+    match room.catalogue.answer(&Query::TextsOfFile(path.to_owned()), &room.shelf) {
+        Answer::Texts(texts) => texts[0],
+        other => panic!("{other:?}"),
+    }
+}
+
+/// `a` has the code 1, and `b` the code 2.
+fn coded_project() -> Room {
+    let mut room = Room::new();
+    follow(&mut room, &[("a", "ants"), ("b", "bees")]);
+    room.set(text_of(&room, "a"), &[("code", "1")]);
+    room.set(text_of(&room, "b"), &[("code", "2")]);
+    room
+}
+
+#[test]
+fn only_changed_files_are_read() {
+    let mut room = coded_project();
+    assert_eq!(follow(&mut room, &[("a", "ants"), ("b", "wasps"), ("c", "cats")]), ["b", "c"]);
+    assert_eq!(room.counted(), ["a: ants code=1", "b: wasps code=2", "c: cats"]);
+}
+
+#[test]
+fn a_missing_file_goes_to_the_trash_and_returns_with_its_fields_and_versions() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "ants"), ("b", "wasps")]);
+    let id = text_of(&room, "b");
+
+    follow(&mut room, &[("a", "ants")]);
+    assert_eq!(room.counted(), ["a: ants code=1"]);
+    assert_eq!(room.trash().iter().map(|text| text.why).collect::<Vec<_>>(), [Why::FileMissing; 2]);
+
+    assert!(follow(&mut room, &[("a", "ants"), ("b", "wasps")]).is_empty());
+    assert_eq!(room.counted(), ["a: ants code=1", "b: wasps code=2"]);
+    assert_eq!(room.words_of(&room.catalogue.versions_of(id)), ["bees", "wasps"]);
+}
+
+#[test]
+fn files_that_swap_their_names_keep_their_fields() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "bees"), ("b", "ants")]);
+    assert_eq!(room.counted(), ["a: bees code=2", "b: ants code=1"]);
+    assert!(room.trash().is_empty());
+}
+
+#[test]
+fn a_file_that_is_overwritten_by_another_passes_on_nothing() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "bees")]);
+    assert_eq!(room.counted(), ["a: bees code=2"]);
+
+    let overwritten = &room.trash()[0];
+    assert_eq!(overwritten.why, Why::Overwritten);
+    room.edit(Edit::Recover(vec![overwritten.id])).unwrap();
+    assert_eq!(room.counted(), ["a: ants code=1", "a: bees code=2"]);
+}
+
+#[test]
+fn a_file_that_may_have_moved_to_two_places_gives_its_fields_to_neither() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "ants"), ("c", "bees"), ("d", "bees")]);
+    assert_eq!(room.counted(), ["a: ants code=1", "c: bees", "d: bees"]);
+}
+
+#[test]
+fn a_name_in_another_normalisation_is_the_same_file() {
+    let mut room = Room::new();
+    follow(&mut room, &[("café", "one")]);
+    room.set(text_of(&room, "café"), &[("code", "1")]);
+    follow(&mut room, &[("cafe\u{301}", "two")]);
+    assert_eq!(room.counted(), ["cafe\u{301}: two code=1"]);
+}
+
+#[test]
+fn an_unreadable_file_or_an_empty_folder_keeps_its_texts() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", LOCKED), ("b", "wasps")]);
+    follow(&mut room, &[]);
+    assert_eq!(room.counted(), ["a: ants code=1", "b: wasps code=2"]);
+}
+
+#[test]
+fn a_folder_that_cannot_be_listed_keeps_its_texts() {
+    let mut room = Room::new();
+    follow(&mut room, &[("a", "ants"), ("old/b", "bees")]);
+    let listing = Listing {
+        files: BTreeMap::from([("a".to_owned(), Seen::Content(Hash::of(b"ants")))]),
+        closed_folders: vec!["old/".to_owned()],
+    };
+    assert_eq!(
+        listing.compare(&room.catalogue.files, Hash::of(b"options"), &str::to_owned),
+        Difference::default()
+    );
+}
+
+#[test]
+fn a_project_leaves_the_texts_of_others_alone() {
+    let mut room = Room::new();
+    room.add("a", "restored");
+    follow(&mut room, &[("a", "ants"), ("b", "bees")]);
+    follow(&mut room, &[("b", "bees")]);
+    assert_eq!(room.counted(), ["a: restored", "b: bees"]);
+}
+
+#[test]
+fn the_sixth_earlier_version_goes_to_the_trash() {
+    let mut room = Room::new();
+    for draft in 0..EARLIER_VERSIONS_MAX + 2 {
+        assert!(room.trash().is_empty());
+        follow(&mut room, &[("a", &draft.to_string())]);
+    }
+    let trash = room.trash();
+    assert_eq!((room.words_of(&[trash[0].id]), trash[0].why, trash.len()), (vec!["0"], Why::OldVersion, 1));
+}
+
+#[test]
+fn the_trash_expires_after_its_period() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "ants")]);
+    let end = room.now() + Duration::from_hours(24 * u64::from(TRASH_DAYS_DEFAULT));
+    assert!(room.catalogue.expired(Time::from_millis(end.as_millis() - 1)).is_empty());
+    assert_eq!(room.catalogue.expired(end), [room.trash()[0].id]);
+
+    room.edit(Edit::KeepTrashFor { days: 0 }).unwrap();
+    assert_eq!(room.catalogue.expired(room.now()).len(), 1);
+    assert_eq!(room.edit(Edit::KeepTrashFor { days: TRASH_DAYS_MAX + 1 }), Err(Refusal::PeriodTooLong));
+}
+
+#[test]
+fn only_what_is_in_the_trash_can_be_erased_and_its_path_goes_with_it() {
+    let mut room = coded_project();
+    let [kept, missing] = ["a", "b"].map(|path| text_of(&room, path));
+    follow(&mut room, &[("a", "ants")]);
+
+    assert_eq!(room.edit(Edit::Erase(vec![missing, kept])), Err(Refusal::NotInTrash(kept)));
+    room.edit(Edit::Erase(vec![missing])).unwrap();
+    assert_eq!(room.shelf.texts.keys().collect::<Vec<_>>(), [&kept]);
+    assert_eq!(room.catalogue.files.keys().collect::<Vec<_>>(), ["a"]);
+}
+
+#[test]
+fn the_trash_makes_way_before_earlier_versions_and_current_texts_never_do() {
+    let mut room = coded_project();
+    room.add("loose", "draft");
+    room.add("loose", "final");
+    follow(&mut room, &[("a", "more ants")]);
+
+    let expendable = room.catalogue.expendable(&room.shelf, u64::MAX);
+    assert_eq!(room.words_of(&expendable), ["bees"]);
+    room.edit(Edit::Erase(expendable)).unwrap();
+    assert_eq!(room.words_of(&room.catalogue.expendable(&room.shelf, u64::MAX)), ["ants"]);
+}
+
+#[test]
+fn a_text_that_is_being_counted_stays_out_of_the_trash() {
+    let mut room = coded_project();
+    let id = text_of(&room, "b");
+    room.shelf.in_use.insert(id);
+    assert_eq!(room.edit(Edit::MissFiles(vec!["b".to_owned()])), Err(Refusal::InUse(id)));
+}
+
+#[test]
+fn a_room_follows_one_folder() {
+    let mut room = Room::new();
+    let folder =
+        |path: &[u8]| Folder { path: Hash::of(path), computer: Hash::of(b"laptop"), options: Vec::new() };
+    room.edit(Edit::Follow(folder(b"/a"))).unwrap();
+    room.edit(Edit::Follow(folder(b"/a"))).unwrap();
+    assert_eq!(room.edit(Edit::Follow(folder(b"/b"))), Err(Refusal::OtherFolder));
+}
+
+#[test]
+fn moves_that_depend_on_each_other_stay_in_one_edit() {
+    let count = 2 * BATCH_MAX;
+    let mut moved: Vec<(String, String)> =
+        (0..count).map(|at| (format!("x{at}"), format!("y{at}"))).collect();
+    moved.extend((0..count).map(|at| (format!("{at}"), format!("{}", at + 1))));
+    let edits = Difference { moved, ..Difference::default() }.edits();
+
+    let sizes: Vec<usize> =
+        edits.iter().map(|edit| if let Edit::MoveFiles(moves) = edit { moves.len() } else { 0 }).collect();
+    assert_eq!(sizes, [count, BATCH_MAX, BATCH_MAX]);
+}

@@ -1,0 +1,283 @@
+//! Carries out requests that concern the catalogue: reads the current state, plans one commit, and plans again after a conflict.
+
+mod earlier;
+
+use crate::api::{Reply, RequestError};
+use crate::config::Mutation;
+use crate::context::{Acting, Env};
+use crate::contract::RequestId;
+use crate::internal::{NewText, Uploaded};
+use crate::proposals::{self, Finished, Proposals};
+use crate::state_machine::{Lent, Outcome, Rejection, StateMachine};
+use crate::{errors, permissions, requests};
+use base::ids::DocumentId;
+use base::time::Time;
+use catalogue::{Catalogue, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, Upload};
+use earlier::Released;
+use std::collections::{BTreeMap, VecDeque};
+
+#[derive(Debug, Default)]
+pub(crate) struct Edits {
+    pending: BTreeMap<RequestId, Pending>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Wish {
+    Upload(NewText, Upload),
+    Edit(Edit),
+    Query(Query),
+}
+
+#[derive(Debug)]
+struct Pending {
+    wish: Wish,
+    rights: Rights,
+    /// For all attempts together. Members keep an upload's blocks only so long.
+    expires_at: Time,
+    stage: Stage,
+}
+
+#[derive(Debug)]
+enum Stage {
+    /// It waits until this node has applied every acknowledged change.
+    Reading,
+    Committing(Report),
+    /// Below the catalogue's level, it takes several commands, of which these are still to be sent.
+    Sending(Report, VecDeque<Released>),
+    /// It finds out whether the level has risen while they were sent.
+    Confirming(Report),
+}
+
+/// `None` while the request is under way.
+type Progress = Result<Option<Reply>, RequestError>;
+
+/// A request that has ended.
+pub(crate) struct Ended {
+    pub request: RequestId,
+    pub result: Result<Reply, RequestError>,
+    /// The id of its upload.
+    pub upload: Option<DocumentId>,
+}
+
+impl Edits {
+    pub fn begin(
+        &mut self,
+        env: &mut Acting<'_>,
+        proposals: &mut Proposals,
+        request: RequestId,
+        wish: Wish,
+        rights: Rights,
+    ) -> Option<Ended> {
+        let rights = if permissions::manages(env, env.me) { rights } else { Rights::Own(Some(env.me)) };
+        let expires_at = env.now + env.config.request_timeout;
+        let mut pending = Pending { wish, rights, expires_at, stage: Stage::Reading };
+
+        // A text that replaces nothing depends on nothing, which saves most uploads a round trip.
+        let is_independent =
+            matches!(&pending.wish, Wish::Upload(_, Upload { placement: Placement::New { .. }, .. }));
+        let mut work = Work { env, proposals, request, pending: &mut pending };
+        let progress = if is_independent { work.plan() } else { work.read(Stage::Reading) };
+        self.settle(proposals, request, pending, progress)
+    }
+
+    pub fn is_waiting_for(&self, finished: &Finished) -> bool {
+        self.pending.contains_key(&finished.request())
+    }
+
+    pub fn finished(
+        &mut self,
+        env: &mut Acting<'_>,
+        proposals: &mut Proposals,
+        finished: Finished,
+    ) -> Option<Ended> {
+        let request = finished.request();
+        let mut pending = self.pending.remove(&request)?;
+        let outcome = match finished {
+            Finished::Read { result, .. } | Finished::Write { result, .. } => result.map(|()| Outcome::Done),
+            Finished::Call { result, .. } => result,
+        };
+        let progress = outcome
+            .and_then(|outcome| Work { env, proposals, request, pending: &mut pending }.advance(outcome));
+        self.settle(proposals, request, pending, progress)
+    }
+
+    fn settle(
+        &mut self,
+        proposals: &mut Proposals,
+        request: RequestId,
+        pending: Pending,
+        progress: Progress,
+    ) -> Option<Ended> {
+        let Some(result) = progress.transpose() else {
+            proposals.expire_at(request, pending.expires_at);
+            self.pending.insert(request, pending);
+            return None;
+        };
+        let upload = if let Wish::Upload(text, _) = pending.wish { Some(text.id) } else { None };
+        Some(Ended { request, result, upload })
+    }
+
+    /// Lets the uploads time out now.
+    pub fn give_up_texts(&mut self, proposals: &mut Proposals, now: Time) {
+        for (request, pending) in &mut self.pending {
+            if matches!(pending.wish, Wish::Upload(..)) {
+                pending.expires_at = now;
+                proposals.expire_at(*request, now);
+            }
+        }
+    }
+
+    pub fn abandon(&mut self, request: RequestId) {
+        self.pending.remove(&request);
+    }
+}
+
+/// One step of one request.
+struct Work<'a, 'b> {
+    env: &'a mut Acting<'b>,
+    proposals: &'a mut Proposals,
+    request: RequestId,
+    pending: &'a mut Pending,
+}
+
+impl Work<'_, '_> {
+    fn advance(&mut self, outcome: Outcome) -> Progress {
+        match (std::mem::replace(&mut self.pending.stage, Stage::Reading), outcome) {
+            // The state has changed since the plan was made.
+            (_, Outcome::Rejected(Rejection::KeyConflict { .. })) => self.read(Stage::Reading),
+            (_, Outcome::Rejected(rejection)) => Err(errors::rejected(rejection)),
+            (Stage::Reading, _) => self.plan(),
+            (Stage::Committing(report), _) => self.reply(report),
+            (Stage::Sending(report, rest), _) => self.send(report, rest),
+            (Stage::Confirming(report), _) => self.confirm(report),
+        }
+    }
+
+    fn read(&mut self, stage: Stage) -> Progress {
+        self.pending.stage = stage;
+        self.proposals.read(self.env, self.request, proposals::Query::Catalogue);
+        Ok(None)
+    }
+
+    fn plan(&mut self) -> Progress {
+        let machine = &self.env.machine;
+        let is_query = matches!(self.pending.wish, Wish::Query(_));
+        if machine.pending_conversion().is_some()
+            || self.env.awaits_level() && (!is_query || self.needs_catalogue())
+        {
+            return self.read(Stage::Reading);
+        }
+        if !machine.has_catalogue() || self.is_committed_in_steps() {
+            return self.plan_released();
+        }
+
+        match &self.pending.wish {
+            Wish::Query(query) => {
+                Ok(Some(Reply::Catalogue(machine.catalogue().answer(query, &Lent(machine)))))
+            }
+            Wish::Upload(text, _) if machine.state().documents.contains_key(&text.id) => {
+                if !machine.repeats(&text.clone().into_document(Time::ZERO, None)) {
+                    return Err(errors::rejected(Rejection::OtherRequest));
+                }
+                // Below the catalogue's level, the first attempt may have ended after its first command.
+                if !machine.catalogue().entries.contains_key(&text.id)
+                    && let Ok(plan) = self.plan_with(machine.catalogue())
+                    && !plan.commit.steps.is_empty()
+                {
+                    return self.commit(plan);
+                }
+                self.reply(Report { upload: Some((text.id, Fate::Added)), ..Report::default() })
+            }
+            Wish::Upload(text, _) if machine.stored_text(text.id).is_some() => {
+                Err(errors::rejected(Rejection::NoDocument(text.id)))
+            }
+            Wish::Upload(..) | Wish::Edit(_) => {
+                let plan = self.plan_with(machine.catalogue()).map_err(errors::refused)?;
+                self.commit(plan)
+            }
+        }
+    }
+
+    fn is_committed_in_steps(&self) -> bool {
+        let is_replacement = matches!(
+            &self.pending.wish,
+            Wish::Upload(_, Upload { placement: Placement::Namesake { .. }, .. })
+        );
+        is_replacement && self.env.config.broken(Mutation::CommitsInTwoSteps)
+    }
+
+    fn plan_with(&self, catalogue: &Catalogue) -> Result<Plan, Refusal> {
+        let texts = Lent(&self.env.machine);
+        let planner = Planner::new(catalogue, &texts, self.pending.rights);
+        match &self.pending.wish {
+            Wish::Upload(text, upload) => {
+                let machine = &self.env.machine;
+                let by = self
+                    .env
+                    .clients
+                    .get(&self.request)
+                    .cloned()
+                    .unwrap_or_else(|| machine.author(self.env.me));
+                let document = text.clone().into_document(machine.state().now, Some(by));
+                planner.upload(document.as_text(machine.state().fields.all().get(&text.id)), upload)
+            }
+            Wish::Edit(edit) => planner.edit(edit),
+            Wish::Query(_) => unreachable!("a query is answered without a plan"),
+        }
+    }
+
+    /// What the plan does with the request's upload.
+    fn uploaded(&self, report: &Report) -> Option<Uploaded> {
+        let (Wish::Upload(new, _), Some((text, fate))) = (&self.pending.wish, report.upload) else {
+            return None;
+        };
+        match fate {
+            Fate::Added if self.env.machine.stored_text(new.id).is_some() => None,
+            Fate::Added => Some(Uploaded::New(new.clone())),
+            Fate::Unchanged => Some(Uploaded::Repeated { upload: new.id, text }),
+        }
+    }
+
+    fn commit(&mut self, Plan { mut commit, report }: Plan) -> Progress {
+        sabotage(self.env, &mut commit.steps);
+        let change = proposals::Change::Commit(self.uploaded(&report).map(Box::new), Box::new(commit));
+        requests::change_texts(self.env, self.proposals, self.request, change)?;
+        self.pending.stage = Stage::Committing(report);
+        Ok(None)
+    }
+
+    fn reply(&self, report: Report) -> Progress {
+        let Some((id, _)) = report.upload else { return Ok(Some(Reply::Edited(Box::new(report)))) };
+        let state = self.env.machine.state();
+        let document = state.documents.get(&id).ok_or_else(|| errors::rejected(Rejection::NoDocument(id)))?;
+        Ok(Some(Reply::Placed {
+            document: Box::new(document.clone()),
+            fields: state.fields.of(id),
+            report: Box::new(report),
+        }))
+    }
+}
+
+/// Deliberate bugs of the planner, which the simulator must find.
+fn sabotage(env: &Env, steps: &mut Vec<catalogue::Step>) {
+    use catalogue::Step;
+
+    if env.config.broken(Mutation::ProjectErases) {
+        let trashed = steps
+            .iter()
+            .filter_map(|step| if let Step::FileMissing(path) = step { Some(path) } else { None });
+        let erased: Vec<Step> =
+            trashed.flat_map(|path| texts_of_file(&env.machine, path)).map(Step::Erase).collect();
+        steps.extend(erased);
+    }
+    if env.config.broken(Mutation::FieldsFollowNames) {
+        steps.retain(|step| !matches!(step, Step::FilesMoved(_)));
+    }
+}
+
+fn texts_of_file(machine: &StateMachine, path: &str) -> Vec<DocumentId> {
+    match machine.catalogue().answer(&Query::TextsOfFile(path.to_owned()), &Lent(machine)) {
+        catalogue::Answer::Texts(texts) => texts,
+        _ => Vec::new(),
+    }
+}

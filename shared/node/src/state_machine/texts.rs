@@ -1,0 +1,335 @@
+//! Lends the texts to the catalogue, and applies its commits.
+
+use super::apply::{Change, StateMachine};
+use super::command::{Outcome, Rejection};
+use super::fields::{TextFields, check_fields, check_name};
+use super::state::{Author, Document};
+use crate::block::BlockRef;
+use crate::internal::{NewText, Uploaded};
+use crate::program::Level;
+use base::ids::{DocumentId, Hash};
+use base::time::Time;
+use catalogue::released::{Conversion, ROUND_KEY_PREFIX};
+use catalogue::{Catalogue, Commit, IndexKey, Person, Step, Text, Texts, TextsMut};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+/// The state has changed since the commit was planned. [`Rejection`] cannot gain variants, and this one has the nearest meaning.
+const STALE_PLAN: Rejection = Rejection::KeyConflict { current: None };
+
+static NO_FIELDS: TextFields = TextFields::new();
+
+/// A text in the trash. It is not in the [`State`](super::State), to whose readers it looks deleted.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Trashed {
+    pub document: Document,
+    pub fields: TextFields,
+}
+
+pub(crate) fn content_of(blocks: &[BlockRef]) -> Hash {
+    Hash::of(&blocks.iter().flat_map(|block| *block.hash.as_bytes()).collect::<Vec<u8>>())
+}
+
+impl Document {
+    pub(crate) fn as_text<'a>(&'a self, fields: Option<&'a TextFields>) -> Text<'a> {
+        Text {
+            id: self.id,
+            name: &self.name,
+            content: content_of(&self.blocks),
+            bytes: self.bytes,
+            added_at: self.added_at,
+            is_temporary: self.expires_at.is_some(),
+            by: self.by.as_ref().map(|by| Person { id: by.id, name: &by.name }),
+            values: fields.unwrap_or(&NO_FIELDS),
+        }
+    }
+}
+
+impl NewText {
+    pub(crate) fn into_document(self, at: Time, by: Option<Author>) -> Document {
+        Document::new(at, self.id, self.name, self.blocks, self.retention, self.origin, by)
+    }
+}
+
+/// The state machine's texts, as the catalogue reads them.
+pub(crate) struct Lent<'a>(pub &'a StateMachine);
+
+impl<'a> Lent<'a> {
+    fn find(&self, id: DocumentId) -> Option<Text<'a>> {
+        let StateMachine { state, trash, .. } = self.0;
+        match state.documents.get(&id) {
+            Some(document) => Some(document.as_text(state.fields.all().get(&id))),
+            None => trash.get(&id).map(|trashed| trashed.document.as_text(Some(&trashed.fields))),
+        }
+    }
+}
+
+impl Texts for Lent<'_> {
+    fn text(&self, id: DocumentId) -> Option<Text<'_>> {
+        self.find(id)
+    }
+
+    fn indexed(&self, key: IndexKey) -> Vec<DocumentId> {
+        self.0.indexes.texts_with(key).collect()
+    }
+
+    fn ids_after(&self, after: Option<DocumentId>, limit: usize) -> Vec<DocumentId> {
+        let start = after.map_or(Bound::Unbounded, Bound::Excluded);
+        self.0.state.documents.range((start, Bound::Unbounded)).map(|(id, _)| *id).take(limit).collect()
+    }
+
+    fn spelling(&self, field: &str) -> Option<&str> {
+        self.0.indexes.spelling(field)
+    }
+
+    fn is_in_use(&self, id: DocumentId) -> bool {
+        self.0.running_job_of(id).is_some()
+    }
+}
+
+/// The same, while the catalogue changes them.
+pub(super) struct LentMut<'a> {
+    machine: &'a mut StateMachine,
+    at: Time,
+    changes: &'a mut Vec<Change>,
+    described: Vec<DocumentId>,
+}
+
+impl Texts for LentMut<'_> {
+    fn text(&self, id: DocumentId) -> Option<Text<'_>> {
+        Lent(self.machine).find(id)
+    }
+
+    fn indexed(&self, key: IndexKey) -> Vec<DocumentId> {
+        Lent(self.machine).indexed(key)
+    }
+
+    fn ids_after(&self, after: Option<DocumentId>, limit: usize) -> Vec<DocumentId> {
+        Lent(self.machine).ids_after(after, limit)
+    }
+
+    fn spelling(&self, field: &str) -> Option<&str> {
+        self.machine.indexes.spelling(field)
+    }
+
+    fn is_in_use(&self, id: DocumentId) -> bool {
+        Lent(self.machine).is_in_use(id)
+    }
+}
+
+impl TextsMut for LentMut<'_> {
+    fn set_values(&mut self, id: DocumentId, values: TextFields) {
+        if self.machine.state.documents.contains_key(&id) {
+            self.machine.write_fields(id, values, self.changes);
+            self.described.push(id);
+        }
+    }
+
+    fn rename(&mut self, id: DocumentId, name: &str) {
+        if let Some(known) = self.machine.state.documents.get(&id) {
+            self.machine.insert_document(Document { name: name.to_owned(), ..known.clone() });
+            self.changes.push(Change::DocumentRenamed(id));
+        }
+    }
+
+    fn hide(&mut self, id: DocumentId) {
+        if let Some((document, fields)) = self.machine.take_document(id) {
+            self.machine.set_trashed(id, Some(Trashed { document, fields }));
+            self.changes.push(Change::DocumentRemoved(id));
+            self.machine.delete_results_of(self.at, id, self.changes);
+        }
+    }
+
+    fn show(&mut self, id: DocumentId) {
+        if let Some(Trashed { document, fields }) = self.machine.set_trashed(id, None) {
+            self.machine.insert_document(document);
+            self.changes.push(Change::DocumentAdded(id));
+            self.set_values(id, fields);
+        }
+    }
+
+    fn erase(&mut self, id: DocumentId) {
+        if self.machine.set_trashed(id, None).is_some() {
+            self.machine.insert_tombstone(self.at, id);
+            self.changes.push(Change::TextErased(id));
+        }
+    }
+}
+
+impl StateMachine {
+    pub(crate) fn catalogue(&self) -> &Catalogue {
+        &self.catalogue
+    }
+
+    /// A text that is in the trash or outside it.
+    pub(crate) fn stored_text(&self, id: DocumentId) -> Option<&Document> {
+        self.state.documents.get(&id).or_else(|| self.trash.get(&id).map(|trashed| &trashed.document))
+    }
+
+    /// The ids of all those texts, in order.
+    pub(crate) fn stored_texts(&self, after: Option<DocumentId>) -> impl Iterator<Item = DocumentId> {
+        let range = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
+        let mut shown = self.state.documents.range(range).map(|(id, _)| *id).peekable();
+        let mut trashed = self.trash.range(range).map(|(id, _)| *id).peekable();
+        std::iter::from_fn(move || match (shown.peek(), trashed.peek()) {
+            (Some(one), Some(other)) if other < one => trashed.next(),
+            _ => shown.next().or_else(|| trashed.next()),
+        })
+    }
+
+    pub(crate) fn has_blocks(&self) -> bool {
+        !(self.state.documents.is_empty() && self.trash.is_empty() && self.state.jobs.is_empty())
+    }
+
+    pub(crate) fn is_unused(&self) -> bool {
+        self.state.is_unused() && self.catalogue.is_unused()
+    }
+
+    pub(crate) fn has_catalogue(&self) -> bool {
+        self.state.programs.level() >= Level::CATALOGUE
+    }
+
+    /// Where the conversion continues, while one is under way.
+    pub(crate) fn pending_conversion(&self) -> Option<Conversion> {
+        Some(self.catalogue.conversion())
+            .filter(|progress| self.has_catalogue() && *progress != Conversion::Complete)
+    }
+
+    /// The values of the keys in which the levels below the catalogue keep rounds.
+    pub(crate) fn round_keys(&self) -> Vec<bytes::Bytes> {
+        let keys = self.state.keys.with_prefix(ROUND_KEY_PREFIX, None, self.state.now);
+        keys.map(|(_, entry)| entry.value.clone()).take(catalogue::ROUNDS_MAX as usize).collect()
+    }
+
+    pub(super) fn change_catalogue(
+        &mut self,
+        at: Time,
+        changes: &mut Vec<Change>,
+        change: impl FnOnce(&mut Catalogue, &mut LentMut<'_>),
+    ) {
+        let mut catalogue = std::mem::take(&mut self.catalogue);
+        let mut texts = LentMut { machine: self, at, changes, described: Vec::new() };
+        change(&mut catalogue, &mut texts);
+
+        let mut described = texts.described;
+        described.retain(|id| self.state.documents.contains_key(id));
+        if !described.is_empty() {
+            changes.push(Change::DocumentsDescribed(described));
+        }
+        self.catalogue = catalogue;
+        self.record_catalogue_changes();
+    }
+
+    /// Takes the next step of the conversion. The first comes with the level, and suffices for most rooms.
+    pub(super) fn convert(&mut self, at: Time, changes: &mut Vec<Change>) {
+        let Some(progress) = self.pending_conversion() else { return };
+        let rounds = if progress == Conversion::After(None) { self.round_keys() } else { Vec::new() };
+        self.change_catalogue(at, changes, |catalogue, texts| {
+            for value in &rounds {
+                catalogue.convert_round(value);
+            }
+            catalogue.convert_more(texts);
+        });
+    }
+
+    pub(super) fn commit(
+        &mut self,
+        (at, by): (Time, Option<Author>),
+        uploaded: Option<Uploaded>,
+        commit: Commit,
+        changes: &mut Vec<Change>,
+    ) -> Result<Outcome, Rejection> {
+        let new = match &uploaded {
+            Some(Uploaded::New(text)) => Some(text.id),
+            Some(Uploaded::Repeated { .. }) | None => None,
+        };
+        // A client that has repeated its upload gets the first one's text.
+        let is_repeated = new.is_some_and(|id| self.state.documents.contains_key(&id));
+        if is_repeated
+            || self.pending_conversion().is_some()
+            || !self.catalogue.admits(&commit, new, &Lent(self))
+        {
+            return Err(STALE_PLAN);
+        }
+        commit.steps.iter().try_for_each(|step| self.check_step(step))?;
+
+        match uploaded {
+            Some(Uploaded::New(text)) => self.add_document(text.into_document(at, by), changes)?,
+            Some(Uploaded::Repeated { upload, text }) => {
+                changes.push(Change::UploadRepeated { upload, text })
+            }
+            None => {}
+        }
+        if commit.steps.iter().any(|step| matches!(step, Step::FilesMoved(_))) {
+            changes.push(Change::ValueDropped);
+        }
+        self.change_catalogue(at, changes, |catalogue, texts| catalogue.apply(commit, at, texts));
+        Ok(Outcome::Done)
+    }
+
+    fn check_step(&self, step: &Step) -> Result<(), Rejection> {
+        match step {
+            Step::Describe { fields, .. } => {
+                let values = fields.iter().map(|(name, field)| (name.clone(), field.value.clone()));
+                check_fields(&values.collect()).map_err(Rejection::Invalid)?;
+                self.sums.check_room()
+            }
+            Step::Rename { name, .. } => check_name(name).map_err(Rejection::Invalid),
+            Step::Recover(_) => self.check_document_limit(),
+            _ => Ok(()),
+        }
+    }
+
+    /// Sets fields as the released command does. From the catalogue's level on, they count as typed.
+    pub(super) fn set_fields(
+        &mut self,
+        at: Time,
+        mut texts: BTreeMap<DocumentId, TextFields>,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        if let Some(unknown) = texts.keys().find(|id| !self.state.documents.contains_key(id)) {
+            return Err(Rejection::NoDocument(*unknown));
+        }
+        self.sums.check_room()?;
+
+        let is_recorded = |machine: &StateMachine, id: DocumentId, set: &TextFields| {
+            machine.has_catalogue()
+                && Lent(machine).find(id).is_some_and(|text| machine.catalogue.records(&text, set))
+        };
+        let mut changed = Vec::new();
+        for (id, set) in &texts {
+            let fields = self.state.fields.with_changes(*id, set);
+            // The derived fields take none of the user's.
+            let mut limited = fields.clone();
+            if is_recorded(self, *id, set) {
+                limited.retain(|name, _| !catalogue::released::is_derived(name));
+            }
+            check_fields(&limited).map_err(Rejection::Invalid)?;
+            changed.push((*id, fields));
+        }
+
+        let described = texts.keys().copied().collect();
+        texts.retain(|id, set| is_recorded(self, *id, set));
+        let former = texts.keys().map(|id| (*id, self.state.fields.of(*id))).collect();
+        for (id, fields) in changed {
+            self.write_fields(id, fields, changes);
+        }
+        changes.push(Change::DocumentsDescribed(described));
+        self.change_catalogue(at, changes, |catalogue, lent| {
+            catalogue.fields_were_set(&texts, &former, lent)
+        });
+        Ok(())
+    }
+
+    /// Erases those of these texts that are still expendable.
+    pub(super) fn evict(&mut self, at: Time, texts: Vec<DocumentId>, changes: &mut Vec<Change>) {
+        for id in texts {
+            if self.trash.contains_key(&id) {
+                self.change_catalogue(at, changes, |catalogue, texts| catalogue.erase(id, texts));
+            } else if self.catalogue.is_expendable(id) && self.delete_document(at, id, changes).is_ok() {
+                self.delete_results_of(at, id, changes);
+            }
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! Commits of the catalogue, its trash, and its level.
+
+use super::levels::cluster_up_to;
+use super::stories::{text_of_words, with_servers};
+use super::texts::holders;
+use crate::RequestId;
+use crate::api::{ErrorCode, Reply, Request, RequestError};
+use crate::program::{Level, Program};
+use crate::state_machine::{Condition, Document, KeyChange, KeyOperation, Retention};
+use crate::testing::Cluster;
+use crate::wire::invitation::Permission;
+use base::ids::{DocumentId, Hash, NodeId, UploadId};
+use base::time::Duration;
+use bytes::Bytes;
+use catalogue::released::{REPLACED_BY, has_successor, is_own_field};
+use catalogue::{Answer, Edit, Fate, Origin, Placement, Pupil, Query, Reading, Rights, RoundKey, Upload};
+
+/// The manual's promise for an erasure.
+const MINUTE: Duration = Duration::from_secs(60);
+
+fn by_name(fields: &[(&str, &str)]) -> Upload {
+    let values = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    Upload::new(Placement::Namesake { file: None }, Origin::Typed.of(values.collect()))
+}
+
+fn of_project(path: &str, words: &[u8]) -> Upload {
+    let reading = Reading { path: path.to_owned(), content: Hash::of(words), options: Hash::of(b"") };
+    Upload::new(Placement::Project { reading, part: String::new() }, Default::default())
+}
+
+/// Stores the chunks of an upload, without finishing it.
+fn begin(
+    cluster: &mut Cluster,
+    at: NodeId,
+    name: &str,
+    words: &[u8],
+    details: Upload,
+) -> Result<UploadId, RequestError> {
+    let open = Request::OpenUpload { name: name.into(), retention: Retention::Keep, document: None };
+    let Ok(Reply::UploadOpened { upload }) = cluster.ask(at, open) else { panic!("no upload") };
+    cluster.ask(at, Request::DescribeUpload { upload, details: Box::new(details), rights: Rights::All })?;
+
+    for (position, bytes) in (0..).zip(words.chunks(100_000)) {
+        let bytes = Bytes::copy_from_slice(bytes);
+        cluster.ask(at, Request::UploadChunk { upload, position, hash: Hash::of(&bytes), bytes })?;
+    }
+    Ok(upload)
+}
+
+fn store(
+    cluster: &mut Cluster,
+    at: NodeId,
+    name: &str,
+    words: &[u8],
+    details: Upload,
+) -> Result<Document, RequestError> {
+    let upload = begin(cluster, at, name, words, details)?;
+    match cluster.ask(at, Request::FinishUpload { upload, origin: None })? {
+        Reply::Placed { document, .. } => Ok(*document),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn edit(cluster: &mut Cluster, at: NodeId, edit: Edit) -> Result<Reply, RequestError> {
+    cluster.ask(at, Request::Edit { edit: Box::new(edit), rights: Rights::All })
+}
+
+fn set_field(cluster: &mut Cluster, at: NodeId, text: DocumentId, name: &str, value: &str) {
+    let texts = [(text, [(name.to_owned(), value.to_owned())].into())].into();
+    cluster.ask(at, Request::SetFields { texts }).unwrap();
+}
+
+/// The texts that count at a node, each as its name and its fields.
+fn counted(cluster: &Cluster, at: NodeId) -> Vec<String> {
+    let state = cluster.node(at).state();
+    let mut lines = Vec::new();
+    for text in state.documents.values().filter(|text| !has_successor(&state.fields.of(text.id))) {
+        let mut line = text.name.clone();
+        for (name, value) in state.fields.of(text.id).iter().filter(|(name, _)| is_own_field(name)) {
+            line = format!("{line} {name}={value}");
+        }
+        lines.push(line);
+    }
+    lines.sort();
+    lines
+}
+
+fn trash(cluster: &mut Cluster, at: NodeId) -> Vec<DocumentId> {
+    match cluster.ask(at, Request::ReadCatalogue { query: Query::Trash { after: None } }) {
+        Ok(Reply::Catalogue(Answer::Trash(page))) => page.texts.iter().map(|text| text.id).collect(),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Whether a member's log, snapshot or blocks have these bytes.
+fn is_on_disk(cluster: &mut Cluster, node: NodeId, marker: &str) -> bool {
+    let mut files: Vec<Bytes> = cluster.blocks_of(node).values().cloned().collect();
+    cluster.edit_disk(node, |stored| {
+        files.extend(stored.snapshot.iter().map(|snapshot| snapshot.data.clone()));
+        for entry in &stored.entries {
+            if let raft::Payload::Command(bytes) = &entry.payload {
+                files.push(bytes.clone());
+            }
+        }
+    });
+    files.iter().any(|file| file.windows(marker.len()).any(|part| part == marker.as_bytes()))
+}
+
+#[test]
+fn replacements_at_three_members_at_once_always_leave_one_version_with_its_field() {
+    let (mut cluster, nodes) = with_servers(900, 3);
+    store(&mut cluster, nodes[0], "essay", b"draft", by_name(&[("class", "7b")])).unwrap();
+    cluster.run_for(Duration::from_secs(1));
+
+    let mut uploads = Vec::new();
+    for (node, words) in nodes.iter().zip([&b"one"[..], b"two", b"three"]) {
+        uploads.push((*node, begin(&mut cluster, *node, "essay", words, by_name(&[])).unwrap()));
+    }
+    let finish = |(node, upload)| cluster.request(node, Request::FinishUpload { upload, origin: None });
+    let requests: Vec<RequestId> = uploads.into_iter().map(finish).collect();
+    cluster.wait("all answers", |cluster| {
+        for node in &nodes {
+            assert_eq!(counted(cluster, *node), ["essay class=7b"]);
+        }
+        requests.iter().all(|request| cluster.is_answered(*request))
+    });
+
+    assert!(requests.into_iter().all(|request| matches!(cluster.reply(request), Some(Ok(_)))));
+    cluster.wait("four versions", |cluster| cluster.node(nodes[0]).state().documents.len() == 4);
+}
+
+#[test]
+fn an_unchanged_text_keeps_its_id_and_its_blocks() {
+    let (mut cluster, nodes) = with_servers(901, 3);
+    let first = store(&mut cluster, nodes[0], "essay", b"same", by_name(&[])).unwrap();
+    let upload = begin(&mut cluster, nodes[1], "essay", b"same", by_name(&[])).unwrap();
+    let reply = cluster.ask(nodes[1], Request::FinishUpload { upload, origin: None });
+    let Ok(Reply::Placed { report, .. }) = reply else { panic!("{reply:?}") };
+    assert_eq!(report.upload, Some((first.id, Fate::Unchanged)));
+
+    cluster.run_for(10 * MINUTE);
+    assert_eq!(holders(&cluster, Hash::of(b"same")).len(), 3);
+}
+
+#[test]
+fn the_trash_keeps_and_repairs_its_blocks_and_is_erased_after_its_period() {
+    let (mut cluster, nodes) = with_servers(902, 3);
+    let text = store(&mut cluster, nodes[0], "a", b"quokka", of_project("a", b"quokka")).unwrap();
+    edit(&mut cluster, nodes[0], Edit::MissFiles(vec!["a".into()])).unwrap();
+    assert!(counted(&cluster, nodes[0]).is_empty());
+
+    cluster.rot(nodes[1], crate::BlockName::Content(Hash::of(b"quokka")));
+    cluster.skip(Duration::from_hours(29 * 24));
+    cluster.run_for(10 * MINUTE);
+    assert_eq!(trash(&mut cluster, nodes[0]), [text.id]);
+    assert!(nodes.iter().all(|node| is_on_disk(&mut cluster, *node, "quokka")));
+
+    cluster.skip(Duration::from_hours(24));
+    cluster.run_for(2 * MINUTE);
+    assert!(trash(&mut cluster, nodes[0]).is_empty());
+    assert!(nodes.iter().all(|node| !is_on_disk(&mut cluster, *node, "quokka")));
+}
+
+/// `docs/storage.md` lists these places.
+#[test]
+fn whatever_a_person_removes_leaves_every_disk_within_a_minute() {
+    type Removal = fn(&mut Cluster, NodeId, DocumentId);
+    let erase: Removal = |cluster, at, text| {
+        edit(cluster, at, Edit::MissFiles(vec!["zqpath".into()])).unwrap();
+        edit(cluster, at, Edit::Erase(vec![text])).unwrap();
+    };
+    let delete: Removal = |cluster, at, document| {
+        cluster.ask(at, Request::DeleteDocument { document }).unwrap();
+    };
+    let keep_no_trash: Removal = |cluster, at, _| {
+        edit(cluster, at, Edit::KeepTrashFor { days: 0 }).unwrap();
+        edit(cluster, at, Edit::MissFiles(vec!["zqpath".into()])).unwrap();
+    };
+    let rename: Removal = |cluster, at, document| {
+        cluster.ask(at, Request::RenameDocument { document, name: "anonymous".into() }).unwrap();
+    };
+    let move_file: Removal = |cluster, at, _| {
+        edit(cluster, at, Edit::MoveFiles(vec![("zqpath".into(), "anonymous".into())])).unwrap();
+    };
+    let clear_field: Removal = |cluster, at, text| set_field(cluster, at, text, "zqfield", "");
+    let change_field: Removal = |cluster, at, text| set_field(cluster, at, text, "zqfield", "other");
+
+    let all = ["zqname", "zqpath", "zqwords", "zqfield", "zqvalue"];
+    for (remove, markers) in [
+        (erase, &all[..]),
+        (delete, &all),
+        (keep_no_trash, &all),
+        (rename, &["zqname"]),
+        (move_file, &["zqpath"]),
+        (clear_field, &["zqfield", "zqvalue"]),
+        (change_field, &["zqvalue"]),
+    ] {
+        let (mut cluster, nodes) = with_servers(903, 3);
+        let text = store(&mut cluster, nodes[0], "zqname", b"zqwords", of_project("zqpath", b"")).unwrap();
+        set_field(&mut cluster, nodes[0], text.id, "zqfield", "zqvalue");
+        cluster.run_for(MINUTE);
+        assert!(all.iter().all(|marker| is_on_disk(&mut cluster, nodes[1], marker)));
+
+        remove(&mut cluster, nodes[0], text.id);
+        cluster.run_for(MINUTE);
+        for (node, marker) in nodes.iter().flat_map(|node| markers.iter().map(move |marker| (node, marker))) {
+            assert!(!is_on_disk(&mut cluster, *node, marker), "{marker} of {markers:?}");
+        }
+    }
+}
+
+#[test]
+fn a_deleted_saved_answer_leaves_every_disk_within_a_minute() {
+    let (mut cluster, nodes) = with_servers(904, 3);
+    let key = || "wordraft/figures/1".parse().unwrap();
+    cluster.ask(nodes[0], Request::ChangeKey { change: KeyChange::put(key(), "zqphrase".into()) }).unwrap();
+    cluster.run_for(MINUTE);
+    assert!(is_on_disk(&mut cluster, nodes[1], "zqphrase"));
+
+    let change = KeyChange { key: key(), condition: Condition::Any, operation: KeyOperation::Delete };
+    cluster.ask(nodes[0], Request::ChangeKey { change }).unwrap();
+    cluster.run_for(MINUTE);
+    assert!(nodes.iter().all(|node| !is_on_disk(&mut cluster, *node, "zqphrase")));
+}
+
+#[test]
+fn a_full_room_erases_its_trash_for_a_manager_but_not_for_a_pupil() {
+    let mut config = Cluster::new(0).config;
+    config.store_bytes_max = 5 << 20;
+    let (mut cluster, nodes) = Cluster::of_servers_with(config, 905, 1);
+    let at = nodes[0];
+    let [old, new] = [1, 2].map(|seed| text_of_words(seed, 3_000_000));
+    let text = store(&mut cluster, at, "a", &old, of_project("a", &old)).unwrap();
+    edit(&mut cluster, at, Edit::MissFiles(vec!["a".into()])).unwrap();
+    edit(&mut cluster, at, Edit::OpenRound { name: "Monday".into(), key: RoundKey(1) }).unwrap();
+
+    let hand_in =
+        Upload::new(Placement::HandIn { round: 1, pupil: Pupil::new(at, "Ana") }, Default::default());
+    assert_eq!(store(&mut cluster, at, "b", &new, hand_in).unwrap_err().code, ErrorCode::StorageFull);
+    assert_eq!(trash(&mut cluster, at), [text.id]);
+
+    store(&mut cluster, at, "b", &new, by_name(&[])).unwrap();
+    assert!(trash(&mut cluster, at).is_empty());
+}
+
+#[test]
+fn a_contributor_replaces_only_their_own_texts_and_cannot_reach_the_trash() {
+    let (mut cluster, nodes) = with_servers(906, 3);
+    let pupil = cluster.follower();
+    let teacher = nodes.into_iter().find(|node| *node != pupil).unwrap();
+    cluster.relink(pupil, |profile| profile.permission = Permission::Contribute);
+    cluster.run_for(Duration::from_secs(5));
+    store(&mut cluster, teacher, "essay", b"model", by_name(&[("by", "teacher")])).unwrap();
+
+    for words in [&b"draft"[..], b"final"] {
+        store(&mut cluster, pupil, "essay", words, by_name(&[])).unwrap();
+    }
+    assert_eq!(counted(&cluster, pupil), ["essay", "essay by=teacher"]);
+    let refused = edit(&mut cluster, pupil, Edit::KeepTrashFor { days: 0 }).unwrap_err();
+    assert_eq!(refused.code, ErrorCode::NotPermitted);
+}
+
+#[test]
+fn versions_and_hand_ins_of_the_level_below_are_continued_after_the_upgrade() {
+    let (mut cluster, nodes) = cluster_up_to(Level::LOCALITY, 907);
+    let at = nodes[0];
+    let hand_in =
+        || Upload::new(Placement::HandIn { round: 1, pupil: Pupil::new(at, "") }, Default::default());
+    let draft = store(&mut cluster, at, "letter", b"one", by_name(&[("year", "1850")])).unwrap();
+    let second = store(&mut cluster, at, "letter", b"two", by_name(&[])).unwrap();
+    assert_eq!(cluster.node(at).state().fields.of(draft.id)[REPLACED_BY], second.id.to_string());
+    edit(&mut cluster, at, Edit::OpenRound { name: "Monday".into(), key: RoundKey(1) }).unwrap();
+    let essay = store(&mut cluster, at, "essay", b"hers", hand_in()).unwrap();
+    assert_eq!(edit(&mut cluster, at, Edit::MissFiles(Vec::new())).unwrap_err().code, ErrorCode::Conflict);
+
+    for node in &nodes {
+        cluster.install(*node, Program::this());
+    }
+    cluster.wait("the level", |cluster| cluster.node(at).state().programs.level() == Level::CATALOGUE);
+    let third = store(&mut cluster, at, "letter", b"three", by_name(&[])).unwrap();
+
+    let catalogue = cluster.node(at).env.machine.catalogue();
+    assert_eq!(catalogue.versions_of(draft.id), [draft.id, second.id, third.id]);
+    assert!(matches!(catalogue.place_of(essay.id), catalogue::Place::HandIn { round: 1, .. }));
+    assert!(counted(&cluster, at).contains(&"letter year=1850".to_owned()));
+}
+
+#[test]
+fn an_upload_that_was_interrupted_below_the_level_is_completed_by_its_retry() {
+    let (mut cluster, nodes) = with_servers(908, 1);
+    let at = nodes[0];
+    store(&mut cluster, at, "essay", b"draft", by_name(&[])).unwrap();
+
+    // Without its details, the text is added by the released command, as the first of several.
+    let document = Some(DocumentId::from_bytes([8; 10]));
+    for details in [None, Some(by_name(&[("class", "7b")]))] {
+        let open = Request::OpenUpload { name: "essay".into(), retention: Retention::Keep, document };
+        let Ok(Reply::UploadOpened { upload }) = cluster.ask(at, open) else { panic!("no upload") };
+        if let Some(details) = details.map(Box::new) {
+            cluster.ask(at, Request::DescribeUpload { upload, details, rights: Rights::All }).unwrap();
+        }
+        super::texts::stored(&mut cluster, at, upload, 0, b"final");
+        cluster.ask(at, Request::FinishUpload { upload, origin: None }).unwrap();
+    }
+    assert_eq!(counted(&cluster, at), ["essay class=7b"]);
+}
