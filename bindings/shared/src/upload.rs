@@ -32,6 +32,7 @@ impl<T: Transport> Room<'_, T> {
             let details = Details {
                 replace: replace.then_some(Replace::Name),
                 source: internal::source_of(input),
+                bytes: input.size(),
                 fields: BTreeMap::new(),
                 path_fields: derive(&name),
                 name_fields: pattern.as_ref().map(internal::written),

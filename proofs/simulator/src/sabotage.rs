@@ -252,6 +252,9 @@ impl Sabotage {
             Rule::Catalogue(node::Mutation::TrashIsGarbage) => {
                 matches!(violation, Violation::NoRecovery(missing) if missing.contains("block"))
             }
+            Rule::Catalogue(node::Mutation::FieldsFollowNames) => {
+                matches!(violation, Violation::Workload(what) if what.starts_with("a field that was typed"))
+            }
             Rule::Verification | Rule::Opinions | Rule::Catalogue(_) => {
                 matches!(violation, Violation::Workload(_))
             }

@@ -320,6 +320,10 @@ fn kept_rooms(options: Options, operator: &Operator, config: &NodeConfig) -> Opt
         .then(|| KeptRooms::new(options.seed, config.clone(), options.sabotage.and_then(Sabotage::of_rooms)))
 }
 
+fn has_several_relays(options: Options) -> bool {
+    options.several_relays || options.sabotage.is_some_and(Sabotage::needs_several_relays)
+}
+
 /// A broken rule that is not the catalogue's is found sooner without its clients.
 fn library(options: Options) -> Option<Library> {
     let is_wanted = options.sabotage.is_none_or(Sabotage::needs_library);
@@ -372,8 +376,6 @@ impl World {
         let keys = Clients::new(&mut rng);
         let clock_bounds = ClockBounds::draw(&mut rng);
         config.raft.lease_reads = rng.below(4) == 0;
-        let several_relays =
-            options.several_relays || options.sabotage.is_some_and(Sabotage::needs_several_relays);
         let mut engine = Engine::new(rng, config);
         engine.record = options.record;
         engine.verifies_reads = options.sabotage.is_none_or(Sabotage::verifies_reads);
@@ -385,7 +387,7 @@ impl World {
             network: Network::new(),
             relays: match has_operator {
                 true => Relays::none(options.seed, mutation),
-                false => Relays::of_seed(options.seed, several_relays, mutation),
+                false => Relays::of_seed(options.seed, has_several_relays(options), mutation),
             },
             operator,
             acknowledging: None,

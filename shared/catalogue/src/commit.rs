@@ -106,6 +106,11 @@ impl Step {
         }
     }
 
+    /// Whether it changes the other versions of its texts too.
+    pub fn changes_source(&self) -> bool {
+        matches!(self, Step::Supersede { .. } | Step::Place { .. })
+    }
+
     /// Whether a contributor may take it, provided that they have added its texts.
     pub fn is_for_contributors(&self) -> bool {
         matches!(

@@ -34,13 +34,38 @@ pub struct Upload {
     pub placement: Placement,
     /// An empty value keeps a field from being passed on.
     pub fields: Fields,
-    /// An archive is often an old copy of the room's texts, so its texts never undo a correction.
-    pub is_from_archive: bool,
+    pub container: Container,
+    /// About how large it will be, if that is known before it is stored.
+    pub bytes: Option<u64>,
 }
 
 impl Upload {
     pub fn new(placement: Placement, fields: Fields) -> Upload {
-        Upload { placement, fields, is_from_archive: false }
+        Upload { placement, fields, container: Container::None, bytes: None }
+    }
+}
+
+/// What a text has arrived in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Container {
+    /// It is a file of its own.
+    None,
+    /// It can have several texts of one name.
+    Archive,
+    /// An archive with a room's texts. It is often an old copy, so it never undoes a correction.
+    Download,
+}
+
+impl Container {
+    /// Readers name a text after its archive. Only those of a download keep their own names.
+    pub fn of(file: &str, text: &str) -> Container {
+        if file.ends_with(text) {
+            Container::None
+        } else if text.starts_with(file) || file.starts_with(text) {
+            Container::Archive
+        } else {
+            Container::Download
+        }
     }
 }
 

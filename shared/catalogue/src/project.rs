@@ -101,7 +101,7 @@ impl Listing {
         }
     }
 
-    /// A file has moved if its content has left exactly one path, and has arrived at exactly one. Anything else would be a guess.
+    /// A file has moved if its content has left exactly one path, and has arrived at exactly one. Its fields then stay with that content.
     fn moves(&self, known: &BTreeMap<String, File>) -> Vec<(String, String)> {
         let mut left = BTreeMap::<Hash, Vec<&String>>::new();
         for (path, file) in known {

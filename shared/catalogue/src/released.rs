@@ -136,7 +136,12 @@ impl Catalogue {
             self.separate(id);
         }
         for (id, successor) in successors() {
-            if let Some(successor) = self.live_text(successor, texts) {
+            let Some(successor) = self.live_text(successor, texts) else { continue };
+            if !self.versions_of(id).contains(&successor)
+                && !matches!(self.place_of(successor), Place::HandIn { .. })
+            {
+                // The command has named no later version, which may be someone else's.
+                self.separate(id);
                 self.join(id, successor, texts);
             }
         }

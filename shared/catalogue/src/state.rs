@@ -135,27 +135,41 @@ impl Catalogue {
         self.why_trashed(text).is_some() || self.place_of(text).path().is_some() && !self.is_current(text)
     }
 
-    /// Expendable texts of about this size: the oldest of the trash, or else the project's oldest versions.
-    pub fn expendable(&self, texts: &dyn Texts, bytes: u64) -> Vec<DocumentId> {
-        // The set orders them by age, as the trash is.
-        let mut versions = BTreeSet::new();
-        if self.trash.is_empty() {
+    /// The texts that may make way, oldest first: those of the trash, and the earlier versions of a project.
+    fn expendable_by_age(&self, texts: &dyn Texts) -> impl Iterator<Item = DocumentId> {
+        let versions = std::iter::once_with(move || {
+            let mut versions = BTreeSet::new();
             for source in self.places_from(first_part(""), |place| place.path().is_some()) {
                 let mut earlier = self.live_versions(&self.sources[&source]);
                 earlier.pop();
                 earlier.retain(|text| !texts.is_in_use(*text));
                 versions.extend(earlier.into_iter().filter_map(|id| Some((texts.text(id)?.added_at, id))));
             }
-        }
+            versions
+        });
+        self.trash.iter().copied().chain(versions.flatten()).map(|(_, id)| id)
+    }
 
+    /// Whether erasing expendable texts can free this many bytes.
+    pub fn can_free(&self, texts: &dyn Texts, bytes: u64) -> bool {
+        let mut freed = 0;
+        self.expendable_by_age(texts).any(|id| {
+            freed += texts.text(id).map_or(0, |text| text.bytes);
+            freed >= bytes
+        })
+    }
+
+    /// Expendable texts of about this size. Earlier versions go only once the trash is empty.
+    pub fn expendable(&self, texts: &dyn Texts, bytes: u64) -> Vec<DocumentId> {
+        let limit = if self.trash.is_empty() { BATCH_MAX } else { self.trash.len().min(BATCH_MAX) };
         let mut chosen = Vec::new();
         let mut freed = 0;
-        for (_, id) in self.trash.iter().chain(&versions).take(BATCH_MAX) {
+        for id in self.expendable_by_age(texts).take(limit) {
             if freed >= bytes {
                 break;
             }
-            freed += texts.text(*id).map_or(0, |text| text.bytes);
-            chosen.push(*id);
+            freed += texts.text(id).map_or(0, |text| text.bytes);
+            chosen.push(id);
         }
         chosen
     }

@@ -45,12 +45,13 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
             if !commit.steps.iter().all(Step::is_for_contributors) {
                 return Err(Rejection::NotPermitted);
             }
-            commit
-                .steps
-                .iter()
-                .flat_map(Step::texts)
-                .filter(|id| Some(*id) != new)
-                .try_for_each(|id| document(&id))
+
+            // A contributor's text can be an earlier version of someone else's.
+            let mut texts: Vec<DocumentId> = commit.steps.iter().flat_map(Step::texts).collect();
+            for text in commit.steps.iter().filter(|step| step.changes_source()).flat_map(Step::texts) {
+                texts.extend(env.machine.catalogue().versions_of(text).pop());
+            }
+            texts.iter().filter(|id| Some(**id) != new).try_for_each(document)
         }
         Command::CancelJob { id } | Command::ForgetJob { id } => job(id),
         _ => Err(Rejection::NotPermitted),

@@ -82,7 +82,7 @@ pub fn check_announced(headers: &HeaderMap, name: Option<&str>) -> ApiResult<()>
     check_file_length(announced_length(headers).filter(|_| !is_archive).unwrap_or(0))
 }
 
-fn announced_length(headers: &HeaderMap) -> Option<u64> {
+pub fn announced_length(headers: &HeaderMap) -> Option<u64> {
     headers.get(header::CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
 

@@ -1,7 +1,7 @@
 //! Routes for stored texts, and the parameters that say how to read an uploaded file.
 
 use super::access::{Access, Id, not_permitted};
-use super::body::{Buffered, check_announced, text};
+use super::body::{Buffered, announced_length, check_announced, text};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
 use super::first_release::Sender;
@@ -74,6 +74,8 @@ pub struct AddParameters {
     /// With `replace=project`: the digests of the file's bytes and of the options with which it is read, separated by a dot
     #[param(pattern = r"^[0-9a-f]{64}\.[0-9a-f]{64}$")]
     reading: Option<String>,
+    /// The file's size, if it is sent in parts or without a `Content-Length`. The trash makes way only for a file that can fit
+    bytes: Option<u64>,
 }
 
 pub fn unnamed() -> String {
@@ -170,6 +172,7 @@ pub async fn add(
     body: Body,
 ) -> ApiResult<Response> {
     check_announced(&headers, Some(&parameters.name))?;
+    let parameters = AddParameters { bytes: parameters.bytes.or(announced_length(&headers)), ..parameters };
     let mut adding = parameters.check(access.rights())?;
     let permit = access.admit_upload().await?;
     if sender.expects_one_text {
@@ -230,6 +233,7 @@ impl AddParameters {
         let name_fields = self.name_fields.as_deref().map(str::parse).transpose();
         Ok(Placing {
             rights,
+            bytes: self.bytes,
             target: self.target(rights)?,
             fields: self.fields.as_deref().map(fields_in).transpose()?.unwrap_or_default(),
             path_fields: self.path_fields.as_deref().map(fields_in).transpose()?,

@@ -12,7 +12,7 @@ use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
 use catalogue::released::{is_of_table, is_own_field};
-use catalogue::{Edit, Fields, Origin, Placement, Report, Upload};
+use catalogue::{Answer, BATCH_MAX, Container, Edit, Fields, Origin, Placement, Query, Report, Upload};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};
 use node::api::RequestError;
@@ -131,7 +131,7 @@ impl NodeHandle {
         Ok(taken)
     }
 
-    /// Stores all texts of a file. If it cannot be read to the end, they are deleted again.
+    /// Stores all texts of a file. If it cannot be read to the end, they are deleted again, unless they replace others.
     ///
     /// `id` may assign a fixed id to each text by its index. The texts are then kept after an error, so that a retry can
     /// reuse them.
@@ -178,8 +178,8 @@ impl NodeHandle {
             stored = long_work::run_async(finishing).await.map_err(E::from);
         }
 
-        // The id of a deleted document cannot be reused.
-        if stored.is_err() && id(0).is_none() {
+        // The id of a deleted document cannot be reused. Another request may have been given a replacement as its own unchanged text.
+        if stored.is_err() && id(0).is_none() && file.placing.target.replace().is_none() {
             let added = taken.texts.iter().filter(|text| !text.is_unchanged).map(|text| text.document.id);
             // Best effort: any leftovers appear in the document list.
             let _stay = self.delete_all(added.collect()).await;
@@ -189,9 +189,26 @@ impl NodeHandle {
 
     /// Tells a project that its file has no further texts.
     async fn finish_file(&self, file: &NewFile, taken: &mut StoredFile) -> ServiceResult<()> {
-        if let Target::Project(reading) = &file.placing.target {
-            taken.trashed += self.edit(Edit::FinishFile(reading.clone()), file.placing.rights).await?.trashed;
+        let Target::Project(reading) = &file.placing.target else { return Ok(()) };
+        let rights = file.placing.rights;
+
+        // A damaged member of an archive keeps its text.
+        if !taken.refused.is_empty() {
+            let Answer::Texts(mut texts) =
+                self.read_catalogue(Query::TextsOfFile(reading.path.clone())).await?
+            else {
+                return Err(unexpected_reply());
+            };
+            let catalogue = self.catalogue().await?;
+            let is_refused =
+                |text: &Document| taken.refused.iter().any(|(name, _)| text.name.starts_with(name));
+            texts.retain(|id| catalogue.text(*id).is_some_and(is_refused));
+            for texts in texts.chunks(BATCH_MAX) {
+                self.edit(Edit::Adopt { reading: reading.clone(), texts: texts.to_vec() }, rights).await?;
+            }
         }
+
+        taken.trashed += self.edit(Edit::FinishFile(reading.clone()), rights).await?.trashed;
         Ok(())
     }
 
@@ -282,7 +299,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
 
     async fn take<E: From<RequestError> + From<Unreadable>>(&mut self, name: String) -> Result<(), E> {
         let seen = self.names.entry(name.clone()).or_default();
-        let part = Part { is_inner: !self.file.name.ends_with(&name), namesakes: *seen, name };
+        let part = Part { container: Container::of(&self.file.name, &name), namesakes: *seen, name };
         *seen += 1;
         // A text must find its namesake stored, or it would be replaced by it.
         if part.namesakes > 0 && self.tables.is_none() {
@@ -330,11 +347,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         let (file, has_column) = (self.file, self.tables.is_some());
         let describe = || match about.get() {
             Some(read) if !is_row(has_column, &part, read) => file.about(&part, read),
-            // Until it is known to be no row, it is described only by whose it is.
-            read => About {
-                origin: read.map(|read| read.origin.clone()),
-                details: file.details(Upload::new(Placement::New { file: None }, Fields::new())),
-            },
+            read => file.about_unknown(&part, read),
         };
         match self.node.store_text(part.name.clone(), file.retention, (self.id)(number), text, describe).await
         {
@@ -370,7 +383,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
 
 /// A room's download can have rows too.
 fn is_row(has_column: bool, part: &Part, read: &Extracted) -> bool {
-    has_column || part.is_inner && is_of_table(&part.name, &read.fields.iter().cloned().collect())
+    has_column || part.is_inner() && is_of_table(&part.name, &read.fields.iter().cloned().collect())
 }
 
 fn taken(placed: Placed, has_column: bool, part: Part, mut read: Extracted) -> Taken {
@@ -393,13 +406,20 @@ fn taken(placed: Placed, has_column: bool, part: Part, mut read: Extracted) -> T
 
 /// Those of the fields that a file has for its text which a room can store.
 fn fitting_fields(read: &Extracted) -> TextFields {
-    let fits = |(name, value): &(String, String)| {
+    let fits = |(name, value): &&(String, String)| {
         is_own_field(name) && check_fields(&[(name.clone(), value.clone())].into()).is_ok()
     };
-    read.fields.iter().cloned().filter(fits).take(FIELDS_MAX).collect()
+    read.fields.iter().filter(fits).take(FIELDS_MAX).cloned().collect()
 }
 
 impl NewFile {
+    /// Until a text is known to be no row, it is described only by its size and by whose it is.
+    fn about_unknown(&self, part: &Part, read: Option<&Extracted>) -> About {
+        let mut upload = Upload::new(Placement::New { file: None }, Fields::new());
+        upload.bytes = self.placing.bytes_of(part);
+        About { origin: read.map(|read| read.origin.clone()), details: self.details(upload) }
+    }
+
     fn about(&self, part: &Part, read: &Extracted) -> About {
         // Plain texts have fields only in a room's download, where someone may have typed them. An e-mail has them from its header.
         let origin = if read.origin.kind == Kind::Plain.as_str() { Origin::Unknown } else { Origin::Read };

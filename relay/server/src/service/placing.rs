@@ -2,7 +2,7 @@
 
 use api::Replace;
 use base::ids::Hash;
-use catalogue::{Fields, Origin, Placement, Reading, Rights, Upload};
+use catalogue::{Container, Fields, Origin, Placement, Reading, Rights, Upload};
 use local::NamePattern;
 use node::state_machine::TextFields;
 use questions::fields::normalised;
@@ -17,6 +17,8 @@ pub struct Placing {
     /// Those that the client has read from the file's path. `None` if it reads none, from the names in an archive either.
     pub path_fields: Option<TextFields>,
     pub name_fields: Option<NamePattern>,
+    /// The file's size, if the client has stated it.
+    pub bytes: Option<u64>,
 }
 
 /// `source` is a digest of the file's absolute path.
@@ -32,8 +34,7 @@ pub enum Target {
 #[derive(Clone, Debug)]
 pub(super) struct Part {
     pub name: String,
-    /// Whether it has another name than the file.
-    pub is_inner: bool,
+    pub container: Container,
     /// How many earlier texts of the file have its name.
     pub namesakes: usize,
 }
@@ -58,6 +59,7 @@ impl Placing {
             fields: TextFields::new(),
             path_fields: None,
             name_fields: None,
+            bytes: None,
         }
     }
 
@@ -67,7 +69,16 @@ impl Placing {
             fields.retain(|name, _| !more.keys().any(|other| other.to_lowercase() == name.to_lowercase()));
             fields.extend(more);
         }
-        Upload { placement: self.placement(part), fields, is_from_archive: part.is_inner }
+        Upload {
+            container: part.container,
+            bytes: self.bytes_of(part),
+            ..Upload::new(self.placement(part), fields)
+        }
+    }
+
+    /// The size of an archive says little about one of its texts.
+    pub(super) fn bytes_of(&self, part: &Part) -> Option<u64> {
+        self.bytes.filter(|_| !part.is_inner())
     }
 
     /// The values that a text gets from the request.
@@ -79,12 +90,12 @@ impl Placing {
 
     fn read_fields(&self, part: &Part) -> TextFields {
         let mut fields = self.path_fields.clone().unwrap_or_default();
-        if part.is_inner && self.path_fields.is_some() {
+        if part.is_inner() && self.path_fields.is_some() {
             fields.extend(texts::partition_fields(&part.name));
         }
 
         // The pattern is meant for the names inside an archive, not for its own.
-        if let Some(pattern) = self.name_fields.as_ref().filter(|_| part.is_inner) {
+        if let Some(pattern) = self.name_fields.as_ref().filter(|_| part.is_inner()) {
             fields.retain(|name, _| pattern.names().all(|other| other != name));
             fields.extend(pattern.fields(&part.name).unwrap_or_default());
         }
@@ -94,7 +105,7 @@ impl Placing {
     fn placement(&self, part: &Part) -> Placement {
         match &self.target {
             Target::New { source } => Placement::New { file: source.map(|source| part.source_in(source)) },
-            Target::Namesakes { source } if !part.is_inner => Placement::Namesake { file: *source },
+            Target::Namesakes { source } if !part.is_inner() => Placement::Namesake { file: *source },
             // The texts of an archive need sources in any case, or those of one name would replace each other.
             Target::Namesakes { source } => {
                 let file = part.source_in(source.unwrap_or(Hash::of(&[])));
@@ -119,11 +130,16 @@ impl Placing {
 impl Part {
     /// A file's only text.
     pub fn whole(name: String) -> Part {
-        Part { name, is_inner: false, namesakes: 0 }
+        Part { name, container: Container::None, namesakes: 0 }
+    }
+
+    /// Whether it has another name than the file.
+    pub fn is_inner(&self) -> bool {
+        self.container != Container::None
     }
 
     fn source_in(&self, file: Hash) -> Hash {
-        if self.is_inner {
+        if self.is_inner() {
             Hash::of(format!("{file} {} {}", self.namesakes, self.name).as_bytes())
         } else {
             file

@@ -74,6 +74,7 @@ impl Fields {
         let details = Details {
             replace,
             source,
+            bytes: input.size(),
             fields: self.all(),
             path_fields: derive(input.name()),
             name_fields,

@@ -13,6 +13,8 @@ pub struct Details<'a> {
     pub replace: Option<Replace>,
     /// The digest of its absolute path.
     pub source: Option<String>,
+    /// Its size, if that is known.
+    pub bytes: Option<u64>,
     /// Those that a person has given.
     pub fields: TextFields,
     /// Those that follow from its path.
@@ -106,6 +108,7 @@ impl Details<'_> {
             parameters.push(("fields", json(&self.fields)));
         }
         parameters.extend(self.replace.map(|replace| ("replace", replace.as_str().to_owned())));
+        parameters.extend(self.bytes.map(|bytes| ("bytes", bytes.to_string())));
         parameters.extend(self.source.clone().map(|source| ("source", source)));
         parameters.extend(self.name_fields.clone().map(|pattern| ("name_fields", pattern)));
         parameters

@@ -58,8 +58,8 @@ impl<'a> Planner<'a> {
         let stands = match &upload.placement {
             Placement::New { file } => self.add_alone(&new, *file),
             _ if text.is_temporary => self.add_alone(&new, None),
-            Placement::Namesake { file } => self.replace_namesakes(&new, *file, upload.is_from_archive),
-            Placement::SameFile(file) => self.replace_file(&new, *file, upload.is_from_archive),
+            Placement::Namesake { file } => self.replace_namesakes(&new, *file, upload.container),
+            Placement::SameFile(file) => self.replace_file(&new, *file, upload.container),
             Placement::Project { reading, part } => self.replace_part(&new, reading, part)?,
             Placement::HandIn { round, pupil } => self.hand_in(&new, *round, pupil)?,
         };

@@ -26,7 +26,20 @@ impl<'a> Planner<'a> {
         part: &str,
     ) -> Result<DocumentId, Refusal> {
         self.check_manages()?;
-        let rivals = self.at_place(Place::Project { path: reading.path.clone(), part: part.to_owned() }, new);
+        let mut rivals =
+            self.at_place(Place::Project { path: reading.path.clone(), part: part.to_owned() }, new);
+
+        // The conversion has taken each text of an archive for a file.
+        let converted = format!("{}{part}", reading.path);
+        if rivals.is_empty()
+            && !part.is_empty()
+            && self.file(&converted).is_some_and(|file| file.content.is_none())
+        {
+            rivals = self.at_place(Place::Project { path: converted, part: String::new() }, new);
+        }
+
+        // Someone has deleted all later versions, and these may have outdated fields.
+        rivals.retain(|old| self.catalogue.why_trashed(old.id) != Some(Why::OldVersion));
 
         // A text that returns to its file brings its fields and versions.
         let mut versions = Vec::new();
@@ -81,7 +94,12 @@ impl<'a> Planner<'a> {
                 continue;
             }
 
-            let part = reading.part_of(text.name).to_owned();
+            // It may have been renamed.
+            let part = match self.catalogue.place_of(*id) {
+                Place::Project { path, part } if *path == reading.path => part.clone(),
+                _ if texts.len() == 1 && !text.name.starts_with(&reading.path) => String::new(),
+                _ => reading.part_of(text.name).to_owned(),
+            };
             self.steps.push(Step::PartRead { text: *id, part, reading: reading.clone() });
 
             let mut earlier = self.catalogue.versions_of(*id);

@@ -4,9 +4,9 @@ use super::{Candidate, Planner};
 use crate::fields::{Inheritance, contradict, named};
 use crate::records::Place;
 use crate::released::{AUTHOR, is_named_after_field, is_of_table};
-use crate::{Fields, IndexKey, Origin, Refusal, Step, Text};
+use crate::{Container, Fields, IndexKey, Origin, Refusal, Step, Text};
 use base::ids::{DocumentId, Hash};
-use base::paths::are_alike;
+use base::paths::{are_alike, last_part};
 
 /// The methods that place a candidate return the text that stands for it.
 impl<'a> Planner<'a> {
@@ -20,14 +20,16 @@ impl<'a> Planner<'a> {
         &mut self,
         new: &Candidate<'a>,
         file: Option<Hash>,
-        is_from_archive: bool,
+        container: Container,
     ) -> DocumentId {
-        if is_from_archive && let Some(known) = self.earlier_copy(new) {
+        if container == Container::Download
+            && let Some(known) = self.earlier_copy(new)
+        {
             return known;
         }
 
         let mut rivals = self.rivals(new, file);
-        if is_from_archive {
+        if container != Container::None {
             self.spare_namesakes(new, &mut rivals);
         }
         let stands = self.replace_if_certain(new, rivals);
@@ -39,9 +41,11 @@ impl<'a> Planner<'a> {
         &mut self,
         new: &Candidate<'a>,
         file: Hash,
-        is_from_archive: bool,
+        container: Container,
     ) -> DocumentId {
-        if is_from_archive && let Some(known) = self.earlier_copy(new) {
+        if container == Container::Download
+            && let Some(known) = self.earlier_copy(new)
+        {
             return known;
         }
 
@@ -62,13 +66,15 @@ impl<'a> Planner<'a> {
             kept.extend(rivals.extract_if(.., |old| old.content != new.text.content));
         }
 
-        if is_from_archive {
+        if container != Container::None {
             self.spare_namesakes(new, &mut rivals);
         }
 
-        // The same content from another folder would count once in any case.
+        // The same content from another folder would count once in any case. But typed fields must not reach another file's text.
         if rivals.is_empty() {
             let mut copies = self.copies(new);
+            let adds_nothing = |copy: &Text<'_>| given.keys().all(|name| named(copy.values, name).is_some());
+            copies.retain(|copy| *self.catalogue.place_of(copy.id) == Place::Loose || adds_nothing(copy));
             copies.retain(|copy| self.catalogue.is_current(copy.id) && self.rights.cover(copy));
             rivals.extend(copies.first());
         }
@@ -109,9 +115,10 @@ impl<'a> Planner<'a> {
         let mut rivals = self.indexed(IndexKey::of_name(new.text.name), new);
         rivals.retain(|old| old.name == new.text.name);
         if let Some(file) = file {
-            rivals.extend(
-                self.at_place(Place::File(file), new).into_iter().filter(|old| old.name != new.text.name),
-            );
+            // Its folders may differ from last time. But whoever has renamed a text may want to keep it.
+            let is_moved =
+                |old: &Text<'_>| old.name != new.text.name && last_part(old.name) == last_part(new.text.name);
+            rivals.extend(self.at_place(Place::File(file), new).into_iter().filter(is_moved));
         }
 
         // Only its pupil replaces a hand-in.

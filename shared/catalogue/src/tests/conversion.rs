@@ -93,3 +93,46 @@ fn a_released_program_still_joins_and_separates_versions_by_their_field() {
     room.set(old, &[(REPLACED_BY, "")]);
     assert_eq!(room.counted(), ["a.txt: new", "a.txt: old"]);
 }
+
+#[test]
+fn setting_a_successor_retires_no_text_that_was_not_named() {
+    let mut room = Room::new();
+    let [teachers, first, second] = ["model", "one", "two"].map(|name| store(&mut room, name, "", &[]));
+    for successor in [teachers, second] {
+        room.set(first, &[(REPLACED_BY, &successor.to_string())]);
+    }
+    assert_eq!(room.catalogue.versions_of(second), [first, second]);
+    assert!(room.catalogue.is_current(teachers));
+}
+
+#[test]
+fn the_texts_of_a_projects_archive_keep_their_fields_without_its_record() {
+    let mut room = Room::of_earlier_level();
+    room.member = (member(1), FOLDER.to_owned());
+    store(&mut room, "a.zip/m.txt", "words", &[("code", "7")]);
+    room.convert();
+
+    room.edit(Edit::MissFiles(vec!["a.zip/m.txt".to_owned()])).unwrap();
+    let reading = Reading { path: "a.zip".to_owned(), content: Hash::of(b"zip"), options: Hash::of(b"") };
+    room.upload(
+        "a.zip/m.txt",
+        "words",
+        Placement::Project { reading, part: "/m.txt".to_owned() },
+        Fields::new(),
+    );
+    assert_eq!(room.counted(), ["a.zip/m.txt: words code=7"]);
+    assert_eq!(room.catalogue.files.keys().collect::<Vec<_>>(), ["a.zip"]);
+}
+
+#[test]
+fn a_projects_text_that_was_renamed_is_still_replaced_by_its_file() {
+    let mut room = Room::of_earlier_level();
+    room.member = (member(1), FOLDER.to_owned());
+    let id = store(&mut room, "Anna's letter", "draft", &[("code", "7")]);
+    room.convert();
+
+    let reading = Reading { path: "a.txt".to_owned(), content: Hash::of(b"draft"), options: Hash::of(b"") };
+    room.edit(Edit::Adopt { reading: reading.clone(), texts: vec![id] }).unwrap();
+    room.upload("a.txt", "final", Placement::Project { reading, part: String::new() }, Fields::new());
+    assert_eq!(room.counted(), ["a.txt: final code=7"]);
+}

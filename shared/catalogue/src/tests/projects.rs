@@ -149,6 +149,22 @@ fn the_sixth_earlier_version_goes_to_the_trash() {
 }
 
 #[test]
+fn a_deleted_text_returns_without_the_fields_of_a_version_in_the_trash() {
+    let mut room = Room::new();
+    follow(&mut room, &[("a", "first")]);
+    room.set(text_of(&room, "a"), &[("consent", "yes")]);
+    for draft in 0..=EARLIER_VERSIONS_MAX {
+        follow(&mut room, &[("a", &draft.to_string())]);
+    }
+    for version in room.catalogue.versions_of(text_of(&room, "a")) {
+        room.delete(version);
+    }
+
+    follow(&mut room, &[("a", "last")]);
+    assert_eq!((room.counted(), room.trash().len()), (vec!["a: last".to_owned()], 1));
+}
+
+#[test]
 fn the_trash_expires_after_its_period() {
     let mut room = coded_project();
     follow(&mut room, &[("a", "ants")]);

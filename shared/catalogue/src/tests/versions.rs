@@ -89,12 +89,13 @@ fn a_file_whose_given_fields_contradict_its_own_replaces_nothing() {
 }
 
 #[test]
-fn an_old_archive_undoes_no_correction() {
+fn an_old_download_undoes_no_correction() {
     let mut room = Room::new();
     let first = room.add("a.txt", "teh");
     room.add("a.txt", "the");
 
-    let upload = Upload { is_from_archive: true, ..Upload::new(BY_NAME, Fields::new()) };
+    let upload =
+        Upload { container: Container::of("room.zip", "a.txt"), ..Upload::new(BY_NAME, Fields::new()) };
     let planned = room.plan("a.txt", "teh", &upload).unwrap();
     assert_eq!(room.commit(planned).unwrap().upload, Some((first, Fate::Unchanged)));
     assert_eq!(room.counted(), ["a.txt: the"]);
@@ -155,4 +156,35 @@ fn a_correction_of_a_read_field_holds_until_another_value_is_read() {
     assert_eq!(room.counted(), ["a.txt: two year=1850"]);
     room.upload("a.txt", "three", BY_NAME, read("1901"));
     assert_eq!(room.counted(), ["a.txt: three year=1901"]);
+}
+
+#[test]
+fn an_archive_can_return_to_its_earlier_content() {
+    for (file, name) in [("a.zip", "a.zip/a.txt"), ("a.txt.gz", "a.txt")] {
+        let mut room = Room::new();
+        let upload = Upload { container: Container::of(file, name), ..Upload::new(BY_NAME, Fields::new()) };
+        for words in ["one", "two", "one"] {
+            let planned = room.plan(name, words, &upload).unwrap();
+            room.commit(planned).unwrap();
+        }
+        assert_eq!(room.counted(), [format!("{name}: one")]);
+    }
+}
+
+#[test]
+fn an_equal_file_from_another_folder_keeps_its_typed_fields_to_itself() {
+    let mut room = Room::new();
+    room.upload("answer.txt", "Yes", file("/a/answer.txt"), typed(&[("class", "7a")]));
+    room.upload("answer.txt", "Yes", file("/b/answer.txt"), typed(&[("consent", "no")]));
+    room.upload("answer.txt", "No", file("/a/answer.txt"), Fields::new());
+    assert_eq!(room.counted(), ["answer.txt: No class=7a", "answer.txt: Yes consent=no"]);
+}
+
+#[test]
+fn a_text_that_a_person_has_renamed_is_not_replaced_by_its_file() {
+    let mut room = Room::new();
+    let (id, _) = room.upload("out.txt", "rain", file("/out.txt"), Fields::new()).upload.unwrap();
+    room.shelf.rename(id, "Monday");
+    room.upload("out.txt", "sun", file("/out.txt"), Fields::new());
+    assert_eq!(room.counted(), ["Monday: rain", "out.txt: sun"]);
 }

@@ -23,7 +23,7 @@ pub(crate) struct Edits {
 
 #[derive(Clone, Debug)]
 pub(crate) enum Wish {
-    Upload(NewText, Upload),
+    Upload(Box<NewText>, Upload),
     Edit(Edit),
     Query(Query),
 }
@@ -233,7 +233,7 @@ impl Work<'_, '_> {
         };
         match fate {
             Fate::Added if self.env.machine.stored_text(new.id).is_some() => None,
-            Fate::Added => Some(Uploaded::New(new.clone())),
+            Fate::Added => Some(Uploaded::New(NewText::clone(new))),
             Fate::Unchanged => Some(Uploaded::Repeated { upload: new.id, text }),
         }
     }

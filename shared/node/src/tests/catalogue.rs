@@ -224,7 +224,7 @@ fn a_deleted_saved_answer_leaves_every_disk_within_a_minute() {
 }
 
 #[test]
-fn a_full_room_erases_its_trash_for_a_manager_but_not_for_a_pupil() {
+fn a_full_room_erases_its_trash_for_a_manager_whose_text_can_fit_but_not_for_a_pupil() {
     let mut config = Cluster::new(0).config;
     config.store_bytes_max = 5 << 20;
     let (mut cluster, nodes) = Cluster::of_servers_with(config, 905, 1);
@@ -237,9 +237,14 @@ fn a_full_room_erases_its_trash_for_a_manager_but_not_for_a_pupil() {
     let hand_in =
         Upload::new(Placement::HandIn { round: 1, pupil: Pupil::new(at, "Ana") }, Default::default());
     assert_eq!(store(&mut cluster, at, "b", &new, hand_in).unwrap_err().code, ErrorCode::StorageFull);
+    let of_size = |bytes| Upload { bytes: Some(bytes), ..by_name(&[]) };
+    assert_eq!(
+        store(&mut cluster, at, "b", &new, of_size(1 << 30)).unwrap_err().code,
+        ErrorCode::StorageFull
+    );
     assert_eq!(trash(&mut cluster, at), [text.id]);
 
-    store(&mut cluster, at, "b", &new, by_name(&[])).unwrap();
+    store(&mut cluster, at, "b", &new, of_size(new.len() as u64)).unwrap();
     assert!(trash(&mut cluster, at).is_empty());
 }
 

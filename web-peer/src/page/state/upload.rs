@@ -16,7 +16,7 @@ use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::authorship::{AUTHOR, author_in};
 use node::internal::catalogue::released::{is_of_table, is_own_field};
-use node::internal::catalogue::{Fate, Field, Origin, Placement, Report, Upload as Details};
+use node::internal::catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details};
 use node::state_machine::{JobKind, Retention, TextFields};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,7 +73,7 @@ fn details_of(
     let has_namesake = files.iter().filter(|other| other.name == file.name).count() > 1;
 
     let details = |found_text: &Found| {
-        let Found::Text((text, _)) = found_text else { return None };
+        let Found::Text((text, content)) = found_text else { return None };
         if is_of_table(&text.name, &text.fields) {
             return None;
         }
@@ -92,11 +92,12 @@ fn details_of(
         }
 
         // Texts that arrive together are no versions of each other.
-        let is_from_archive = !file.name.ends_with(&text.name);
-        let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_from_archive && files.len() > 1;
+        let container = Container::of(&file.name, &text.name);
+        let is_one_of_downloads = container == Container::Download && files.len() > 1;
+        let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_one_of_downloads;
         let placement =
             if may_collide { Placement::New { file: None } } else { Placement::Namesake { file: None } };
-        Some(Box::new(Details { placement, fields, is_from_archive }))
+        Some(Box::new(Details { placement, fields, container, bytes: Some(content.size()) }))
     };
     found.iter().map(details).collect()
 }

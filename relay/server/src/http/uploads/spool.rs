@@ -46,7 +46,7 @@ pub struct Recovered {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Record {
-    Begun(AddParameters),
+    Begun(Box<AddParameters>),
     Received(u64),
     Stored(Box<AddedFile>),
 }
@@ -78,7 +78,7 @@ impl Spool {
             |ending| os::make_file(&path.with_extension(ending)).map(|file| AppendFile { file, end: 0 });
         let (bytes, log) = (Some(make("bytes")?), Some(make("log")?));
         let mut spool = Spool { path: path.to_owned(), log, bytes, written: 0, durable: 0 };
-        spool.note(&Record::Begun(parameters.clone()))?;
+        spool.note(&Record::Begun(Box::new(parameters.clone())))?;
         Ok(spool)
     }
 
@@ -95,7 +95,7 @@ impl Spool {
         let (mut begun, mut received, mut stored) = (None, 0, None);
         for line in lines {
             match line {
-                Record::Begun(parameters) => begun = Some(parameters),
+                Record::Begun(parameters) => begun = Some(*parameters),
                 Record::Received(bytes) => received = bytes,
                 Record::Stored(added) => stored = Some(*added),
             }

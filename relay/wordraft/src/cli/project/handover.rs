@@ -123,6 +123,7 @@ impl FormerFile {
             let details = Details {
                 replace: Some(Replace::Project),
                 source: Some(self.name.clone()),
+                bytes: None,
                 fields: text.fields.clone(),
                 path_fields: TextFields::new(),
                 name_fields: None,

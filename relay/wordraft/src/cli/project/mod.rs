@@ -286,6 +286,13 @@ impl Project {
 
         let difference = listing.compare(&known, self.options(), &normalised);
 
+        for (from, to) in difference.moved.iter().filter(|(from, _)| listing.files.contains_key(from)) {
+            let [from, to] = [from, to].map(|path| printable(path));
+            print_message!(
+                "{to} has the content that {from} had, so it has taken over its fields and versions."
+            );
+        }
+
         // A renamed file is reported as removed and added.
         let is_vacated = |path: &String| !known[path].is_missing && !listing.files.contains_key(path);
         let vacated = difference.moved.iter().filter(|(from, _)| is_vacated(from)).count();

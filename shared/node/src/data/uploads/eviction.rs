@@ -16,6 +16,12 @@ pub(super) fn is_allowed(context: &Context<'_>, details: &Details) -> bool {
         && !matches!(details.upload.placement, Placement::HandIn { .. })
 }
 
+/// Nothing is erased for an upload that would not fit anyway. It has `stored` some bytes so far.
+pub(super) fn can_suffice(context: &Context<'_>, details: &Details, stored: u64) -> bool {
+    let lacking = details.upload.bytes.unwrap_or(0).saturating_sub(stored);
+    context.machine.catalogue().can_free(&Lent(context.machine), lacking)
+}
+
 /// Asks the leader to erase texts of about this size. Returns until when that is worth waiting for.
 pub(super) fn make_way(context: &mut Context<'_>, bytes: u64) -> Time {
     let texts = context.machine.catalogue().expendable(&Lent(context.machine), bytes);

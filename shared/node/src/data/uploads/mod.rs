@@ -313,10 +313,16 @@ impl Uploads {
         let may_wait = matches!(next, Next::Full) && chunk.may_wait_for_space(context.now);
 
         // Results can be counted again, so they go first.
-        let may_evict = upload.details.as_ref().is_some_and(|details| eviction::is_allowed(context, details));
-        if may_wait && may_evict && !results::can_make_way(context) && self.evicting_until <= context.now {
+        if may_wait
+            && let Some(details) =
+                upload.details.as_ref().filter(|details| eviction::is_allowed(context, details))
+            && !results::can_make_way(context)
+            && self.evicting_until <= context.now
+        {
             let stored: u64 = upload.stored.values().map(|stored| u64::from(stored.block.bytes)).sum();
-            self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
+            if eviction::can_suffice(context, details, stored) {
+                self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
+            }
         }
 
         match next {
