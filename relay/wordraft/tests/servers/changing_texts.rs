@@ -97,9 +97,9 @@ async fn a_damaged_result_is_counted_again() {
     let before = get(&relay.room(), "words").await["words"].clone();
     assert_eq!(before[0]["word"], "quokka");
 
-    // Only tables have the word in small letters.
+    // Of the blocks, only tables have the word in small letters.
     relay.stop().await;
-    crate::kept_rooms::damage(relay.data(), "quokka");
+    crate::kept_rooms::damage(&relay.data().join("node-1/blocks.data"), "quokka");
     relay.restart().await;
     assert_eq!(get(&relay.room(), "words").await["words"], before);
 }
