@@ -10,7 +10,7 @@ use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Is published because `wordraft-node` needs it, but promises nothing.
-const INTERNAL_CRATE: &str = "wordraft-catalogue";
+pub const INTERNAL_CRATE: &str = "wordraft-catalogue";
 
 /// All that would go to crates.io.
 pub fn published() -> impl Iterator<Item = &'static str> {

@@ -95,8 +95,11 @@ struct Presentation {
 struct Registered {
     takes_analysis: bool,
     needs_count: bool,
-    answer: fn(&str, (Common, Analysis), Selected, Fetched, Option<String>) -> Outcome,
+    answer: Answering,
 }
+
+/// Takes the query string, and at last the fingerprint of the texts.
+type Answering = fn(&str, (Common, Analysis), Selected, Fetched, Option<String>) -> Outcome;
 
 struct Search<'a> {
     name: &'a str,

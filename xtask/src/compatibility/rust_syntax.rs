@@ -32,6 +32,11 @@ pub fn definition(documentation: &Value, id: &Value) -> Option<Definition> {
 /// The public path of a dependency's item. Rustdoc knows only where it is defined, often in a private module.
 fn foreign(path: &str) -> Option<String> {
     let parts: Vec<&str> = path.split("::").collect();
+    // A message of the protocol may carry such a type, which stays free to change.
+    if crate::packages::INTERNAL_CRATE.strip_prefix("wordraft-") == parts.first().copied() {
+        return None;
+    }
+
     let public = match parts[..] {
         ["core", "sync", "atomic", name] => format!("std::sync::atomic::{name}"),
         ["core" | "alloc" | "std", module, .., name] => {
