@@ -80,7 +80,7 @@ async fn a_wrong_prediction_plays_the_run_in_which_it_is_right() {
     tab.click("#predict").await;
     tab.click("#as-text").await;
     tab.type_into("#stage", END).await;
-    shows(&tab, "#sentence", "E leads term 5 without entry 29 (x=2), which was committed.").await;
+    shows(&tab, "#sentence", "E leads term 5 without entry 25 (x=2), which was committed.").await;
     shows(&tab, "#verdict", "leader completeness").await;
     tab.has_no_barriers("lab-violation").await;
     tab.click("#real").await;
