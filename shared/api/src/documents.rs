@@ -269,7 +269,7 @@ pub fn notes_on_fields(guessed: &[String], left_behind: &[String]) -> Vec<String
         ));
     }
     if !left_behind.is_empty() {
-        notes.push(format!("these fields could not be stored with it: {}", left_behind.join(", ")));
+        notes.push(format!("these fields were not passed on to it: {}", left_behind.join(", ")));
     }
     notes
 }

@@ -59,14 +59,20 @@ pub enum Container {
 impl Container {
     /// Readers name a text after its archive. Only those of a download keep their own names.
     pub fn of(file: &str, text: &str) -> Container {
+        let is_compressed = file.starts_with(text) && !file.to_ascii_lowercase().ends_with(".zip");
         if file.ends_with(text) {
             Container::None
-        } else if text.starts_with(file) || file.starts_with(text) {
+        } else if text.starts_with(file) || is_compressed {
             Container::Archive
         } else {
             Container::Download
         }
     }
+}
+
+/// The file of a text in a room's download that comes after this many `namesakes`. Every download gives it the same one.
+pub fn file_in_download(name: &str, namesakes: usize) -> Hash {
+    Hash::of(format!("download {namesakes} {name}").as_bytes())
 }
 
 /// Which text an upload replaces.
@@ -132,7 +138,7 @@ pub struct Report {
     pub kept: Vec<DocumentId>,
     /// The names of fields that were passed on although nobody is known to have typed them.
     pub guessed_fields: Vec<String>,
-    /// The names of fields that stay with the earlier version, because the new one has too many.
+    /// The names of fields that stay with the earlier version: the new one has too many, or they may be another file's.
     pub fields_left_behind: Vec<String>,
     /// The number of texts that went to the trash.
     pub trashed: usize,

@@ -16,6 +16,13 @@ pub struct Field {
     pub origin: Origin,
 }
 
+impl Field {
+    /// Whether it has this value, or had it before a person's correction.
+    pub(crate) fn is_or_was(&self, value: &str) -> bool {
+        self.value == value || self.origin == Origin::Corrected(digest(&value))
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Origin {
     /// From a file's name or folder, or from the options of its project. Reading the file again gives it again.
@@ -70,8 +77,18 @@ pub(crate) struct Inherited {
     pub fields: Fields,
     /// The names of those that were passed on although their origin is unknown.
     pub guessed: Vec<String>,
-    /// The names of those for which it had no space.
+    /// The names of those for which it had no space, or which may not be its own.
     pub left_behind: Vec<String>,
+}
+
+impl Inherited {
+    /// Leaves all `earlier` fields behind.
+    pub fn nothing(own: &Fields, earlier: &Fields) -> Inherited {
+        let mut fields = own.clone();
+        fields.retain(|_, field| !field.value.is_empty());
+        let left_behind = earlier.keys().filter(|name| named(own, name).is_none()).cloned().collect();
+        Inherited { fields, guessed: Vec::new(), left_behind }
+    }
 }
 
 impl Inheritance {

@@ -101,12 +101,18 @@ impl Listing {
         }
     }
 
-    /// A file has moved if its content has left exactly one path, and has arrived at exactly one. Its fields then stay with that content.
+    /// A file has moved if its content has left one path and arrived at another, and no equal file can be meant. Its fields stay with it.
     fn moves(&self, known: &BTreeMap<String, File>) -> Vec<(String, String)> {
         let mut left = BTreeMap::<Hash, Vec<&String>>::new();
         for (path, file) in known {
             let Some(content) = file.content else { continue };
-            if self.get(path).is_none_or(|seen| seen != Seen::Unavailable && seen != Seen::Content(content)) {
+            let has_left = match self.get(path) {
+                None => true,
+                // All new files are empty, so that says nothing.
+                Some(Seen::Content(seen)) => seen != content && content != Hash::of(&[]),
+                Some(Seen::Unavailable) => false,
+            };
+            if has_left {
                 left.entry(content).or_default().push(path);
             }
         }
@@ -122,17 +128,44 @@ impl Listing {
 
         let mut moves = Vec::new();
         for (content, from) in left {
-            let (&[from], Some(&[to])) = (from.as_slice(), arrived.get(&content).map(Vec::as_slice)) else {
-                continue;
-            };
-            // A file that was deleted earlier does not overwrite one that counts. That one has been edited.
-            let is_edit = known[from].is_missing && known.get(to).is_some_and(|file| !file.is_missing);
-            if !is_edit {
-                moves.push((from.clone(), to.clone()));
+            let to = arrived.remove(&content).unwrap_or_default();
+            let is_only = from.len() == 1 && to.len() == 1;
+            for (from, to) in pair_by_ends(&from, &to, 0) {
+                // A file that was deleted earlier does not overwrite one that counts. That one has been edited.
+                let is_edit = known[from].is_missing && known.get(to).is_some_and(|file| !file.is_missing);
+                if !is_edit && (is_only || self.get(from).is_none()) {
+                    moves.push((from.clone(), to.clone()));
+                }
             }
         }
         moves
     }
+}
+
+/// Pairs the paths that are alone in their last components, as after their folder was renamed. All agree in the last `depth` ones.
+fn pair_by_ends<'a>(from: &[&'a String], to: &[&'a String], depth: usize) -> Vec<(&'a String, &'a String)> {
+    if let ([from], [to]) = (from, to) {
+        return vec![(from, to)];
+    }
+
+    let by_component = |paths: &[&'a String]| {
+        let mut groups = BTreeMap::<&str, Vec<&String>>::new();
+        for path in paths {
+            if let Some(component) = path.rsplit('/').nth(depth) {
+                groups.entry(component).or_default().push(path);
+            }
+        }
+        groups
+    };
+
+    let arrived = by_component(to);
+    let mut pairs = Vec::new();
+    for (component, from) in by_component(from) {
+        if let Some(to) = arrived.get(component) {
+            pairs.extend(pair_by_ends(&from, to, depth + 1));
+        }
+    }
+    pairs
 }
 
 impl Difference {

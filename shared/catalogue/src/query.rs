@@ -58,6 +58,7 @@ pub struct TrashPage {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TrashedText {
     pub id: DocumentId,
+    /// That of its latest version, so that one name stands for all.
     pub name: String,
     pub bytes: u64,
     pub added_at: Time,
@@ -108,14 +109,15 @@ impl Catalogue {
             self.trash.range((Bound::Unbounded, after.map_or(Bound::Unbounded, Bound::Excluded))).rev();
         let describe = |&(since, id): &(Time, DocumentId)| {
             let text = texts.text(id)?;
+            let latest = texts.text(*self.source_of(id)?.versions.last()?)?;
             Some(TrashedText {
                 id,
-                name: text.name.to_owned(),
+                name: latest.name.to_owned(),
                 bytes: text.bytes,
                 added_at: text.added_at,
                 since,
                 why: self.why_trashed(id)?,
-                is_earlier_version: self.source_of(id)?.versions.last() != Some(&id),
+                is_earlier_version: latest.id != id,
             })
         };
 

@@ -53,6 +53,11 @@ pub fn has_successor(values: &Values) -> bool {
     values.contains_key(REPLACED_BY)
 }
 
+/// Whether a project has added it. Below the catalogue's level, nothing else shows that.
+pub(crate) fn is_from_folder(text: &Text<'_>) -> bool {
+    text.by.is_some_and(|by| by.name == FOLDER)
+}
+
 fn has_table(values: &Values) -> bool {
     values.contains_key(TABLE) || values.contains_key(IMPORTING)
 }
@@ -217,7 +222,9 @@ impl Catalogue {
             self.rounds.values().find(|round| label.is_some_and(|label| is_same_name(label, &round.name)));
         let place = match round {
             Some(round) => Place::HandIn { round: round.number, pupil: Pupil::new(by.id, by.name) },
-            None if by.name == FOLDER => Place::Project { path: text.name.to_owned(), part: String::new() },
+            None if is_from_folder(&text) => {
+                Place::Project { path: text.name.to_owned(), part: String::new() }
+            }
             None => return,
         };
 

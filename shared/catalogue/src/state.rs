@@ -118,6 +118,13 @@ impl Catalogue {
         self.places_from(first_part(path), |place| place.path() == Some(path))
     }
 
+    /// Whether one of a file's parts starts with `prefix`.
+    pub(crate) fn has_part_with(&self, file: &str, prefix: &str) -> bool {
+        let first = Place::Project { path: file.to_owned(), part: prefix.to_owned() };
+        let next = self.places.range((first, SourceId::default())..).next();
+        matches!(next, Some((Place::Project { path, part }, _)) if path == file && part.starts_with(prefix))
+    }
+
     pub(crate) fn sources_in_round(&self, number: u32) -> Vec<SourceId> {
         let first = Place::HandIn { round: number, pupil: Pupil::FIRST };
         self.places_from(first, |place| matches!(place, Place::HandIn { round, .. } if *round == number))

@@ -109,11 +109,27 @@ impl<'a> Sources<'a> {
 
         let mut kept = Index::default();
         let mut left_out = BTreeSet::new();
+
+        // `a` may be a copy of `x/a` or of `y/a`, but not of both. So a kept text remembers the different ones that it stands for.
+        let mut stands_for = BTreeMap::<DocumentId, Vec<&Document>>::new();
         for text in texts {
-            if named.contains(&text.id) || !kept.similar(text).any(|other| self.are_copies(text, other)) {
+            let is_original = |other: &&Document| {
+                let mut copies = stands_for.get(&other.id).into_iter().flatten();
+                self.are_copies(text, other) && copies.all(|copy| self.are_copies(text, copy))
+            };
+            let original = kept.similar(text).find(is_original);
+            let Some(original) = original.filter(|_| !named.contains(&text.id)) else {
                 kept.add(text);
-            } else {
-                left_out.insert(text.id);
+                continue;
+            };
+
+            left_out.insert(text.id);
+            let copies = stands_for.entry(original.id).or_default();
+            if !copies
+                .iter()
+                .any(|copy| copy.name == text.name && self.fields_of(copy) == self.fields_of(text))
+            {
+                copies.push(text);
             }
         }
         left_out

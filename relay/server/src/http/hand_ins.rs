@@ -26,6 +26,7 @@ use bytes::{Bytes, BytesMut};
 use catalogue::{Round, RoundState};
 use futures_util::{Stream, StreamExt as _};
 use node::state_machine::Author;
+use questions::fields::normalised;
 use relay::os;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -66,6 +67,7 @@ impl FromRequestParts<Shared> for Pupil {
 
         let client = Client::read(&parts.headers, node.id())?;
         let author = client.and_then(|client| client.in_round(round.number));
+        let author = author.map(|author| Author { name: normalised(&author.name), ..author });
         let is_proxied = super::origin::is_proxied(parts.version, &parts.headers);
         Ok(Pupil { node: node.for_client(author.clone()), round, author, is_proxied })
     }

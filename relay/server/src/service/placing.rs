@@ -2,7 +2,7 @@
 
 use api::Replace;
 use base::ids::Hash;
-use catalogue::{Container, Fields, Origin, Placement, Reading, Rights, Upload};
+use catalogue::{Container, Fields, Origin, Placement, Reading, Rights, Upload, file_in_download};
 use local::NamePattern;
 use node::state_machine::TextFields;
 use questions::fields::normalised;
@@ -117,11 +117,7 @@ impl Placing {
             }
             Target::File { source } => Placement::SameFile(part.source_in(*source)),
             Target::Project(reading) => {
-                let mut name = reading.part_of(&part.name).to_owned();
-                if part.namesakes > 0 {
-                    name += &format!("\n{}", part.namesakes);
-                }
-                Placement::Project { reading: reading.clone(), part: name }
+                Placement::Project { reading: reading.clone(), part: reading.part_of(&part.name).to_owned() }
             }
         }
     }
@@ -139,10 +135,10 @@ impl Part {
     }
 
     fn source_in(&self, file: Hash) -> Hash {
-        if self.is_inner() {
-            Hash::of(format!("{file} {} {}", self.namesakes, self.name).as_bytes())
-        } else {
-            file
+        match self.container {
+            Container::None => file,
+            Container::Archive => Hash::of(format!("{file} {} {}", self.namesakes, self.name).as_bytes()),
+            Container::Download => file_in_download(&self.name, self.namesakes),
         }
     }
 }

@@ -80,6 +80,8 @@ enum Command {
         id: DocumentId,
     },
     /// Delete texts with their earlier versions, and the results of their counts
+    ///
+    /// The versions that a project has moved to the trash stay there. `wordraft trash rm` erases them.
     #[command(aliases = ["remove", "delete"])]
     Rm {
         /// Ids, names, or conditions such as 'group=novels'
@@ -379,6 +381,11 @@ async fn remove(
     keep_results: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
+    // To a question, an empty selection means all texts. Here it is more likely a script's unset variable.
+    if which.iter().any(|which| which.trim().is_empty()) {
+        return Err(Failure::usage("a selection is empty").hint("to delete all texts, write '*'"));
+    }
+
     let mut documents = Vec::<DocumentId>::new();
     let mut seen = std::collections::BTreeSet::new();
     for which in which {

@@ -159,6 +159,14 @@ impl Failure {
         Failure { hint: Some(hint.into()).filter(|hint| !hint.is_empty()), ..self }
     }
 
+    /// Says which file it concerns.
+    pub fn about(self, name: &str) -> Failure {
+        if self.message.contains(name) {
+            return self;
+        }
+        Failure { message: format!("{name}: {}", self.message), ..self }
+    }
+
     pub fn code(self, code: impl Into<String>) -> Failure {
         Failure { code: Some(code.into()), ..self }
     }

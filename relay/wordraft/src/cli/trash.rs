@@ -26,6 +26,8 @@ enum Command {
     /// List the trash, the latest first
     Ls,
     /// Let texts count again, with their fields and versions
+    ///
+    /// An earlier version of a text that still counts returns as such. `wordraft documents restore` makes it the current one.
     Restore {
         /// Ids or names
         #[arg(required = true, value_name = "TEXTS")]

@@ -23,12 +23,13 @@ pub async fn restore(client: &Client, id: DocumentId, output: &mut Output) -> Re
 }
 
 pub fn report(OtherVersions { replaced, kept }: &OtherVersions) {
-    if let [first, others @ ..] = &replaced[..] {
-        let id = if others.is_empty() { first.to_string() } else { "ID".to_owned() };
-        print_message!(
-            "Replaced {}. To undo that, run: wordraft documents restore {id}",
-            counted(replaced.len() as u64, "text")
-        );
+    match &replaced[..] {
+        [] => {}
+        [id] => print_message!("Replaced 1 text. To undo that, run: wordraft documents restore {id}"),
+        several => print_message!(
+            "Replaced {}. `wordraft documents ls` shows their ids, and `wordraft documents restore ID` undoes it for one.",
+            counted(several.len() as u64, "text")
+        ),
     }
     if !kept.is_empty() {
         print_message!(

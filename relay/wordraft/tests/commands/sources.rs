@@ -79,6 +79,16 @@ async fn a_repeated_deletion_of_a_value_with_a_bar_deletes_no_other() {
 }
 
 #[tokio::test]
+async fn an_empty_selection_deletes_nothing() {
+    let room = Room::start().await;
+    room.add("essay.txt", "fog", &[]).await;
+    for selection in ["", " "] {
+        assert_eq!(room.run(&["documents", "rm", selection]).await.code, Some(2));
+    }
+    assert_eq!(room.run(&["documents", "rm", "*"]).await.json()["removed"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
 async fn a_table_in_a_new_room_is_one_table_and_its_download_brings_all_its_fields() {
     let room = Room { relay: TestRelay::start(1).await, folder: tempfile::tempdir().unwrap() };
     for name in ["a", "b"] {

@@ -206,6 +206,15 @@ async fn pupils_who_share_a_browser_keep_their_own_texts_exactly_as_typed() {
 }
 
 #[tokio::test]
+async fn a_name_in_another_normalisation_is_the_same_pupil() {
+    let class = Class::start().await;
+    let token = class.open("Holidays").await;
+    let draft = own_id(class.pupil(&token, "Zo%C3%AB", "hers").hand_in(1, "Sea", "draft").await);
+    let last = own_id(class.pupil(&token, "Zoe%CC%88", "hers").hand_in(1, "Sea", "final").await);
+    assert_eq!(class.teacher.get(&format!("documents/{draft}")).await.unwrap().json()["replaced_by"], last);
+}
+
+#[tokio::test]
 async fn a_download_of_another_class_puts_nothing_into_a_round() {
     let [first, second] = [Class::start().await, Class::start().await];
     let old_token = first.open("Week 1").await;

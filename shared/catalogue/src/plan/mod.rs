@@ -55,12 +55,17 @@ impl<'a> Planner<'a> {
     pub fn upload(mut self, text: Text<'a>, upload: &Upload) -> Result<Plan, Refusal> {
         let fields = self.spelt(&upload.fields);
         let new = Candidate { text, fields, is_stored: self.texts.text(text.id).is_some() };
+        let container = upload.container;
         let stands = match &upload.placement {
             Placement::New { file } => self.add_alone(&new, *file),
             _ if text.is_temporary => self.add_alone(&new, None),
-            Placement::Namesake { file } => self.replace_namesakes(&new, *file, upload.container),
-            Placement::SameFile(file) => self.replace_file(&new, *file, upload.container),
-            Placement::Project { reading, part } => self.replace_part(&new, reading, part)?,
+            Placement::Namesake { file } => self
+                .earlier_copy(&new, container)
+                .unwrap_or_else(|| self.replace_namesakes(&new, *file, container)),
+            Placement::SameFile(file) => self
+                .earlier_copy(&new, container)
+                .unwrap_or_else(|| self.replace_file(&new, *file, container)),
+            Placement::Project { reading, part } => self.replace_part(&new, reading, part, container)?,
             Placement::HandIn { round, pupil } => self.hand_in(&new, *round, pupil)?,
         };
 

@@ -5,7 +5,8 @@ use crate::commit::Lookup;
 use crate::fields::Inheritance;
 use crate::records::{Folder, Place, Reading, Why};
 use crate::released::has_successor;
-use crate::{EARLIER_VERSIONS_MAX, Refusal, Step};
+use crate::texts::digest;
+use crate::{Container, EARLIER_VERSIONS_MAX, Origin, Refusal, Step, Text};
 use base::ids::DocumentId;
 
 impl<'a> Planner<'a> {
@@ -23,20 +24,11 @@ impl<'a> Planner<'a> {
         &mut self,
         new: &Candidate<'a>,
         reading: &Reading,
-        part: &str,
+        name: &str,
+        container: Container,
     ) -> Result<DocumentId, Refusal> {
         self.check_manages()?;
-        let mut rivals =
-            self.at_place(Place::Project { path: reading.path.clone(), part: part.to_owned() }, new);
-
-        // The conversion has taken each text of an archive for a file.
-        let converted = format!("{}{part}", reading.path);
-        if rivals.is_empty()
-            && !part.is_empty()
-            && self.file(&converted).is_some_and(|file| file.content.is_none())
-        {
-            rivals = self.at_place(Place::Project { path: converted, part: String::new() }, new);
-        }
+        let (part, mut rivals) = self.find_part(new, reading, name, container);
 
         // Someone has deleted all later versions, and these may have outdated fields.
         rivals.retain(|old| self.catalogue.why_trashed(old.id) != Some(Why::OldVersion));
@@ -59,7 +51,7 @@ impl<'a> Planner<'a> {
         let inheritance =
             Inheritance { keeps_read: false, unknown_is_correction: has_same_options && has_same_name };
         let stands = self.replace_with(new, rivals.clone(), inheritance);
-        self.steps.push(Step::PartRead { text: stands, part: part.to_owned(), reading: reading.clone() });
+        self.steps.push(Step::PartRead { text: stands, part, reading: reading.clone() });
         if rivals.iter().any(|old| old.id == stands && old.name != new.text.name) {
             self.steps.push(Step::Rename { text: stands, name: new.text.name.to_owned() });
         }
@@ -67,6 +59,56 @@ impl<'a> Planner<'a> {
         versions.retain(|version| *version != stands);
         self.trim(&versions);
         Ok(stands)
+    }
+
+    /// The candidate's place in its file, and the texts that are there. Where a name is not unique, only an equal text is the same one.
+    fn find_part(
+        &mut self,
+        new: &Candidate<'a>,
+        reading: &Reading,
+        name: &str,
+        container: Container,
+    ) -> (String, Vec<Text<'a>>) {
+        let mut namesakes = self.at_place(reading.place_of(name), new);
+
+        // The conversion has taken each text of an archive for a file.
+        let converted = format!("{}{name}", reading.path);
+        if namesakes.is_empty()
+            && !name.is_empty()
+            && self.file(&converted).is_some_and(|file| file.content.is_none())
+        {
+            namesakes = self.at_place(Place::Project { path: converted, part: String::new() }, new);
+        }
+
+        // No name has a line break.
+        let prefix = format!("{name}\n");
+        let is_taken = |old: &Text<'_>| {
+            old.content != new.text.content
+                && self.catalogue.source_of(old.id).is_some_and(|old| old.seen_in == Some(reading.mark()))
+        };
+        let is_unique = match container {
+            Container::None => true,
+            Container::Archive => {
+                namesakes.len() <= 1
+                    && !namesakes.iter().any(is_taken)
+                    && !self.catalogue.has_part_with(&reading.path, &prefix)
+            }
+            Container::Download => false,
+        };
+        if is_unique {
+            return (name.to_owned(), namesakes);
+        }
+
+        let mut stated = new.fields.clone();
+        stated.retain(|_, field| field.origin == Origin::Unknown);
+        let part = format!("{prefix}{:x}", digest(&(new.text.content, stated)));
+        let mut rivals = self.at_place(reading.place_of(&part), new);
+        if rivals.is_empty() {
+            let is_equal =
+                |old: &Text<'_>| old.content == new.text.content && self.may_have_one_author(new, old);
+            rivals.extend(namesakes.into_iter().find(is_equal));
+        }
+        (part, rivals)
     }
 
     /// Moves the oldest of some `earlier` versions to the trash. One that is being counted goes with the next version.
@@ -110,6 +152,10 @@ impl<'a> Planner<'a> {
 }
 
 impl Reading {
+    fn place_of(&self, part: &str) -> Place {
+        Place::Project { path: self.path.clone(), part: part.to_owned() }
+    }
+
     /// What tells a text from the others of this file, and stays the same when the file is renamed.
     pub fn part_of<'a>(&self, name: &'a str) -> &'a str {
         name.strip_prefix(&self.path).unwrap_or(name)

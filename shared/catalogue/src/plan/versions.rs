@@ -1,9 +1,9 @@
 //! Decides which texts a new one replaces. If in doubt, both count, nothing is passed on, and the report says so.
 
 use super::{Candidate, Planner};
-use crate::fields::{Inheritance, contradict, named};
+use crate::fields::{Inheritance, Inherited, contradict, named};
 use crate::records::Place;
-use crate::released::{AUTHOR, is_named_after_field, is_of_table};
+use crate::released::{AUTHOR, is_from_folder, is_named_after_field, is_of_table};
 use crate::{Container, Fields, IndexKey, Origin, Refusal, Step, Text};
 use base::ids::{DocumentId, Hash};
 use base::paths::{are_alike, last_part};
@@ -22,19 +22,23 @@ impl<'a> Planner<'a> {
         file: Option<Hash>,
         container: Container,
     ) -> DocumentId {
-        if container == Container::Download
-            && let Some(known) = self.earlier_copy(new)
-        {
-            return known;
-        }
-
         let mut rivals = self.rivals(new, file);
+
+        // A name alone is no reason to replace the text of a file that is known to be another one.
+        let has_own = |file| rivals.iter().any(|old| *self.catalogue.place_of(old.id) == Place::File(file));
+        let is_file_known = container == Container::Download || file.is_some_and(has_own);
+        let is_spared = |old: &mut Text<'_>| {
+            let is_of_project = self.catalogue.place_of(old.id).path().is_some();
+            (is_file_known || is_of_project)
+                && !self.may_be_of_file(old, new, file)
+                && old.content != new.text.content
+        };
+        let kept: Vec<Text<'a>> = rivals.extract_if(.., is_spared).collect();
+
         if container != Container::None {
             self.spare_namesakes(new, &mut rivals);
         }
-        let stands = self.replace_if_certain(new, rivals);
-        self.record_file(stands, file);
-        stands
+        self.replace_and_record(new, rivals, &kept, file, container)
     }
 
     pub(super) fn replace_file(
@@ -43,27 +47,20 @@ impl<'a> Planner<'a> {
         file: Hash,
         container: Container,
     ) -> DocumentId {
-        if container == Container::Download
-            && let Some(known) = self.earlier_copy(new)
-        {
-            return known;
-        }
-
-        // The file of a loose text is not known, so it is taken for this one, once.
         let given = typed(&new.fields);
-        let is_same_file = |old: &Text<'_>, planner: &Planner<'_>| {
-            let place = planner.catalogue.place_of(old.id);
-            (*place == Place::Loose || *place == Place::File(file))
-                && !contradict(&given, &planner.catalogue.fields_of(old))
-        };
-        let (mut rivals, others): (Vec<Text<'a>>, Vec<Text<'a>>) =
-            self.rivals(new, Some(file)).into_iter().partition(|old| is_same_file(old, self));
+        let (mut rivals, mut kept): (Vec<Text<'a>>, Vec<Text<'a>>) =
+            self.rivals(new, Some(file)).into_iter().partition(|old| {
+                self.may_be_of_file(old, new, Some(file))
+                    && !contradict(&given, &self.catalogue.fields_of(old))
+            });
 
-        // Reports of several days share their file. Nothing says which of them is corrected.
-        let fields: Vec<Fields> = rivals.iter().map(|old| typed(&self.catalogue.fields_of(old))).collect();
-        let mut kept = others;
+        // Reports of several days share their file. Only one with exactly the given fields is certain to be meant.
+        let typed_of = |old: &Text<'_>| typed(&self.catalogue.fields_of(old));
+        let fields: Vec<Fields> = rivals.iter().map(typed_of).collect();
         if fields.iter().any(|one| fields.iter().any(|other| contradict(one, other))) {
-            kept.extend(rivals.extract_if(.., |old| old.content != new.text.content));
+            let is_meant =
+                |old: &Text<'_>| old.content == new.text.content || have_same_names(&typed_of(old), &given);
+            kept.extend(rivals.extract_if(.., |old| !is_meant(old)));
         }
 
         if container != Container::None {
@@ -74,16 +71,42 @@ impl<'a> Planner<'a> {
         if rivals.is_empty() {
             let mut copies = self.copies(new);
             let adds_nothing = |copy: &Text<'_>| given.keys().all(|name| named(copy.values, name).is_some());
+            copies.retain(|copy| !contradict(&given, &self.catalogue.fields_of(copy)));
             copies.retain(|copy| *self.catalogue.place_of(copy.id) == Place::Loose || adds_nothing(copy));
             copies.retain(|copy| self.catalogue.is_current(copy.id) && self.rights.cover(copy));
             rivals.extend(copies.first());
         }
 
+        self.replace_and_record(new, rivals, &kept, Some(file), container)
+    }
+
+    /// The file of a loose text is not known, so it is taken for this one, once.
+    fn may_be_of_file(&self, old: &Text<'_>, new: &Candidate<'_>, file: Option<Hash>) -> bool {
+        match self.catalogue.place_of(old.id) {
+            Place::Loose => true,
+            Place::File(known) => Some(*known) == file,
+            Place::Project { .. } => is_from_folder(&new.text),
+            Place::HandIn { .. } => false,
+        }
+    }
+
+    fn replace_and_record(
+        &mut self,
+        new: &Candidate<'a>,
+        rivals: Vec<Text<'a>>,
+        kept: &[Text<'a>],
+        file: Option<Hash>,
+        container: Container,
+    ) -> DocumentId {
         let stands = self.replace_if_certain(new, rivals);
         if stands == new.text.id {
             self.report.kept.extend(kept.iter().map(|old| old.id));
         }
-        self.record_file(stands, Some(file));
+
+        // A text that a download only repeats has come from somewhere else.
+        if stands == new.text.id || container != Container::Download {
+            self.record_file(stands, file);
+        }
         stands
     }
 
@@ -115,9 +138,11 @@ impl<'a> Planner<'a> {
         let mut rivals = self.indexed(IndexKey::of_name(new.text.name), new);
         rivals.retain(|old| old.name == new.text.name);
         if let Some(file) = file {
-            // Its folders may differ from last time. But whoever has renamed a text may want to keep it.
-            let is_moved =
-                |old: &Text<'_>| old.name != new.text.name && last_part(old.name) == last_part(new.text.name);
+            // Its folders may differ from last time. But whoever has renamed a text may want to keep it, once its file has changed.
+            let is_moved = |old: &Text<'_>| {
+                old.name != new.text.name
+                    && (last_part(old.name) == last_part(new.text.name) || old.content == new.text.content)
+            };
             rivals.extend(self.at_place(Place::File(file), new).into_iter().filter(is_moved));
         }
 
@@ -126,7 +151,7 @@ impl<'a> Planner<'a> {
             self.catalogue.is_current(old.id)
                 && !self.is_row(old)
                 && !matches!(self.catalogue.place_of(old.id), Place::HandIn { .. })
-                && may_have_one_author(new, old)
+                && self.may_have_one_author(new, old)
         });
         rivals
     }
@@ -137,28 +162,55 @@ impl<'a> Planner<'a> {
         is_of_table(text.name, text.values) || is_unknown && is_named_after_field(text.name, text.values)
     }
 
-    /// The texts with the candidate's content and name, unless their fields show them to be someone else's.
+    /// An essay that its author has added is replaced only in that name, or by the same member.
+    pub(super) fn may_have_one_author(&self, new: &Candidate<'_>, old: &Text<'_>) -> bool {
+        // Members with the same name get a suffix.
+        let has_added = |text: &Text<'_>, author: &str| text.by.is_some_and(|by| by.name.starts_with(author));
+        let is_same_member = new.text.by.map(|by| by.id) == old.by.map(|by| by.id);
+
+        let new_author = named(&new.fields, AUTHOR).filter(|author| !author.value.is_empty());
+        match (new_author, named(&self.catalogue.fields_of(old), AUTHOR)) {
+            (Some(author), Some(known)) => known.is_or_was(&author.value),
+            (Some(author), None) => is_same_member || !has_added(&new.text, &author.value),
+            (None, Some(known)) => is_same_member || !has_added(old, &known.value),
+            (None, None) => true,
+        }
+    }
+
+    /// The texts with the candidate's content and name, unless they are someone else's.
     fn copies(&mut self, new: &Candidate<'a>) -> Vec<Text<'a>> {
-        let given = typed(&new.fields);
         let mut copies = self.indexed(IndexKey::of_copy(new.text.name, new.text.content), new);
         copies.retain(|old| {
             old.content == new.text.content
                 && are_alike(old.name, new.text.name)
                 && !self.is_row(old)
-                && may_have_one_author(new, old)
-                && !contradict(&given, &self.catalogue.fields_of(old))
+                && self.may_have_one_author(new, old)
         });
         copies
     }
 
-    /// A stored text that the candidate only repeats, and that has been corrected since or was handed in.
-    fn earlier_copy(&mut self, new: &Candidate<'a>) -> Option<DocumentId> {
-        let is_settled = |old: &Text<'_>, planner: &Planner<'_>| {
-            !planner.catalogue.is_current(old.id)
-                || matches!(planner.catalogue.place_of(old.id), Place::HandIn { .. })
+    /// A stored text that a download only repeats, and that has been corrected since or was handed in.
+    pub(super) fn earlier_copy(&mut self, new: &Candidate<'a>, container: Container) -> Option<DocumentId> {
+        if container != Container::Download || new.is_stored {
+            return None;
+        }
+
+        let copies = self.copies(new);
+        let is_settled = |old: &Text<'_>| {
+            !self.catalogue.is_current(old.id)
+                || matches!(self.catalogue.place_of(old.id), Place::HandIn { .. })
         };
-        let copies = if new.is_stored { Vec::new() } else { self.copies(new) };
-        copies.iter().find(|old| is_settled(old, self) && self.rights.cover(old)).map(|old| old.id)
+
+        // Its typed fields may have had any value at the time of the download.
+        let has_had_fields = |old: &Text<'_>| {
+            let known = self.catalogue.fields_of(old);
+            typed(&new.fields).iter().all(|(name, field)| {
+                named(&known, name)
+                    .is_none_or(|known| known.origin == Origin::Typed || known.is_or_was(&field.value))
+            })
+        };
+        let is_repeated = |old: &&Text<'_>| is_settled(old) && has_had_fields(old) && self.rights.cover(old);
+        copies.iter().find(is_repeated).map(|old| old.id)
     }
 
     fn replace_if_certain(&mut self, new: &Candidate<'a>, mut rivals: Vec<Text<'a>>) -> DocumentId {
@@ -177,7 +229,9 @@ impl<'a> Planner<'a> {
     /// Outside projects, a field that was read from a name holds for as long as the name does, or until it is read again.
     pub(super) fn replace(&mut self, new: &Candidate<'a>, rivals: Vec<Text<'a>>) -> DocumentId {
         let is_read_again = new.fields.values().any(|field| field.origin == Origin::Read);
-        let has_same_name = rivals.iter().all(|old| are_alike(old.name, new.text.name));
+        let has_kept_name =
+            |old: &Text<'_>| are_alike(old.name, new.text.name) || old.content == new.text.content;
+        let has_same_name = rivals.iter().all(has_kept_name);
         let inheritance =
             Inheritance { keeps_read: has_same_name && !is_read_again, unknown_is_correction: false };
         self.replace_with(new, rivals, inheritance)
@@ -199,7 +253,11 @@ impl<'a> Planner<'a> {
         let stands = if new.is_stored { new.text } else { current };
         let ancestor = if stands.id == new.text.id { rivals.last().or(copy.as_ref()) } else { copy.as_ref() };
         let earlier = ancestor.map(|old| self.catalogue.fields_of(old)).unwrap_or_default();
-        let heir = inheritance.apply(&new.fields, &earlier);
+        let heir = if stands.id == new.text.id && self.are_of_several_files(&rivals) {
+            Inherited::nothing(&new.fields, &earlier)
+        } else {
+            inheritance.apply(&new.fields, &earlier)
+        };
         if heir.fields != self.catalogue.fields_of(&stands) {
             self.steps.push(Step::Describe { text: stands.id, fields: heir.fields });
         }
@@ -214,6 +272,13 @@ impl<'a> Planner<'a> {
         }
         self.report.replaced.extend(rivals.iter().map(|old| old.id));
         stands.id
+    }
+
+    /// Nothing then says whose fields belong to a text that replaces them all.
+    fn are_of_several_files(&self, texts: &[Text<'_>]) -> bool {
+        let places = texts.iter().map(|text| self.catalogue.place_of(text.id));
+        let mut files = places.filter(|place| matches!(place, Place::File(_)));
+        files.next().is_some_and(|first| files.any(|other| other != first))
     }
 
     /// A text that the client has named.
@@ -277,17 +342,6 @@ fn typed(fields: &Fields) -> Fields {
     typed
 }
 
-/// An essay that its author has added is replaced only in that name, or by the same member.
-fn may_have_one_author(new: &Candidate<'_>, old: &Text<'_>) -> bool {
-    // Members with the same name get a suffix.
-    let has_added = |text: &Text<'_>, author: &str| text.by.is_some_and(|by| by.name.starts_with(author));
-    let is_same_member = new.text.by.map(|by| by.id) == old.by.map(|by| by.id);
-
-    let new_author = named(&new.fields, AUTHOR).map(|field| &field.value).filter(|author| !author.is_empty());
-    match (new_author, named(old.values, AUTHOR)) {
-        (Some(one), Some(other)) => one == other,
-        (Some(author), None) => is_same_member || !has_added(&new.text, author),
-        (None, Some(author)) => is_same_member || !has_added(old, author),
-        (None, None) => true,
-    }
+fn have_same_names(one: &Fields, other: &Fields) -> bool {
+    one.len() == other.len() && one.keys().all(|name| named(other, name).is_some())
 }

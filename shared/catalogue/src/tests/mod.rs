@@ -199,6 +199,15 @@ impl Room {
         self.commit(planned).unwrap()
     }
 
+    /// Uploads a text of a room's download, with the fields that it had there.
+    fn restore(&mut self, name: &str, words: &str, fields: &[(&str, &str)]) -> Report {
+        let placement = Placement::Namesake { file: Some(file_in_download(name, 0)) };
+        let container = Container::of(&format!("{name}.zip"), name);
+        let upload = Upload { container, ..Upload::new(placement, Origin::Unknown.of(values(fields))) };
+        let planned = self.plan(name, words, &upload).unwrap();
+        self.commit(planned).unwrap()
+    }
+
     /// Uploads a text that replaces its namesakes.
     fn add(&mut self, name: &str, words: &str) -> DocumentId {
         self.upload(name, words, Placement::Namesake { file: None }, Fields::new()).upload.unwrap().0

@@ -98,6 +98,57 @@ fn a_file_that_may_have_moved_to_two_places_gives_its_fields_to_neither() {
 }
 
 #[test]
+fn equal_files_keep_their_fields_when_their_folder_is_renamed() {
+    let mut room = Room::new();
+    follow(&mut room, &[("x/1/a", "yes"), ("x/2/a", "yes")]);
+    room.set(text_of(&room, "x/2/a"), &[("code", "2")]);
+    follow(&mut room, &[("y/1/a", "yes"), ("y/2/a", "yes")]);
+    assert_eq!(room.counted(), ["y/1/a: yes", "y/2/a: yes code=2"]);
+}
+
+#[test]
+fn a_new_empty_file_is_not_the_one_that_has_been_filled() {
+    let mut room = Room::new();
+    follow(&mut room, &[("a", "")]);
+    room.set(text_of(&room, "a"), &[("code", "1")]);
+    follow(&mut room, &[("a", "ants"), ("b", "")]);
+    assert_eq!(room.counted(), ["a: ants code=1", "b: "]);
+}
+
+#[test]
+fn namesakes_in_an_archive_keep_their_fields_when_one_of_them_goes() {
+    for (container, name) in [(Container::Archive, "all.zip/essay"), (Container::Download, "essay")] {
+        let mut room = Room::new();
+        let read = |room: &mut Room, essays: &[&str]| {
+            let content = Hash::of(essays.concat().as_bytes());
+            let reading = Reading { path: "all.zip".to_owned(), content, options: content };
+            let part = reading.part_of(name).to_owned();
+            let placement = Placement::Project { reading: reading.clone(), part };
+            let upload = Upload { container, ..Upload::new(placement, Fields::new()) };
+            for words in essays {
+                let planned = room.plan(name, words, &upload).unwrap();
+                let (id, fate) = room.commit(planned).unwrap().upload.unwrap();
+                if fate == Fate::Added {
+                    room.set(id, &[("mark", words)]);
+                }
+            }
+            room.edit(Edit::FinishFile(reading)).unwrap();
+        };
+
+        read(&mut room, &["hers", "his"]);
+        let his = text_of_words(&room, "his");
+        read(&mut room, &["his"]);
+        assert_eq!(room.counted(), [format!("{name}: his mark=his")]);
+        assert_eq!(room.catalogue.versions_of(his), [his]);
+        assert_eq!(room.words_of(&[room.trash()[0].id]), ["hers"]);
+    }
+}
+
+fn text_of_words(room: &Room, words: &str) -> DocumentId {
+    *room.shelf.texts.iter().find(|(_, text)| text.words == words).unwrap().0
+}
+
+#[test]
 fn a_name_in_another_normalisation_is_the_same_file() {
     let mut room = Room::new();
     follow(&mut room, &[("café", "one")]);
@@ -135,6 +186,34 @@ fn a_project_leaves_the_texts_of_others_alone() {
     follow(&mut room, &[("a", "ants"), ("b", "bees")]);
     follow(&mut room, &[("b", "bees")]);
     assert_eq!(room.counted(), ["a: restored", "b: bees"]);
+}
+
+#[test]
+fn an_upload_of_the_same_name_leaves_the_text_of_a_project_alone() {
+    let mut room = coded_project();
+    room.add("a", "mine");
+    assert_eq!(room.counted(), ["a: ants code=1", "a: mine", "b: bees code=2"]);
+}
+
+#[test]
+fn below_the_level_a_project_replaces_its_own_texts() {
+    let mut room = Room::of_earlier_level();
+    room.member.1 = released::FOLDER.to_owned();
+    let (id, text) = room.new_text("a", "ants");
+    room.shelf.texts.insert(id, text);
+    room.convert();
+
+    room.upload("a", "more ants", Placement::SameFile(Hash::of(b"/a")), Fields::new());
+    assert_eq!(room.counted(), ["a: more ants"]);
+}
+
+#[test]
+fn the_trash_lists_all_versions_of_a_renamed_file_under_its_last_name() {
+    let mut room = coded_project();
+    follow(&mut room, &[("a", "ants"), ("b", "wasps")]);
+    follow(&mut room, &[("a", "ants"), ("c", "wasps")]);
+    follow(&mut room, &[("a", "ants")]);
+    assert_eq!(room.trash().iter().map(|text| &text.name).collect::<Vec<_>>(), ["c", "c"]);
 }
 
 #[test]

@@ -34,6 +34,17 @@ fn another_name_makes_another_pupil_and_drafts_stay_as_versions() {
 }
 
 #[test]
+fn a_download_does_not_repeat_a_hand_in_whose_author_was_corrected() {
+    let mut room = Room::new();
+    open(&mut room, "Monday").unwrap();
+    let (id, _) = hand_in(&mut room, 1, "Aad", "hers").unwrap().upload.unwrap();
+    room.set(id, &[("author", "Ada")]);
+
+    room.restore("essay", "hers", &[("author", "Aad"), ("round", "Monday")]);
+    assert_eq!(room.counted(), ["essay: hers author=Ada round=Monday"]);
+}
+
+#[test]
 fn each_round_has_its_own_texts() {
     let mut room = Room::new();
     for (number, name) in [(1, "Monday"), (2, "Tuesday")] {

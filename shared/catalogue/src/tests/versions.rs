@@ -86,19 +86,55 @@ fn a_file_whose_given_fields_contradict_its_own_replaces_nothing() {
 
     let report = room.upload("report.txt", "fog", file("/report.txt"), Fields::new());
     assert_eq!((report.replaced.len(), report.kept.len()), (0, 2));
+    let report = room.upload("report.txt", "mist", file("/report.txt"), Fields::new());
+    assert_eq!(room.words_of(&report.replaced), ["fog"]);
 }
 
 #[test]
 fn an_old_download_undoes_no_correction() {
     let mut room = Room::new();
     let first = room.add("a.txt", "teh");
+    room.set(first, &[("year", "1815")]);
     room.add("a.txt", "the");
 
-    let upload =
-        Upload { container: Container::of("room.zip", "a.txt"), ..Upload::new(BY_NAME, Fields::new()) };
-    let planned = room.plan("a.txt", "teh", &upload).unwrap();
-    assert_eq!(room.commit(planned).unwrap().upload, Some((first, Fate::Unchanged)));
-    assert_eq!(room.counted(), ["a.txt: the"]);
+    assert_eq!(room.restore("a.txt", "teh", &[("year", "1851")]).upload, Some((first, Fate::Unchanged)));
+    assert_eq!(room.counted(), ["a.txt: the year=1815"]);
+}
+
+#[test]
+fn a_download_replaces_the_text_of_an_earlier_download_but_not_that_of_a_file() {
+    let mut room = Room::new();
+    room.restore("a", "Monday", &[]);
+    room.restore("a", "Tuesday", &[]);
+    room.upload("b", "mine", file("/b"), typed(&[("code", "7")]));
+
+    assert_eq!(room.restore("b", "theirs", &[]).kept.len(), 1);
+    assert_eq!(room.counted(), ["a: Tuesday", "b: mine code=7", "b: theirs"]);
+}
+
+#[test]
+fn a_replacement_by_name_spares_other_files_once_it_has_found_its_own() {
+    let by_name = |path: &str| Placement::Namesake { file: Some(Hash::of(path.as_bytes())) };
+    let mut room = Room::new();
+    room.upload("notes", "north", file("/north/notes"), typed(&[("site", "N")]));
+    room.upload("notes", "south", file("/south/notes"), typed(&[("site", "S")]));
+
+    assert_eq!(room.upload("notes", "north, later", by_name("/north/notes"), Fields::new()).kept.len(), 1);
+    assert_eq!(room.counted(), ["notes: north, later site=N", "notes: south site=S"]);
+
+    let report = room.upload("notes", "west", by_name("/west/notes"), Fields::new());
+    assert_eq!(report.fields_left_behind, ["site"]);
+    assert_eq!(room.counted(), ["notes: west"]);
+}
+
+#[test]
+fn a_corrected_author_is_still_the_same_one() {
+    let mut room = Room::new();
+    let read = || Origin::Read.of(values(&[("author", "Poe")]));
+    let (id, _) = room.upload("Poe.txt", "one", file("/Poe.txt"), read()).upload.unwrap();
+    room.set(id, &[("author", "Edgar Allan Poe")]);
+    room.upload("Poe.txt", "two", file("/Poe.txt"), read());
+    assert_eq!(room.counted(), ["Poe.txt: two author=Edgar Allan Poe"]);
 }
 
 #[test]
@@ -185,6 +221,9 @@ fn a_text_that_a_person_has_renamed_is_not_replaced_by_its_file() {
     let mut room = Room::new();
     let (id, _) = room.upload("out.txt", "rain", file("/out.txt"), Fields::new()).upload.unwrap();
     room.shelf.rename(id, "Monday");
+    room.upload("out.txt", "rain", file("/out.txt"), Fields::new());
+    assert_eq!(room.counted(), ["Monday: rain"]);
+
     room.upload("out.txt", "sun", file("/out.txt"), Fields::new());
     assert_eq!(room.counted(), ["Monday: rain", "out.txt: sun"]);
 }

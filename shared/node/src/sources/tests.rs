@@ -78,6 +78,15 @@ fn a_folder_with_two_identical_files_counts_once_if_it_is_added_twice() {
 }
 
 #[test]
+fn a_copy_of_one_of_two_equal_files_leaves_both_counted() {
+    let mut room = Room::default();
+    for name in ["x/a", "y/a", "a"] {
+        room.add(name, "the same", &[]);
+    }
+    assert_eq!(room.counted().len(), 2);
+}
+
+#[test]
 fn equal_texts_from_different_sources_both_count() {
     for (name, field, values, counted) in [
         ("Essay", "author", ["Chloe", "Dev"], 2),

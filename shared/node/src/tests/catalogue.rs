@@ -249,6 +249,25 @@ fn a_full_room_erases_its_trash_for_a_manager_whose_text_can_fit_but_not_for_a_p
 }
 
 #[test]
+fn the_chunks_of_a_failed_upload_do_not_cost_the_trash() {
+    let mut config = Cluster::new(0).config;
+    config.store_bytes_max = 5 << 20;
+    let (mut cluster, nodes) = Cluster::of_servers_with(config, 905, 1);
+    let at = nodes[0];
+    let old = text_of_words(1, 1_000_000);
+    let text = store(&mut cluster, at, "a", &old, of_project("a", &old)).unwrap();
+    edit(&mut cluster, at, Edit::MissFiles(vec!["a".into()])).unwrap();
+
+    let of_size = |bytes| Upload { bytes: Some(bytes), ..by_name(&[]) };
+    let upload = begin(&mut cluster, at, "b", &text_of_words(2, 3_500_000), of_size(1 << 30)).unwrap();
+    cluster.ask(at, Request::AbortUpload { upload }).unwrap();
+
+    let small = text_of_words(3, 900_000);
+    let refusal = store(&mut cluster, at, "c", &small, of_size(small.len() as u64)).unwrap_err();
+    assert_eq!((refusal.code, trash(&mut cluster, at)), (ErrorCode::StorageFull, vec![text.id]));
+}
+
+#[test]
 fn a_contributor_replaces_only_their_own_texts_and_cannot_reach_the_trash() {
     let (mut cluster, nodes) = with_servers(906, 3);
     let pupil = cluster.follower();

@@ -16,7 +16,9 @@ use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::authorship::{AUTHOR, author_in};
 use node::internal::catalogue::released::{is_of_table, is_own_field};
-use node::internal::catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details};
+use node::internal::catalogue::{
+    Container, Fate, Field, Origin, Placement, Report, Upload as Details, file_in_download,
+};
 use node::state_machine::{JobKind, Retention, TextFields};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -95,8 +97,9 @@ fn details_of(
         let container = Container::of(&file.name, &text.name);
         let is_one_of_downloads = container == Container::Download && files.len() > 1;
         let may_collide = has_namesake || names[text.name.as_str()] > 1 || is_one_of_downloads;
+        let file = Some(file_in_download(&text.name, 0)).filter(|_| container == Container::Download);
         let placement =
-            if may_collide { Placement::New { file: None } } else { Placement::Namesake { file: None } };
+            if may_collide { Placement::New { file: None } } else { Placement::Namesake { file } };
         Some(Box::new(Details { placement, fields, container, bytes: Some(content.size()) }))
     };
     found.iter().map(details).collect()

@@ -393,14 +393,18 @@ impl Project {
                     self.cache.stamps.refuse(&file.path, file.options);
                     refused.push(why);
                 }
-                Err(failure) => _ = first_failure.get_or_insert(failure),
+                Err(failure) => _ = first_failure.get_or_insert(failure.about(&file.path)),
             }
         }
 
         if let Err(failure) = check_refused(&refused) {
             failure.report(false);
         }
-        first_failure.map_or(Ok(()), Err)
+        let Some(failure) = first_failure else { return Ok(()) };
+        if *changes != Changes::default() {
+            self.report(changes);
+        }
+        Err(failure)
     }
 
     fn options(&self) -> Hash {

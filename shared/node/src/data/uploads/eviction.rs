@@ -3,6 +3,7 @@
 use crate::context::{Context, Details};
 use crate::state_machine::{Command, Lent};
 use crate::wire::invitation::Permission;
+use base::limits;
 use base::time::{Duration, Time};
 use catalogue::{Placement, Rights};
 
@@ -16,10 +17,43 @@ pub(super) fn is_allowed(context: &Context<'_>, details: &Details) -> bool {
         && !matches!(details.upload.placement, Placement::HandIn { .. })
 }
 
-/// Nothing is erased for an upload that would not fit anyway. It has `stored` some bytes so far.
-pub(super) fn can_suffice(context: &Context<'_>, details: &Details, stored: u64) -> bool {
-    let lacking = details.upload.bytes.unwrap_or(0).saturating_sub(stored);
-    context.machine.catalogue().can_free(&Lent(context.machine), lacking)
+/// The chunks of the largest upload that has failed lately. Members keep them for a while, in case it is repeated.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Abandoned {
+    bytes: u64,
+    until: Time,
+}
+
+impl Abandoned {
+    pub fn add(&mut self, context: &Context<'_>, bytes: u64) {
+        if bytes > self.bytes_at(context.now) {
+            *self = Abandoned { bytes, until: context.now + context.config.orphan_age };
+        }
+    }
+
+    fn bytes_at(self, now: Time) -> u64 {
+        if now < self.until { self.bytes } else { 0 }
+    }
+}
+
+/// Nothing is erased for an upload that may not fit anyway, or that lacks only the space of an abandoned one.
+///
+/// It has `stored` some bytes so far, and a `chunk` of this size is waiting.
+pub(super) fn is_worthwhile(
+    context: &Context<'_>,
+    details: &Details,
+    abandoned: Abandoned,
+    stored: u64,
+    chunk: usize,
+) -> bool {
+    let bytes = match details.upload.bytes {
+        Some(bytes) => bytes,
+        // Only a text's last chunk is short.
+        None if chunk < limits::CHUNK_BYTES => stored + chunk as u64,
+        None => return false,
+    };
+    bytes > abandoned.bytes_at(context.now)
+        && context.machine.catalogue().can_free(&Lent(context.machine), bytes.saturating_sub(stored))
 }
 
 /// Asks the leader to erase texts of about this size. Returns until when that is worth waiting for.

@@ -41,6 +41,7 @@ pub(crate) struct Uploads {
     held: Vec<Held>,
     /// Until when the members may be freeing the space of the texts that were evicted last.
     evicting_until: Time,
+    abandoned: eviction::Abandoned,
     wake: Option<Time>,
 }
 
@@ -289,6 +290,10 @@ impl Uploads {
 
     fn drop_upload(&mut self, context: &mut Context<'_>, upload_id: UploadId, error: &RequestError) {
         let Some(upload) = self.uploads.remove(&upload_id) else { return };
+        if !upload.is_finished {
+            self.abandoned.add(context, bytes_of(&upload.stored));
+        }
+
         for request in
             upload.finishing.into_iter().flat_map(|finishing| finishing.waiting).chain(upload.renewal.waiting)
         {
@@ -319,8 +324,8 @@ impl Uploads {
             && !results::can_make_way(context)
             && self.evicting_until <= context.now
         {
-            let stored: u64 = upload.stored.values().map(|stored| u64::from(stored.block.bytes)).sum();
-            if eviction::can_suffice(context, details, stored) {
+            let stored = bytes_of(&upload.stored);
+            if eviction::is_worthwhile(context, details, self.abandoned, stored, chunk.bytes.len()) {
                 self.evicting_until = eviction::make_way(context, stored + self.waiting_bytes as u64);
             }
         }
@@ -549,6 +554,10 @@ struct Upload {
 struct Stored {
     block: BlockRef,
     holders: Vec<NodeId>,
+}
+
+fn bytes_of(chunks: &BTreeMap<u32, Stored>) -> u64 {
+    chunks.values().map(|stored| u64::from(stored.block.bytes)).sum()
 }
 
 impl Upload {

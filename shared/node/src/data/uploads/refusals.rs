@@ -88,7 +88,7 @@ pub(super) fn full() -> RequestError {
     failure(
         ErrorCode::StorageFull,
         "too few members have disk space for the text, or can write it",
-        "delete documents, free disk space, or raise --store-max on the voters; `wordraft status` shows which members are full",
+        "delete documents, empty the trash, free disk space, or raise --store-max on the voters; `wordraft status` shows which members are full",
     )
 }
 
