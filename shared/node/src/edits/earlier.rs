@@ -91,7 +91,7 @@ impl Work<'_, '_> {
             return self.reply(report);
         }
         if machine.pending_conversion().is_some() {
-            return self.read(Stage::Confirming(report));
+            return self.read_later(Stage::Confirming(report));
         }
 
         match self.plan_with(machine.catalogue()) {

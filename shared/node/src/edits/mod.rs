@@ -159,13 +159,20 @@ impl Work<'_, '_> {
         Ok(None)
     }
 
+    /// Waits for a level or a conversion. A lone voter answers reads at once, so without a pause it would do nothing else.
+    fn read_later(&mut self, stage: Stage) -> Progress {
+        self.pending.stage = stage;
+        self.proposals.read_later(self.env, self.request, proposals::Query::Catalogue);
+        Ok(None)
+    }
+
     fn plan(&mut self) -> Progress {
         let machine = &self.env.machine;
         let is_query = matches!(self.pending.wish, Wish::Query(_));
         if machine.pending_conversion().is_some()
             || self.env.awaits_level() && (!is_query || self.needs_catalogue())
         {
-            return self.read(Stage::Reading);
+            return self.read_later(Stage::Reading);
         }
         if !machine.has_catalogue() || self.is_committed_in_steps() {
             return self.plan_released();

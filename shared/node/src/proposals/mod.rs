@@ -79,6 +79,14 @@ impl Proposals {
         self.open(env, OperationKind::Read { request, question });
     }
 
+    /// Starts a read that asks the leader only after a pause.
+    pub fn read_later(&mut self, env: &mut Acting<'_>, request: RequestId, question: Query) {
+        self.read(env, request, question);
+        if let Some(operation) = self.by_request.get(&request).and_then(|ticket| self.open.get_mut(ticket)) {
+            operation.back_off(env.now);
+        }
+    }
+
     /// Starts a change that a session deduplicates across retries.
     pub fn call(&mut self, env: &mut Acting<'_>, request: RequestId, change: Change) {
         let client = env.clients.get(&request).cloned();

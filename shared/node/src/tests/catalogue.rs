@@ -310,6 +310,32 @@ fn versions_and_hand_ins_of_the_level_below_are_continued_after_the_upgrade() {
 }
 
 #[test]
+fn an_edit_that_waits_for_the_level_pauses_between_its_reads() {
+    let (mut cluster, nodes) = cluster_up_to(Level::LOCALITY, 910);
+    let leader = cluster.leader().unwrap();
+    for node in &nodes {
+        cluster.hang_disk(*node);
+    }
+    for node in &nodes {
+        cluster.show(*node, |profile| profile.program = Program::this());
+    }
+    cluster.poke(leader, |node| node.env.profile.program = Program::this());
+
+    let next_ticket = |cluster: &mut Cluster| {
+        let mut ticket = 0;
+        cluster.poke(leader, |node| ticket = node.env.acting().ticket().0);
+        ticket
+    };
+    let first = next_ticket(&mut cluster);
+    let request = Request::Edit { edit: Box::new(Edit::KeepTrashFor { days: 1 }), rights: Rights::All };
+    let request = cluster.request(leader, request);
+    cluster.run_for(Duration::from_secs(1));
+
+    let reads = next_ticket(&mut cluster) - first;
+    assert!(!cluster.is_answered(request) && (2..100).contains(&reads), "{reads} reads");
+}
+
+#[test]
 fn an_upload_that_was_interrupted_below_the_level_is_completed_by_its_retry() {
     let (mut cluster, nodes) = with_servers(908, 1);
     let at = nodes[0];
