@@ -74,6 +74,10 @@ pub struct MovedFile {
     pub from: String,
     /// Its new path.
     pub to: String,
+    /// The digest that the room lists for it. With it, a request can safely be repeated.
+    #[serde(default)]
+    #[cfg_attr(feature = "schema", schema(value_type = Option<String>))]
+    pub digest: Option<Hash>,
 }
 
 /// A file with its stored texts.

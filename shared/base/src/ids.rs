@@ -1,20 +1,10 @@
 //! Identifiers. Each is a separate type, so that a job id cannot be passed where a document id is expected.
 
-use data_encoding::{Encoding, HEXLOWER, Specification};
+use crate::internal::{base32, from_base32, from_hex, hex};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
-use std::sync::LazyLock;
-
-/// Lower-case RFC 4648 base 32 without padding: short, safe in URLs and file names, and case-insensitive.
-static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
-    let mut specification = Specification::new();
-    specification.symbols.push_str("abcdefghijklmnopqrstuvwxyz234567");
-    specification.translate.from.push_str("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-    specification.translate.to.push_str("abcdefghijklmnopqrstuvwxyz");
-    specification.encoding().expect("32 distinct symbols are a valid specification")
-});
 
 /// The error returned when a string is not a valid identifier.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -98,13 +88,13 @@ macro_rules! short_id {
 
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.pad(&BASE32.encode(&self.0))
+                f.pad(&base32(&self.0))
             }
         }
 
         impl fmt::Debug for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.pad(&BASE32.encode(&self.0[..5]))
+                f.pad(&base32(&self.0[..5]))
             }
         }
 
@@ -114,16 +104,11 @@ macro_rules! short_id {
             type Err = ParseIdError;
 
             fn from_str(text: &str) -> Result<Self, ParseIdError> {
-                BASE32
-                    .decode(text.as_bytes())
-                    .ok()
-                    .and_then(|bytes| bytes.try_into().ok())
-                    .map(Self)
-                    .ok_or_else(|| ParseIdError {
-                        text: text.chars().take(40).collect(),
-                        kind: $kind,
-                        expected: "16 letters and digits 2 to 7",
-                    })
+                from_base32(text).map(Self).ok_or_else(|| ParseIdError {
+                    text: text.chars().take(40).collect(),
+                    kind: $kind,
+                    expected: "16 letters and digits 2 to 7",
+                })
             }
         }
     };
@@ -179,13 +164,13 @@ impl Hash {
 
 impl fmt::Display for Hash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&HEXLOWER.encode(&self.0))
+        f.pad(&hex(&self.0))
     }
 }
 
 impl fmt::Debug for Hash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&HEXLOWER.encode(&self.0[..4]))
+        f.pad(&hex(&self.0[..4]))
     }
 }
 
@@ -193,13 +178,11 @@ impl FromStr for Hash {
     type Err = ParseIdError;
 
     fn from_str(text: &str) -> Result<Hash, ParseIdError> {
-        HEXLOWER.decode(text.as_bytes()).ok().and_then(|bytes| bytes.try_into().ok()).map(Hash).ok_or_else(
-            || ParseIdError {
-                text: text.chars().take(80).collect(),
-                kind: "BLAKE3 hash",
-                expected: "64 hexadecimal digits in lower case",
-            },
-        )
+        from_hex(text).map(Hash).ok_or_else(|| ParseIdError {
+            text: text.chars().take(80).collect(),
+            kind: "BLAKE3 hash",
+            expected: "64 hexadecimal digits in lower case",
+        })
     }
 }
 

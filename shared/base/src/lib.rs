@@ -6,6 +6,8 @@ pub mod codec;
 pub mod headings;
 pub mod histogram;
 pub mod ids;
+#[doc(hidden)]
+pub mod internal;
 pub mod key;
 pub mod limits;
 pub mod paths;

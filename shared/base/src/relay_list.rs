@@ -59,11 +59,8 @@ impl RelayList {
 
     /// All addresses except the current one.
     pub fn others(&self) -> Vec<String> {
-        let mut others: Vec<String> = self.given.iter().chain(&self.learned).cloned().collect();
-        others.sort();
-        others.dedup();
-        others.retain(|address| *address != self.current);
-        others
+        let all = crate::internal::set_of(self.given.iter().chain(&self.learned).cloned());
+        all.into_iter().filter(|address| *address != self.current).collect()
     }
 
     /// How long to wait for the relay's first message.

@@ -28,6 +28,7 @@ pub use ownership::Replacement;
 pub use session::outbox::{Offered, Outbox};
 
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
+use base::internal::map_of;
 use base::time::{Duration, Time, TimeoutScale};
 use ledger::Ledger;
 use mesh::Peer;
@@ -157,7 +158,7 @@ impl Broker {
     pub fn new(config: Config, records: Records, now: Time) -> Broker {
         let rooms = records.owners().map(|(name, owner)| (name.clone(), Room::recorded(owner, now)));
         Broker {
-            rooms: rooms.collect(),
+            rooms: map_of(rooms),
             ledger: Ledger::new(config.clone(), records, now),
             founds_from: now + config.founding_delay,
             config,

@@ -1,10 +1,11 @@
 //! One atomic change: what it expects of the state, and its steps. Commits are in the log, so the meaning of a step never changes.
 
-use crate::records::{File, Folder, Place, Reading, Round, SourceId, Why};
+use crate::records::{File, Folder, Place, Reading, Round, Why};
 use crate::released::is_own_field;
 use crate::texts::digest;
 use crate::{Catalogue, Fields, IndexKey, Texts, TextsMut};
 use base::ids::DocumentId;
+use base::internal::set_of;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -183,8 +184,7 @@ impl Catalogue {
             }
         }
 
-        let sources: BTreeSet<SourceId> =
-            touched.iter().filter_map(|text| Some(self.entries.get(text)?.source)).collect();
+        let sources = set_of(touched.iter().filter_map(|text| Some(self.entries.get(text)?.source)));
         for source in sources {
             self.derive_fields(source, texts);
         }
@@ -312,6 +312,6 @@ fn file_of(reading: &Reading) -> File {
 
 /// The paths at which a file arrives, and from which none leaves.
 fn overwritten(moves: &[(String, String)]) -> Vec<&str> {
-    let left: BTreeSet<&str> = moves.iter().map(|(from, _)| from.as_str()).collect();
-    moves.iter().map(|(_, to)| to.as_str()).filter(|to| !left.contains(to)).collect()
+    let left = set_of(moves.iter().map(|(from, _)| from.clone()));
+    moves.iter().map(|(_, to)| to.as_str()).filter(|to| !left.contains(*to)).collect()
 }

@@ -114,8 +114,7 @@ pub enum Edit {
     },
     /// Makes the room the project of a folder.
     Follow(Folder),
-    /// Old and new paths of the project's files.
-    MoveFiles(Vec<(String, String)>),
+    MoveFiles(Vec<Move>),
     MissFiles(Vec<String>),
     ReturnFiles(Vec<String>),
     /// Stored texts, such as the rows of a table, belong to a file of the project.
@@ -125,6 +124,15 @@ pub enum Edit {
     },
     /// All texts of the file have been uploaded or adopted.
     FinishFile(Reading),
+}
+
+/// A file of the project has a new path.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Move {
+    pub from: String,
+    pub to: String,
+    /// The digest that the room has for the file, if the client knows it. Without it, a swap that arrives twice would undo itself.
+    pub content: Option<Hash>,
 }
 
 /// What a commit does.
@@ -176,6 +184,8 @@ pub enum Refusal {
     TooManyRounds,
     #[error("this room follows another folder")]
     OtherFolder,
+    #[error("the project's files have changed since they were listed")]
+    FilesChanged,
     #[error("the trash can be kept for at most {} days", crate::TRASH_DAYS_MAX)]
     PeriodTooLong,
 }

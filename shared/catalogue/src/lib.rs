@@ -26,7 +26,7 @@ mod tests;
 mod texts;
 
 pub use commit::{Commit, Step};
-pub use edit::{Container, Edit, Fate, Placement, Refusal, Report, Rights, Upload, file_in_download};
+pub use edit::{Container, Edit, Fate, Move, Placement, Refusal, Report, Rights, Upload, file_in_download};
 pub use fields::{Field, Fields, Origin, Values};
 pub use plan::{Plan, Planner};
 pub use query::{Answer, HandIn, Query, TrashPage, TrashedText};

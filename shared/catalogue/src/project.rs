@@ -1,7 +1,7 @@
 //! Compares the listing of a project's folder with the catalogue. See `docs/decisions/0019-projects.md`.
 
 use crate::records::{File, Reading};
-use crate::{BATCH_MAX, Edit};
+use crate::{BATCH_MAX, Edit, Move};
 use base::ids::Hash;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +25,7 @@ pub enum Seen {
 /// What it takes to make the room equal to the folder, in this order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Difference {
-    /// Old and new paths.
-    pub moved: Vec<(String, String)>,
+    pub moved: Vec<Move>,
     pub missing: Vec<String>,
     pub returned: Vec<String>,
     /// The files to upload. Each is followed by [`Edit::FinishFile`].
@@ -66,7 +65,8 @@ impl Listing {
             files.insert(to.clone(), File { is_complete: false, ..known[from] });
         }
 
-        let mut difference = Difference { moved, ..Difference::default() };
+        let moved = moved.into_iter().map(|(from, to)| Move { content: known[&from].content, from, to });
+        let mut difference = Difference { moved: moved.collect(), ..Difference::default() };
         for (path, file) in &files {
             match self.get(path) {
                 None if !file.is_missing => difference.missing.push(path.clone()),
@@ -178,19 +178,20 @@ impl Difference {
     }
 
     /// Moves that share a path stay together, or one would overwrite a file that is about to leave.
-    fn moves_in_batches(&self) -> Vec<Vec<(String, String)>> {
-        let mut by_origin: BTreeMap<&String, &String> =
-            self.moved.iter().map(|(from, to)| (from, to)).collect();
-        let origins: BTreeMap<&String, &String> = self.moved.iter().map(|(from, to)| (to, from)).collect();
+    fn moves_in_batches(&self) -> Vec<Vec<Move>> {
+        let mut by_origin: BTreeMap<&String, &Move> =
+            self.moved.iter().map(|file| (&file.from, file)).collect();
+        let origins: BTreeMap<&String, &String> =
+            self.moved.iter().map(|file| (&file.to, &file.from)).collect();
 
-        let mut batches: Vec<Vec<(String, String)>> = Vec::new();
+        let mut batches: Vec<Vec<Move>> = Vec::new();
         while let Some((&first, _)) = by_origin.first_key_value() {
             let mut chain = Vec::new();
             let mut paths = vec![first];
             while let Some(from) = paths.pop() {
-                if let Some(to) = by_origin.remove(from) {
-                    chain.push((from.clone(), to.clone()));
-                    paths.push(to);
+                if let Some(file) = by_origin.remove(from) {
+                    chain.push(file.clone());
+                    paths.push(&file.to);
                     paths.extend(origins.get(from));
                 }
             }

@@ -11,8 +11,9 @@ use crate::records::{File, Place, Pupil, Round, RoundState, SourceId};
 use crate::texts::digest;
 use crate::{BATCH_MAX, Catalogue, Origin, Text, Texts, TextsMut, Values};
 use base::ids::DocumentId;
+use base::internal::set_of;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The table and column from which a text was read.
 pub const TABLE: &str = "[wordraft] table";
@@ -151,7 +152,7 @@ impl Catalogue {
             }
         }
 
-        let sources: BTreeSet<SourceId> = touched.into_iter().map(|text| self.enter(text)).collect();
+        let sources = set_of(touched.into_iter().map(|text| self.enter(text)));
         for source in sources {
             self.derive_fields(source, texts);
         }

@@ -10,6 +10,7 @@ use crate::membership::machines::{self, Machine};
 use crate::program::Level;
 use crate::wire::peer::{CopyCount, IncompleteText};
 use base::ids::{Kind, NodeId};
+use base::internal::map_of;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -135,7 +136,7 @@ impl Safety {
             has_leader: env.leader.is_some(),
             is_current: env.membership.contains(env.me)
                 && (!is_reported || env.health.redundancy.joined.contains(&env.me)),
-            online: online.map(|node| (node, env.machine_of(node))).collect(),
+            online: map_of(online.map(|node| (node, env.machine_of(node)))),
             voters: voters.filter(|voters| !voters.is_empty()).cloned().collect(),
             behind: if is_reported { env.health.redundancy.behind.clone() } else { BTreeSet::new() },
             copies,

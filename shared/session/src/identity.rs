@@ -96,11 +96,11 @@ impl RoomToken {
 
     /// Formats the token for `Authorization: Bearer`.
     pub fn to_text(&self) -> String {
-        data_encoding::HEXLOWER.encode(&self.0)
+        base::internal::hex(&self.0)
     }
 
     pub fn from_text(text: &str) -> Option<RoomToken> {
-        data_encoding::HEXLOWER.decode(text.as_bytes()).ok()?.try_into().ok().map(RoomToken)
+        base::internal::from_hex(text).map(RoomToken)
     }
 
     pub fn admits(&self, other: &RoomToken) -> bool {

@@ -196,7 +196,7 @@ impl Library {
             }
             (Step::Mark(_, source), _) => self.model.marked(source),
             (Step::FindInTrash(path), Reply::Catalogue(Answer::Trash(page))) => {
-                // Earlier versions keep the names that their file had then.
+                // A file that was overwritten can have had the same path.
                 let latest = page.texts.iter().find(|text| text.name == path && !text.is_earlier_version);
                 let together =
                     page.texts.iter().filter(|text| latest.is_some_and(|latest| latest.since == text.since));

@@ -9,7 +9,7 @@ use axum::Json;
 use axum::body::Bytes;
 use base::limits;
 use catalogue::project::Difference;
-use catalogue::{Answer, BATCH_MAX, Edit, File, Folder, Reading, Rights};
+use catalogue::{Answer, BATCH_MAX, Edit, File, Folder, Move, Reading, Rights};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use utoipa::IntoParams;
@@ -97,7 +97,8 @@ fn check(change: &ProjectChange) -> ApiResult<()> {
 fn edits(ProjectChange { folder, moved, missing, returned, adopted }: ProjectChange) -> Vec<Edit> {
     let follow =
         folder.map(|FolderView { path, computer, options }| Edit::Follow(Folder { path, computer, options }));
-    let moved = moved.into_iter().map(|MovedFile { from, to }| (from, to)).collect();
+    let moved =
+        moved.into_iter().map(|MovedFile { from, to, digest }| Move { from, to, content: digest }).collect();
     let mut edits = Vec::from_iter(follow);
     edits.extend(Difference { moved, missing, returned, unread: Vec::new() }.edits());
 

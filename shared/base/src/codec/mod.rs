@@ -38,10 +38,13 @@ pub enum DecodeError {
     Malformed,
 }
 
+/// Measuring needs a second copy of each type's serializer, which is not worth its download to a tab.
+const MEASURES: bool = cfg!(not(target_family = "wasm"));
+
 /// Encodes `value`, prefixed with the `version` byte.
 pub fn encode<T: Serialize>(version: u8, value: &T) -> Vec<u8> {
     // Measure first to avoid reallocations.
-    let mut bytes = Vec::with_capacity(1 + encoded_bytes(value));
+    let mut bytes = if MEASURES { Vec::with_capacity(1 + encoded_bytes(value)) } else { Vec::new() };
     bytes.push(version);
     append(&mut bytes, value);
     bytes
@@ -56,7 +59,14 @@ pub fn append<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
 
 /// Returns the encoded size of `value`, excluding the version byte.
 pub fn encoded_bytes<T: Serialize>(value: &T) -> usize {
-    postcard::experimental::serialized_size(value).expect("every type of this protocol has a size")
+    if MEASURES {
+        return postcard::experimental::serialized_size(value)
+            .expect("every type of this protocol has a size");
+    }
+
+    let mut bytes = Vec::new();
+    append(&mut bytes, value);
+    bytes.len()
 }
 
 /// Appends whole slices to a `Vec`. Postcard's generic flavor appends one byte at a time.

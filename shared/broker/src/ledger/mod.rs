@@ -11,6 +11,7 @@ pub use records::{Owner, Records, RelayRecord, Stage};
 
 use crate::{Config, Mutation};
 use base::ids::{ClusterId, RelayId, RoomName};
+use base::internal::set_of;
 use base::limits;
 use base::time::Time;
 use paxos::Proposal;
@@ -180,7 +181,7 @@ impl Ledger {
     /// These records are on disk. Returns what the other relays need to know.
     pub fn saved(&mut self, records: Records) -> Report {
         let before = std::mem::replace(&mut self.saved, records);
-        let names: BTreeSet<&RoomName> = before.rooms.keys().chain(self.saved.rooms.keys()).collect();
+        let names = set_of(before.rooms.keys().chain(self.saved.rooms.keys()));
         let changed = names.into_iter().filter(|name| before.rooms.get(*name) != self.saved.rooms.get(*name));
         let registers = changed.map(|name| (name.clone(), self.saved.rooms.get(name).copied()));
         let registers =
@@ -209,7 +210,7 @@ impl Ledger {
         let Records { relays, established, round, .. } = &self.saved;
         Status {
             relays: relays.clone(),
-            linked: self.peers.keys().copied().collect(),
+            linked: set_of(self.peers.keys().copied()),
             established: *established,
             has_reached_all: self.unreached.is_empty(),
             round: *round,
@@ -250,7 +251,7 @@ impl Ledger {
             return;
         }
         let reported = self.peers.values().flat_map(|peer| peer.registers.keys());
-        let mut names: BTreeSet<RoomName> = reported.chain(self.proposals.keys()).cloned().collect();
+        let mut names = set_of(reported.chain(self.proposals.keys()).cloned());
         // The main room comes first, because it decides whose other rooms count.
         if let Some(main) = names.take(&self.config.main_room) {
             self.advance_room(&main, now);
@@ -306,7 +307,7 @@ impl Ledger {
             let rooms = peer.registers.iter().filter_map(rival).collect();
             self.next.rivals.insert(*relay, rooms);
         }
-        let others: BTreeSet<RelayId> = self.others().collect();
+        let others = set_of(self.others());
         self.next.rivals.retain(|relay, rooms| !rooms.is_empty() && others.contains(relay));
     }
 

@@ -7,9 +7,10 @@ use super::records::RelayRecord;
 use super::{Ledger, Reported};
 use crate::Mutation;
 use base::ids::RelayId;
+use base::internal::set_of;
 use base::limits;
 use base::time::{Duration, Time};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 const HOUR: Duration = Duration::from_secs(60 * 60);
 
@@ -38,7 +39,7 @@ impl Ledger {
         let relays = self.relays().filter(|_| self.next.is_of_mesh());
         let addresses =
             relays.filter_map(|(_, record)| record.public.clone().or_else(|| record.address.clone()));
-        addresses.collect::<BTreeSet<String>>().into_iter().collect()
+        set_of(addresses).into_iter().collect()
     }
 
     pub fn unreached(&self) -> Vec<String> {
@@ -164,7 +165,7 @@ impl Ledger {
 
     /// Whether this relay has the records of most established relays, or of all relays there are, as at the first start.
     fn has_caught_up(&self) -> bool {
-        let known: BTreeSet<RelayId> = self.relays().map(|(relay, _)| relay).collect();
+        let known = set_of(self.relays().map(|(relay, _)| relay));
         let knows_me =
             |peer: &&Reported| present(&peer.status.relays).any(|(relay, _)| relay == self.config.me);
         let agrees = |Reported { status, .. }: &Reported| {

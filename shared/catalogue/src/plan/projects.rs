@@ -6,7 +6,7 @@ use crate::fields::Inheritance;
 use crate::records::{Folder, Place, Reading, Why};
 use crate::released::has_successor;
 use crate::texts::digest;
-use crate::{Container, EARLIER_VERSIONS_MAX, Origin, Refusal, Step, Text};
+use crate::{Container, EARLIER_VERSIONS_MAX, Move, Origin, Refusal, Step, Text};
 use base::ids::DocumentId;
 
 impl<'a> Planner<'a> {
@@ -118,11 +118,20 @@ impl<'a> Planner<'a> {
         }
     }
 
-    pub(super) fn move_files(&mut self, moves: &[(String, String)]) -> Result<(), Refusal> {
-        // A request that is repeated must not let the file overwrite itself.
-        let mut moves = moves.to_vec();
-        moves.retain(|(from, _)| self.file(from).is_some());
-        self.push_removal(Step::FilesMoved(moves))
+    pub(super) fn move_files(&mut self, moves: &[Move]) -> Result<(), Refusal> {
+        let mut paths = Vec::new();
+        for Move { from, to, content } in moves {
+            let [left, arrived] = [from, to].map(|path| self.file(path).map(|file| file.content));
+            match left {
+                Some(known) if content.is_none() || known == *content => {
+                    paths.push((from.clone(), to.clone()))
+                }
+                Some(_) if arrived != Some(*content) => return Err(Refusal::FilesChanged),
+                // The request is a repetition.
+                _ => {}
+            }
+        }
+        self.push_removal(Step::FilesMoved(paths))
     }
 
     /// Texts that no longer exist are skipped. The earlier versions of rows belong to no source, and go to the trash.

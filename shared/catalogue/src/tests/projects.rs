@@ -79,6 +79,20 @@ fn files_that_swap_their_names_keep_their_fields() {
 }
 
 #[test]
+fn a_swap_that_arrives_again_does_not_undo_itself() {
+    let mut room = coded_project();
+    let swapped = [("a", "bees"), ("b", "ants")];
+    let swap = compare(&room, &swapped).edits().remove(0);
+    room.edit(swap.clone()).unwrap();
+    room.edit(swap.clone()).unwrap();
+    assert_eq!(room.words_of(&[text_of(&room, "a")]), ["bees"]);
+
+    follow(&mut room, &[("a", "wasps"), ("b", "ants")]);
+    assert_eq!(room.edit(swap), Err(Refusal::FilesChanged));
+    assert_eq!(room.counted(), ["a: wasps code=2", "b: ants code=1"]);
+}
+
+#[test]
 fn a_file_that_is_overwritten_by_another_passes_on_nothing() {
     let mut room = coded_project();
     follow(&mut room, &[("a", "bees")]);
@@ -302,9 +316,9 @@ fn a_room_follows_one_folder() {
 #[test]
 fn moves_that_depend_on_each_other_stay_in_one_edit() {
     let count = 2 * BATCH_MAX;
-    let mut moved: Vec<(String, String)> =
-        (0..count).map(|at| (format!("x{at}"), format!("y{at}"))).collect();
-    moved.extend((0..count).map(|at| (format!("{at}"), format!("{}", at + 1))));
+    let rename = |from, to| Move { from, to, content: None };
+    let mut moved: Vec<Move> = (0..count).map(|at| rename(format!("x{at}"), format!("y{at}"))).collect();
+    moved.extend((0..count).map(|at| rename(format!("{at}"), format!("{}", at + 1))));
     let edits = Difference { moved, ..Difference::default() }.edits();
 
     let sizes: Vec<usize> =

@@ -10,6 +10,7 @@ use crate::program::Level;
 use crate::state_machine::{Command, JobResult, JobState};
 use crate::wire::peer::Manifest;
 use base::ids::{Hash, JobId, NodeId};
+use base::internal::map_of;
 use base::limits;
 use base::time::{Duration, Time};
 use std::collections::BTreeMap;
@@ -181,7 +182,7 @@ impl Retention {
 
 /// Maps each block of a result to its index and size.
 fn blocks_of(result: &JobResult) -> BTreeMap<Hash, (u32, u64)> {
-    (0..).zip(&result.table).map(|(index, block)| (block.hash, (index, u64::from(block.bytes)))).collect()
+    map_of((0..).zip(&result.table).map(|(index, block)| (block.hash, (index, u64::from(block.bytes)))))
 }
 
 /// Whether new blocks would be under-replicated because these members lack space.

@@ -7,6 +7,7 @@ use crate::consensus::Consensus;
 use crate::context::{Acting, Env};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::NodeId;
+use base::internal::set_of;
 use base::time::{Duration, Time};
 use raft::{Message, PeerState, Status};
 use std::cmp::Reverse;
@@ -98,8 +99,7 @@ impl Leavers {
                 (peer.active && is_up_to_date)
                     .then(|| (leader_rank(env, *voter), Reverse(peer.matched), *voter))
             });
-        let ranked: BTreeSet<_> = fit.collect();
-        ranked.into_iter().map(|(_, _, voter)| voter).collect()
+        set_of(fit).into_iter().map(|(_, _, voter)| voter).collect()
     }
 
     /// Tells the best viable successor to campaign immediately, after the entries in flight to it. Returns false if

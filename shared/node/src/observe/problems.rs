@@ -9,7 +9,7 @@ use crate::membership::machines::SHARING_MACHINES;
 use crate::safety::Safety;
 use crate::state_machine::MemberPolicy;
 use base::ids::{Kind, NodeId};
-use std::collections::BTreeSet;
+use base::internal::set_of;
 
 pub(crate) fn problems(
     env: &Env,
@@ -61,8 +61,8 @@ fn voters_excluded(env: &Env, members: &[MemberView]) -> Option<Problem> {
     let servers: Vec<&MemberView> = members.iter().filter(|member| member.kind == Kind::Server).collect();
     let excluded = servers.iter().find(|server| server.policy == Some(MemberPolicy::NonVoter))?;
     let voters = &env.membership.voters;
-    let of_servers: BTreeSet<_> = servers.iter().map(|server| env.machine_of(server.node)).collect();
-    let of_voters: BTreeSet<_> = voters.iter().map(|voter| env.machine_of(*voter)).collect();
+    let of_servers = set_of(servers.iter().map(|server| env.machine_of(server.node)));
+    let of_voters = set_of(voters.iter().map(|voter| env.machine_of(*voter)));
     let what = if voters.len() == 1 && servers.len() >= env.config.autopilot.voters_floor {
         "only one member votes"
     } else if of_voters.len() < SHARING_MACHINES && of_servers.len() >= SHARING_MACHINES {

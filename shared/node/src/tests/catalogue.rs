@@ -180,7 +180,8 @@ fn whatever_a_person_removes_leaves_every_disk_within_a_minute() {
         cluster.ask(at, Request::RenameDocument { document, name: "anonymous".into() }).unwrap();
     };
     let move_file: Removal = |cluster, at, _| {
-        edit(cluster, at, Edit::MoveFiles(vec![("zqpath".into(), "anonymous".into())])).unwrap();
+        let file = catalogue::Move { from: "zqpath".into(), to: "anonymous".into(), content: None };
+        edit(cluster, at, Edit::MoveFiles(vec![file])).unwrap();
     };
     let clear_field: Removal = |cluster, at, text| set_field(cluster, at, text, "zqfield", "");
     let change_field: Removal = |cluster, at, text| set_field(cluster, at, text, "zqfield", "other");

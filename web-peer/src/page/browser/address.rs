@@ -340,8 +340,8 @@ pub fn former_slot() -> Option<FormerSlot> {
         let _refused = session.remove_item(key);
         value
     };
-    let closed_at = take(CLOSED_KEY).and_then(|time| time.parse::<f64>().ok());
-    let is_closed = closed_at.is_some_and(|time| js_sys::Date::now() - time <= CLOSED_AGE_MAX_MS);
+    let closed_at = take(CLOSED_KEY).and_then(|time| time.parse::<u64>().ok());
+    let is_closed = closed_at.is_some_and(|time| js_sys::Date::now() - time as f64 <= CLOSED_AGE_MAX_MS);
     match session.get_item(SLOT_KEY).ok()? {
         Some(number) => Some(FormerSlot { number: number.parse().ok()?, is_closed }),
         None => {
@@ -371,7 +371,9 @@ fn change_closed_slots(change: impl FnOnce(&mut Vec<u32>)) -> Option<()> {
 /// Lets the next page in this tab know that the slot is being released.
 pub fn remember_closing() {
     if let Some(session) = session() {
-        let _refused = session.set_item(CLOSED_KEY, &js_sys::Date::now().to_string());
+        // Writing and parsing a float would add 18 kB to the first load.
+        let now = js_sys::Date::now() as u64;
+        let _refused = session.set_item(CLOSED_KEY, &now.to_string());
         let slot = session.get_item(SLOT_KEY).ok().flatten().and_then(|slot| slot.parse().ok());
         if let Some(slot) = slot.filter(|_| VOTES.get()) {
             change_closed_slots(|slots| slots.push(slot));

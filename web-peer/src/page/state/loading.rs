@@ -4,6 +4,7 @@
 //! part's module if nothing but that part's [`Render`] refers to it, so the rest of the page must not use a part's components.
 
 use super::model::Model;
+use super::table_import::PairRows;
 use crate::page::browser::reading::IsPlain;
 use futures_util::future::LocalBoxFuture;
 use std::sync::OnceLock;
@@ -54,12 +55,23 @@ pub async fn is_plain() -> IsPlain {
         let extension = name.rsplit_once('.').map(|(_, end)| end).filter(|end| !end.contains([' ', '/']));
         extension.is_none_or(|end| end.eq_ignore_ascii_case("txt")) && !head.contains(&0)
     };
-    load(Part::Files).await.and_then(|Render(_, is_plain)| is_plain).unwrap_or(by_name)
+    file_tools().await.map_or(by_name, |tools| tools.is_plain)
+}
+
+pub async fn file_tools() -> Option<FileTools> {
+    load(Part::Files).await.and_then(|Render(_, tools)| tools)
+}
+
+/// The code of [`Part::Files`] that an upload calls.
+#[derive(Clone, Copy)]
+pub struct FileTools {
+    pub is_plain: IsPlain,
+    pub pair_rows: PairRows,
 }
 
 /// Renders a part.
 #[derive(Clone, Copy)]
-pub struct Render(pub(crate) fn(&Props) -> Html, pub(crate) Option<IsPlain>);
+pub struct Render(pub(crate) fn(&Props) -> Html, pub(crate) Option<FileTools>);
 
 #[derive(PartialEq, Properties)]
 pub struct Props {

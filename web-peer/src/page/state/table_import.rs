@@ -1,6 +1,7 @@
 //! Stores the rows of tables as texts. An import is marked until it is complete, and can continue where it was interrupted.
 
 use super::controller::Controller;
+use super::loading;
 use super::model::{Action, Model, may_change};
 use super::upload::{SMALL_UPLOADS_AT_ONCE, StoredText, Taken};
 use crate::client::Client;
@@ -13,7 +14,7 @@ use base::limits;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use node::api::{Reply, Request, RequestError};
 use node::internal::catalogue::Rights;
-use node::sources::{IMPORTING, Import, REPLACED_BY, Sources, TABLE};
+use node::sources::{IMPORTING, Import, REPLACED_BY, Replacement, Sources, TABLE};
 use node::state_machine::{Document, TextFields};
 use std::collections::{BTreeMap, BTreeSet};
 use words::Mode;
@@ -58,6 +59,20 @@ impl Interrupted {
     }
 }
 
+pub type PairRows = fn(&[Document], &BTreeMap<DocumentId, TextFields>, &BTreeSet<DocumentId>) -> Replacement;
+
+/// Plans how `rows` replace others among the room's `texts`.
+pub fn pair_rows(
+    texts: &[Document],
+    fields: &BTreeMap<DocumentId, TextFields>,
+    rows: &BTreeSet<DocumentId>,
+) -> Replacement {
+    let author = |text: &Document| text.by.as_ref().map(|by| by.id);
+    let me = texts.iter().find(|text| rows.contains(&text.id)).and_then(author);
+    let rights = if address::is_for_manager() { Rights::All } else { Rights::Own(me) };
+    Sources::new(texts, fields).make_current(rows, &|text| rights.cover_member(author(text)))
+}
+
 impl Controller {
     /// Like [`Controller::count`], for files whose rows are texts.
     pub fn import(&self, files: Vec<InputFile>, interrupted: Vec<Interrupted>, mode: Mode) {
@@ -81,17 +96,18 @@ impl Controller {
 
     /// Lets new rows take the place of their table's earlier ones, or restores earlier rows.
     pub(super) async fn replace_rows(&self, rows: &BTreeSet<DocumentId>) -> OtherVersions {
-        let Some(Ok(Reply::Texts { documents, fields, .. })) =
-            (if rows.is_empty() { None } else { self.ask(Request::ListTexts).await })
-        else {
+        if rows.is_empty() {
+            return OtherVersions::default();
+        }
+        let Some(tools) = loading::file_tools().await else {
+            self.report("The table's earlier rows still count. Reload the page, and try again.".to_owned());
+            return OtherVersions::default();
+        };
+        let Some(Ok(Reply::Texts { documents, fields, .. })) = self.ask(Request::ListTexts).await else {
             return OtherVersions::default();
         };
 
-        let author = |text: &Document| text.by.as_ref().map(|by| by.id);
-        let me = documents.iter().find(|text| rows.contains(&text.id)).and_then(author);
-        let rights = if address::is_for_manager() { Rights::All } else { Rights::Own(me) };
-        let plan =
-            Sources::new(&documents, &fields).make_current(rows, &|text| rights.cover_member(author(text)));
+        let plan = (tools.pair_rows)(&documents, &fields, rows);
         self.set_fields(plan.changes.into_iter().collect()).await;
         OtherVersions { replaced: plan.replaced, kept: plan.kept }
     }

@@ -1,13 +1,17 @@
 //! What each lazily loaded part of the page shows. Nothing else may use these components.
 
 use super::{cluster, keys, texts};
-use crate::page::state::loading::Render;
+use crate::page::state::loading::{FileTools, Render};
 use crate::page::state::model::ModelProps;
+use crate::page::state::table_import::pair_rows;
 use crate::page::state::upkeep::use_upkeep;
 use yew::prelude::*;
 
 impl Render {
-    pub const FILES: Render = Render(|props| props.piece.view(&props.model), Some(::texts::is_plain));
+    pub const FILES: Render = Render(
+        |props| props.piece.view(&props.model),
+        Some(FileTools { is_plain: ::texts::is_plain, pair_rows }),
+    );
     pub const TEXTS: Render = Render(|props| html! { <texts::Explorer model={props.model.clone()} /> }, None);
     pub const CLUSTER: Render =
         Render(|props| html! { <cluster::Cluster model={props.model.clone()} /> }, None);

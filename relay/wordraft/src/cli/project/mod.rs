@@ -27,7 +27,7 @@ use base::ids::Hash;
 use cache::{Cache, Paths};
 use catalogue::project::{Listing, Seen};
 use catalogue::released::FOLDER;
-use catalogue::{File, Reading};
+use catalogue::{File, Move, Reading};
 use futures_util::{StreamExt as _, stream};
 use handover::Record;
 use local::Input;
@@ -286,7 +286,9 @@ impl Project {
 
         let difference = listing.compare(&known, self.options(), &normalised);
 
-        for (from, to) in difference.moved.iter().filter(|(from, _)| listing.files.contains_key(from)) {
+        for Move { from, to, .. } in
+            difference.moved.iter().filter(|file| listing.files.contains_key(&file.from))
+        {
             let [from, to] = [from, to].map(|path| printable(path));
             print_message!(
                 "{to} has the content that {from} had, so it has taken over its fields and versions."
@@ -295,7 +297,7 @@ impl Project {
 
         // A renamed file is reported as removed and added.
         let is_vacated = |path: &String| !known[path].is_missing && !listing.files.contains_key(path);
-        let vacated = difference.moved.iter().filter(|(from, _)| is_vacated(from)).count();
+        let vacated = difference.moved.iter().filter(|file| is_vacated(&file.from)).count();
         let mut changes = Changes { removed: difference.missing.len() + vacated, ..Changes::default() };
         for edit in difference.edits() {
             changes.trashed += room::change(&self.client, room::request_for(edit)).await?;

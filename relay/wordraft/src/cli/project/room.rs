@@ -7,7 +7,7 @@ use crate::cli::rooms;
 use api::client::{Method, Request};
 use api::{FileView, FolderView, MovedFile, ProjectChange, ProjectChanged, ProjectView, code};
 use base::ids::RoomName;
-use catalogue::{Edit, File};
+use catalogue::{Edit, File, Move};
 use std::collections::BTreeMap;
 
 #[derive(Default)]
@@ -66,7 +66,10 @@ pub fn request_for(edit: Edit) -> ProjectChange {
     let mut change = ProjectChange::default();
     match edit {
         Edit::MoveFiles(moves) => {
-            change.moved = moves.into_iter().map(|(from, to)| MovedFile { from, to }).collect()
+            change.moved = moves
+                .into_iter()
+                .map(|Move { from, to, content }| MovedFile { from, to, digest: content })
+                .collect()
         }
         Edit::MissFiles(paths) => change.missing = paths,
         Edit::ReturnFiles(paths) => change.returned = paths,

@@ -5,8 +5,8 @@ use crate::config::Mutation;
 use crate::context::Context;
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Hash, Kind, NodeId};
+use base::internal::set_of;
 use raft::Membership;
-use std::collections::BTreeSet;
 
 /// A connected member that can hold replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -125,7 +125,7 @@ pub(crate) fn is_enough(places: &[Place], holding: &[NodeId], copies: Copies) ->
     let holds = |place: &&Place| holding.contains(&place.node);
     let missing = copies.voters_missing(places.iter().filter(holds));
     let can_have_more = |place: &Place| place.is_in(missing) && !holds(&place) && !place.is_full;
-    let machines: BTreeSet<u64> = places.iter().filter(holds).map(|place| place.domain).collect();
+    let machines = set_of(places.iter().filter(holds).map(|place| place.domain));
     // All copies are on one machine, although another is available.
     let is_elsewhere = |place: &Place| place.rank == Rank::Server && !machines.contains(&place.domain);
     if machines.len() == 1 && places.iter().any(|place| is_elsewhere(place) && !place.is_full) {
@@ -140,7 +140,7 @@ pub(crate) fn is_enough(places: &[Place], holding: &[NodeId], copies: Copies) ->
 pub(crate) fn choose(hash: Hash, places: &[Place], holding: &[NodeId], copies: Copies) -> Vec<NodeId> {
     let held = places.iter().filter(|place| holding.contains(&place.node));
     let mut missing = copies.voters_missing(held.clone());
-    let mut domains: BTreeSet<u64> = held.map(|place| place.domain).collect();
+    let mut domains = set_of(held.map(|place| place.domain));
     let mut left: Vec<Place> = ranked(hash, places);
     left.retain(|place| !place.is_full && !holding.contains(&place.node));
     let mut chosen = Vec::new();

@@ -7,6 +7,7 @@ use crate::data::blocks::holdings::HolderMap;
 use crate::data::blocks::placement::{self, Rank};
 use crate::wire::peer::Manifest;
 use base::ids::NodeId;
+use base::internal::set_of;
 use base::time::Time;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -297,7 +298,7 @@ fn candidates<'a>(
     // Two members on one faulty machine could agree on the same wrong result.
     if run.verify() > 1 {
         let domains = busy.iter().filter_map(|node| workers.get(node)).map(|worker| worker.domain);
-        let used: BTreeSet<u64> = domains.chain(state.votes.domains()).collect();
+        let used = set_of(domains.chain(state.votes.domains()));
         if free.iter().any(|(_, worker)| !worker.stuck && !used.contains(&worker.domain)) {
             free.retain(|(_, worker)| !used.contains(&worker.domain));
         }

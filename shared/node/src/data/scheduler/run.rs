@@ -10,6 +10,7 @@ use crate::data::tasks::{Cut, Slice};
 use crate::state_machine::{Command, Job, JobKind, JobResult, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Stage, WorkerProgress};
 use base::ids::{Hash, NodeId};
+use base::internal::map_of;
 use base::time::{Duration, Time};
 use std::collections::{BTreeMap, BTreeSet};
 use words::Totals;
@@ -419,8 +420,8 @@ impl Run {
             let bytes_per_second = rate(bytes_done);
             (node, WorkerProgress { node, running: 0, tasks_done, bytes_done, bytes_per_second })
         };
-        let mut workers: BTreeMap<NodeId, WorkerProgress> =
-            self.shares.values().map(|share| worker(share.node, share.tasks, share.bytes)).collect();
+        let mut workers =
+            map_of(self.shares.values().map(|share| worker(share.node, share.tasks, share.bytes)));
         for Running { node, .. } in self.running.values() {
             workers.entry(*node).or_insert_with(|| worker(*node, 0, 0).1).running += 1;
         }

@@ -48,7 +48,7 @@ fn random_edit(rng: &mut Rng) -> Edit {
         2 => Edit::FinishFile(reading),
         3 => Edit::MissFiles(vec![path]),
         4 => Edit::ReturnFiles(vec![path]),
-        5 => Edit::MoveFiles(vec![(path, other)]),
+        5 => Edit::MoveFiles(vec![catalogue::Move { from: path, to: other, content: None }]),
         6 => Edit::Recover(vec![texts[0]]),
         7 => Edit::Erase(vec![texts[0]]),
         8 => Edit::KeepTrashFor { days: rng.below(2) as u16 },
