@@ -72,7 +72,7 @@ fn App() -> Html {
     let is_usable = model.end.is_none() && refusal.is_none();
     let section = |of: View, content: Html| {
         let content = opened.borrow().contains(&of).then_some(content);
-        html! { <section id={of.title().to_lowercase()} class="view" aria-label={of.title()} hidden={*view != of || !is_usable}>{ content }</section> }
+        html! { <section id={of.title().to_ascii_lowercase()} class="view" aria-label={of.title()} hidden={*view != of || !is_usable}>{ content }</section> }
     };
     html! {
         <ContextProvider<Controller> context={(*controller).clone()}>

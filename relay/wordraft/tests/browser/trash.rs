@@ -21,22 +21,22 @@ async fn the_trash_is_listed_restored_and_emptied_on_the_page() {
     let browser = Browser::start().await;
     let tab = browser.open(&relay.link()).await;
     tab.joined().await;
-    let see_words = async |total: u32| {
-        tab.until(&format!("document.querySelector('#total-words')?.textContent == '{total}'"), TIMEOUT)
-            .await;
+    let see_texts = async |names: &str| {
+        let listed = "document.querySelector('#documents')?.textContent.match(/anna|ben|cleo/g)";
+        tab.until(&format!("[...new Set({listed})].sort().join(' ') == '{names}'"), TIMEOUT).await;
     };
-    see_words(7).await;
+    see_texts("anna ben cleo").await;
 
     let change = json!({"missing": ["letters/anna.txt", "letters/<b>ben.txt"]});
     Answer::of(room.request(Method::PATCH, "project").json(&change)).await.unwrap().ok();
-    see_words(4).await;
+    see_texts("cleo").await;
     shows(&tab, "#trash summary", "Trash (2)").await;
     tab.click("#trash summary").await;
     shows(&tab, "#trash", "letters/<b>ben.txt").await;
     tab.has_no_barriers("trash").await;
 
     tab.click("#trash .restore[aria-label$='anna.txt']").await;
-    see_words(6).await;
+    see_texts("anna cleo").await;
     shows(&tab, "#trash summary", "Trash (1)").await;
 
     tab.run("window.confirm = () => true").await;

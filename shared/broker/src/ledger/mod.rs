@@ -105,7 +105,7 @@ impl Ledger {
         let deleted = records.rooms.extract_if(.., |_, register| register.chosen.deletes());
         records.deleted.extend(deleted.map(|(name, _)| name));
         let mut ledger = Ledger {
-            unreached: config.join.iter().cloned().collect(),
+            unreached: set_of(config.join.iter().cloned()),
             config,
             saved: records.clone(),
             next: records,

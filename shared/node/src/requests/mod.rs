@@ -17,6 +17,7 @@ use crate::state_machine::{
 };
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};
+use base::internal::map_of;
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
@@ -123,7 +124,7 @@ impl Requests {
             Query::Fields(None) => return self.listings.begin(context, request, Listing::Fields([].into())),
             Query::Fields(Some(id)) => {
                 let fields = state.fields.all().get(&id).map(|fields| (id, fields.clone()));
-                Ok(Reply::Fields(fields.into_iter().collect()))
+                Ok(Reply::Fields(map_of(fields)))
             }
             Query::TextsVersion => Ok(Reply::TextsVersion(self.listings.texts_version)),
             Query::Catalogue => Ok(Reply::Done),

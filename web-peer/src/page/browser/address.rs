@@ -291,7 +291,7 @@ pub fn permission() -> Permission {
 /// A random name for a room that only browsers store.
 pub fn unused_room() -> String {
     let random = |_| (js_sys::Math::random() * 256.0) as u8;
-    let name = friendly_name(NodeId::from_bytes(std::array::from_fn(random))).to_lowercase();
+    let name = friendly_name(NodeId::from_bytes(std::array::from_fn(random))).to_ascii_lowercase();
     format!("{}-{}", name.replace(' ', "-"), (js_sys::Math::random() * 1e9) as u32)
 }
 

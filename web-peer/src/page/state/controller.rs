@@ -11,6 +11,7 @@ use crate::page::browser::saving::save;
 use crate::page::browser::{http, lifecycle, person, relays, storage};
 use crate::site::is_site;
 use base::ids::{DocumentId, JobId};
+use base::internal::map_of;
 use bridge::files::TextsOfJob;
 use bridge::{Connection, Remedy, Start};
 use futures_util::future::{join3, select};
@@ -253,7 +254,7 @@ impl Controller {
     pub async fn describe(&self, texts: Vec<(DocumentId, TextFields)>) -> Result<(), String> {
         texts.iter().try_for_each(|(_, fields)| check_fields(fields))?;
         for some in texts.chunks(DESCRIBED_AT_ONCE) {
-            self.change(Request::SetFields { texts: some.iter().cloned().collect() }).await?;
+            self.change(Request::SetFields { texts: map_of(some.iter().cloned()) }).await?;
         }
         Ok(())
     }

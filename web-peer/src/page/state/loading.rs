@@ -5,7 +5,7 @@
 
 use super::model::Model;
 use super::table_import::PairRows;
-use crate::page::browser::reading::IsPlain;
+use crate::page::browser::reading::{InputFile, IsPlain};
 use futures_util::future::LocalBoxFuture;
 use std::sync::OnceLock;
 use yew::platform::spawn_local;
@@ -66,6 +66,8 @@ pub async fn file_tools() -> Option<FileTools> {
 #[derive(Clone, Copy)]
 pub struct FileTools {
     pub is_plain: IsPlain,
+    /// Returns notes on the files that it has removed.
+    pub remove_clutter: fn(&mut Vec<InputFile>) -> Vec<String>,
     pub pair_rows: PairRows,
 }
 

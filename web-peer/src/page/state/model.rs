@@ -12,6 +12,7 @@ use crate::page::browser::format::count;
 use crate::page::browser::reading::InputFile;
 use api::OtherVersions;
 use base::ids::{DocumentId, JobId, NodeId};
+use base::internal::{map_of, set_of};
 use bridge::files::TextsOfJob;
 use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
@@ -575,7 +576,7 @@ impl Model {
         match event {
             Event::Cluster(view) => self.set_cluster(*view),
             Event::Progress(progress) => {
-                self.progress = progress.into_iter().map(|job| (job.job, Rc::new(job))).collect();
+                self.progress = map_of(progress.into_iter().map(|job| (job.job, Rc::new(job))));
             }
             Event::Job(job) => self.job(*job),
             Event::DocumentAdded(document) => {
@@ -690,7 +691,7 @@ impl Reducible for Model {
                 merge(Rc::make_mut(&mut model.fields), fields, &changed.fields);
                 let jobs = jobs.into_iter().map(|job| (job.id, Rc::new(job)));
                 merge(&mut model.jobs, jobs, &changed.jobs);
-                model.common = model.jobs.values().filter(|job| job.is_common()).map(|job| job.id).collect();
+                model.common = set_of(model.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
                 model.is_loaded = true;
                 model.loaded_level = level;
                 model.forget_corpus();

@@ -108,10 +108,15 @@ fn details_of(
 impl Controller {
     /// Stores the texts of files, and counts them together.
     pub fn count(&self, mut files: Vec<InputFile>, mode: Mode) {
-        for note in texts::remove_clutter(&mut files, |file| &file.name, &mut |_| None) {
-            self.report(note + ".");
-        }
-        self.spawn(async move |controller| _ = controller.count_with_fields(files, Vec::new(), mode).await);
+        self.spawn(async move |controller| {
+            // Without these tools, a file that is not plain text is refused in any case.
+            if let Some(tools) = loading::file_tools().await {
+                for note in (tools.remove_clutter)(&mut files) {
+                    controller.report(note + ".");
+                }
+            }
+            controller.count_with_fields(files, Vec::new(), mode).await;
+        });
     }
 
     /// Like [`Controller::count`], and gives the texts of each file its `fields`. Returns whether all were accepted.

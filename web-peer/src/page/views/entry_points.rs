@@ -7,11 +7,14 @@ use crate::page::state::table_import::pair_rows;
 use crate::page::state::upkeep::use_upkeep;
 use yew::prelude::*;
 
+const FILE_TOOLS: FileTools = FileTools {
+    is_plain: ::texts::is_plain,
+    remove_clutter: |files| ::texts::remove_clutter(files, |file| &file.name, &mut |_| None),
+    pair_rows,
+};
+
 impl Render {
-    pub const FILES: Render = Render(
-        |props| props.piece.view(&props.model),
-        Some(FileTools { is_plain: ::texts::is_plain, pair_rows }),
-    );
+    pub const FILES: Render = Render(|props| props.piece.view(&props.model), Some(FILE_TOOLS));
     pub const TEXTS: Render = Render(|props| html! { <texts::Explorer model={props.model.clone()} /> }, None);
     pub const CLUSTER: Render =
         Render(|props| html! { <cluster::Cluster model={props.model.clone()} /> }, None);

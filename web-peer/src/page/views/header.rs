@@ -60,7 +60,7 @@ pub fn Header(props: &ModelProps) -> Html {
 fn views(id_prefix: &str) -> Html {
     let link = |view: View| {
         html! {
-            <ViewLink to={view} id={format!("{id_prefix}-{}", view.title().to_lowercase())}>{ view.title() }</ViewLink>
+            <ViewLink to={view} id={format!("{id_prefix}-{}", view.title().to_ascii_lowercase())}>{ view.title() }</ViewLink>
         }
     };
     View::ALL.into_iter().filter(|view| *view != View::Keys || !address::only_watches()).map(link).collect()

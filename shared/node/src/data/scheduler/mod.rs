@@ -36,6 +36,7 @@ use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage
 use crate::wire::session::Eligibility;
 use assignment::{WorkerSlots, Workers};
 use base::ids::{JobId, Kind, NodeId};
+use base::internal::map_of;
 use base::limits;
 use base::time::{Duration, Time};
 use collecting::Collection;
@@ -208,7 +209,7 @@ impl Scheduler {
         let threads = |node: NodeId| context.profile_of(node).map_or(1, |profile| profile.threads);
         let is_trusted =
             |node: NodeId| !context.state.quarantined.contains(node) && !self.accused.contains_key(&node);
-        let mut workers: Workers = (placement::places(context).into_iter())
+        let places = (placement::places(context).into_iter())
             .filter(|place| !self.given_up.contains(&place.node))
             .map(|Place { node, rank, domain, is_full, .. }| {
                 let threads = u32::from(threads(node).clamp(1, limits::WORKER_THREADS_MAX));
@@ -231,8 +232,8 @@ impl Scheduler {
                         link,
                     },
                 )
-            })
-            .collect();
+            });
+        let mut workers: Workers = map_of(places);
         for run in self.runs.values() {
             for running in run.running.values() {
                 if let Some(worker) = workers.get_mut(&running.node) {
