@@ -51,17 +51,21 @@ pub struct FileView {
 /// What has happened to a project's folder. The parts are applied in this order.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
-#[serde(default, deny_unknown_fields)]
+#[serde(deny_unknown_fields)]
 pub struct ProjectChange {
     /// Makes the room follow this folder.
     pub folder: Option<FolderView>,
     /// Files that have new paths. They move at once, so two can swap their names.
+    #[serde(default)]
     pub moved: Vec<MovedFile>,
     /// The paths of files that are gone. Their texts go to the trash.
+    #[serde(default)]
     pub missing: Vec<String>,
     /// The paths of files that are back.
+    #[serde(default)]
     pub returned: Vec<String>,
     /// Files whose texts the room has already.
+    #[serde(default)]
     pub adopted: Vec<AdoptedFile>,
 }
 

@@ -68,11 +68,13 @@ impl TrashReason {
 /// A request to change the trash.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
-#[serde(default, deny_unknown_fields)]
+#[serde(deny_unknown_fields)]
 pub struct TrashChange {
     /// Texts that are to count again, with their fields and versions.
+    #[serde(default)]
     pub restore: Vec<DocumentId>,
     /// Texts to erase for good.
+    #[serde(default)]
     pub erase: Vec<DocumentId>,
     /// After how many days texts are erased from now on. With 0, the room has no trash.
     #[cfg_attr(feature = "schema", schema(maximum = 3650))]
