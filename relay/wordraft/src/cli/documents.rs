@@ -84,7 +84,7 @@ enum Command {
     /// The versions that a project has moved to the trash stay there. `wordraft trash rm` erases them.
     #[command(aliases = ["remove", "delete"])]
     Rm {
-        /// Ids, names, or conditions such as 'group=novels'
+        /// Ids, names, or conditions such as 'group=novels'. An empty selection means all texts
         #[arg(required = true, value_name = "TEXTS")]
         which: Vec<String>,
         /// Keep the results of their counts, which still show their words
@@ -381,11 +381,6 @@ async fn remove(
     keep_results: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    // To a question, an empty selection means all texts. Here it is more likely a script's unset variable.
-    if which.iter().any(|which| which.trim().is_empty()) {
-        return Err(Failure::usage("a selection is empty").hint("to delete all texts, write '*'"));
-    }
-
     let mut documents = Vec::<DocumentId>::new();
     let mut seen = std::collections::BTreeSet::new();
     for which in which {

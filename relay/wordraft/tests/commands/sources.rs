@@ -79,13 +79,10 @@ async fn a_repeated_deletion_of_a_value_with_a_bar_deletes_no_other() {
 }
 
 #[tokio::test]
-async fn an_empty_selection_deletes_nothing() {
+async fn an_empty_selection_stands_for_all_texts_as_in_earlier_releases() {
     let room = Room::start().await;
-    room.add("essay.txt", "fog", &[]).await;
-    for selection in ["", " "] {
-        assert_eq!(room.run(&["documents", "rm", selection]).await.code, Some(2));
-    }
-    assert_eq!(room.run(&["documents", "rm", "*"]).await.json()["removed"].as_array().unwrap().len(), 1);
+    let id = room.add("essay.txt", "fog", &[]).await;
+    assert_eq!(room.run(&["documents", "rm", ""]).await.json()["removed"], json!([id]));
 }
 
 #[tokio::test]

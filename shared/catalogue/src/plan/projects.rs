@@ -121,14 +121,12 @@ impl<'a> Planner<'a> {
     pub(super) fn move_files(&mut self, moves: &[Move]) -> Result<(), Refusal> {
         let mut paths = Vec::new();
         for Move { from, to, content } in moves {
-            let [left, arrived] = [from, to].map(|path| self.file(path).map(|file| file.content));
-            match left {
-                Some(known) if content.is_none() || known == *content => {
-                    paths.push((from.clone(), to.clone()))
-                }
-                Some(_) if arrived != Some(*content) => return Err(Refusal::FilesChanged),
-                // The request is a repetition.
-                _ => {}
+            // If the request is a repetition, the file has left its path, and may have been followed by another.
+            let Some(file) = self.file(from) else { continue };
+            if content.is_none() || file.content == *content {
+                paths.push((from.clone(), to.clone()));
+            } else if self.file(to).is_none_or(|arrived| arrived.content != *content) {
+                return Err(Refusal::FilesChanged);
             }
         }
         self.push_removal(Step::FilesMoved(paths))

@@ -23,22 +23,10 @@ impl<'a> Planner<'a> {
         container: Container,
     ) -> DocumentId {
         let mut rivals = self.rivals(new, file);
-
-        // A name alone is no reason to replace the text of a file that is known to be another one.
-        let has_own = |file| rivals.iter().any(|old| *self.catalogue.place_of(old.id) == Place::File(file));
-        let is_file_known = container == Container::Download || file.is_some_and(has_own);
-        let is_spared = |old: &mut Text<'_>| {
-            let is_of_project = self.catalogue.place_of(old.id).path().is_some();
-            (is_file_known || is_of_project)
-                && !self.may_be_of_file(old, new, file)
-                && old.content != new.text.content
-        };
-        let kept: Vec<Text<'a>> = rivals.extract_if(.., is_spared).collect();
-
         if container != Container::None {
             self.spare_namesakes(new, &mut rivals);
         }
-        self.replace_and_record(new, rivals, &kept, file, container)
+        self.replace_and_record(new, rivals, &[], file, container)
     }
 
     pub(super) fn replace_file(
@@ -50,8 +38,7 @@ impl<'a> Planner<'a> {
         let given = typed(&new.fields);
         let (mut rivals, mut kept): (Vec<Text<'a>>, Vec<Text<'a>>) =
             self.rivals(new, Some(file)).into_iter().partition(|old| {
-                self.may_be_of_file(old, new, Some(file))
-                    && !contradict(&given, &self.catalogue.fields_of(old))
+                self.may_be_of_file(old, new, file) && !contradict(&given, &self.catalogue.fields_of(old))
             });
 
         // Reports of several days share their file. Only one with exactly the given fields is certain to be meant.
@@ -69,7 +56,11 @@ impl<'a> Planner<'a> {
 
         // The same content from another folder would count once in any case. But typed fields must not reach another file's text.
         if rivals.is_empty() {
-            let mut copies = self.copies(new);
+            // The text of an unchanged file may have been renamed.
+            let mut copies = self.at_place(Place::File(file), new);
+            copies.retain(|old| old.content == new.text.content && self.may_have_one_author(new, old));
+            copies.extend(self.copies(new));
+
             let adds_nothing = |copy: &Text<'_>| given.keys().all(|name| named(copy.values, name).is_some());
             copies.retain(|copy| !contradict(&given, &self.catalogue.fields_of(copy)));
             copies.retain(|copy| *self.catalogue.place_of(copy.id) == Place::Loose || adds_nothing(copy));
@@ -81,10 +72,10 @@ impl<'a> Planner<'a> {
     }
 
     /// The file of a loose text is not known, so it is taken for this one, once.
-    fn may_be_of_file(&self, old: &Text<'_>, new: &Candidate<'_>, file: Option<Hash>) -> bool {
+    fn may_be_of_file(&self, old: &Text<'_>, new: &Candidate<'_>, file: Hash) -> bool {
         match self.catalogue.place_of(old.id) {
             Place::Loose => true,
-            Place::File(known) => Some(*known) == file,
+            Place::File(known) => *known == file,
             Place::Project { .. } => is_from_folder(&new.text),
             Place::HandIn { .. } => false,
         }
@@ -138,11 +129,9 @@ impl<'a> Planner<'a> {
         let mut rivals = self.indexed(IndexKey::of_name(new.text.name), new);
         rivals.retain(|old| old.name == new.text.name);
         if let Some(file) = file {
-            // Its folders may differ from last time. But whoever has renamed a text may want to keep it, once its file has changed.
-            let is_moved = |old: &Text<'_>| {
-                old.name != new.text.name
-                    && (last_part(old.name) == last_part(new.text.name) || old.content == new.text.content)
-            };
+            // Its folders may differ from last time. But whoever has renamed a text may want to keep it.
+            let is_moved =
+                |old: &Text<'_>| old.name != new.text.name && last_part(old.name) == last_part(new.text.name);
             rivals.extend(self.at_place(Place::File(file), new).into_iter().filter(is_moved));
         }
 

@@ -203,10 +203,11 @@ fn a_project_leaves_the_texts_of_others_alone() {
 }
 
 #[test]
-fn an_upload_of_the_same_name_leaves_the_text_of_a_project_alone() {
+fn a_replacement_by_name_becomes_a_version_of_the_projects_text() {
     let mut room = coded_project();
     room.add("a", "mine");
-    assert_eq!(room.counted(), ["a: ants code=1", "a: mine", "b: bees code=2"]);
+    assert_eq!(room.counted(), ["a: mine code=1", "b: bees code=2"]);
+    assert_eq!(room.words_of(&room.catalogue.versions_of(text_of(&room, "a"))), ["ants", "mine"]);
 }
 
 #[test]

@@ -102,29 +102,34 @@ fn an_old_download_undoes_no_correction() {
 }
 
 #[test]
-fn a_download_replaces_the_text_of_an_earlier_download_but_not_that_of_a_file() {
+fn a_download_replaces_the_text_of_an_earlier_download() {
     let mut room = Room::new();
     room.restore("a", "Monday", &[]);
     room.restore("a", "Tuesday", &[]);
-    room.upload("b", "mine", file("/b"), typed(&[("code", "7")]));
-
-    assert_eq!(room.restore("b", "theirs", &[]).kept.len(), 1);
-    assert_eq!(room.counted(), ["a: Tuesday", "b: mine code=7", "b: theirs"]);
+    assert_eq!(room.counted(), ["a: Tuesday"]);
 }
 
 #[test]
-fn a_replacement_by_name_spares_other_files_once_it_has_found_its_own() {
-    let by_name = |path: &str| Placement::Namesake { file: Some(Hash::of(path.as_bytes())) };
+fn a_replacement_by_name_replaces_the_texts_of_all_files_but_takes_the_fields_of_none() {
     let mut room = Room::new();
     room.upload("notes", "north", file("/north/notes"), typed(&[("site", "N")]));
     room.upload("notes", "south", file("/south/notes"), typed(&[("site", "S")]));
 
-    assert_eq!(room.upload("notes", "north, later", by_name("/north/notes"), Fields::new()).kept.len(), 1);
-    assert_eq!(room.counted(), ["notes: north, later site=N", "notes: south site=S"]);
-
-    let report = room.upload("notes", "west", by_name("/west/notes"), Fields::new());
+    let by_name = Placement::Namesake { file: Some(Hash::of(b"/north/notes")) };
+    let report = room.upload("notes", "later", by_name, Fields::new());
+    assert_eq!(room.words_of(&report.replaced), ["north", "south"]);
     assert_eq!(report.fields_left_behind, ["site"]);
-    assert_eq!(room.counted(), ["notes: west"]);
+    assert_eq!(room.counted(), ["notes: later"]);
+}
+
+#[test]
+fn a_replacement_by_name_ignores_an_equal_text_that_was_renamed() {
+    let by_name = || Placement::Namesake { file: Some(Hash::of(b"/out.txt")) };
+    let mut room = Room::new();
+    let (id, _) = room.upload("out.txt", "rain", by_name(), Fields::new()).upload.unwrap();
+    room.shelf.rename(id, "Monday");
+    room.upload("out.txt", "rain", by_name(), Fields::new());
+    assert_eq!(room.counted(), ["Monday: rain", "out.txt: rain"]);
 }
 
 #[test]
