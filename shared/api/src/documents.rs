@@ -54,6 +54,9 @@ pub struct DocumentView {
     /// The id of the current version, if this is an earlier one. Questions leave it out, unless they name its id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<DocumentId>,
+    /// Present if this is a table that stands for its rows: the number of those that count. Its id selects, describes or deletes them all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rows: Option<u64>,
 }
 
 /// A request to make texts the current versions of their sources.
@@ -159,6 +162,9 @@ pub struct Described {
 pub struct DocumentList {
     /// The stored texts.
     pub documents: Vec<DocumentView>,
+    /// With `offset` or `limit`: the number of entries on all pages.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<u64>,
     /// What `copies=false` has left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
@@ -184,7 +190,7 @@ pub struct AddedDocument {
 pub struct AddedFile {
     #[serde(flatten)]
     pub first: AddedDocument,
-    /// All texts of an archive, or of a table with one text per row.
+    /// All texts of an archive, or of a table with one text per row. A table of more than 100,000 rows stands for them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub documents: Vec<AddedDocument>,
     /// Files in an archive that cannot be read.

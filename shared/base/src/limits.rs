@@ -272,8 +272,14 @@ pub const ARCHIVE_ENTRIES_MAX: usize = DOCUMENTS_MAX;
 /// Nesting depth of archives and other containers.
 pub const ARCHIVE_DEPTH_MAX: usize = 3;
 
-/// Table rows imported as separate texts.
+/// Table rows that are stored one by one, as before protocol level 7, or that an answer lists one by one.
 pub const TABLE_TEXTS_MAX: usize = DOCUMENTS_MAX;
+
+/// The rows of a table, including those that no longer count.
+pub const TABLE_ROWS_MAX: usize = 12_000_000;
+
+/// The other columns of one such table. A member holds them in memory while it is asked about the table.
+pub const TABLE_COLUMN_BYTES_MAX: usize = if cfg!(target_family = "wasm") { 400 << 20 } else { 1 << 30 };
 
 /// What a document's reader holds in memory at once: one XML tag or text node, one row of a sheet, the styles, or an
 /// imported part. The body is streamed and has no limit.

@@ -1,7 +1,7 @@
 //! What clients ask for, and what they are told.
 
 use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
-use crate::{Fields, ROUNDS_MAX, Text};
+use crate::{Fields, ROUNDS_MAX, TableVersion, Text};
 use base::ids::{DocumentId, Hash, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -88,6 +88,10 @@ pub enum Placement {
     Project { reading: Reading, part: String },
     /// The pupil's earlier one.
     HandIn { round: u32, pupil: Pupil },
+    /// Its blocks are those of a table.
+    Table(Box<TableVersion>),
+    /// It is given up, and its blocks are erased at once.
+    Nowhere,
 }
 
 /// A change that adds no text. A list has at most [`BATCH_MAX`](crate::BATCH_MAX) items, except that of moves.
@@ -188,4 +192,6 @@ pub enum Refusal {
     FilesChanged,
     #[error("the trash can be kept for at most {} days", crate::TRASH_DAYS_MAX)]
     PeriodTooLong,
+    #[error("the table has changed since it was read")]
+    TableChanged,
 }

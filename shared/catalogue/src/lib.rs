@@ -21,6 +21,7 @@ mod records;
 pub mod released;
 mod state;
 mod table;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod texts;
@@ -35,6 +36,7 @@ pub use records::{
 };
 pub use state::{Catalogue, Settings};
 pub use table::Table;
+pub use tables::{Home, StoredTable, TableVersion};
 pub use texts::{IndexKey, Person, Text, Texts, TextsMut};
 
 /// The fields of one text.

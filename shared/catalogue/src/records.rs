@@ -1,6 +1,6 @@
 //! The catalogue's records. The order of their fields and variants is part of the snapshot format.
 
-use crate::Origin;
+use crate::{Origin, StoredTable};
 use crate::texts::digest;
 use base::ids::{DocumentId, Hash, NodeId};
 use base::time::Time;
@@ -15,6 +15,8 @@ pub struct Entry {
     pub origins: BTreeMap<String, Origin>,
     /// Since when it is in the trash, and why.
     pub trashed: Option<(Time, Why)>,
+    /// Set if it is a table.
+    pub table: Option<Box<StoredTable>>,
 }
 
 /// Why the program has removed a text.

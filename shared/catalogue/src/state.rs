@@ -5,6 +5,7 @@ use crate::released::{self, Conversion};
 use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};
+use rows::RowEdit;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -17,7 +18,12 @@ pub struct Catalogue {
     pub files: Table<String, File>,
     /// By their numbers.
     pub rounds: Table<u32, Round>,
+    /// By the ids of their rows.
+    pub row_edits: Table<DocumentId, RowEdit>,
     pub(crate) settings: Settings,
+    /// The entries that are tables.
+    #[serde(skip)]
+    pub(crate) tables: BTreeSet<DocumentId>,
     /// The sources that are not loose.
     #[serde(skip)]
     places: BTreeSet<(Place, SourceId)>,
@@ -32,6 +38,8 @@ pub struct Settings {
     last_source: SourceId,
     pub(crate) trash_days: u16,
     pub(crate) folder: Option<Folder>,
+    /// The stamp of the latest edit of a row.
+    pub(crate) last_edit: u64,
 }
 
 impl Default for Settings {
@@ -41,6 +49,7 @@ impl Default for Settings {
             last_source: SourceId::default(),
             trash_days: TRASH_DAYS_DEFAULT,
             folder: None,
+            last_edit: 0,
         }
     }
 }
@@ -53,6 +62,7 @@ impl Catalogue {
         }
         for (id, entry) in self.entries.iter() {
             self.trash.extend(entry.trashed.map(|(since, _)| (since, *id)));
+            self.tables.extend(entry.table.as_ref().map(|_| *id));
         }
     }
 
@@ -130,9 +140,13 @@ impl Catalogue {
         self.places_from(first, |place| matches!(place, Place::HandIn { round, .. } if *round == number))
     }
 
+    pub fn trash_period(&self) -> Duration {
+        Duration::from_hours(24 * u64::from(self.settings.trash_days))
+    }
+
     /// The next texts whose time in the trash is over.
     pub fn expired(&self, now: Time) -> Vec<DocumentId> {
-        let period = Duration::from_hours(24 * u64::from(self.settings.trash_days));
+        let period = self.trash_period();
         let expired = self.trash.iter().take_while(|(since, _)| now.since(*since) >= period);
         expired.map(|(_, text)| *text).take(BATCH_MAX).collect()
     }
@@ -201,7 +215,7 @@ impl Catalogue {
             return entry.source;
         }
         let source = self.new_source(text);
-        self.entries.insert(text, Entry { source, origins: Default::default(), trashed: None });
+        self.entries.insert(text, Entry { source, origins: Default::default(), trashed: None, table: None });
         source
     }
 
@@ -273,16 +287,26 @@ impl Catalogue {
         self.sources.remove(&source);
     }
 
-    /// Must be called when a text has been deleted or erased. If it was the current version, the previous one counts again.
-    pub fn forget(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
-        // A project brings back the text of a file that still exists.
+    /// A project brings back what was deleted of a file that still exists.
+    pub(crate) fn read_again(&mut self, text: DocumentId) {
         let path = self.place_of(text).path().map(str::to_owned);
-        let was_counted = self.is_current(text) || self.why_trashed(text) == Some(Why::FileMissing);
-        if was_counted && let Some(file) = path.and_then(|path| self.files.get_mut(&path)) {
+        if let Some(file) = path.and_then(|path| self.files.get_mut(&path)) {
             file.is_complete = false;
         }
+    }
 
-        let Some(Entry { source, trashed, .. }) = self.entries.remove(&text) else { return };
+    /// Must be called when a text has been deleted or erased. If it was the current version, the previous one counts again.
+    pub fn forget(&mut self, text: DocumentId, texts: &mut dyn TextsMut) {
+        if self.is_current(text) || self.why_trashed(text) == Some(Why::FileMissing) {
+            self.read_again(text);
+        }
+
+        let Some(Entry { source, trashed, table, .. }) = self.entries.remove(&text) else { return };
+        if let Some(table) = table {
+            self.tables.remove(&text);
+            self.drop_edits(text, u64::MAX);
+            texts.erase(table.manifest);
+        }
         if let Some((since, _)) = trashed {
             self.trash.remove(&(since, text));
         }

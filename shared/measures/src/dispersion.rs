@@ -1,9 +1,10 @@
 //! Dispersion: how evenly a word is distributed over the parts of a corpus.
 
 use crate::figures::{number, ratio};
+use serde::{Deserialize, Serialize};
 
 /// A text, or a part of one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
     /// The size of the part in words.
     pub words: u64,
@@ -92,7 +93,7 @@ impl Distribution {
 }
 
 /// Computes range and DP one part at a time, in constant memory. The corpus totals must be known in advance.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct DispersionAccumulator {
     all: Part,
     /// The number of parts that contain the word, and their total size.
@@ -113,6 +114,13 @@ impl DispersionAccumulator {
         self.parts += 1;
         self.words += part.words;
         self.distance += product(part.hits, self.all.words).abs_diff(product(part.words, self.all.hits));
+    }
+
+    /// Adds the parts of another accumulator with the same totals.
+    pub fn join(&mut self, other: DispersionAccumulator) {
+        self.parts += other.parts;
+        self.words += other.words;
+        self.distance += other.distance;
     }
 
     /// Returns the corpus totals.

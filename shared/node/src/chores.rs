@@ -61,7 +61,7 @@ impl Node {
         let erases_log = self.erasure.log_due.is_some() || self.consensus.raft.is_erasing_log();
         let snapshot_bytes = self.consensus.status().arriving.map_or(0, |arriving| arriving.bytes);
         Chores {
-            is_erasing: blocks.is_erasing || erases_log,
+            is_erasing: blocks.is_erasing || erases_log || self.env.machine.has_untidy_table(),
             fetched_bytes: blocks.fetched_bytes + snapshot_bytes,
             ..blocks
         }

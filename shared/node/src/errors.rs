@@ -128,6 +128,7 @@ pub(super) fn refused(refusal: Refusal) -> RequestError {
         Refusal::RoundExists(_) => (ErrorCode::Conflict, "choose another name"),
         Refusal::TooManyRounds | Refusal::OtherFolder => (ErrorCode::Conflict, "create another room"),
         Refusal::FilesChanged => (ErrorCode::Conflict, "compare them with the folder again"),
+        Refusal::TableChanged => (ErrorCode::Conflict, "try again"),
         Refusal::PeriodTooLong => (ErrorCode::BadRequest, "choose a shorter time"),
     };
     failure(code, refusal.to_string(), hint)

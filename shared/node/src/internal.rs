@@ -1,13 +1,16 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
-pub use catalogue;
+pub use crate::sources::tables::may_be_one_table;
+pub use {catalogue, rows};
 
 use crate::Node;
 use crate::data::blocks::holdings;
 use crate::state_machine::{BlockRef, Document, Job, Origin, Retention, StateMachine, TextFields};
 use base::ids::{DocumentId, Hash};
-use catalogue::Catalogue;
+use base::time::{Duration, Time};
 use catalogue::released::is_own_field;
+use catalogue::{Catalogue, Place, StoredTable, TableVersion};
+use rows::RowEdit;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -22,6 +25,88 @@ pub enum Uploaded {
         upload: DocumentId,
         text: DocumentId,
     },
+    /// The text is the hidden manifest of a table, with all its blocks.
+    Table(NewText, TableVersion),
+}
+
+impl Uploaded {
+    /// The text that it adds.
+    pub(crate) fn new_text(&self) -> Option<DocumentId> {
+        match self {
+            Uploaded::New(text) => Some(text.id),
+            Uploaded::Table(_, version) if version.earlier.is_none() => Some(version.table),
+            Uploaded::Table(..) | Uploaded::Repeated { .. } => None,
+        }
+    }
+}
+
+/// The tables of a room. [`Reply::Texts`](crate::api::Reply::Texts) has them encoded, so that the page needs no code
+/// for them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TableListing {
+    pub tables: Vec<ListedTable>,
+    /// Those in the trash, which return if their files do.
+    pub trashed: Vec<(DocumentId, Place)>,
+    /// The stamp of the latest edit of a row.
+    pub last_edit: u64,
+    /// The cluster's time.
+    pub now: Time,
+    pub trash_period: Duration,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ListedTable {
+    pub id: DocumentId,
+    pub stored: StoredTable,
+    pub blocks: Vec<BlockRef>,
+    pub place: Place,
+    pub edits: Vec<(DocumentId, RowEdit)>,
+}
+
+impl TableListing {
+    pub(crate) fn of(machine: &StateMachine, now: Time) -> TableListing {
+        let catalogue = machine.catalogue();
+        let mut tables = Vec::new();
+        let mut trashed = Vec::new();
+        for id in catalogue.tables() {
+            if catalogue.why_trashed(id).is_some() {
+                trashed.push((id, catalogue.place_of(id).clone()));
+                continue;
+            }
+            let Some((stored, manifest)) = machine.table(id) else { continue };
+            tables.push(ListedTable {
+                id,
+                stored: stored.clone(),
+                blocks: manifest.blocks.clone(),
+                place: catalogue.place_of(id).clone(),
+                edits: catalogue.edits_of(id).map(|(row, edit)| (*row, edit.clone())).collect(),
+            });
+        }
+        TableListing { tables, trashed, last_edit: catalogue.last_edit(), now, trash_period: catalogue.trash_period() }
+    }
+
+    pub(crate) fn encode(&self) -> bytes::Bytes {
+        base::codec::encode(0, self).into()
+    }
+
+    pub fn decode(bytes: &[u8]) -> Option<TableListing> {
+        base::codec::decode(0, bytes, bytes.len()).ok()
+    }
+}
+
+/// Whether a listed text stands for a table. It then has the size of the table's blocks, but only the catalogue has those.
+pub fn is_table(text: &Document) -> bool {
+    text.blocks.is_empty() && text.bytes > 0
+}
+
+/// Which rows of a group a [task](crate::compute::Function::CountRows) counts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CountedRows {
+    /// The number of the task's inputs that have the group's texts.
+    pub text_blocks: u32,
+    /// Those that follow, and have its columns. If there are any, all rows that count are meant, apart from those with the `offsets`.
+    pub column_blocks: u32,
+    pub offsets: Vec<u32>,
 }
 
 /// A text whose blocks are stored.

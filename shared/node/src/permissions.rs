@@ -23,7 +23,7 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
     };
     // Reject unknown ids: another member's document may be committed first.
     let document = |id: &DocumentId| {
-        let document = state.documents.get(id).ok_or(Rejection::NoDocument(*id))?;
+        let document = env.machine.text_or_table(*id).ok_or(Rejection::NoDocument(*id))?;
         is_own(document.by.as_ref())
     };
     let job = |id: &JobId| is_own(state.jobs.get(id).ok_or(Rejection::NoJob(*id))?.by.as_ref());
@@ -38,10 +38,7 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
         | Command::RenameDocument { id, .. } => document(id),
         Command::SetFields { texts, .. } => texts.keys().try_for_each(document),
         Command::Commit { uploaded, commit, .. } => {
-            let new = match uploaded.as_deref() {
-                Some(Uploaded::New(text)) => Some(text.id),
-                Some(Uploaded::Repeated { .. }) | None => None,
-            };
+            let new = uploaded.as_deref().and_then(Uploaded::new_text);
             if !commit.steps.iter().all(Step::is_for_contributors) {
                 return Err(Rejection::NotPermitted);
             }
@@ -50,6 +47,9 @@ pub(super) fn check(env: &Env, from: NodeId, command: &Command) -> Result<(), Re
             let mut texts: Vec<DocumentId> = commit.steps.iter().flat_map(Step::texts).collect();
             for text in commit.steps.iter().filter(|step| step.changes_source()).flat_map(Step::texts) {
                 texts.extend(env.machine.catalogue().versions_of(text).pop());
+            }
+            if let Some(Uploaded::Table(_, version)) = uploaded.as_deref() {
+                texts.push(version.table);
             }
             texts.iter().filter(|id| Some(**id) != new).try_for_each(document)
         }

@@ -4,7 +4,7 @@
 //! The node's catalogue records the versions, and derives the reserved fields from which they are read here.
 
 mod imports;
-mod tables;
+pub(crate) mod tables;
 #[cfg(test)]
 mod tests;
 mod versions;

@@ -2,6 +2,7 @@
 //!
 //! They wrap the corpus, so a question needs no parameters for them, and treats a chapter like any other text.
 
+mod flat;
 mod view;
 
 use crate::budget::Unlimited;
@@ -98,7 +99,7 @@ impl<Q: Question> Analysed<Q> {
         common: &Common,
     ) -> Result<Answered<Q::Answer>, C::Error> {
         let mut options = options.clone();
-        let view = View::new(corpus, &self.analysis, common, &mut options.hidden)?;
+        let view = View::new(corpus, &self.analysis, common, self.question.takes_rows(), &mut options.hidden)?;
         let answer = self.question.ask(&view, &options)?;
 
         let patterns = self.question.patterns(&view.syntax);
@@ -138,7 +139,7 @@ impl<Q: Question> Question for Analysed<Q> {
             return Ok(take(self.ask(corpus, options)?, &mut std::iter::empty()));
         }
         // The same type as in `ask`, so that each question is compiled once.
-        let view = View::plain(corpus);
+        let view = View::plain(corpus, self.question.takes_rows());
         self.question.ask_for_all(&view, options, |first, more| take(first.into(), &mut more.map(Into::into)))
     }
 

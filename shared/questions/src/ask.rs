@@ -201,7 +201,7 @@ impl<Q: Question> Ask<Q> {
         let options = self.options(corpus.mode());
         let mut answer = self.with_warnings(self.analysed.answer(corpus, &options, &self.common)?);
         if let (Some(cursor), Some(texts)) = (&self.cursor, corpus.texts())
-            && is_of_other_texts(cursor, texts)
+            && is_of_other_texts(cursor, texts, corpus.rows())
         {
             answer.warn(vec![TEXTS_CHANGED.to_owned()]);
         }

@@ -2,7 +2,7 @@
 //! comes from a finished count if there is one, and is otherwise counted during the search.
 
 use crate::budget::Pace;
-use crate::corpus::{WORD_BYTES, check_memory};
+use crate::corpus::{WORD_BYTES, check_memory, vocabulary};
 use crate::report::{Block, counted, row};
 use crate::survey::{Aim, Lookup, Search};
 use crate::{
@@ -164,13 +164,20 @@ impl Question for Collocates {
         check_range("right", self.right, 0..=limits::WINDOW_WORDS_MAX)
     }
 
+    fn takes_rows(&self) -> bool {
+        true
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<CollocateList, C::Error> {
         let mode = corpus.mode();
         let count = corpus.finished_count()?;
         let groups = corpus.syntax().groups;
-        let windows = match self.survey(corpus, count.is_none())? {
-            Some(windows) => windows,
-            None => self.scan(corpus, count.is_none())?,
+        let windows = if corpus.rows().is_some() {
+            self.with_rows(corpus)?
+        } else if let Some(windows) = self.survey(corpus, count.is_none())? {
+            windows
+        } else {
+            self.scan(corpus, count.is_none())?
         };
         let Windows { hits, in_windows, collocates: found, total, frequencies } = windows;
         let total = count.as_ref().map_or(total, |count| count.totals().total);
@@ -291,11 +298,29 @@ impl Windows {
 }
 
 impl Collocates {
+    fn probe(&self, syntax: &Syntax) -> Result<Search, Error> {
+        let aim = Aim::Collocates(Span { left: self.left, right: self.right });
+        Ok(Search { queries: vec![syntax.portable(&self.word)?], aim })
+    }
+
+    fn with_rows<C: Corpus>(&self, corpus: &C) -> Result<Windows, C::Error> {
+        let search = self.probe(&corpus.syntax())?;
+        let mut found = search.in_rows(corpus)?.collocates;
+        found.join(match search.run(corpus, (0, 0))? {
+            Some(found) => found.collocates,
+            None => self.search(corpus, None)?,
+        });
+        check_size(corpus, &found)?;
+
+        let table = vocabulary(corpus)?;
+        let mut windows = Windows { total: table.totals().total, ..Windows::of(found) };
+        windows.frequencies.add_table(&table);
+        Ok(windows)
+    }
+
     /// Returns `None` if the corpus has to be scanned instead.
     fn survey<C: Corpus>(&self, corpus: &C, with_frequencies: bool) -> Result<Option<Windows>, C::Error> {
-        let aim = Aim::Collocates(Span { left: self.left, right: self.right });
-        let search = Search { queries: vec![corpus.syntax().portable(&self.word)?], aim };
-        let Some(found) = search.run(corpus, (0, 0))? else { return Ok(None) };
+        let Some(found) = self.probe(&corpus.syntax())?.run(corpus, (0, 0))? else { return Ok(None) };
         check_size(corpus, &found.collocates)?;
         let mut windows = Windows::of(found.collocates);
 

@@ -5,6 +5,7 @@
 
 use crate::corpus::{ROW_BYTES, fits_memory};
 use crate::report::{Block, counted, row, thousands};
+use crate::row_groups::{self, Item, Items, Rows, Task, read_each};
 use crate::survey::{Aim, Search};
 use crate::{
     Answer, Corpus, Error, ErrorKind, Options, Paging, Question, Scan, Syntax, Text, check_range,
@@ -14,6 +15,7 @@ use base::ids::{DocumentId, Hash};
 use base::limits;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
+use search::internal::{drawn, renumbered, whole};
 use search::{
     Candidates, Concordance, ConcordanceLine, ConcordanceRequest, Sampling, Segment, Sort, SortKey,
 };
@@ -135,6 +137,10 @@ impl Question for Find {
         check_range("width", self.width, 0..=limits::WINDOW_WORDS_MAX)
     }
 
+    fn takes_rows(&self) -> bool {
+        true
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<LineList, C::Error> {
         let mode = corpus.mode();
         let listed = corpus.texts();
@@ -144,7 +150,8 @@ impl Question for Find {
             HitOrder::Left => (Sort::Left, "l"),
             HitOrder::Right => (Sort::Right, "r"),
         };
-        let after = options.cursor.as_ref().map(|cursor| parse_cursor(cursor, listed.unwrap_or(&[]), tag));
+        let mut items = Items { texts: listed.unwrap_or_default().to_vec(), rows: corpus.rows() };
+        let after = options.cursor.as_ref().map(|cursor| parse_cursor(cursor, &items, tag));
         // One line more than the page holds shows whether another page follows.
         let request = ConcordanceRequest {
             sort,
@@ -152,40 +159,27 @@ impl Question for Find {
             limit: options.limit.saturating_add(1),
             after: after.transpose()?,
         };
-        let mut scan = Scan::new(corpus.syntax().query(&self.phrase)?, width, width);
         let sampling = corpus.syntax().sampling;
-        let may_stop = sort == Sort::Text && sampling.is_none();
-        if may_stop && let Some(after) = &request.after {
-            scan.start = (after.text, after.at);
+        let (all, scanned) = match sampling {
+            Some(sampling) => sample_lines(corpus, &self.phrase, &request, sampling)?,
+            None => find_lines(corpus, &self.phrase, &request)?,
+        };
+        if listed.is_none() {
+            items.texts = scanned;
         }
-        let search = Search {
-            queries: vec![corpus.syntax().portable(&self.phrase)?],
-            aim: Aim::Lines(request.clone()),
-        };
-        let (all, texts) = if let Some(sampling) = sampling {
-            sample_lines(corpus, &scan, &request, sampling)?
-        } else if let Some(found) = search.run(corpus, scan.start)? {
-            (found.lines, Vec::new())
-        } else {
-            scan_lines(corpus, &scan, &request)?
-        };
 
-        let has_stopped = listed.is_some() && may_stop && all.len() >= request.limit;
-        let texts = listed.unwrap_or(&texts);
-        let hits = (scan.start == (0, 0) && !has_stopped).then_some(all.hits);
+        let may_stop = listed.is_some() && sort == Sort::Text && sampling.is_none();
+        let starts_late = request.after.as_ref().is_some_and(|after| (after.text, after.at) != (0, 0));
+        let is_partial = may_stop && (starts_late || all.len() >= request.limit);
+        let hits = Some(all.hits).filter(|_| !is_partial);
         let has_more = listed.is_some() && all.len() > options.limit;
         let lines: Vec<_> = all.into_lines().take(options.limit).collect();
         let cursor = lines.last().filter(|_| has_more).map(|(key, _)| {
-            format!(
-                "{}{}-{}-{tag}{}",
-                texts[key.text].id,
-                digest_of(texts),
-                key.at,
-                HEXLOWER.encode(&key.words)
-            )
+            let digest = digest_of(&items.texts, items.rows);
+            format!("{}{digest}-{}-{tag}{}", items.id(key.text), key.at, HEXLOWER.encode(&key.words))
         });
         let lines = lines.into_iter().map(|(key, ConcordanceLine { left, hit, right })| {
-            let Text { id, name, fields } = texts[key.text].clone();
+            let Text { id, name, fields } = items.text(key.text);
             LineView { document: id, name, at: key.at, left, hit, right, fields: (*fields).clone() }
         });
         Ok(LineList { phrase: self.phrase.clone(), mode, hits, lines: lines.collect(), cursor })
@@ -211,6 +205,53 @@ impl Question for Find {
         };
         Ok(vec![Block::Concordance(&list.lines), Block::Note(summary)])
     }
+}
+
+/// Returns a page of lines, and the texts if they were scanned.
+fn find_lines<C: Corpus>(
+    corpus: &C,
+    phrase: &str,
+    request: &ConcordanceRequest,
+) -> Result<(Concordance, Vec<Text>), C::Error> {
+    let search = |request: &ConcordanceRequest| {
+        Ok::<_, Error>(Search { queries: vec![corpus.syntax().portable(phrase)?], aim: Aim::Lines(request.clone()) })
+    };
+
+    let mut own = request.clone();
+    if let (Some(rows), Some(after)) = (corpus.rows(), &request.after) {
+        own.after = among_other_texts(after, rows);
+    }
+    let mut scan = Scan::new(corpus.syntax().query(phrase)?, request.width, request.width);
+    if let Some(after) = own.after.as_ref().filter(|_| request.sort == Sort::Text) {
+        scan.start = (after.text, after.at);
+    }
+    let (lines, texts) = match search(&own)?.run(corpus, scan.start)? {
+        Some(found) => (found.lines, Vec::new()),
+        None => scan_lines(corpus, &scan, &own)?,
+    };
+
+    let Some(rows) = corpus.rows() else { return Ok((lines, texts)) };
+    let mut lines = renumbered(lines, &|text| rows.index_of_text(text), request);
+    lines.join(search(request)?.in_rows(corpus)?.lines, request);
+    Ok((lines, texts))
+}
+
+/// The key after which the same lines follow, if the texts that are not rows are numbered by themselves.
+fn among_other_texts(after: &SortKey, rows: &Rows) -> Option<SortKey> {
+    if let Item::Text(text) = rows.item(after.text) {
+        return Some(SortKey { text, ..after.clone() });
+    }
+    if let Some(text) = (0..rows.other_texts()).rfind(|text| rows.index_of_text(*text) < after.text) {
+        return Some(SortKey { words: after.words.clone(), text, at: u64::MAX });
+    }
+
+    // All lines with the same context follow, so this is the last key of an earlier context.
+    let mut words = after.words.clone();
+    if let Some(lower) = words.pop()?.checked_sub(1) {
+        words.push(lower);
+        words.extend([u8::MAX; SORT_KEY_BYTES_MAX]);
+    }
+    Some(SortKey { words, text: usize::MAX, at: u64::MAX })
 }
 
 /// Returns a page of lines, and the texts that were read.
@@ -248,10 +289,11 @@ fn scan_lines<C: Corpus>(
 /// Like [`scan_lines`], for a page of a random sample.
 fn sample_lines<C: Corpus>(
     corpus: &C,
-    scan: &Scan,
+    phrase: &str,
     request: &ConcordanceRequest,
     sampling: Sampling,
 ) -> Result<(Concordance, Vec<Text>), C::Error> {
+    let scan = &Scan::new(corpus.syntax().query(phrase)?, request.width, request.width);
     let held = AtomicUsize::new(0);
     let add = |text: &Mutex<Candidates>, segment: &Segment| {
         let more = sampling.search(&scan.query, segment, request, &mut text.lock()) * ROW_BYTES;
@@ -262,11 +304,26 @@ fn sample_lines<C: Corpus>(
         }
         corpus.budget().reserve(bytes)
     };
-    let scanned = corpus.scan(scan, |_| Mutex::default(), add, |text| Ok(text.into_inner()))?;
+    let scanned = corpus.scan(scan, |_| Mutex::default(), &add, |text| Ok(text.into_inner()))?;
     let (texts, candidates): (Vec<Text>, Vec<Candidates>) = scanned.into_iter().unzip();
 
-    let hits = candidates.iter().map(|text| text.hits).sum();
-    let sample = sampling.draw(candidates, request);
+    let items = Items { texts, rows: corpus.rows() };
+    let mut candidates: BTreeMap<usize, Mutex<Candidates>> =
+        candidates.into_iter().enumerate().map(|(text, it)| (items.index_of_text(text), Mutex::new(it))).collect();
+
+    // Only the rows that are drawn need lines, and their numbers of hits tell which those are.
+    let tally = Task::Tally { patterns: vec![(corpus.syntax().portable(phrase)?, 0)], words: Vec::new(), needs_sizes: false };
+    for (index, hits) in row_groups::run(corpus, &tally, None)?.hits.into_values().flatten() {
+        candidates.entry(index as usize).or_default().get_mut().hits = hits.into();
+    }
+    let hits = candidates.values_mut().map(|text| text.get_mut().hits).sum();
+    let classes = drawn_rows(&items, &mut candidates, &drawn(sampling, hits));
+    read_each(corpus, Some(&classes), &|index, text| add(&candidates[&index], &whole(text.to_vec())))?;
+
+    let indexes: Vec<usize> = candidates.keys().copied().collect();
+    let whole_sample = ConcordanceRequest { limit: usize::MAX, after: None, ..request.clone() };
+    let sample = sampling.draw(candidates.into_values().map(Mutex::into_inner).collect(), &whole_sample);
+    let sample = renumbered(sample, &|text| indexes[text], request);
     if sample.hits < hits {
         corpus.warn(format!(
             "this is a random sample of {} of {}, with the seed {}",
@@ -275,8 +332,26 @@ fn sample_lines<C: Corpus>(
             sampling.seed
         ));
     }
-    Ok((sample, texts))
+    Ok((sample, items.texts))
 }
+
+/// Puts the rows with `drawn` hits into a class, and resets their candidates for a search.
+fn drawn_rows(items: &Items<'_>, candidates: &mut BTreeMap<usize, Mutex<Candidates>>, drawn: &BTreeSet<u64>) -> Vec<u32> {
+    let mut classes = vec![row_groups::NONE; items.len()];
+    let mut first = 0;
+    for (index, text) in candidates {
+        let own = first..first + text.get_mut().hits;
+        first = own.end;
+        if matches!(items.item(*index), Item::Row(_)) && drawn.range(own).next().is_some() {
+            classes[*index] = 0;
+            text.get_mut().hits = 0;
+        }
+    }
+    classes
+}
+
+/// Longer than the context in any sort key.
+const SORT_KEY_BYTES_MAX: usize = 256;
 
 /// The letters of a text's id.
 const ID_LETTERS: usize = 16;
@@ -284,19 +359,21 @@ const ID_LETTERS: usize = 16;
 pub(crate) const TEXTS_CHANGED: &str = "the texts have changed since the previous page, so hits may be missing or repeated. Ask again from the start";
 
 /// As long as an id, and in the same alphabet.
-fn digest_of(texts: &[Text]) -> DocumentId {
-    let hash = Hash::of(texts.iter().map(|text| text.id.as_str()).collect::<String>().as_bytes());
+fn digest_of(texts: &[Text], rows: Option<&Rows>) -> DocumentId {
+    let mut ids: String = texts.iter().map(|text| text.id.as_str()).collect();
+    ids.extend(rows.map(|rows| rows.digest().to_string()));
+    let hash = Hash::of(ids.as_bytes());
     DocumentId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
 /// Whether a cursor was made for other texts. Those of word lists and of earlier releases have no digest.
-pub(crate) fn is_of_other_texts(cursor: &str, texts: &[Text]) -> bool {
+pub(crate) fn is_of_other_texts(cursor: &str, texts: &[Text], rows: Option<&Rows>) -> bool {
     let digest = cursor.split('-').next().and_then(|first| first.get(ID_LETTERS..));
-    digest.is_some_and(|digest| !digest.is_empty() && digest != digest_of(texts).to_string())
+    digest.is_some_and(|digest| !digest.is_empty() && digest != digest_of(texts, rows).to_string())
 }
 
 /// Reads `TEXT-BYTE-KEY`. The text's id is followed by a digest of all texts, and the key starts with the `tag` of the order.
-fn parse_cursor(cursor: &str, texts: &[Text], tag: &str) -> Result<SortKey, Error> {
+fn parse_cursor(cursor: &str, items: &Items<'_>, tag: &str) -> Result<SortKey, Error> {
     let mut parts = cursor.splitn(3, '-');
     let mut next = || parts.next().unwrap_or_default();
     let id = next().get(..ID_LETTERS).unwrap_or_default().parse::<DocumentId>();
@@ -308,7 +385,7 @@ fn parse_cursor(cursor: &str, texts: &[Text], tag: &str) -> Result<SortKey, Erro
     };
     let id = id.to_string();
     let hint = "start over without the cursor";
-    match texts.iter().position(|text| text.id == id) {
+    match items.find(&id) {
         _ if order != tag => Err(ErrorKind::Invalid.error("the cursor belongs to another sort order", hint)),
         None => Err(ErrorKind::NotFound.error("the cursor's text is no longer among these texts", hint)),
         Some(text) => Ok(SortKey { words, text, at }),

@@ -4,7 +4,8 @@
 
 use crate::budget::{Budget, Unlimited};
 use crate::fields::Field;
-use crate::survey::{Order, Take};
+use crate::row_groups::{self, GroupReader, Rows};
+use crate::survey::{Lookup, Order, Take};
 use crate::{Error, ErrorKind, Syntax};
 use base::ids::JobId;
 use base::limits;
@@ -103,6 +104,25 @@ pub trait Corpus: Sync {
 
     /// Offers that number to the cache.
     fn cache_size(&self, _text: usize, _words: u64) {}
+
+    /// The selected rows of tables, if there are any. The methods above then leave them out, except that a [field](Corpus::field) of
+    /// theirs exists, and that [`bytes`](Corpus::bytes) includes them. Such a corpus has no finished count.
+    #[doc(hidden)]
+    fn rows(&self) -> Option<&Rows> {
+        None
+    }
+
+    /// Whether the holders of their groups are faster than this machine.
+    #[doc(hidden)]
+    fn surveys_rows(&self) -> bool {
+        false
+    }
+
+    /// Runs `read` on each thread. They take these groups in turn.
+    #[doc(hidden)]
+    fn read_groups(&self, _groups: &[usize], _read: GroupReader<'_>) -> Result<(), Self::Error> {
+        Ok(())
+    }
 }
 
 /// A temporary file, or memory.
@@ -296,6 +316,30 @@ pub(crate) fn count_each<C: Corpus, T: Send>(
     corpus.scan(&Scan::all_words(mode), |_| Counter::new(mode), add, end)
 }
 
+/// The word list of all texts: from their finished count, if there is one.
+pub(crate) fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
+    if let Some(count) = corpus.finished_count()? {
+        return Ok(in_memory(&count, corpus.budget())?);
+    }
+    if corpus.rows().is_some_and(|rows| rows.other_texts() == 0) {
+        return row_groups::count(corpus);
+    }
+
+    let of_texts = match Lookup::all().sum(corpus, corpus.mode())? {
+        Some((_, table)) => table,
+        None => {
+            corpus.check_rereadable()?;
+            let merged = MergedCounts::new(corpus.mode());
+            count_each(corpus, corpus.mode(), |counts, _| check_memory(corpus, merged.add(counts)))?;
+            merged.take().into_table(SINGLE_THREAD)
+        }
+    };
+    if corpus.rows().is_none() {
+        return Ok(of_texts);
+    }
+    Ok(Table::merge(corpus.mode(), &[of_texts, row_groups::count(corpus)?]))
+}
+
 pub(crate) fn fits_memory<C: Corpus>(bytes: usize) -> bool {
     !C::LIMITS_MEMORY || bytes <= limits::SEARCH_COUNT_BYTES_MAX
 }
@@ -351,5 +395,7 @@ pub(crate) fn search<C: Corpus, H: Default + Send>(
 
 /// Fails before a scan if the texts are known, and none has the field.
 pub(crate) fn check_field<C: Corpus>(corpus: &C, name: Option<&str>) -> Result<(), C::Error> {
-    name.filter(|_| corpus.texts().is_some()).map_or(Ok(()), |name| Field::read(corpus, name).map(drop))
+    // With rows, reading the field twice would take longer than the scan that it may save.
+    let is_early = corpus.texts().is_some() && corpus.rows().is_none();
+    name.filter(|_| is_early).map_or(Ok(()), |name| Field::read(corpus, name).map(drop))
 }

@@ -3,6 +3,7 @@
 use crate::corpus::{Searched, check_field, search};
 use crate::fields::Field;
 use crate::report::{Block, counted, row};
+use crate::row_groups::{self, Item, Items, Task};
 use crate::survey::{Aim, Lookup, Search};
 use crate::{
     Answer, Corpus, Error, Options, Question, Scan, Syntax, Text, is_phrase, is_revealing, question_mark_hint,
@@ -11,6 +12,7 @@ use measures::Dispersion::{Dp, DpNorm, JuillandD};
 use measures::{Distribution, Part, per_million};
 use search::HitPositions;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use tables::{Cell, Sheet};
 use words::Mode;
 
@@ -131,6 +133,10 @@ impl Question for Dispersion {
         is_revealing(mode) || is_phrase(mode, &self.phrase)
     }
 
+    fn takes_rows(&self) -> bool {
+        true
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<SpreadList, C::Error> {
         let Dispersion { phrase, by } = self.clone();
         let mode = corpus.mode();
@@ -145,15 +151,11 @@ impl Question for Dispersion {
                 HitPositions::join,
             )?,
         };
+        let figures = Figures::of(corpus, &phrase, texts)?;
         let field = by.as_deref().map(|field| Field::read(corpus, field)).transpose()?;
-        let texts = texts.into_iter().map(|(text, Searched { hits, bytes, words: total })| {
-            let places = if options.view_only { Vec::new() } else { hits.positions(bytes) };
-            let (hits, per_million) = (hits.hits, per_million(hits.hits, total));
-            SpreadView { document: text.id, name: text.name, bytes, total, hits, per_million, places }
-        });
-        let texts: Vec<_> = texts.collect();
-        let groups = field.map(|field| field.group(&texts).into_iter().map(GroupView::new).collect());
-        let all = Distribution::over(texts.iter().map(|text| Part { words: text.total, hits: text.hits }));
+        let groups = field.map(|field| field.indexes().into_iter().map(|group| figures.group(group)).collect());
+        let all = Distribution::over(figures.parts.iter().copied());
+        let texts = figures.views(options.view_only, &|warning| corpus.warn(warning));
         let measures = [Dp, DpNorm, JuillandD];
         let [dp, dp_norm, juilland_d] = measures.map(|measure| all.measure(measure));
         let formulas = measures.iter().filter_map(|measure| all.explain(*measure)).collect();
@@ -195,10 +197,97 @@ impl Question for Dispersion {
     }
 }
 
-impl GroupView {
-    fn new((value, texts): (Option<String>, Vec<&SpreadView>)) -> GroupView {
-        let (total, hits) = texts.iter().fold((0, 0), |sum, text| (sum.0 + text.total, sum.1 + text.hits));
-        GroupView { value, texts: texts.len() as u64, total, hits, per_million: per_million(hits, total) }
+/// Of all texts, by their indexes.
+struct Figures<'a> {
+    items: Items<'a>,
+    parts: Vec<Part>,
+    positions: BTreeMap<usize, HitPositions>,
+    /// Of the texts that are not rows.
+    bytes: Vec<u64>,
+}
+
+impl<'a> Figures<'a> {
+    /// Adds the rows to the other texts.
+    fn of<C: Corpus>(corpus: &'a C, phrase: &str, texts: Vec<TextHits>) -> Result<Figures<'a>, C::Error> {
+        let (texts, searched): (Vec<Text>, Vec<_>) = texts.into_iter().unzip();
+        let items = Items { texts, rows: corpus.rows() };
+        let query = corpus.syntax().portable(phrase)?;
+
+        let mut parts = vec![Part { words: 0, hits: 0 }; items.len()];
+        let tally = Task::Tally { patterns: vec![(query.clone(), 0)], words: Vec::new(), needs_sizes: true };
+        let of_rows = row_groups::run(corpus, &tally, None)?;
+        for (index, words) in of_rows.sizes {
+            parts[index as usize].words = words.into();
+        }
+        for (index, hits) in of_rows.hits.into_values().flatten() {
+            parts[index as usize].hits = hits.into();
+        }
+
+        let mut positions = BTreeMap::new();
+        if items.are_listed() {
+            positions = Search { queries: vec![query], aim: Aim::Positions }.in_rows(corpus)?.positions;
+        }
+        let bytes = searched.iter().map(|text| text.bytes).collect();
+        for (text, Searched { hits, words, .. }) in searched.into_iter().enumerate() {
+            let index = items.index_of_text(text);
+            parts[index] = Part { words, hits: hits.hits };
+            positions.insert(index, hits);
+        }
+        Ok(Figures { items, parts, positions, bytes })
+    }
+
+    fn group(&self, (value, indexes): (Option<String>, Vec<usize>)) -> GroupView {
+        let total = indexes.iter().map(|index| self.parts[*index].words).sum();
+        let hits = indexes.iter().map(|index| self.parts[*index].hits).sum();
+        GroupView { value, texts: indexes.len() as u64, total, hits, per_million: per_million(hits, total) }
+    }
+
+    /// One for each text. If there are too many rows, those of a table share one.
+    fn views(&self, view_only: bool, warn: &dyn Fn(String)) -> Vec<SpreadView> {
+        let empty = |Text { id, name, .. }| SpreadView {
+            document: id,
+            name,
+            bytes: 0,
+            total: 0,
+            hits: 0,
+            per_million: 0.0,
+            places: Vec::new(),
+        };
+
+        let mut views = Vec::new();
+        let mut of_tables = BTreeMap::new();
+        for (index, part) in self.parts.iter().enumerate() {
+            let (bytes, table) = match (self.items.item(index), self.items.rows) {
+                (Item::Text(text), _) => (self.bytes[text], None),
+                (Item::Row(slot), rows) => {
+                    let list = &rows.expect("only a list of rows has slots").list;
+                    (list.length(slot).into(), Some((list, list.table_of(slot))).filter(|_| !self.items.are_listed()))
+                }
+            };
+            let mut at = views.len();
+            match table {
+                Some((_, table)) if of_tables.contains_key(&table) => at = of_tables[&table],
+                Some((list, table)) => {
+                    of_tables.insert(table, at);
+                    views.push(empty(list.table_text(table)));
+                }
+                None => views.push(empty(Text { id: self.items.id(index), name: self.items.name(index), ..Text::default() })),
+            }
+
+            let view = &mut views[at];
+            view.bytes += bytes;
+            view.total += part.words;
+            view.hits += part.hits;
+            view.per_million = per_million(view.hits, view.total);
+            if let Some(positions) = self.positions.get(&index).filter(|_| !view_only) {
+                view.places = positions.positions(bytes);
+            }
+        }
+
+        if !of_tables.is_empty() {
+            warn("the rows of each table are listed together, because there are so many. The measures are of single rows".to_owned());
+        }
+        views
     }
 }
 

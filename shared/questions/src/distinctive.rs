@@ -2,15 +2,18 @@
 
 mod ranges;
 
+pub(crate) use ranges::is_due_to;
 pub use ranges::{RangedKeyword, RangedKeywords, WithRanges};
 
 use crate::budget::{Budget, Pace};
 use crate::corpus::{ROW_BYTES, check_field, check_memory, count_each};
 use crate::fields::Field;
 use crate::report::{Block, row};
+use crate::row_groups::{Items, count_by_class};
 use crate::survey::Lookup;
 use crate::{Answer, Corpus, Error, ErrorKind, Hidden, Options, Question, Text, check_range};
 use measures::{Comparison, Keyness, Keyword, Keywords};
+use ranges::Ranged;
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use tables::Sheet;
@@ -124,6 +127,10 @@ impl Question for Distinctive {
         check_range("top", self.top, 1..=TOP_MAX)
     }
 
+    fn takes_rows(&self) -> bool {
+        self.by.is_some()
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<KeywordList, C::Error> {
         Ok(self.with_ranges(corpus, options)?.into())
     }
@@ -143,55 +150,66 @@ impl Distinctive {
     fn with_ranges<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<RangedKeywords, C::Error> {
         check_field(corpus, self.by.as_deref())?;
         let mode = corpus.mode();
-        let texts = table_of_each(corpus)?;
-        let mut held: usize = texts.iter().map(|(_, table)| table.as_bytes().len()).sum();
+        let (texts, tables): (Vec<Text>, Vec<Table>) = table_of_each(corpus)?.into_iter().unzip();
+        let items = Items { texts, rows: corpus.rows() };
         let mut groups = match &self.by {
-            Some(field) => Field::read(corpus, field)?.group(&texts),
-            None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
+            Some(field) => Field::read(corpus, field)?.indexes(),
+            None => (0..items.len()).map(|index| (Some(items.name(index)), vec![index])).collect(),
         };
-        groups.retain(|(_, texts)| !texts.is_empty());
+        groups.retain(|(_, indexes)| !indexes.is_empty());
         if groups.len() < 2 {
             let hint = "select several texts or groups, or divide a text with the option parts";
             return Err(ErrorKind::Invalid.error("there is nothing to compare with", hint).into());
         }
 
+        let classes = items.classes(groups.iter().map(|(_, indexes)| indexes));
+        let mut of_rows = Vec::new();
+        if corpus.rows().is_some() {
+            of_rows = count_by_class(corpus, Some(&classes), groups.len())?;
+            if let Some(forms) = corpus.syntax().groups {
+                of_rows.iter_mut().for_each(|table| *table = forms.regroup(table));
+            }
+        }
+
         let mut all = WordMap::default();
         let mut total = 0;
-        for (_, table) in &texts {
+        let mut held = 0;
+        for table in tables.iter().chain(&of_rows) {
             corpus.budget().checkpoint()?;
             all.add_table(table);
             total += table.totals().total;
+            held += table.as_bytes().len();
         }
 
-        let mut keywords = Vec::new();
-        for (name, texts) in groups {
-            let tables: Vec<Table> = texts.iter().map(|(_, table)| table.clone()).collect();
-            let best = self.keywords_of(
-                &Table::merge(mode, &tables),
-                &all,
-                total,
-                &options.hidden,
-                corpus.budget(),
-            )?;
+        let mut found = Vec::new();
+        let mut of_rows = of_rows.into_iter();
+        for (class, (_, indexes)) in (0..).zip(&groups) {
+            let texts = ranges::texts_among(&items, indexes, &tables);
+            let own: Vec<Table> = texts.iter().map(|(_, table)| (*table).clone()).chain(of_rows.next()).collect();
+            let best = self.keywords_of(&Table::merge(mode, &own), &all, total, &options.hidden, corpus.budget())?;
             held += best.len() * ROW_BYTES;
             check_memory(corpus, held)?;
 
-            let (first, _) = texts[0];
-            let ranges = ranges::of(&best, &texts, corpus.budget())?;
-            keywords.extend(best.into_iter().zip(ranges).map(|(Keyword { word, comparison }, range)| {
-                RangedKeyword {
-                    name: name.clone(),
-                    document: first.id.clone(),
-                    word,
-                    count: comparison.here,
-                    elsewhere: comparison.there,
-                    g2: comparison.measure(Keyness::G2).unwrap_or_default(),
-                    log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
-                    texts: Some(range.texts),
-                    due_to: range.due_to.filter(|_| !self.exclusive),
-                }
-            }));
+            let ranges = ranges::of(&best, &texts, indexes.len(), corpus.budget())?;
+            found.extend(best.into_iter().zip(ranges).map(|(keyword, range)| Ranged { class, keyword, range }));
         }
+        ranges::add_rows(corpus, &classes, &mut found)?;
+
+        let view = |Ranged { class, keyword: Keyword { word, comparison }, range }| {
+            let (name, indexes) = &groups[class as usize];
+            RangedKeyword {
+                name: name.clone(),
+                document: items.id(indexes[0]),
+                word,
+                count: comparison.here,
+                elsewhere: comparison.there,
+                g2: comparison.measure(Keyness::G2).unwrap_or_default(),
+                log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
+                texts: Some(range.texts),
+                due_to: range.due_to.filter(|_| !self.exclusive && indexes.len() > 1).map(|index| items.name(index)),
+            }
+        };
+        let keywords: Vec<RangedKeyword> = found.into_iter().map(view).collect();
 
         if let Some(warning) = ranges::warning(&keywords) {
             corpus.warn(warning);

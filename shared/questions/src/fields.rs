@@ -17,16 +17,18 @@ const ERAS_BEFORE_CHRIST: [&str; 5] = [" bc", " bce", " b.c.", "v. chr.", "av. j
 
 /// Looks up a field, ignoring case, Unicode normalisation and surrounding space in its name.
 pub fn value_of<'a>(fields: &'a BTreeMap<String, String>, name: &str) -> Option<&'a String> {
-    let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
+    fields.iter().find(|(known, _)| is_same_field(known, name)).map(|(_, value)| value)
+}
+
+/// Whether two names differ at most in case, Unicode normalisation and surrounding space.
+#[doc(hidden)]
+pub fn is_same_field(one: &str, other: &str) -> bool {
     // A selection asks this of every text in the room, and folding is slow.
-    let is_wanted = |known: &str| {
-        if known.is_ascii() && name.is_ascii() {
-            known.trim().eq_ignore_ascii_case(name.trim())
-        } else {
-            folded(known) == folded(name)
-        }
-    };
-    fields.iter().find(|(known, _)| is_wanted(known)).map(|(_, value)| value)
+    if one.is_ascii() && other.is_ascii() {
+        return one.trim().eq_ignore_ascii_case(other.trim());
+    }
+    let folded = |name: &str| name.trim().nfc().collect::<String>().to_lowercase();
+    folded(one) == folded(other)
 }
 
 /// A name or value as it is stored and compared: trimmed, and in NFC.

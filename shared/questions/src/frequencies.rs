@@ -7,6 +7,7 @@ use crate::corpus::{Searched, WORD_BYTES, check_field, search};
 use crate::fields::Field;
 use crate::list;
 use crate::report::{Block, row};
+use crate::row_groups::{self, Items, Task};
 use crate::survey::{Aim, Lookup, Search, count_hits};
 use crate::syntax::PortableQuery;
 use crate::{
@@ -134,32 +135,37 @@ impl Question for Frequencies {
         is_revealing(syntax.mode) || rows.any(|row| is_phrase(syntax.mode, syntax.row(row).1))
     }
 
+    fn takes_rows(&self) -> bool {
+        self.by.is_some()
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<FrequencyTable, C::Error> {
         let mode = corpus.mode();
         let syntax = corpus.syntax();
         let words = split(&self.words, syntax.regex);
         check_field(corpus, self.by.as_deref())?;
-        let texts = Matcher::new(&syntax, &words)?.search(corpus)?;
+        let tally = Matcher::new(&syntax, &words)?.tally(corpus, true)?;
+        let items = &tally.items;
         let groups = match &self.by {
-            Some(field) => Field::read(corpus, field)?.group(&texts),
-            None => texts.iter().map(|text| (Some(text.0.name.clone()), vec![text])).collect(),
+            Some(field) => Field::read(corpus, field)?.indexes(),
+            None => (0..items.len()).map(|index| (Some(items.name(index)), vec![index])).collect(),
         };
-        let row = |word: &&str| FrequencyRow {
-            word: syntax.row(word).0.into(),
-            hits: Vec::new(),
-            per_million: Vec::new(),
+        check_cells(corpus, groups.len() * words.len())?;
+
+        let classes = items.classes(groups.iter().map(|(_, indexes)| indexes));
+        let column = |(name, indexes): (Option<String>, Vec<usize>)| FrequencyColumn {
+            name,
+            documents: items.ids(&indexes),
+            total: indexes.iter().map(|index| tally.words[*index]).sum(),
         };
-        let mut columns = Vec::new();
-        let mut rows = words.iter().map(row).collect::<Vec<_>>();
-        for (name, texts) in groups {
-            let total = texts.iter().map(|(_, text)| text.words).sum();
-            for (index, row) in rows.iter_mut().enumerate() {
-                let hits = texts.iter().filter_map(|(_, text)| text.hits.get(index)).sum();
-                row.hits.push(hits);
-                row.per_million.push((total > 0).then(|| per_million(hits, total)));
-            }
-            let documents = texts.iter().map(|(text, _)| text.id.clone()).collect();
-            columns.push(FrequencyColumn { name, documents, total });
+        let columns: Vec<FrequencyColumn> = groups.into_iter().map(column).collect();
+
+        let mut rows = Vec::new();
+        for (term, word) in words.iter().enumerate() {
+            let hits = tally.sums(term, &classes, columns.len());
+            let rate = |(hits, column): (&u64, &FrequencyColumn)| (column.total > 0).then(|| per_million(*hits, column.total));
+            let per_million = hits.iter().zip(&columns).map(rate).collect();
+            rows.push(FrequencyRow { word: syntax.row(word).0.into(), hits, per_million });
         }
         Ok(FrequencyTable { mode, by: self.by.clone(), counts: self.counts, columns, rows })
     }
@@ -209,7 +215,38 @@ pub(crate) struct Matcher {
     words: WordMap,
 }
 
-pub(crate) type RowHits = (Text, Searched<Vec<u64>>);
+type RowHits = (Text, Searched<Vec<u64>>);
+
+/// The figures of all texts, by their indexes.
+pub(crate) struct Tally<'a> {
+    pub items: Items<'a>,
+    pub words: Vec<u64>,
+    /// By term: the texts that have hits, each with their number.
+    pub hits: Vec<Vec<(usize, u64)>>,
+}
+
+impl Tally<'_> {
+    /// The hits of a term in each of this many classes.
+    pub fn sums(&self, term: usize, classes: &[u32], number: usize) -> Vec<u64> {
+        let mut sums = vec![0; number];
+        for (index, hits) in &self.hits[term] {
+            if let Some(sum) = sums.get_mut(classes[*index] as usize) {
+                *sum += hits;
+            }
+        }
+        sums
+    }
+}
+
+/// Bounds the figures of one answer, and reserves their memory.
+pub(crate) fn check_cells<C: Corpus>(corpus: &C, cells: usize) -> Result<(), Error> {
+    let max = limits::FREQUENCY_CELLS_MAX;
+    if C::LIMITS_MEMORY && cells > max {
+        let message = format!("the number of words times the number of texts exceeds {max}");
+        return Err(ErrorKind::TooLarge.error(message, "ask about fewer words or texts"));
+    }
+    corpus.budget().reserve(cells.saturating_mul(CELL_BYTES))
+}
 
 enum Term {
     /// Takes a search of its own.
@@ -264,18 +301,42 @@ impl Matcher {
         Ok(Matcher { scan, rows, words })
     }
 
-    /// The hits of each row in each text.
-    pub fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
-        let max = limits::FREQUENCY_CELLS_MAX;
-        let cells = AtomicUsize::new(0);
-        let is_over = |cells: usize| C::LIMITS_MEMORY && cells > max;
-        let message = format!("the number of words times the number of texts exceeds {max}");
-        let too_large = ErrorKind::TooLarge.error(message, "ask about fewer words or texts");
-        let known_cells = corpus.texts().map_or(0, <[_]>::len) * self.rows.len();
-        if is_over(known_cells) {
-            return Err(too_large.into());
+    /// Unless it `needs_sizes`, the rows of tables may have 0 for their numbers of words.
+    pub fn tally<'a, C: Corpus>(&self, corpus: &'a C, needs_sizes: bool) -> Result<Tally<'a>, C::Error> {
+        let (texts, searched): (Vec<Text>, Vec<_>) = self.search(corpus)?.into_iter().unzip();
+        let items = Items { texts, rows: corpus.rows() };
+        let mut tally = Tally { words: vec![0; items.len()], hits: vec![Vec::new(); self.rows.len()], items };
+        for (text, Searched { hits, words, .. }) in searched.into_iter().enumerate() {
+            let index = tally.items.index_of_text(text);
+            tally.words[index] = words;
+            for (all, hits) in tally.hits.iter_mut().zip(hits).filter(|(_, hits)| *hits > 0) {
+                all.push((index, hits));
+            }
         }
-        corpus.budget().reserve(known_cells * CELL_BYTES)?;
+
+        let mut patterns = Vec::new();
+        let mut words = Vec::new();
+        for (row, term) in self.rows.iter().zip(0..) {
+            match row {
+                Term::Pattern(_, portable) => patterns.push((portable.clone(), term)),
+                Term::Word(forms) => words.extend(forms.iter().map(|form| (form.clone(), term))),
+            }
+        }
+        let findings = row_groups::run(corpus, &Task::Tally { patterns, words, needs_sizes }, None)?;
+        for (index, words) in findings.sizes {
+            tally.words[index as usize] = words.into();
+        }
+        for (term, rows) in findings.hits {
+            tally.hits[term as usize].extend(rows.into_iter().map(|(index, hits)| (index as usize, hits.into())));
+        }
+        Ok(tally)
+    }
+
+    /// The hits of each row in each text that is not in a group.
+    fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
+        let cells = AtomicUsize::new(0);
+        let is_over = |cells: usize| C::LIMITS_MEMORY && cells > limits::FREQUENCY_CELLS_MAX;
+        check_cells(corpus, corpus.texts().map_or(0, <[_]>::len) * self.rows.len())?;
 
         if let Some(texts) = self.survey(corpus)? {
             return Ok(texts);
@@ -293,7 +354,8 @@ impl Matcher {
             self.count(segment, corpus.budget())
         };
         let texts = search(corpus, &self.scan, count, add)?;
-        if is_over(cells.into_inner()) { Err(too_large.into()) } else { Ok(texts) }
+        check_cells(corpus, cells.into_inner())?;
+        Ok(texts)
     }
 
     /// Looks up single words in the word tables, and searches only for phrases. `None` if the corpus has to be scanned instead.

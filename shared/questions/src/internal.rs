@@ -1,10 +1,18 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
-use crate::selection::Selection;
-use std::collections::BTreeMap;
+pub use crate::fields::is_same_field;
+pub use crate::row_groups::{GroupReader, Item, RowList, Rows, Slot, SourceTable, Standing, count as count_rows};
+pub use crate::selection::RoomFields;
 
-/// Whether a selection takes a bar for "or", although the field has values with bars. `all` are the fields of all texts.
-pub fn guesses_alternatives(selection: &Selection, all: &[&BTreeMap<String, String>]) -> bool {
+use crate::selection::Selection;
+
+/// Whether a selection takes a bar for "or", although the field has values with bars.
+pub fn guesses_alternatives(selection: &Selection, all: RoomFields<'_>) -> bool {
     let mut conditions = selection.terms(&|_| false).into_iter().flat_map(|term| term.conditions).flatten();
     conditions.any(|condition| condition.guesses_alternatives(all))
+}
+
+/// The names that a selection may have, so that only those rows need to be looked up.
+pub fn possible_names(selection: &Selection) -> Vec<String> {
+    selection.possible_names()
 }

@@ -33,6 +33,7 @@ pub mod forms;
 pub mod frequencies;
 mod frequency_list;
 mod hidden;
+#[doc(hidden)]
 pub mod internal;
 pub mod keywords;
 mod list;
@@ -42,6 +43,7 @@ pub mod mentions;
 pub mod parts;
 pub mod passage;
 pub mod report;
+mod row_groups;
 pub mod selection;
 mod subject;
 pub mod survey;
@@ -153,6 +155,12 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     /// The same, for a question whose patterns depend on more than the word rules.
     fn reveals_order_with(&self, syntax: &Syntax) -> bool {
         self.reveals_order(syntax.mode)
+    }
+
+    /// Whether it reads the rows of tables in their groups. Otherwise it is shown each row as a text.
+    #[doc(hidden)]
+    fn takes_rows(&self) -> bool {
+        false
     }
 
     /// The job that a cursor refers to. The corpus must then be the texts of that job.

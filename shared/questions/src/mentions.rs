@@ -65,18 +65,18 @@ impl Question for Mentions {
         self.trend.reveals_order(mode)
     }
 
+    fn takes_rows(&self) -> bool {
+        self.trend.takes_rows()
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<MentionTable, C::Error> {
-        let mut texts = self.trend.search(corpus)?;
-        let rows = self.patterns(&corpus.syntax()).len();
-        for (_, text) in &mut texts {
-            // A review of nothing but emoji is still a review.
-            text.words = 1;
-            text.hits.resize(rows, 0);
-            for hits in &mut text.hits {
-                *hits = u64::from(*hits > 0);
-            }
+        let mut tally = self.trend.search(corpus, false)?;
+        // A review of nothing but emoji is still a review.
+        tally.words.fill(1);
+        for (_, hits) in tally.hits.iter_mut().flatten() {
+            *hits = 1;
         }
-        Ok(MentionTable { table: self.trend.tabulate(corpus, &texts)? })
+        Ok(MentionTable { table: self.trend.tabulate(corpus, &tally)? })
     }
 
     fn report<'a>(&self, answer: &'a MentionTable) -> Result<Vec<Block<'a>>, Error> {

@@ -3,9 +3,12 @@
 //! Names and values can have commas and operators too, so [parsing](Selection::terms) needs the names of the texts.
 
 mod condition;
+mod room;
 mod span;
 
 pub use condition::{Condition, has_condition};
+#[doc(hidden)]
+pub use room::RoomFields;
 
 use serde::{Deserialize, Serialize};
 
@@ -66,6 +69,20 @@ impl Selection {
             rest = &rest[length..];
         }
         terms
+    }
+
+    /// All that [`Selection::terms`] may ask `is_text` about, apart from ids.
+    pub(crate) fn possible_names(&self) -> Vec<String> {
+        let pieces: Vec<&str> = self.as_str().split(',').filter(|piece| !piece.trim().is_empty()).collect();
+        let is_id = |piece: &&str| piece.trim().parse::<base::ids::DocumentId>().is_ok();
+
+        let mut names = vec![self.as_str().to_owned()];
+        for first in (0..pieces.len()).filter(|first| !is_id(&pieces[*first])) {
+            for end in first + 1..=pieces.len().min(first + COMMAS_MAX + 1) {
+                names.push(pieces[first..end].iter().map(|piece| piece.trim()).collect::<Vec<_>>().join(", "));
+            }
+        }
+        names
     }
 
     /// Splits at commas, except those in a value, as in `author=Dickens, Charles`.

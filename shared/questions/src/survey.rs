@@ -9,9 +9,10 @@ mod searching;
 mod tests;
 
 pub(crate) use lookup::Lookup;
-pub(crate) use searching::{Aim, Search, count_hits};
+pub(crate) use searching::{Aim, Found, Search, count_hits};
 
 use crate::budget::{Budget, Unlimited};
+use crate::row_groups::RowProbe;
 use crate::{Error, ErrorKind};
 use base::codec;
 use serde::de::DeserializeOwned;
@@ -40,6 +41,9 @@ pub struct Order {
     pub may_stop: bool,
     /// About how large the findings for one run get, however long it is.
     pub findings_bytes: u64,
+    /// Whether `texts` are the numbers of row groups. Each must be one run.
+    #[doc(hidden)]
+    pub reads_rows: bool,
 }
 
 /// Takes the findings for the next stretch of the corpus, in any order. If the probe reads tables, the texts may come in any order.
@@ -57,6 +61,11 @@ impl Run {
     /// `text` is the index of its text, which ends with it if it `is_last`.
     pub fn new(text: usize, bytes: Range<u64>, is_last: bool) -> Run {
         Run { text, bytes, is_last }
+    }
+
+    /// The index of its text, if it is all of that.
+    pub(crate) fn whole_text(&self) -> Option<usize> {
+        Some(self.text).filter(|_| self.bytes.start == 0 && self.is_last)
     }
 }
 
@@ -86,9 +95,10 @@ pub trait Holder {
 }
 
 #[derive(Serialize, Deserialize)]
-enum Probe {
+pub(crate) enum Probe {
     Lookup(Lookup),
     Search(Search),
+    Rows(RowProbe),
 }
 
 /// Returns the findings of a probe for these runs.
@@ -101,11 +111,12 @@ pub fn answer<H: Holder>(
     Ok(match decode(probe).ok_or_else(invalid)? {
         Probe::Lookup(lookup) => codec::encode(VERSION, &lookup.answer(mode, runs, holder)?),
         Probe::Search(search) => codec::encode(VERSION, &search.answer(mode, runs, holder)?),
+        Probe::Rows(rows) => codec::encode(VERSION, &rows.answer(mode, runs, holder)?),
     })
 }
 
 impl Probe {
-    fn order(&self, mode: Mode, texts: Vec<usize>, findings_bytes: u64) -> Order {
+    pub(crate) fn order(&self, mode: Mode, texts: Vec<usize>, findings_bytes: u64) -> Order {
         let reads_tables = matches!(self, Probe::Lookup(_));
         Order {
             mode,
@@ -115,14 +126,15 @@ impl Probe {
             start: 0,
             may_stop: false,
             findings_bytes,
+            reads_rows: false,
         }
     }
 }
 
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     codec::decode(VERSION, bytes, bytes.len()).ok()
 }
 
-fn invalid() -> Error {
+pub(crate) fn invalid() -> Error {
     ErrorKind::Invalid.error("a probe or a word table cannot be read", "ask again")
 }

@@ -8,8 +8,9 @@ mod tests;
 use crate::budget::Budget;
 use crate::corpus::check_field;
 use crate::fields::{Field, FieldName};
-use crate::frequencies::{Matcher, RowHits, join, single, split};
+use crate::frequencies::{Matcher, Tally, check_cells, join, single, split};
 use crate::report::{Block, row};
+use crate::row_groups::Item;
 use crate::{Answer, Corpus, Error, Options, Question, Syntax, is_phrase, is_revealing, list, parts};
 use headline::Sample;
 use measures::{Part, per_million};
@@ -115,8 +116,12 @@ impl Question for Trend {
                 .any(|row| is_phrase(mode, list::named(row).map_or(row, |it| it.1)))
     }
 
+    fn takes_rows(&self) -> bool {
+        self.by.is_some()
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, _: &Options) -> Result<TrendTable, C::Error> {
-        self.tabulate(corpus, &self.search(corpus)?)
+        self.tabulate(corpus, &self.search(corpus, true)?)
     }
 
     fn report<'a>(&self, table: &'a TrendTable) -> Result<Vec<Block<'a>>, Error> {
@@ -148,35 +153,34 @@ struct Layout {
 }
 
 impl Layout {
-    fn new(all: &[RowHits], fields: &[Option<Field>; 2]) -> Layout {
+    fn new(all: &Tally<'_>, fields: &[Option<Field>; 2]) -> Layout {
         let is_kept =
-            |at: &usize| all[*at].1.words > 0 && fields.iter().flatten().all(|field| field.places(*at));
+            |at: &usize| all.words[*at] > 0 && fields.iter().flatten().all(|field| field.places(*at));
         let named = |field: &Field| -> Vec<Named> {
             let groups = field
                 .indexes()
                 .into_iter()
-                .filter_map(|(name, texts)| Some((name?, texts.into_iter().filter(is_kept).collect())));
+                .filter_map(|(name, mut texts)| {
+                    texts.retain(is_kept);
+                    Some((name?, texts))
+                });
             groups.filter(|(_, texts): &Named| field.has_periods() || !texts.is_empty()).collect()
         };
         let each_text =
-            || (0..all.len()).filter(is_kept).map(|at| (all[at].0.name.clone(), vec![at])).collect();
+            || (0..all.items.len()).filter(is_kept).map(|at| (all.items.name(at), vec![at])).collect();
         let steps = fields[0].as_ref().map_or_else(each_text, named);
         let mut groups = fields[1].as_ref().map(named).unwrap_or_default();
         groups.retain(|(_, texts)| !texts.is_empty());
 
-        let mut group_of = vec![0; all.len()];
-        for (index, (_, texts)) in groups.iter().enumerate() {
-            for at in texts {
-                group_of[*at] = index;
-            }
-        }
+        let group_of = (!groups.is_empty()).then(|| all.items.classes(groups.iter().map(|(_, texts)| texts)));
         let mut cells = BTreeMap::<_, Vec<usize>>::new();
         for (step, (_, texts)) in steps.iter().enumerate() {
-            if texts.is_empty() {
-                cells.insert((step, 0), Vec::new());
-            }
+            let Some(group_of) = group_of.as_ref().filter(|_| !texts.is_empty()) else {
+                cells.insert((step, 0), texts.clone());
+                continue;
+            };
             for at in texts {
-                cells.entry((step, group_of[*at])).or_default().push(*at);
+                cells.entry((step, group_of[*at] as usize)).or_default().push(*at);
             }
         }
         Layout { steps, groups, cells }
@@ -184,11 +188,14 @@ impl Layout {
 }
 
 /// The figures of one row in each text of these steps or groups. The chapters of a novel are not independent, so they count as one.
-fn samples<'a>(compared: &'a [Named], all: &[RowHits], row: usize) -> Vec<Sample<'a>> {
-    let whole = |at: &usize| parts::locate(&all[*at].0.id).map(|(text, _)| text);
+fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, hits: &[u64]) -> Vec<Sample<'a>> {
+    let whole = |at: &usize| match all.items.item(*at) {
+        Item::Text(text) => parts::locate(&all.items.texts[text].id).map(|(text, _)| text),
+        Item::Row(_) => None,
+    };
     let figures = |parts: &[usize]| Part {
-        words: parts.iter().map(|at| all[*at].1.words).sum(),
-        hits: parts.iter().map(|at| all[*at].1.hits[row]).sum(),
+        words: parts.iter().map(|at| all.words[*at]).sum(),
+        hits: parts.iter().map(|at| hits[*at]).sum(),
     };
 
     let mut samples = Vec::new();
@@ -204,30 +211,36 @@ impl Trend {
         [self.by.as_deref(), self.group.as_deref()]
     }
 
-    pub(crate) fn search<C: Corpus>(&self, corpus: &C) -> Result<Vec<RowHits>, C::Error> {
+    pub(crate) fn search<'a, C: Corpus>(&self, corpus: &'a C, needs_sizes: bool) -> Result<Tally<'a>, C::Error> {
         for field in self.fields() {
             check_field(corpus, field)?;
         }
         let syntax = Syntax { names: true, ..corpus.syntax() };
-        Matcher::new(&syntax, &split(&self.words, syntax.regex))?.search(corpus)
+        Matcher::new(&syntax, &split(&self.words, syntax.regex))?.tally(corpus, needs_sizes)
     }
 
-    pub(crate) fn tabulate<C: Corpus>(&self, corpus: &C, texts: &[RowHits]) -> Result<TrendTable, C::Error> {
+    pub(crate) fn tabulate<C: Corpus>(&self, corpus: &C, all: &Tally<'_>) -> Result<TrendTable, C::Error> {
         let [by, group] = self.fields().map(|name| name.map(|name| Field::read(corpus, name)).transpose());
-        Ok(self.table(&corpus.syntax(), texts, &[by?, group?], corpus.budget())?)
+        let fields = [by?, group?];
+        let layout = Layout::new(all, &fields);
+        if corpus.rows().is_some() {
+            check_cells(corpus, layout.cells.len() * all.hits.len())?;
+        }
+        Ok(self.table(&corpus.syntax(), all, &fields, layout, corpus.budget())?)
     }
 
     fn table(
         &self,
         syntax: &Syntax,
-        all: &[RowHits],
+        all: &Tally<'_>,
         fields: &[Option<Field>; 2],
+        Layout { steps, groups, cells }: Layout,
         budget: &dyn Budget,
     ) -> Result<TrendTable, Error> {
-        let Layout { steps, groups, cells } = Layout::new(all, fields);
         let kept: usize = cells.values().map(Vec::len).sum();
         let wholes: Option<BTreeSet<_>> =
-            all.iter().map(|(text, _)| Some(parts::locate(&text.id)?.0)).collect();
+            all.items.texts.iter().map(|text| Some(parts::locate(&text.id)?.0)).collect();
+        let wholes = wholes.filter(|_| all.items.rows.is_none());
         let ordered = match &fields[0] {
             Some(field) => steps.iter().all(|(name, _)| field.is_ordered(name)),
             None => wholes.as_ref().is_some_and(|texts| texts.len() == 1),
@@ -238,7 +251,7 @@ impl Trend {
         let axis = headline::Axis {
             field: self.fields()[compared].map(|name| FieldName::parse(name, &|_| false).name),
             has_dates: fields[compared].as_ref().is_some_and(Field::has_dates),
-            is_partial: all.iter().filter(|(_, text)| text.words > 0).count() > kept,
+            is_partial: all.words.iter().filter(|words| **words > 0).count() > kept,
             has_parts: wholes.is_some(),
             is_ordered: ordered && groups.len() < 2,
         };
@@ -247,13 +260,15 @@ impl Trend {
         let mut findings = Vec::new();
         for (index, given) in split(&self.words, syntax.regex).into_iter().enumerate() {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
-            findings.push((word, axis.find(samples([&steps, &groups][compared], all, index), budget)?));
+            let mut hits = vec![0; all.items.len()];
+            all.hits[index].iter().for_each(|(at, own)| hits[*at] = *own);
+            findings.push((word, axis.find(samples([&steps, &groups][compared], all, &hits), budget)?));
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
                 hits: cells
                     .values()
-                    .map(|texts| texts.iter().map(|at| all[*at].1.hits[index]).sum())
+                    .map(|texts| texts.iter().map(|at| hits[*at]).sum())
                     .collect(),
                 headline: headline::sentence(&findings[index..]),
             });
@@ -262,8 +277,8 @@ impl Trend {
         let points = cells.into_iter().map(|((step, group), texts)| TrendPoint {
             step,
             group,
-            documents: texts.iter().map(|at| all[*at].0.id.clone()).collect(),
-            total: texts.iter().map(|at| all[*at].1.words).sum(),
+            documents: all.items.ids(&texts),
+            total: texts.iter().map(|at| all.words[*at]).sum(),
         });
         let [steps, groups] = [steps, groups].map(|named| named.into_iter().map(|(name, _)| name).collect());
         Ok(TrendTable {
@@ -273,7 +288,7 @@ impl Trend {
             ordered,
             steps,
             groups,
-            left_out: (all.len() - kept) as u64,
+            left_out: (all.items.len() - kept) as u64,
             points: points.collect(),
             rows,
             headline: headline::sentence(&findings),

@@ -11,7 +11,7 @@ mod spread;
 pub use collated::is_collated;
 pub use selection::{Rank, Selected, Selection, Selector};
 
-use crate::corpus::{count_each, reserve_rows};
+use crate::corpus::{count_each, reserve_rows, vocabulary};
 use crate::forms::Groups;
 use crate::report::{Block, counted, row};
 use crate::{Answer, Corpus, Count, Error, Options, Paced, Paging, Question, invalid_cursor};
@@ -124,9 +124,20 @@ impl Question for WordList {
         Ok(Some(parse_cursor(cursor)?.0))
     }
 
+    fn takes_rows(&self) -> bool {
+        true
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<FrequencyList, C::Error> {
         if let Some(groups) = &corpus.syntax().groups {
             return self.of_groups(corpus, groups, options);
+        }
+        if let Some(rows) = corpus.rows() {
+            let table = vocabulary(corpus)?;
+            reserve_rows(corpus.budget(), options.limit, &table)?;
+            let mut page = self.select(&Paced::new(&table, corpus.budget()), rows.key, options)?;
+            page.spread.add_all(corpus, table.mode(), None)?;
+            return Ok(page.finish());
         }
         let Some(count) = corpus.finished_count()? else {
             let (table, kept) = Kept::count(corpus)?;
@@ -166,8 +177,19 @@ impl Question for WordList {
         take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
     ) -> Result<T, C::Error> {
         let selection = self.selection(corpus.mode(), options, None);
-        let (table, kept) = Kept::count(corpus)?;
-        Ok(all::AllWords::of(table, kept, &selection)?.pages(take))
+        let (table, kept) = if corpus.rows().is_some() { (vocabulary(corpus)?, None) } else { Kept::count(corpus)? };
+
+        let mut spread = Spread::default();
+        if kept.is_some() || corpus.rows().is_some() {
+            let words = table.totals().total;
+            all::for_each_shown(&table, &selection, &mut |word, hits| spread.push(word, Part { words, hits }));
+        }
+        match kept {
+            Some(kept) => kept.add_to(&mut spread)?,
+            None if corpus.rows().is_some() => spread.add_all(corpus, table.mode(), None)?,
+            None => spread.add_only_text(table.totals().total),
+        }
+        Ok(all::AllWords::of(&table, spread, &selection).pages(take))
     }
 
     fn report<'a>(&self, list: &'a FrequencyList) -> Result<Vec<Block<'a>>, Error> {
@@ -200,10 +222,11 @@ impl WordList {
     ) -> Result<FrequencyList, C::Error> {
         let table = Paced::new(groups.table(), corpus.budget());
         let job = corpus.finished_count()?.and_then(|count| count.job());
+        let job = job.or(corpus.rows().and_then(|rows| rows.key));
         let limit = options.limit.min(table.totals().unique as usize + 1);
         reserve_rows(corpus.budget(), limit, &table)?;
         let mut page = self.select(&table, job, &Options { limit, ..options.clone() })?;
-        if let Some([] | [_]) = corpus.texts() {
+        if let (Some([] | [_]), None) = (corpus.texts(), corpus.rows()) {
             page.spread.add_only_text(page.total);
             return Ok(page.finish());
         }
@@ -211,15 +234,7 @@ impl WordList {
         for (name, row) in page.words.iter().zip(1..) {
             groups.members(name).for_each(|(form, _)| rows.add(form, row));
         }
-        if page.spread.look_up(corpus, table.mode(), Some(&rows))? {
-            return Ok(page.finish());
-        }
-        let spread = Mutex::new(&mut page.spread);
-        count_each(corpus, table.mode(), |counts, words| {
-            let counts = counts.unsorted();
-            spread.lock().add_forms(words, &counts, &rows);
-            Ok(())
-        })?;
+        page.spread.add_all(corpus, table.mode(), Some(&rows))?;
         Ok(page.finish())
     }
 

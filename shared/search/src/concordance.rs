@@ -102,20 +102,32 @@ impl Concordance {
     /// Searches one segment of the text with index `text`.
     pub fn of(query: &Query, text: usize, segment: &Segment, request: &ConcordanceRequest) -> Concordance {
         let mut found = Concordance::default();
+        found.search(query, segment, request, &|at| (text, at));
+        found
+    }
+
+    /// `locate` gives the text and the offset of a hit.
+    pub(crate) fn search(
+        &mut self,
+        query: &Query,
+        segment: &Segment,
+        request: &ConcordanceRequest,
+        locate: &dyn Fn(u64) -> (usize, u64),
+    ) {
         let span = Span { left: request.width, right: request.width };
         for_each_hit(query, segment, span, |hit| {
-            found.hits += 1;
-            let is_full = found.len() >= request.limit;
-            let last = found.lines.last_key_value().filter(|_| is_full).map(|(last, _)| last);
-            let key = SortKey::of(&hit, text, request.sort, last);
+            self.hits += 1;
+            let is_full = self.len() >= request.limit;
+            let last = self.lines.last_key_value().filter(|_| is_full).map(|(last, _)| last);
+            let (text, at) = locate(hit.position());
+            let key = SortKey { at, ..SortKey::of(&hit, text, request.sort, last) };
             let fits = !is_full || last.is_some_and(|last| key <= *last);
             if fits && request.after.as_ref().is_none_or(|after| *after < key) {
-                found.lines.insert(key, ConcordanceLine::of(&hit));
-                found.cut(request.limit);
+                self.lines.insert(key, ConcordanceLine::of(&hit));
+                self.cut(request.limit);
             }
             ControlFlow::Continue(())
         });
-        found
     }
 
     /// Merges the results of other segments, keeping the first `limit` lines.

@@ -39,6 +39,7 @@ mod collocates;
 mod concordance;
 mod counter;
 mod hits;
+pub mod internal;
 mod needle;
 mod pattern;
 mod positions;

@@ -57,7 +57,7 @@ impl HitPositions {
         self.positions(bytes)
     }
 
-    fn insert(&mut self, position: u64) {
+    pub(crate) fn insert(&mut self, position: u64) {
         self.buckets.insert(position >> self.step);
         while self.buckets.len() > BUCKETS_MAX {
             self.widen();

@@ -60,10 +60,8 @@ impl Sampling {
         text.lines.len() - before
     }
 
-    /// Returns a page of the sample. Each hit has the same chance to be in it.
-    pub fn draw(self, texts: Vec<Candidates>, request: &ConcordanceRequest) -> Concordance {
-        // Floyd's algorithm chooses different numbers.
-        let hits: u64 = texts.iter().map(|text| text.hits).sum();
+    /// Floyd's algorithm chooses different numbers.
+    pub(crate) fn drawn(self, hits: u64) -> BTreeSet<u64> {
         let mut rng = Rng::from_u64(self.seed);
         let mut drawn = BTreeSet::new();
         for last in hits.saturating_sub(self.size as u64)..hits {
@@ -71,7 +69,12 @@ impl Sampling {
                 drawn.insert(last);
             }
         }
+        drawn
+    }
 
+    /// Returns a page of the sample. Each hit has the same chance to be in it.
+    pub fn draw(self, texts: Vec<Candidates>, request: &ConcordanceRequest) -> Concordance {
+        let drawn = self.drawn(texts.iter().map(|text| text.hits).sum());
         let mut sample = Concordance { hits: drawn.len() as u64, lines: BTreeMap::new() };
         let mut first = 0;
         for (text, Candidates { hits, lines }) in texts.into_iter().enumerate() {

@@ -47,6 +47,14 @@ impl Segment {
         self.position(self.own.start)
     }
 
+    pub(crate) fn whole(text: Vec<u8>) -> Segment {
+        Segment { own: 0..text.len(), text, offset: 0, number: 0 }
+    }
+
+    pub(crate) fn into_text(self) -> Vec<u8> {
+        self.text
+    }
+
     pub(crate) fn text(&self) -> &[u8] {
         &self.text
     }

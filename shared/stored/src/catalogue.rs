@@ -2,8 +2,9 @@
 
 use crate::chosen::{AllFields, Checkpoint, Chosen, Stored, choose_within, refusal};
 use crate::sides::is_count_of;
+use crate::tables::Tables;
 use crate::{ServiceResult, request_error, result_of};
-use base::ids::DocumentId;
+use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use bytes::Bytes;
 use node::api::ErrorCode;
@@ -19,8 +20,10 @@ use words::Mode;
 pub struct Catalogue {
     /// See [`node::api::Reply::TextsVersion`].
     pub version: u64,
+    /// Without the tables and their rows.
     pub texts: Vec<Document>,
     pub fields: Arc<AllFields>,
+    pub tables: Arc<Tables>,
 }
 
 impl Catalogue {
@@ -32,8 +35,24 @@ impl Catalogue {
         self.texts.binary_search_by_key(&id, |text| text.id).ok().map(|at| &self.texts[at])
     }
 
+    /// A text, a row or a table. See [`Tables::document`].
+    pub fn any_text(&self, id: DocumentId) -> Option<Document> {
+        let tables = &self.tables;
+        let known = self.text(id).or_else(|| Some(&tables.stored[tables.position(id)?].text));
+        known.cloned().or_else(|| Some(tables.document(tables.rows.find(id)?)))
+    }
+
+    /// What a view-only link may see: no cell that is also stored as a text.
+    pub fn for_viewers(self: Arc<Self>) -> Arc<Catalogue> {
+        if self.tables.stored.len() < 2 {
+            return self;
+        }
+        let Catalogue { version, texts, fields, tables } = &*self;
+        Arc::new(Catalogue { version: *version, texts: texts.clone(), fields: fields.clone(), tables: tables.for_viewers() })
+    }
+
     pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
-        choose_within(&self.texts, &self.fields, which, stored, &|| Ok(()))
+        choose_within(self, which, stored, &|| Ok(()))
     }
 
     /// The texts of a question. `job` is the one that `which` names, if any: it stands for its texts, whose ids might not fit into a URL.
@@ -47,15 +66,18 @@ impl Catalogue {
         let of_job =
             job.map(|job| job.documents.iter().map(ToString::to_string).collect::<Vec<_>>().join(","));
         let which = of_job.as_deref().unwrap_or(which);
-        let Chosen { texts, warnings } =
-            choose_within(&self.texts, &self.fields, which, Stored::Once, checkpoint)?;
-        Ok(Selected { mode, documents: texts, fields: self.fields.clone(), job: None, warnings })
+        Ok(self.selected(choose_within(self, which, Stored::Once, checkpoint)?, mode))
+    }
+
+    pub fn selected(&self, Chosen { texts, rows, unreadable, warnings }: Chosen, mode: Mode) -> Selected {
+        let (fields, tables) = (self.fields.clone(), self.tables.clone());
+        Selected { documents: texts, fields, tables, rows, unreadable, warnings, ..Selected::of(Vec::new(), mode) }
     }
 
     /// Finds a list of lemmas or frequencies by its id or name.
     pub fn word_list(&self, which: &str) -> ServiceResult<StoredList> {
-        let mut found = self.choose(which, Stored::Once)?.texts;
-        if found.len() != 1 || which.trim().is_empty() {
+        let Chosen { texts: mut found, rows, .. } = self.choose(which, Stored::Once)?;
+        if found.len() != 1 || rows.contains(&true) || which.trim().is_empty() {
             return Err(refusal(ErrorCode::BadRequest, "a list must be exactly one stored text".to_owned()));
         }
 
@@ -73,9 +95,15 @@ impl Catalogue {
 }
 
 /// The texts and word rules of a question.
+#[derive(Clone)]
 pub struct Selected {
     pub mode: Mode,
+    /// Without the rows of tables.
     pub documents: Vec<Document>,
+    pub tables: Arc<Tables>,
+    /// As in [`Chosen`].
+    pub rows: Vec<bool>,
+    pub unreadable: Vec<Document>,
     /// Of all texts in the room.
     pub fields: Arc<AllFields>,
     /// Their count, if the question needs one.
@@ -85,15 +113,63 @@ pub struct Selected {
 }
 
 impl Selected {
+    /// These texts, without their fields.
+    pub fn of(documents: Vec<Document>, mode: Mode) -> Selected {
+        Selected {
+            mode,
+            documents,
+            tables: Arc::default(),
+            rows: Vec::new(),
+            unreadable: Vec::new(),
+            fields: Arc::default(),
+            job: None,
+            warnings: Vec::new(),
+        }
+    }
+
+    /// A question about rows needs no job, and uses none.
+    pub fn has_rows(&self) -> bool {
+        self.rows.contains(&true)
+    }
+
+    /// The groups that have selected rows.
+    pub fn groups(&self) -> impl Iterator<Item = usize> {
+        let list = &self.tables.rows;
+        (0..list.groups()).filter(|group| self.rows.get(list.slots_of(*group)).is_some_and(|rows| rows.contains(&true)))
+    }
+
+    /// Fails if a table that may be meant cannot be read.
+    pub fn check_tables(&self) -> ServiceResult<()> {
+        let Some(table) = self.unreadable.first() else { return Ok(()) };
+        let message = format!("parts of the table {} are on no connected member", table.name);
+        Err(request_error(ErrorCode::NotFound, message, "start the members that have them, or select other texts by name"))
+    }
+
+    /// What a cursor of their word list names in place of a job.
+    pub fn key(&self) -> JobId {
+        let mut parts = format!("{:?}", self.mode).into_bytes();
+        parts.extend(self.documents.iter().flat_map(|text| *text.id.as_bytes()));
+        parts.extend(self.tables.rows.digest(&|slot| self.rows[slot]).as_bytes());
+        let hash = Hash::of(&parts);
+        JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+    }
+
     /// The newest finished count of exactly these texts.
     pub fn newest_count<'a>(&self, jobs: &'a [Job]) -> Option<&'a Job> {
+        if self.has_rows() {
+            return None;
+        }
         let counts = jobs.iter().filter(|job| is_count_of(job, &self.documents, (self.mode, JobKind::Words)));
         counts.filter(|job| result_of(job).is_ok()).max_by_key(|job| (job.submitted_at, job.id))
     }
 
     /// Replaces names by [`authorship::labels`], and sorts the texts by those. Returns the fingerprint that they had before.
     pub fn label(&mut self) -> String {
-        let fingerprint = node::internal::fingerprint(&mut self.documents.iter(), &self.fields);
+        let mut fingerprint = node::internal::fingerprint(&mut self.documents.iter(), &self.fields);
+        if self.has_rows() {
+            let both = format!("{fingerprint} {}", self.tables.rows.fingerprint(&self.rows));
+            fingerprint = Hash::of(both.as_bytes()).to_string()[..fingerprint.len()].to_owned();
+        }
         let labels = authorship::labels(self.documents.iter(), &self.fields);
         if !labels.is_empty() {
             for text in &mut self.documents {

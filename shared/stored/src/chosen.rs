@@ -1,14 +1,20 @@
 //! Selects stored texts by id, by name, or by conditions on their fields.
 
 use crate::names::{Names, some_of};
-use crate::{CorpusError, ServiceResult, request_error};
+use crate::tables::Tables;
+use crate::{Catalogue, CorpusError, ServiceResult, request_error};
 use base::ids::DocumentId;
+use base::paths::{are_alike, last_part};
 use node::api::{ErrorCode, RequestError};
-use node::sources::{Sources, is_own_field};
+use node::internal::catalogue::released::is_of_table;
+use node::internal::may_be_one_table;
+use node::sources::{TABLE, is_own_field};
 use node::state_machine::{Document, TextFields};
-use questions::fields::value_of;
+use questions::fields::{normalised, value_of};
+use questions::internal::{RoomFields, Slot, Standing, possible_names};
 use questions::report::counted;
 use questions::selection::{Condition, Selection};
+use rows::Digest;
 use search::collation::name_key;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,55 +34,116 @@ pub enum Stored {
 /// A selection can test thousands of conditions on each text, so a question passes its checkpoints meanwhile.
 pub type Checkpoint<'a> = &'a dyn Fn() -> ServiceResult<()>;
 
+#[derive(Default)]
 pub struct Chosen {
+    /// Without the rows of tables.
     pub texts: Vec<Document>,
+    /// For each slot of the room's tables, whether that row is chosen.
+    pub rows: Vec<bool>,
+    /// The tables that cannot be read, and of which some rows may be meant.
+    pub unreadable: Vec<Document>,
     /// The copies and earlier versions that were left out, and the tables that are incomplete.
     pub warnings: Vec<String>,
 }
 
-pub fn choose_within(
-    all: &[Document],
-    fields: &AllFields,
-    which: &str,
-    stored: Stored,
-    checkpoint: Checkpoint<'_>,
-) -> ServiceResult<Chosen> {
+impl Chosen {
+    pub fn len(&self) -> usize {
+        self.texts.len() + self.rows.iter().filter(|is_chosen| **is_chosen).count()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.texts.is_empty() && !self.rows.contains(&true)
+    }
+
+    pub fn slots(&self) -> impl Iterator<Item = Slot> {
+        (0..).zip(&self.rows).filter(|(_, is_chosen)| **is_chosen).map(|(slot, _)| slot)
+    }
+
+    /// Unselects the tables for which their own ids can stand, and returns their numbers.
+    pub fn take_whole_tables(&mut self, tables: &Tables, stored: Stored) -> Vec<usize> {
+        let mut whole = Vec::new();
+        for (number, source) in tables.rows.tables().iter().enumerate() {
+            let slots = tables.rows.slots_of_table(number);
+            let chosen = &mut self.rows[slots.clone()];
+            let is_whole = if stored == Stored::Once {
+                // A job counts the rows that the table itself has not retired.
+                let counts = source.table.rows().map(|row| source.table.retirement(row).is_none());
+                counts.eq(chosen.iter().copied())
+            } else {
+                tables.rows.standings()[slots].iter().map(|standing| *standing != Standing::Gone).eq(chosen.iter().copied())
+            };
+            if is_whole && chosen.contains(&true) {
+                chosen.fill(false);
+                whole.push(number);
+            }
+        }
+        whole
+    }
+}
+
+pub fn choose_within(catalogue: &Catalogue, which: &str, stored: Stored, checkpoint: Checkpoint<'_>) -> ServiceResult<Chosen> {
+    let Catalogue { texts: all, tables, .. } = catalogue;
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
-        return Ok(Chosen { texts: all.to_vec(), warnings: Vec::new() });
+        let unreadable = tables.unreadable.clone();
+        return Ok(Chosen { texts: all.to_vec(), rows: all_rows(tables), unreadable, warnings: Vec::new() });
     }
 
     let mut texts: Vec<&Document> = all.iter().collect();
     let mut choice = Choice::default();
-    if !which.is_empty() {
-        choice = Choice::of(all, fields, which, stored, checkpoint)?;
+    if which.is_empty() {
+        choice.rows = all_rows(tables);
+        choice.unreadable.extend(tables.unreadable.iter().map(|table| table.id));
+        if stored == Stored::Once {
+            keep_permanent(&mut texts, &mut choice.rows, tables);
+        }
+    } else {
+        choice = Choice::of(catalogue, which, stored, checkpoint)?;
         texts.retain(|text| choice.texts.contains(&text.id));
-    } else if stored == Stored::Once {
-        texts = kept(texts);
     }
 
     let mut warnings = Vec::new();
     if stored == Stored::Once {
-        warnings = keep_each_once(&mut texts, &Sources::new(all, fields), &choice.by_id);
-        if texts.is_empty() && !warnings.is_empty() {
+        warnings = keep_each_once(&mut texts, &mut choice.rows, catalogue, &choice.by_id);
+        if texts.is_empty() && !choice.rows.contains(&true) && !warnings.is_empty() {
             return Err(refusal(ErrorCode::NotFound, format!("only earlier versions of texts have {which}")));
         }
     }
     texts.sort_by_cached_key(|text| (name_key(&text.name), text.id));
-    Ok(Chosen { texts: texts.into_iter().cloned().collect(), warnings })
+    let unreadable = tables.unreadable.iter().filter(|table| choice.unreadable.contains(&table.id)).cloned().collect();
+    Ok(Chosen { texts: texts.into_iter().cloned().collect(), rows: choice.rows, unreadable, warnings })
+}
+
+fn all_rows(tables: &Tables) -> Vec<bool> {
+    tables.rows.standings().iter().map(|standing| *standing != Standing::Gone).collect()
 }
 
 /// Leaves out earlier versions and copies, except `named` ones, and says so. Also warns of incomplete tables.
 fn keep_each_once(
     texts: &mut Vec<&Document>,
-    sources: &Sources<'_>,
+    rows: &mut [bool],
+    catalogue: &Catalogue,
     named: &BTreeSet<DocumentId>,
 ) -> Vec<String> {
+    let sources = catalogue.sources();
     let replaced = sources.replaced();
-    let versions =
+    let mut versions =
         texts.extract_if(.., |text| replaced.contains_key(&text.id) && !named.contains(&text.id)).count();
     let copies = sources.redundant(texts, named);
     texts.retain(|text| !copies.contains(&text.id));
+
+    let list = &catalogue.tables.rows;
+    let is_named = |slot: Slot| !named.is_empty() && named.contains(&list.id(slot));
+    for (slot, standing) in (0..).zip(list.standings()) {
+        if *standing == Standing::EarlierVersion && rows[slot as usize] && !is_named(slot) {
+            rows[slot as usize] = false;
+            versions += 1;
+        }
+    }
+    let mut copies = copies.len() + list.drop_copies(rows, &is_named);
+    for slot in rows_that_copy(texts, catalogue).into_iter().filter(|slot| !is_named(*slot)) {
+        copies += usize::from(std::mem::take(&mut rows[slot as usize]));
+    }
 
     let mut warnings = Vec::new();
     for (first, import) in sources.imports() {
@@ -90,105 +157,183 @@ fn keep_each_once(
     if versions > 0 {
         warnings.push(format!("left out: {}", counted(versions as u64, "earlier version")));
     }
-    if !copies.is_empty() {
+    if copies > 0 {
         warnings.push(format!(
             "left out: {} with the same name and content as another",
-            counted(copies.len() as u64, "text")
+            counted(copies as u64, "text")
         ));
     }
     warnings
 }
 
+/// The rows that equal one of these texts, as after a room's download was added to that room.
+pub fn rows_that_copy(texts: &[&Document], catalogue: &Catalogue) -> Vec<Slot> {
+    let tables = &catalogue.tables;
+    if tables.rows.is_empty() {
+        return Vec::new();
+    }
+    let is_row = |text: &&Document| catalogue.fields.get(&text.id).is_some_and(|fields| is_of_table(&text.name, fields));
+    let single_rows: Vec<&Document> = texts.iter().copied().filter(is_row).filter(|text| text.blocks.len() == 1).collect();
+    let names = Names::of(single_rows.iter().copied());
+    let mut slots = tables.rows.with_ends(&single_rows.iter().map(|text| last_part(&text.name)).collect::<Vec<_>>());
+
+    slots.retain(|slot| {
+        let view = catalogue.row_view(*slot);
+        let (table, row) = tables.rows.row(*slot);
+        let is_equal = |text: &Document| {
+            let agrees = |(name, value): (&String, &String)| match name.as_str() {
+                TABLE => view.table.as_ref().is_some_and(|own| may_be_one_table(own, value)),
+                _ => value_of(&view.fields, name).is_none_or(|own| own == value),
+            };
+            Digest::of_text(text.blocks[0].hash) == table.columns(row).digests[row.position as usize].text
+                && are_alike(&text.name, &view.name)
+                && catalogue.fields[&text.id].iter().all(agrees)
+        };
+        names.with_end(&view.name).any(is_equal)
+    });
+    slots
+}
+
 #[derive(Default)]
 struct Choice {
     texts: BTreeSet<DocumentId>,
-    /// Those of them that were named by their id, and so count even if they are copies.
+    rows: Vec<bool>,
+    /// The texts and rows that were named by their id, and so count even if they are copies.
     by_id: BTreeSet<DocumentId>,
+    unreadable: BTreeSet<DocumentId>,
+}
+
+/// The rows that a selection may name, as texts.
+fn named_rows(tables: &Tables, which: &str) -> Vec<Document> {
+    if tables.rows.is_empty() {
+        return Vec::new();
+    }
+    let ends: Vec<String> = possible_names(&which.into()).iter().map(|name| normalised(last_part(name))).collect();
+    let ends: Vec<&str> = ends.iter().map(String::as_str).collect();
+    tables.rows.with_ends(&ends).into_iter().map(|slot| tables.document(slot)).collect()
 }
 
 impl Choice {
-    fn of(
-        all: &[Document],
-        fields: &AllFields,
-        which: &str,
-        stored: Stored,
-        checkpoint: Checkpoint<'_>,
-    ) -> ServiceResult<Choice> {
-        let names = Names::of(all);
-        let ids: BTreeSet<DocumentId> = all.iter().map(|text| text.id).collect();
+    fn of(catalogue: &Catalogue, which: &str, stored: Stored, checkpoint: Checkpoint<'_>) -> ServiceResult<Choice> {
+        let Catalogue { texts: all, tables, .. } = catalogue;
+        let rows = named_rows(tables, which);
+        let names = Names::of(all.iter().chain(&rows));
+        let table_names = Names::of(tables.stored.iter().map(|table| &table.text).chain(&tables.unreadable));
+        let is_text = |name: &str| names.is_known(name) || table_names.is_known(name) || name.parse::<DocumentId>().is_ok();
 
-        let is_text = |name: &str| names.is_known(name) || name.parse::<DocumentId>().is_ok();
-
-        let mut choice = Choice::default();
+        let mut choice = Choice { rows: vec![false; tables.rows.len()], ..Choice::default() };
         for term in Selection::from(which).terms(&is_text) {
             checkpoint()?;
-            let id = term.name.parse().ok().filter(|id| ids.contains(id));
+            let id = term.name.parse().ok().filter(|id| choice.add(catalogue, *id));
+            choice.by_id.extend(id);
+
             let mut named = names.exactly(&term.name);
-            if id.is_none() && named.is_empty() {
-                named = if term.is_all() {
-                    all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect()
-                } else {
-                    names.by_end(&term.name)?
-                };
-            }
-            if id.is_none() && named.is_empty() {
-                let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
-                named = matching(all, fields, &conditions, checkpoint)?;
-                if stored == Stored::Once {
-                    named = kept(named);
+            if id.is_none() && named.is_empty() && !term.is_all() {
+                named = names.by_end(&term.name)?;
+                // A table's name comes last, so that it never widens what a name has selected before there were tables.
+                if named.is_empty() {
+                    named = table_names.exactly(&term.name);
+                }
+                if named.is_empty() {
+                    named = table_names.by_end(&term.name)?;
                 }
             }
-            choice.by_id.extend(id);
-            choice.texts.extend(named.iter().map(|text| text.id).chain(id));
+            named.iter().for_each(|text| _ = choice.add(catalogue, text.id));
+            if id.is_some() || !named.is_empty() {
+                continue;
+            }
+
+            let mut rows = all_rows(tables);
+            if term.is_all() {
+                named = all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
+            } else {
+                let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
+                named = matching(catalogue, &conditions, &mut rows, checkpoint)?;
+                if stored == Stored::Once {
+                    keep_permanent(&mut named, &mut rows, tables);
+                }
+            }
+            choice.texts.extend(named.iter().map(|text| text.id));
+            choice.rows.iter_mut().zip(rows).for_each(|(all, own)| *all |= own);
+
+            // A deletion by a condition must not reach all rows of a table whose cells are unknown.
+            if term.name == "*" || stored == Stored::Once {
+                choice.unreadable.extend(tables.unreadable.iter().map(|table| table.id));
+            }
         }
 
-        if choice.texts.is_empty() {
+        if choice.texts.is_empty() && choice.unreadable.is_empty() && !choice.rows.contains(&true) {
             return Err(refusal(ErrorCode::NotFound, format!("no text has {which}")));
         }
         if stored == Stored::WithCopies {
-            choice.texts.extend(Sources::new(all, fields).copies_of(&choice.texts).into_keys());
+            choice.texts.extend(catalogue.sources().copies_of(&choice.texts).into_keys());
+            tables.rows.add_copies(&mut choice.rows);
         }
         Ok(choice)
     }
+
+    /// Adds a text, a row or a table. Returns false if there is none with this id.
+    fn add(&mut self, catalogue: &Catalogue, id: DocumentId) -> bool {
+        let tables = &catalogue.tables;
+        if catalogue.text(id).is_some() {
+            self.texts.insert(id);
+        } else if let Some(slot) = tables.rows.find(id) {
+            self.rows[slot as usize] = true;
+        } else if let Some(table) = tables.position(id) {
+            for slot in tables.rows.slots_of_table(table) {
+                self.rows[slot] = tables.rows.standings()[slot] != Standing::Gone;
+            }
+        } else if tables.unreadable.iter().any(|table| table.id == id) {
+            self.unreadable.insert(id);
+        } else {
+            return false;
+        }
+        true
+    }
 }
 
+/// The texts that meet all conditions. The `rows` that do not are unselected.
 fn matching<'a>(
-    texts: &'a [Document],
-    fields: &AllFields,
+    catalogue: &'a Catalogue,
     conditions: &[Condition],
+    rows: &mut [bool],
     checkpoint: Checkpoint<'_>,
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
-    let all: Vec<&TextFields> = fields.values().collect();
-    let mut matching: Vec<&Document> = texts.iter().collect();
+    let of_texts: Vec<&TextFields> = catalogue.fields.values().collect();
+    let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
+    let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
     for condition in conditions {
         checkpoint()?;
 
         // A field that no text has is probably misspelt.
-        let name = condition.field(&all).name;
-        if fields.values().all(|fields| value_of(fields, name).is_none()) {
-            return Err(no_field(fields.values(), &format!("no text has the field \"{name}\"")));
+        let name = all.field_of(condition);
+        if !all.has(name) {
+            return Err(no_field(&catalogue.fields, &catalogue.tables, &format!("no text has the field \"{name}\"")));
         }
-        let own: Vec<_> = matching.iter().map(|text| fields.get(&text.id).unwrap_or(&nothing)).collect();
-        let mut met = condition.test(&own, &all).map_err(|error| CorpusError::from(error).0)?.into_iter();
+        let own: Vec<_> = matching.iter().map(|text| catalogue.fields.get(&text.id).unwrap_or(&nothing)).collect();
+        let mut met = all.test(condition, &own, rows).map_err(|error| CorpusError::from(error).0)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
     }
     Ok(matching)
 }
 
-/// Drops word lists, and texts that were uploaded only for a count or search, unless there are no others.
-fn kept(mut texts: Vec<&Document>) -> Vec<&Document> {
+/// Drops word lists, and texts and rows that were uploaded only for a count or search, unless there are no others.
+fn keep_permanent(texts: &mut Vec<&Document>, rows: &mut [bool], tables: &Tables) {
     texts.retain(|text| text.word_list().is_none());
     let is_kept = |text: &&Document| text.expires_at.is_none();
-    if texts.iter().any(is_kept) {
+    let (kept, temporary): (Vec<usize>, Vec<usize>) =
+        (0..tables.stored.len()).partition(|table| is_kept(&&tables.stored[*table].text));
+
+    if texts.iter().any(is_kept) || kept.into_iter().any(|table| rows[tables.rows.slots_of_table(table)].contains(&true)) {
         texts.retain(is_kept);
+        temporary.into_iter().for_each(|table| rows[tables.rows.slots_of_table(table)].fill(false));
     }
-    texts
 }
 
 /// An error whose hint lists the existing fields.
-pub fn no_field<'a>(fields: impl Iterator<Item = &'a TextFields>, message: &str) -> RequestError {
-    let names = fields.flat_map(BTreeMap::keys).filter(|name| is_own_field(name));
+pub fn no_field(fields: &AllFields, tables: &Tables, message: &str) -> RequestError {
+    let names = fields.values().flat_map(BTreeMap::keys).chain(tables.rows.field_names()).filter(|name| is_own_field(name));
     let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     let hint = match known.is_empty() {
         true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),
@@ -225,7 +370,8 @@ mod tests {
         which: &str,
         stored: Stored,
     ) -> ServiceResult<Vec<Document>> {
-        Ok(choose_within(all, fields, which, stored, &|| Ok(()))?.texts)
+        let catalogue = Catalogue { texts: all.to_vec(), fields: fields.clone().into(), ..Catalogue::default() };
+        Ok(catalogue.choose(which, stored)?.texts)
     }
 
     /// The numbers of those that are chosen.

@@ -1,8 +1,10 @@
 //! Stored texts as a [`Corpus`].
 
 use crate::chosen::no_field;
+use crate::cluster::joined;
+use crate::tables::Tables;
 use crate::{Selected, ServiceResult};
-use base::ids::Hash;
+use base::ids::{Hash, JobId};
 use base::limits;
 use bytes::Bytes;
 use node::api::{ErrorCode, RequestError};
@@ -10,6 +12,7 @@ use node::sources::own_fields;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
 use questions::fields::value_of;
+use questions::internal::{GroupReader, Rows, count_rows};
 use questions::survey::{Order, Take};
 use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
 use search::{Counter, Query, Segment, Segmenter, Span};
@@ -65,6 +68,16 @@ pub trait Source: Sync {
         Ok(false)
     }
 
+    /// See [`Corpus::surveys_rows`].
+    fn surveys_rows(&self) -> bool {
+        false
+    }
+
+    /// Has the holders of the groups that an order names answer it.
+    fn survey_rows(&self, _tables: &Tables, _order: &Order, _take: Take<'_>) -> Result<bool> {
+        Ok(false)
+    }
+
     /// See [`Corpus::finished_count`].
     fn finished_count(&self, texts: &Selected) -> Result<Option<Self::Count>>;
 }
@@ -73,6 +86,7 @@ pub struct StoredCorpus<F> {
     source: F,
     selected: Selected,
     texts: Vec<Text>,
+    rows: Option<Rows>,
     /// Of a scan.
     threads: usize,
     has_scanned: AtomicBool,
@@ -88,13 +102,21 @@ where
             Text { id: id.to_string(), name: name.clone(), fields }
         });
         let threads = source.threads();
+        let rows = selected.tables.in_order(&selected.rows, &selected.documents);
         StoredCorpus {
             source,
+            rows,
             texts: texts.collect(),
             selected,
             threads,
             has_scanned: AtomicBool::new(false),
         }
+    }
+
+    /// Lets the word list of its rows have a cursor. See [`Selected::key`].
+    pub fn with_key(mut self, key: Option<JobId>) -> Self {
+        self.rows.iter_mut().for_each(|rows| rows.key = key);
+        self
     }
 
     /// Each thread of a scan holds words or texts of its own. A question that runs out of memory therefore starts over with fewer, so
@@ -138,7 +160,8 @@ where
         let scan =
             Scan { query, span: Span { left: 0, right: 0 }, start: (0, 0), stop: AtomicBool::new(false) };
         self.scan(&scan, |_| (), |(), segment| Ok(counter.add(segment).map(drop)?), Ok)?;
-        Ok(counter.into_table())
+        let table = counter.into_table();
+        Ok(if self.rows.is_some() { Table::merge(self.mode(), &[table, count_rows(self)?]) } else { table })
     }
 }
 
@@ -225,14 +248,18 @@ where
     }
 
     fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool> {
+        if order.reads_rows {
+            return self.source.survey_rows(&self.selected.tables, order, take);
+        }
         self.source.survey(&self.selected.documents, order, take)
     }
 
     fn field(&self, name: &str) -> Result<Vec<Option<String>>> {
         let values: Vec<_> = self.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
-        if !values.is_empty() && values.iter().all(Option::is_none) {
+        let has_texts = !values.is_empty() || self.rows.is_some();
+        if has_texts && values.iter().all(Option::is_none) && !self.rows.as_ref().is_some_and(|rows| rows.has_field(name)) {
             let message = format!("none of these texts has the field \"{name}\"");
-            return Err(no_field(self.selected.fields.values(), &message).into());
+            return Err(no_field(&self.selected.fields, &self.selected.tables, &message).into());
         }
         Ok(values)
     }
@@ -242,11 +269,41 @@ where
     }
 
     fn bytes(&self) -> Option<u64> {
-        Some(self.selected.documents.iter().map(|text| text.bytes).sum())
+        Some(self.selected.documents.iter().map(|text| text.bytes).chain(self.rows.as_ref().map(Rows::bytes)).sum())
     }
 
     fn finished_count(&self) -> Result<Option<F::Count>> {
-        self.source.finished_count(&self.selected)
+        if self.rows.is_some() { Ok(None) } else { self.source.finished_count(&self.selected) }
+    }
+
+    fn rows(&self) -> Option<&Rows> {
+        self.rows.as_ref()
+    }
+
+    fn surveys_rows(&self) -> bool {
+        self.source.surveys_rows()
+    }
+
+    fn read_groups(&self, groups: &[usize], read: GroupReader<'_>) -> Result<()> {
+        let tables = &self.selected.tables;
+        let blocks = self.source.read(groups.iter().flat_map(|group| tables.text_blocks(*group)).copied().collect());
+        let reading = Mutex::new((groups.iter(), blocks));
+        let has_failed = AtomicBool::new(false);
+        let next = || -> ServiceResult<Option<(usize, Bytes)>> {
+            let (groups, blocks) = &mut *reading.lock();
+            let Some(group) = groups.next().filter(|_| !has_failed.load(Relaxed)) else { return Ok(None) };
+            let pieces = blocks.by_ref().take(tables.text_blocks(*group).len()).collect::<ServiceResult<_>>()?;
+            Ok(Some((*group, joined(pieces))))
+        };
+
+        let work = || -> Result<()> {
+            let mut outcome = Ok(());
+            read(&mut std::iter::from_fn(|| next().map_err(|error| outcome = Err(error)).ok()?))?;
+            Ok(outcome?)
+        };
+        self.has_scanned.store(true, Relaxed);
+        let threads = self.threads.min(groups.len());
+        self.source.on_threads(threads, || work().inspect_err(|_| has_failed.store(true, Relaxed))).map(drop)
     }
 
     fn cached_size(&self, text: usize) -> Option<u64> {

@@ -4,15 +4,19 @@
 mod archive;
 mod catalogue;
 pub mod chosen;
+mod cluster;
 mod corpus;
 mod languages;
 pub mod names;
 mod results;
 pub mod samples;
 pub mod sides;
+pub mod tables;
+pub mod views;
 
 pub use archive::Archive;
 pub use catalogue::{Catalogue, Selected, StoredList};
+pub use cluster::Cluster;
 pub use corpus::{CorpusError, Source, StoredCorpus, batches, parts_of};
 pub use languages::stop_word_lists;
 pub use results::{damaged, deleted_result, result_of};

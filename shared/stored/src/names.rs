@@ -22,13 +22,13 @@ fn composed(name: &str) -> Cow<'_, str> {
 }
 
 impl<'a> Names<'a> {
-    pub fn of(texts: &'a [Document]) -> Names<'a> {
+    pub fn of(texts: impl IntoIterator<Item = &'a Document>) -> Names<'a> {
         let mut names: BTreeMap<Cow<str>, Vec<&Document>> = BTreeMap::new();
-        texts.iter().for_each(|text| names.entry(composed(last_part(&text.name))).or_default().push(text));
+        texts.into_iter().for_each(|text| names.entry(composed(last_part(&text.name))).or_default().push(text));
         Names(names)
     }
 
-    fn with_end(&self, name: &str) -> impl Iterator<Item = &'a Document> {
+    pub(crate) fn with_end(&self, name: &str) -> impl Iterator<Item = &'a Document> {
         self.0.get(&*composed(last_part(name))).into_iter().flatten().copied()
     }
 

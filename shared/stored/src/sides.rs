@@ -1,12 +1,14 @@
 //! The two sides of a comparison, and the counts that fit some texts.
 
-use crate::chosen::{Checkpoint, Stored, choose_within};
-use crate::{Catalogue, ServiceResult, request_error, result_of};
+use crate::chosen::{Checkpoint, Chosen, Stored, choose_within};
+use crate::{Catalogue, Selected, ServiceResult, request_error, result_of};
 use base::ids::{DocumentId, JobId};
+use base::limits;
 use node::api::{ErrorCode, RequestError};
 use node::internal::has_read;
 use node::program::Level;
 use node::state_machine::{Document, Job, JobKind, mode_at};
+use questions::internal::Item;
 use questions::selection::has_condition;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,6 +26,8 @@ pub enum Counted {
     Job(Arc<Job>),
     /// Sorted by name. That is usually their order on disk too, so a count reads them sequentially.
     Texts(Vec<Document>),
+    /// Some of them are rows, which the asker counts without a job.
+    Rows(Box<Selected>),
 }
 
 /// The mode with its earlier rules, as long as the cluster counts with those. Searches then agree with word lists.
@@ -36,7 +40,7 @@ pub fn mode_in_use(level: Level, wanted: Mode) -> Mode {
 pub fn common_rules(sides: &[Side; 2], mode: Mode) -> ServiceResult<(Mode, JobKind)> {
     let mut rules = sides.iter().filter_map(|side| match &side.counted {
         Counted::Job(job) => Some((job.options.mode, job.kind)),
-        Counted::Texts(_) => None,
+        Counted::Texts(_) | Counted::Rows(_) => None,
     });
     let (mode, kind) = rules.next().unwrap_or((mode, JobKind::Words));
     if let Some((other, _)) = rules.find(|other| (other.0.current(), other.1) != (mode.current(), kind)) {
@@ -73,39 +77,81 @@ pub fn sides(
     if !b.trim().is_empty() {
         return Ok([a, side(checkpoint, catalogue, jobs, b)?]);
     }
-    let mut named: BTreeSet<DocumentId> = match &a.counted {
-        Counted::Job(job) => job.documents.iter().copied().collect(),
-        Counted::Texts(texts) => texts.iter().map(|text| text.id).collect(),
+    let (mut named, mut rows): (BTreeSet<DocumentId>, Vec<bool>) = match &a.counted {
+        Counted::Job(job) => (job.documents.iter().copied().collect(), rows_of_job(catalogue, job)),
+        Counted::Texts(texts) => (texts.iter().map(|text| text.id).collect(), vec![false; catalogue.tables.rows.len()]),
+        Counted::Rows(texts) => (texts.documents.iter().map(|text| text.id).collect(), texts.rows.clone()),
     };
     named.extend(catalogue.sources().copies_of(&named).into_keys());
-    let mut others = choose(checkpoint, catalogue, "")?;
-    others.retain(|document| !named.contains(&document.id));
-    let name = match others.as_slice() {
-        [] => return Err(refusal("there are no other texts", "add one to compare with")),
-        [one] => one.name.clone(),
-        several => format!("{} other texts", several.len()),
+    catalogue.tables.rows.add_copies(&mut rows);
+
+    let mut others = choose_within(catalogue, "", Stored::Once, checkpoint)?;
+    others.texts.retain(|document| !named.contains(&document.id));
+    others.rows.iter_mut().zip(rows).for_each(|(is_other, is_named)| *is_other &= !is_named);
+    let name = match others.len() {
+        0 => return Err(refusal("there are no other texts", "add one to compare with")),
+        1 => first_name(catalogue, &others).unwrap_or_default(),
+        several => format!("{several} other texts"),
     };
-    Ok([a, Side { name, counted: Counted::Texts(others) }])
+    Ok([a, Side { name, counted: counted(catalogue, others)? }])
+}
+
+fn rows_of_job(catalogue: &Catalogue, job: &Job) -> Vec<bool> {
+    let tables = &catalogue.tables;
+    let mut rows = vec![false; tables.rows.len()];
+    for id in &job.documents {
+        let slots = tables.rows.find(*id).map(|slot| slot as usize..slot as usize + 1);
+        let slots = slots.or_else(|| Some(tables.rows.slots_of_table(tables.position(*id)?)));
+        rows[slots.unwrap_or_default()].fill(true);
+    }
+    rows
+}
+
+fn first_name(catalogue: &Catalogue, chosen: &Chosen) -> Option<String> {
+    let first = catalogue.tables.in_order(&chosen.rows, &chosen.texts).and_then(|rows| rows.items().next());
+    match first.unwrap_or(Item::Text(0)) {
+        Item::Row(slot) => Some(catalogue.tables.rows.name(slot)),
+        Item::Text(text) => Some(chosen.texts.get(text)?.name.clone()),
+    }
+}
+
+fn counted(catalogue: &Catalogue, chosen: Chosen) -> ServiceResult<Counted> {
+    let selected = catalogue.selected(chosen, Mode::default());
+    selected.check_tables()?;
+    Ok(if selected.has_rows() { Counted::Rows(Box::new(selected)) } else { Counted::Texts(selected.documents) })
+}
+
+impl Selected {
+    /// What a job has to name to count them, as it must for phrases. `None` if that is too much.
+    pub fn for_job(self) -> Option<Vec<Document>> {
+        let Selected { documents, rows, tables, .. } = self;
+        let mut chosen = Chosen { texts: documents, rows, ..Chosen::default() };
+        let mut whole = Vec::new();
+        if chosen.len() > limits::JOB_DOCUMENTS_MAX {
+            whole = chosen.take_whole_tables(&tables, Stored::Once);
+        }
+        if chosen.len() + whole.len() > limits::JOB_DOCUMENTS_MAX {
+            return None;
+        }
+
+        let rows: Vec<Document> = chosen.slots().map(|slot| tables.document(slot)).collect();
+        let whole = whole.into_iter().map(|table| tables.stored[table].text.clone());
+        Some(chosen.texts.into_iter().chain(rows).chain(whole).collect())
+    }
 }
 
 fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: &str) -> ServiceResult<Side> {
     let id = named.trim().parse::<JobId>().ok();
     if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
         result_of(job)?;
-        let first = catalogue.texts.iter().find(|document| job.documents.first() == Some(&document.id));
-        let first = first.map_or("a text that was deleted", |document| &document.name);
-        let name = and_more(first, job.documents.len());
+        let first = job.documents.first().and_then(|id| catalogue.any_text(*id));
+        let name = and_more(first.as_ref().map_or("a text that was deleted", |text| &text.name), job.documents.len());
         return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
     }
-    let texts = choose(checkpoint, catalogue, named)?;
-    let first = texts.first().ok_or_else(|| refusal("there are no texts", "add some"))?;
-    let name =
-        if has_condition(named) { named.trim().to_owned() } else { and_more(&first.name, texts.len()) };
-    Ok(Side { name, counted: Counted::Texts(texts) })
-}
-
-fn choose(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, which: &str) -> ServiceResult<Vec<Document>> {
-    Ok(choose_within(&catalogue.texts, &catalogue.fields, which, Stored::Once, checkpoint)?.texts)
+    let texts = choose_within(catalogue, named, Stored::Once, checkpoint)?;
+    let first = first_name(catalogue, &texts).ok_or_else(|| refusal("there are no texts", "add some"))?;
+    let name = if has_condition(named) { named.trim().to_owned() } else { and_more(&first, texts.len()) };
+    Ok(Side { name, counted: counted(catalogue, texts)? })
 }
 
 /// `novel.txt and 2 more`.

@@ -217,6 +217,10 @@ impl DateTally {
 
     /// Takes one more value.
     pub fn add(&mut self, value: &str) {
+        self.add_times(value, 1);
+    }
+
+    pub(crate) fn add_times(&mut self, value: &str, times: usize) {
         let written = parse::Written::of(value);
         // The other values decide whether `2011-12` is a month.
         if written.as_ref().is_some_and(parse::Written::is_pair_of_years) {
@@ -225,21 +229,21 @@ impl DateTally {
 
         // Words for a missing date, such as `unknown`, may be the majority.
         self.values +=
-            usize::from(value.bytes().any(|byte| byte.is_ascii_digit()) || value.len() > "unknown".len());
+            times * usize::from(value.bytes().any(|byte| byte.is_ascii_digit()) || value.len() > "unknown".len());
         let Some(written) = written else { return };
-        self.versions += usize::from(written.is_version());
+        self.versions += times * usize::from(written.is_version());
         let dates: [_; 3] = std::array::from_fn(|order| written.interval(DateOrder::ALL[order].1));
         let Some(any) = dates.iter().flatten().next() else { return };
 
-        self.dates += usize::from(any.is_within_a_year() && !written.is_serial());
-        self.serials += usize::from(written.is_serial());
+        self.dates += times * usize::from(any.is_within_a_year() && !written.is_serial());
+        self.serials += times * usize::from(written.is_serial());
         self.has_dots |= written.has_dots;
         if let [Some(day_first), Some(month_first), _] = dates {
             self.depends_on_order |= day_first != month_first;
         }
         for (reading, date) in self.readings.iter_mut().zip(dates) {
             let Some(date) = date else {
-                reading.misfits += 1;
+                reading.misfits += times;
                 continue;
             };
             let span = reading.span.unwrap_or(date);

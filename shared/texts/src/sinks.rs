@@ -81,12 +81,15 @@ pub enum Event {
     Read(ReadEvent),
     /// See [`TextSink::remark`].
     Remark(Remark),
+    /// Only from [`grouped_events`](crate::internal::grouped_events).
+    #[doc(hidden)]
+    Rows(Box<crate::internal::RowGroup>),
 }
 
 pub(crate) fn without_remarks(receive: &mut dyn FnMut(ReadEvent) -> bool) -> impl FnMut(Event) -> bool {
     move |event| match event {
         Event::Read(event) => receive(event),
-        Event::Remark(_) => true,
+        Event::Remark(_) | Event::Rows(_) => true,
     }
 }
 

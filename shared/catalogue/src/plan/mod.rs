@@ -5,6 +5,7 @@
 
 mod projects;
 mod rounds;
+mod tables;
 mod trash;
 mod versions;
 
@@ -58,6 +59,8 @@ impl<'a> Planner<'a> {
         let container = upload.container;
         let stands = match &upload.placement {
             Placement::New { file } => self.add_alone(&new, *file),
+            Placement::Table(version) => return self.table(new, version),
+            Placement::Nowhere => return Ok(self.finish()),
             _ if text.is_temporary => self.add_alone(&new, None),
             Placement::Namesake { file } => self
                 .earlier_copy(&new, container)

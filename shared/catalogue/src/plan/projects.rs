@@ -30,6 +30,9 @@ impl<'a> Planner<'a> {
         self.check_manages()?;
         let (part, mut rivals) = self.find_part(new, reading, name, container);
 
+        // The file was read by rows before. That table goes to the trash once the file has been read.
+        rivals.retain(|old| self.catalogue.table(old.id).is_none());
+
         // Someone has deleted all later versions, and these may have outdated fields.
         rivals.retain(|old| self.catalogue.why_trashed(old.id) != Some(Why::OldVersion));
 

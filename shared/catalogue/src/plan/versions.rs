@@ -148,7 +148,9 @@ impl<'a> Planner<'a> {
     /// Rows are replaced with their table. Only a text that an earlier release has stored can be one without saying so.
     fn is_row(&self, text: &Text<'_>) -> bool {
         let is_unknown = !self.catalogue.entries.contains_key(&text.id);
-        is_of_table(text.name, text.values) || is_unknown && is_named_after_field(text.name, text.values)
+        self.catalogue.table(text.id).is_some()
+            || is_of_table(text.name, text.values)
+            || is_unknown && is_named_after_field(text.name, text.values)
     }
 
     /// An essay that its author has added is replaced only in that name, or by the same member.

@@ -365,6 +365,8 @@ pub enum Reply {
         version: u64,
         documents: Vec<Document>,
         fields: BTreeMap<DocumentId, TextFields>,
+        /// An encoded [`TableListing`](crate::internal::TableListing).
+        tables: Bytes,
     },
 }
 

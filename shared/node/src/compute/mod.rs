@@ -6,11 +6,13 @@ pub mod faulty;
 mod partials;
 mod plan;
 mod reduce;
+mod rows;
 pub mod server;
 #[cfg(test)]
 mod tests;
 
 use crate::block::{BlockError, BlockName, BlockRef};
+use crate::internal::CountedRows;
 use crate::state_machine::{JobKind, JobOptions};
 use base::codec;
 use base::ids::Hash;
@@ -18,6 +20,7 @@ use base::limits;
 use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 pub(crate) use plan::Plan;
+pub(crate) use rows::rows_key;
 use serde::{Deserialize, Serialize};
 use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 
@@ -36,6 +39,9 @@ pub enum Function {
     /// Inputs: a *pack* of small documents, one block each. Output: one partial for all of them, which a reducer takes for a
     /// single document, and a receipt. Since level 4.
     CountPack { kind: JobKind, mode: Mode, key: Hash },
+    /// Inputs: the blocks of some groups of a table. Output: as for a pack of their rows, or as for a part of one document if the task
+    /// is about all rows that count. Since level 7.
+    CountRows { kind: JobKind, mode: Mode, key: Hash, groups: Vec<CountedRows> },
 }
 
 impl Function {
@@ -56,7 +62,7 @@ impl Function {
     /// The task key of a counting task; `None` for a reduce task.
     pub fn key(&self) -> Option<Hash> {
         match self {
-            Function::Count { key, .. } | Function::CountOf { key, .. } | Function::CountPack { key, .. } => {
+            Function::Count { key, .. } | Function::CountOf { key, .. } | Function::CountPack { key, .. } | Function::CountRows { key, .. } => {
                 Some(*key)
             }
             Function::Reduce { .. } | Function::ReduceOf { .. } => None,
@@ -67,7 +73,7 @@ impl Function {
         match self {
             Function::Count { mode, .. }
             | Function::CountOf { mode, .. }
-            | Function::CountPack { mode, .. } => *mode,
+            | Function::CountPack { mode, .. } | Function::CountRows { mode, .. } => *mode,
             Function::Reduce { options, .. } | Function::ReduceOf { options, .. } => options.mode,
         }
     }
@@ -186,22 +192,26 @@ pub fn run(
     blocks: &mut dyn Blocks,
     clock: &dyn Fn() -> Time,
 ) -> Result<TaskOutput, ComputeError> {
-    let is_pack = matches!(function, Function::CountPack { .. });
     let mut count = |kind, mode, key| {
-        check_key(key, inputs, |hashes| {
-            if is_pack { pack_key(kind, mode, hashes) } else { task_key(kind, mode, hashes) }
+        check_key(key, inputs, |hashes| match function {
+            Function::CountPack { .. } => pack_key(kind, mode, hashes),
+            Function::CountRows { groups, .. } => rows_key(task_key(kind, mode, hashes), groups),
+            _ => task_key(kind, mode, hashes),
         })?;
         if let Some(output) = counted_before(key, blocks) {
             return Ok(output);
         }
         let mut stopwatch = Stopwatch { clock, micros: 0 };
-        let count = if is_pack { count_pack } else { count_blocks };
-        let counted = count(Plan(kind), mode, inputs, blocks, &mut stopwatch)?;
+        let counted = match function {
+            Function::CountPack { .. } => count_pack(Plan(kind), mode, inputs, blocks, &mut stopwatch),
+            Function::CountRows { groups, .. } => rows::count(Plan(kind), mode, groups, inputs, blocks, &mut stopwatch),
+            _ => count_blocks(Plan(kind), mode, inputs, blocks, &mut stopwatch),
+        }?;
         store_partial(key, counted, blocks, stopwatch)
     };
     match function {
         Function::Count { mode, key } => count(JobKind::Words, *mode, *key),
-        Function::CountOf { kind, mode, key } | Function::CountPack { kind, mode, key } => {
+        Function::CountOf { kind, mode, key } | Function::CountPack { kind, mode, key } | Function::CountRows { kind, mode, key, .. } => {
             count(*kind, *mode, *key)
         }
         Function::Reduce { options, documents, range } => {
@@ -347,7 +357,6 @@ fn count_blocks(
     Ok(Found { partial, input_bytes, documents: Vec::new() })
 }
 
-/// Each document is counted to its end, so the partial has the edges of an empty text.
 fn count_pack(
     plan: Plan,
     mode: Mode,
@@ -360,6 +369,17 @@ fn count_pack(
         let text = blocks.read(name)?;
         documents.push(stopwatch.time(|| pack.add(&text)).map_err(impossible)?);
     }
+    close_pack(plan, mode, pack, documents, stopwatch)
+}
+
+/// Each document was counted to its end, so the partial has the edges of an empty text.
+fn close_pack(
+    plan: Plan,
+    mode: Mode,
+    pack: plan::Pack,
+    documents: Vec<Totals>,
+    stopwatch: &mut Stopwatch<'_>,
+) -> Result<Found, ComputeError> {
     let table = stopwatch.time(|| pack.into_table());
     let (input_bytes, edges) = (table.totals().bytes, plan.run(mode).finish().map_err(impossible)?.edges);
     Ok(Found { partial: plan::Counted { table, edges }, input_bytes, documents })

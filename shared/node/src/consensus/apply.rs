@@ -84,7 +84,13 @@ pub(crate) fn install(
         Ok(restored)
     });
     let restored = restored.map_err(|source| ReplicaError::Snapshot { index, source })?;
-    let changes = difference(machine.state(), restored.state());
+    let mut changes = difference(machine.state(), restored.state());
+    let [before, after] = [machine.catalogue(), restored.catalogue()];
+    for id in after.tables() {
+        if before.table(id) != after.table(id) || before.edits_of(id).ne(after.edits_of(id)) {
+            changes.push(Change::DocumentRenamed(id));
+        }
+    }
     *machine = restored;
     Ok(changes)
 }

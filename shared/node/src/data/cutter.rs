@@ -127,7 +127,7 @@ impl Cutter {
             }
 
             let cut = waiting.draft.advance(
-                context.state,
+                context.machine,
                 job,
                 self.layout_of(job),
                 context.config.task_bytes,

@@ -2,10 +2,13 @@
 //!
 //! Slow jobs, and all jobs below [`Level::LOCALITY`], have no layout. Their tasks depend only on the sizes of the texts.
 
+mod rows;
+
 use crate::compute::{Function, Plan, pack_key, task_key};
 use crate::contract::BlockName;
+use crate::internal::{CountedRows, is_table};
 use crate::program::Level;
-use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State};
+use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State, StateMachine};
 use crate::steps;
 use base::ids::{DocumentId, Hash, JobId, NodeId};
 use base::limits;
@@ -73,6 +76,8 @@ pub(crate) struct Slice {
     /// The document of each block, and the block's index in it.
     pub places: Vec<(DocumentId, u32)>,
     pub is_pack: bool,
+    /// Empty unless the blocks are those of a table. Only the task then knows the size of its texts.
+    pub rows: Vec<CountedRows>,
     pub bytes: u64,
     /// The task key, which names its receipt.
     pub key: Hash,
@@ -109,6 +114,8 @@ pub(crate) struct Draft {
     packs: Vec<Vec<Small>>,
     /// The texts that are in the base, with their positions.
     based: BTreeMap<DocumentId, u32>,
+    /// The tables and rows of the job.
+    tables: rows::Wanted,
     next: usize,
 }
 
@@ -118,12 +125,13 @@ impl Draft {
     /// `task_bytes_max`: the size that tasks of a large document reach.
     pub fn advance(
         &mut self,
-        state: &State,
+        machine: &StateMachine,
         job: &Job,
         layout: Option<&Layout>,
         task_bytes_max: u64,
         texts: &mut usize,
     ) -> Result<Option<Cut>, CutError> {
+        let state = machine.state();
         let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
         let packs = job.documents.len() > UNPACKED_MAX && state.programs.level() >= Level::RETENTION;
         let pack_bytes_max = task_bytes_max.min(PACK_BYTES_MAX);
@@ -132,13 +140,16 @@ impl Draft {
             let Some(left) = texts.checked_sub(1) else { return Ok(None) };
             *texts = left;
             steps::step();
-            let document = state.documents.get(id).ok_or(CutError::NoDocument(*id))?;
+            let document = machine.text_or_table(*id).ok_or(CutError::NoDocument(*id))?;
             let position = self.next as u32;
             let shape =
                 layout.map(|layout| layout.shapes.get(self.next).ok_or(CutError::Outdated)).transpose()?;
             self.next += 1;
 
             match (shape, document.blocks.as_slice()) {
+                _ if is_table(document) && shape != Some(&Shape::InBase) => {
+                    self.tables.add(machine, document.id, *id, position)
+                }
                 (None, &[block]) if packs && document.bytes <= pack_bytes_max / 4 => {
                     self.small.push(Small { position, id: *id, block })
                 }
@@ -165,6 +176,7 @@ impl Draft {
                 self.cut.base = Some(self.base(state, job, layout).ok_or(CutError::Outdated)?);
             }
         }
+        self.tables.cut(machine, job, pack_bytes_max, &mut self.cut);
         if self.cut.slices.len() > limits::JOB_TASKS_MAX {
             return Err(CutError::TooMany(job.id));
         }
@@ -193,7 +205,7 @@ impl Cut {
             let blocks = document.blocks[run.clone()].to_vec();
             let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
             let places = run.map(|index| (document.id, index as u32)).collect();
-            self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: false, key });
+            self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: false, rows: Vec::new(), key });
         }
     }
 
@@ -201,7 +213,7 @@ impl Cut {
         let blocks: Vec<BlockRef> = texts.iter().map(|text| text.block).collect();
         let key = pack_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
         let places = texts.iter().map(|text| (text.id, 0)).collect();
-        self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: true, key });
+        self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: true, rows: Vec::new(), key });
         self.groups.push(1);
         self.positions.extend(texts.iter().map(|text| text.position));
     }
@@ -221,7 +233,8 @@ pub(super) fn runs_of(document: &Document, chunks: u32) -> Vec<Range<usize>> {
 /// Cuts a job in one step.
 #[cfg(test)]
 pub(crate) fn cut(state: &State, job: &Job, task_bytes_max: u64) -> Result<Cut, CutError> {
-    let cut = Draft::default().advance(state, job, None, task_bytes_max, &mut job.documents.len())?;
+    let machine = StateMachine::restore(&state.encode()).expect("it was just encoded");
+    let cut = Draft::default().advance(&machine, job, None, task_bytes_max, &mut job.documents.len())?;
     Ok(cut.expect("it had all documents"))
 }
 
@@ -278,6 +291,9 @@ fn equal_runs(document: &Document, task_bytes_max: u64) -> Vec<Range<usize>> {
 impl Slice {
     pub fn function(&self, job: &Job) -> Function {
         let (kind, mode, key) = (job.kind, job.options.mode, self.key);
+        if !self.rows.is_empty() {
+            return Function::CountRows { kind, mode, key, groups: self.rows.clone() };
+        }
         if self.is_pack { Function::CountPack { kind, mode, key } } else { Function::count(kind, mode, key) }
     }
 

@@ -12,7 +12,7 @@ use crate::state_machine::{Lent, Outcome, Rejection, StateMachine};
 use crate::{errors, permissions, requests};
 use base::ids::DocumentId;
 use base::time::Time;
-use catalogue::{Catalogue, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, Upload};
+use catalogue::{Catalogue, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, TableVersion, Upload};
 use earlier::Released;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -235,14 +235,29 @@ impl Work<'_, '_> {
 
     /// What the plan does with the request's upload.
     fn uploaded(&self, report: &Report) -> Option<Uploaded> {
-        let (Wish::Upload(new, _), Some((text, fate))) = (&self.pending.wish, report.upload) else {
-            return None;
-        };
+        let Wish::Upload(new, upload) = &self.pending.wish else { return None };
+        if let Placement::Table(version) = &upload.placement {
+            return Some(self.table_version(new, version));
+        }
+
+        let (text, fate) = report.upload.unwrap_or((new.id, Fate::Unchanged));
         match fate {
             Fate::Added if self.env.machine.stored_text(new.id).is_some() => None,
             Fate::Added => Some(Uploaded::New(NewText::clone(new))),
             Fate::Unchanged => Some(Uploaded::Repeated { upload: new.id, text }),
         }
+    }
+
+    /// Takes the blocks that a version shares with the earlier one from that.
+    fn table_version(&self, upload: &NewText, version: &TableVersion) -> Uploaded {
+        let earlier = version.earlier.and_then(|id| self.env.machine.stored_text(id));
+        let known = [earlier.map_or(&[][..], |manifest| &manifest.blocks), &upload.blocks].concat();
+        let blocks = version.blocks.iter().filter_map(|at| known.get(*at as usize).copied()).collect();
+
+        let mut version = version.clone();
+        version.blocks.clear();
+        version.home = None;
+        Uploaded::Table(NewText { blocks, ..upload.clone() }, version)
     }
 
     fn commit(&mut self, Plan { mut commit, report }: Plan) -> Progress {

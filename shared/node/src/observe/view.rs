@@ -117,7 +117,7 @@ fn blocked((node, record): (NodeId, &PolicyRecord)) -> BlockedView {
 fn incomplete(env: &Env, text: &IncompleteText) -> IncompleteView {
     let IncompleteText { document, missing, lost, ref members } = *text;
     IncompleteView {
-        document,
+        document: env.machine.owner_of(document).map_or(document, |owner| owner.id),
         missing,
         lost,
         members: members.iter().map(|node| name_of(env, *node)).collect(),

@@ -5,6 +5,7 @@
 use crate::api::Reply;
 use crate::context::Context;
 use crate::contract::RequestId;
+use crate::internal::TableListing;
 use crate::state_machine::{Change, Document, Job, State, TextFields};
 use crate::steps::Map;
 use base::codec;
@@ -113,7 +114,8 @@ impl Listing {
             Listing::Documents(copy) => Reply::Documents(copy.into_values().collect()),
             Listing::Fields(copy) => Reply::Fields(copy),
             Listing::Texts(documents, fields) => {
-                Reply::Texts { version, documents: documents.into_values().collect(), fields }
+                let tables = TableListing::of(context.machine, context.cluster_time()).encode();
+                Reply::Texts { version, documents: documents.into_values().collect(), fields, tables }
             }
             Listing::Jobs(copy) => {
                 Reply::Jobs(copy.into_values().map(|job| job.shown(context.state)).collect())

@@ -46,7 +46,7 @@ impl TableNames {
 const COLUMN: &str = ", column ";
 
 /// Whether two values of [`TABLE`] may mean the same. A column can also be chosen by its number.
-pub(super) fn may_be_one_table(one: &str, other: &str) -> bool {
+pub fn may_be_one_table(one: &str, other: &str) -> bool {
     let (Some((file, column)), Some((other_file, other_column))) =
         (one.rsplit_once(COLUMN), other.rsplit_once(COLUMN))
     else {

@@ -31,6 +31,13 @@ pub struct StateMachine {
     pub(super) encoder: Slot<Encoder>,
 }
 
+/// What becomes of the results that were counted from a deleted text.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Results {
+    Kept,
+    Deleted,
+}
+
 /// An effect of applying a command, reported to watchers.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
@@ -52,10 +59,11 @@ pub enum Change {
     ResultDeleted(JobId),
     PolicyChanged(NodeId),
     Reported(Action),
+    /// It has another name. If it is a table, any of its rows may have changed instead.
     DocumentRenamed(DocumentId),
     /// A text was erased from the trash.
     TextErased(DocumentId),
-    /// An upload has ended without a new text, because `text` has the same blocks.
+    /// An upload has ended without a new text, because `text` has the same blocks. If both are equal, `text` need not have them.
     UploadRepeated {
         upload: DocumentId,
         text: DocumentId,
@@ -176,10 +184,8 @@ impl StateMachine {
                 let document = Document::new(at, id, name, blocks, retention, Some(origin), author);
                 self.add_document(document, changes)
             }
-            Command::DeleteDocument { id } => {
-                self.delete_document(at, id, changes).map(|()| self.delete_results_of(at, id, changes))
-            }
-            Command::DeleteDocumentOnly { id } => self.delete_document(at, id, changes),
+            Command::DeleteDocument { id } => self.delete_document(at, id, Results::Deleted, changes),
+            Command::DeleteDocumentOnly { id } => self.delete_document(at, id, Results::Kept, changes),
             Command::SubmitJob { id, documents, options } => {
                 self.submit_job((at, author), id, documents, options, JobKind::Words, changes)
             }
@@ -352,8 +358,11 @@ impl StateMachine {
         changes: &mut Vec<Change>,
     ) -> Result<Outcome, Rejection> {
         check_name(&name).map_err(Rejection::Invalid)?;
-        let known = self.state.documents.get(&id).ok_or(Rejection::NoDocument(id))?;
+        self.text_or_table(id).ok_or(Rejection::NoDocument(id))?;
         self.sums.check_room()?;
+        let Some(known) = self.state.documents.get(&id) else {
+            return self.edit_row(id, &|edit| edit.name = Some(name.clone()), changes).map(|()| Outcome::Done);
+        };
         self.insert_document(Document { name, ..known.clone() });
         changes.push(Change::DocumentRenamed(id));
         Ok(Outcome::Done)
@@ -363,22 +372,30 @@ impl StateMachine {
         &mut self,
         at: Time,
         id: DocumentId,
+        results: Results,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
+        let ids = self.ids_of(id);
         if let Some(job) = self.running_job_of(id) {
             return Err(Rejection::DocumentInUse { document: id, job });
         }
-        self.take_document(id).ok_or(Rejection::NoDocument(id))?;
+        if self.take_document(id).is_none() {
+            return self.delete_row(at, id, results, changes);
+        }
+
         self.insert_tombstone(at, id);
         changes.push(Change::DocumentRemoved(id));
         self.change_catalogue(at, changes, |catalogue, texts| catalogue.forget(id, texts));
+        if results == Results::Deleted {
+            self.delete_results_of(at, ids, changes);
+        }
         Ok(())
     }
 
     fn expire(&mut self, at: Time, changes: &mut Vec<Change>) {
         for id in self.indexes.expired(at).collect::<Vec<_>>() {
             // A document that a running job uses is left for the next expiry.
-            let _in_use = self.delete_document(at, id, changes);
+            let _in_use = self.delete_document(at, id, Results::Kept, changes);
         }
         for id in self.indexes.old_tombstones(at).collect::<Vec<_>>() {
             self.remove_tombstone(id);

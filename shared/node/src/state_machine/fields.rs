@@ -34,8 +34,7 @@ impl Fields {
     /// A text's fields after these changes. An empty value removes a field.
     pub(super) fn with_changes(&self, id: DocumentId, changes: &TextFields) -> TextFields {
         let mut fields = self.of(id);
-        fields.retain(|known, _| !changes.keys().any(|name| is_same(name, known)));
-        fields.extend(changes.clone());
+        merge_fields(&mut fields, changes);
         fields.retain(|_, value| !value.is_empty());
         fields
     }
@@ -56,6 +55,11 @@ impl Fields {
     pub(super) fn restore(&self, sums: &mut Sums) {
         self.texts.iter().for_each(|(id, fields)| sums.add(Fingerprint::of("fields", id, fields)));
     }
+}
+
+pub(super) fn merge_fields(fields: &mut TextFields, changes: &TextFields) {
+    fields.retain(|known, _| !changes.keys().any(|name| is_same(name, known)));
+    fields.extend(changes.clone());
 }
 
 /// Field names are case-insensitive.

@@ -9,6 +9,7 @@ use base::limits;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 use words::{Mode, NgramLength};
 
 const SLOW_PREFIX: &[u8; 6] = b"slowly";
@@ -88,7 +89,11 @@ impl Job {
 
 impl StateMachine {
     pub(super) fn running_job_of(&self, document: DocumentId) -> Option<JobId> {
-        self.indexes.jobs_of(document).find(|id| self.state.jobs[id].state == JobState::Running)
+        self.running_job_in(self.ids_of(document))
+    }
+
+    pub(super) fn running_job_in(&self, ids: RangeInclusive<DocumentId>) -> Option<JobId> {
+        self.indexes.jobs_of(ids).find(|id| self.state.jobs[id].state == JobState::Running)
     }
 
     pub(super) fn submit_job(
@@ -120,7 +125,7 @@ impl StateMachine {
         if documents.is_empty() || documents.len() > documents_max {
             return Err(Rejection::Invalid(format!("a job counts 1 to {documents_max} documents")));
         }
-        if let Some(&missing) = documents.iter().find(|id| !self.state.documents.contains_key(id)) {
+        if let Some(&missing) = documents.iter().find(|id| self.text_or_table(**id).is_none()) {
             return Err(Rejection::NoDocument(missing));
         }
         let running = self.state.jobs.values().filter(|job| job.state == JobState::Running).count();
@@ -190,12 +195,14 @@ impl StateMachine {
         Ok(())
     }
 
-    /// A client has deleted this text. Results that were counted from it reveal its words, so they are deleted, too.
-    pub(super) fn delete_results_of(&mut self, at: Time, document: DocumentId, changes: &mut Vec<Change>) {
+    /// A client has deleted one of these texts. Results that were counted from it reveal its words, so they are deleted, too.
+    pub(super) fn delete_results_of(&mut self, at: Time, ids: RangeInclusive<DocumentId>, changes: &mut Vec<Change>) {
         if self.state.programs.level() < Level::RETENTION {
             return;
         }
-        for id in self.indexes.jobs_of(document).collect::<Vec<_>>() {
+        for id in self.indexes.jobs_of(ids.clone()).collect::<Vec<_>>() {
+            let counted = self.state.jobs[&id].documents.iter().find(|text| ids.contains(text));
+            let document = *counted.unwrap_or(ids.start());
             self.delete_result(at, id, Deletion::WithText(document), changes);
         }
     }

@@ -18,6 +18,7 @@ mod sessions;
 mod snapshot;
 mod state;
 mod sums;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod texts;

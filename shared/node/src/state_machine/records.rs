@@ -13,6 +13,7 @@ use catalogue::released::is_own_field;
 use catalogue::{Catalogue, IndexKey, Table};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 /// Secondary indexes, so that no lookup goes over all texts.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -93,9 +94,12 @@ impl Indexes {
         self.tombstones.iter().take_while(move |(removed_at, _)| is_old(*removed_at)).map(|(_, id)| *id)
     }
 
-    /// The running and done jobs that count this text.
-    pub(super) fn jobs_of(&self, document: DocumentId) -> impl Iterator<Item = JobId> {
-        self.inputs.iter().filter(move |(_, texts)| texts.binary_search(&document).is_ok()).map(|(id, _)| *id)
+    /// The running and done jobs that count one of these texts.
+    pub(super) fn jobs_of(&self, ids: RangeInclusive<DocumentId>) -> impl Iterator<Item = JobId> {
+        let has_one = move |texts: &[DocumentId]| {
+            texts.get(texts.partition_point(|id| id < ids.start())).is_some_and(|id| id <= ids.end())
+        };
+        self.inputs.iter().filter(move |(_, texts)| has_one(texts)).map(|(id, _)| *id)
     }
 
     /// The jobs whose results contain this block.
@@ -191,22 +195,24 @@ impl StateMachine {
 
     /// Accounts for what the catalogue has written to its tables.
     pub(super) fn record_catalogue_changes(&mut self) {
-        let Catalogue { entries, sources, files, rounds, .. } = &mut self.catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &mut self.catalogue;
         let mut encoder = self.encoder.0.as_deref_mut();
         record(ENTRIES, entries, encoder.as_mut().map(|it| &mut it.entries), &mut self.sums);
         record(SOURCES, sources, encoder.as_mut().map(|it| &mut it.sources), &mut self.sums);
         record(FILES, files, encoder.as_mut().map(|it| &mut it.files), &mut self.sums);
         record(ROUNDS, rounds, encoder.as_mut().map(|it| &mut it.rounds), &mut self.sums);
+        record(ROW_EDITS, row_edits, encoder.as_mut().map(|it| &mut it.row_edits), &mut self.sums);
     }
 
     /// Adds the trash and the catalogue to the sums, after a snapshot was loaded.
     pub(super) fn sum_catalogue(&mut self) {
-        let Catalogue { entries, sources, files, rounds, .. } = &self.catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &self.catalogue;
         sum(TRASH, &self.trash, &mut self.sums);
         sum(ENTRIES, entries, &mut self.sums);
         sum(SOURCES, sources, &mut self.sums);
         sum(FILES, files, &mut self.sums);
         sum(ROUNDS, rounds, &mut self.sums);
+        sum(ROW_EDITS, row_edits, &mut self.sums);
     }
 
     pub(super) fn insert_tombstone(&mut self, at: Time, id: DocumentId) {
@@ -260,6 +266,7 @@ const ENTRIES: &str = "entry";
 const SOURCES: &str = "source";
 const FILES: &str = "file";
 const ROUNDS: &str = "round";
+const ROW_EDITS: &str = "row";
 
 fn sum<K: Serialize, V: Serialize>(name: &str, table: &BTreeMap<K, V>, sums: &mut Sums) {
     for (key, value) in table {

@@ -11,6 +11,7 @@ use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::time::Time;
 use catalogue::{Catalogue, Entry, File, Round, Source, SourceId};
+use rows::RowEdit;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -29,6 +30,7 @@ pub(super) struct Encoder {
     pub sources: MapEncoder<SourceId, Source>,
     pub files: MapEncoder<String, File>,
     pub rounds: MapEncoder<u32, Round>,
+    pub row_edits: MapEncoder<DocumentId, RowEdit>,
     /// Whether the snapshot's level has the trash and the catalogue.
     has_catalogue: bool,
 }
@@ -69,7 +71,8 @@ impl Encoder {
             entries: MapEncoder::followed_by(&catalogue.sources.len()),
             sources: MapEncoder::followed_by(&catalogue.files.len()),
             files: MapEncoder::followed_by(&catalogue.rounds.len()),
-            rounds: MapEncoder::followed_by(catalogue.settings()),
+            rounds: MapEncoder::followed_by(&catalogue.row_edits.len()),
+            row_edits: MapEncoder::followed_by(catalogue.settings()),
             has_catalogue,
         }
     }
@@ -77,7 +80,7 @@ impl Encoder {
     /// Encodes about `slice_bytes` more. Returns whether the snapshot is complete.
     fn advance(&mut self, machine: &mut StateMachine, slice_bytes: usize) -> bool {
         let StateMachine { state, trash, catalogue, .. } = machine;
-        let Catalogue { entries, sources, files, rounds, .. } = catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, .. } = catalogue;
         let (until, bytes) = (self.bytes.len() + slice_bytes, &mut self.bytes);
         let mut keys = state.keys.encoder.0.take().expect("it was set with this encoder");
         let is_complete = self.documents.advance(&state.documents, bytes, until)
@@ -90,7 +93,8 @@ impl Encoder {
                     && self.entries.advance(entries, bytes, until)
                     && self.sources.advance(sources, bytes, until)
                     && self.files.advance(files, bytes, until)
-                    && self.rounds.advance(rounds, bytes, until));
+                    && self.rounds.advance(rounds, bytes, until)
+ && self.row_edits.advance(row_edits, bytes, until));
         state.keys.encoder.0 = (!is_complete).then_some(keys);
         self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
         is_complete

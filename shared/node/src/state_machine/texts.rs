@@ -1,8 +1,8 @@
 //! Lends the texts to the catalogue, and applies its commits.
 
-use super::apply::{Change, StateMachine};
+use super::apply::{Change, Results, StateMachine};
 use super::command::{Outcome, Rejection};
-use super::fields::{TextFields, check_fields, check_name};
+use super::fields::{TextFields, check_fields, check_name, merge_fields};
 use super::state::{Author, Document};
 use crate::block::BlockRef;
 use crate::internal::{NewText, Uploaded};
@@ -20,7 +20,7 @@ const STALE_PLAN: Rejection = Rejection::KeyConflict { current: None };
 
 static NO_FIELDS: TextFields = TextFields::new();
 
-/// A text in the trash. It is not in the [`State`](super::State), to whose readers it looks deleted.
+/// A text in the trash, or the manifest of a table. It is not in the [`State`](super::State), to whose readers it looks deleted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Trashed {
     pub document: Document,
@@ -137,7 +137,7 @@ impl TextsMut for LentMut<'_> {
         if let Some((document, fields)) = self.machine.take_document(id) {
             self.machine.set_trashed(id, Some(Trashed { document, fields }));
             self.changes.push(Change::DocumentRemoved(id));
-            self.machine.delete_results_of(self.at, id, self.changes);
+            self.machine.delete_results_of(self.at, self.machine.ids_of(id), self.changes);
         }
     }
 
@@ -240,10 +240,7 @@ impl StateMachine {
         commit: Commit,
         changes: &mut Vec<Change>,
     ) -> Result<Outcome, Rejection> {
-        let new = match &uploaded {
-            Some(Uploaded::New(text)) => Some(text.id),
-            Some(Uploaded::Repeated { .. }) | None => None,
-        };
+        let new = uploaded.as_ref().and_then(Uploaded::new_text);
         // A client that has repeated its upload gets the first one's text.
         let is_repeated = new.is_some_and(|id| self.state.documents.contains_key(&id));
         if is_repeated
@@ -259,6 +256,7 @@ impl StateMachine {
             Some(Uploaded::Repeated { upload, text }) => {
                 changes.push(Change::UploadRepeated { upload, text })
             }
+            Some(Uploaded::Table(manifest, version)) => self.commit_table((at, by), manifest, version, changes)?,
             None => {}
         }
         if commit.steps.iter().any(|step| matches!(step, Step::FilesMoved(_))) {
@@ -288,10 +286,20 @@ impl StateMachine {
         mut texts: BTreeMap<DocumentId, TextFields>,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        if let Some(unknown) = texts.keys().find(|id| !self.state.documents.contains_key(id)) {
+        if let Some(unknown) = texts.keys().find(|id| self.text_or_table(**id).is_none()) {
             return Err(Rejection::NoDocument(*unknown));
         }
         self.sums.check_room()?;
+
+        let mut rows = Vec::new();
+        for (id, set) in texts.iter().filter(|(id, _)| !self.state.documents.contains_key(id)) {
+            let mut typed = self.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
+            merge_fields(&mut typed, set);
+            typed.retain(|name, _| catalogue::released::is_own_field(name));
+            check_fields(&typed).map_err(Rejection::Invalid)?;
+            rows.push((*id, typed));
+        }
+        texts.retain(|id, _| self.state.documents.contains_key(id));
 
         let is_recorded = |machine: &StateMachine, id: DocumentId, set: &TextFields| {
             machine.has_catalogue()
@@ -309,6 +317,9 @@ impl StateMachine {
             changed.push((*id, fields));
         }
 
+        for (row, typed) in &rows {
+            self.edit_row(*row, &|edit| edit.fields.clone_from(typed), changes)?;
+        }
         let described = texts.keys().copied().collect();
         texts.retain(|id, set| is_recorded(self, *id, set));
         let former = texts.keys().map(|id| (*id, self.state.fields.of(*id))).collect();
@@ -325,10 +336,10 @@ impl StateMachine {
     /// Erases those of these texts that are still expendable.
     pub(super) fn evict(&mut self, at: Time, texts: Vec<DocumentId>, changes: &mut Vec<Change>) {
         for id in texts {
-            if self.trash.contains_key(&id) {
+            if self.catalogue.why_trashed(id).is_some() {
                 self.change_catalogue(at, changes, |catalogue, texts| catalogue.erase(id, texts));
-            } else if self.catalogue.is_expendable(id) && self.delete_document(at, id, changes).is_ok() {
-                self.delete_results_of(at, id, changes);
+            } else if self.catalogue.is_expendable(id) {
+                let _is_in_use = self.delete_document(at, id, Results::Deleted, changes);
             }
         }
     }

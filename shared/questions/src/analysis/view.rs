@@ -1,38 +1,26 @@
 //! A corpus as an [`Analysis`] shows it to a question.
 
+use super::flat::Flat;
 use crate::budget::Budget;
-use crate::corpus::{check_memory, count_each, in_memory};
+use crate::corpus::vocabulary;
 use crate::forms::{Groups, Rules};
 use crate::matches::{self, Listed, Matches};
 use crate::parts::{self, Division, PART_FIELD};
-use crate::survey::{Lookup, Order, Take};
-use crate::{Analysis, Common, Corpus, Error, Hidden, MergedCounts, Options, Scan, Spool, Syntax, Text};
+use crate::row_groups::{GroupReader, Rows};
+use crate::survey::{Order, Take};
+use crate::{Analysis, Common, Corpus, Error, Hidden, Options, Scan, Spool, Syntax, Text};
 use parking_lot::Mutex;
 use search::{Sampling, Segment};
 use std::iter::repeat_n;
 use std::ops::Range;
 use std::sync::Arc;
-use words::{Mode, SINGLE_THREAD, Table};
+use words::{Mode, Table};
 
 /// A long list of words could have a warning for each.
 const WARNINGS_MAX: usize = 20;
 
-/// The word list of all texts: from their finished count, if there is one.
-fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
-    if let Some(count) = corpus.finished_count()? {
-        return Ok(in_memory(&count, corpus.budget())?);
-    }
-    if let Some((_, table)) = Lookup::all().sum(corpus, corpus.mode())? {
-        return Ok(table);
-    }
-    corpus.check_rereadable()?;
-    let merged = MergedCounts::new(corpus.mode());
-    count_each(corpus, corpus.mode(), |counts, _| check_memory(corpus, merged.add(counts)))?;
-    Ok(merged.take().into_table(SINGLE_THREAD))
-}
-
 pub struct View<'a, C> {
-    corpus: &'a C,
+    corpus: Flat<'a, C>,
     pub syntax: Syntax,
     pub warnings: Mutex<Vec<String>>,
     division: Option<Division>,
@@ -43,11 +31,12 @@ pub struct View<'a, C> {
 }
 
 impl<'a, C: Corpus> View<'a, C> {
-    pub fn plain(corpus: &'a C) -> Self {
+    pub fn plain(corpus: &'a C, takes_rows: bool) -> Self {
+        let corpus = Flat::new(corpus, takes_rows);
         View {
-            corpus,
             syntax: corpus.syntax(),
-            warnings: Mutex::default(),
+            warnings: Mutex::new(Vec::from_iter(corpus.warning())),
+            corpus,
             division: None,
             parts: Mutex::default(),
             vocabulary: None,
@@ -59,18 +48,17 @@ impl<'a, C: Corpus> View<'a, C> {
         corpus: &'a C,
         analysis: &Analysis,
         common: &Common,
+        takes_rows: bool,
         hidden: &mut Hidden,
     ) -> Result<Self, C::Error> {
-        let mut view = View {
-            syntax: analysis.syntax(corpus.mode()),
-            division: analysis.division()?,
-            ..View::plain(corpus)
-        };
+        let division = analysis.division()?;
+        let plain = View::plain(corpus, takes_rows && division.is_none());
+        let mut view = View { syntax: analysis.syntax(corpus.mode()), division, ..plain };
         view.syntax.sampling = common.sample.map(|size| Sampling::new(size, common.seed.unwrap_or(1).into()));
 
         if let Some(rules) = Rules::of(analysis, corpus.mode(), corpus.budget())? {
             let mut groups =
-                Groups::new(rules, view.vocabulary.insert(vocabulary(corpus)?), corpus.budget())?;
+                Groups::new(rules, view.vocabulary.insert(vocabulary(&view.corpus.grouped())?), corpus.budget())?;
             groups.hide(hidden, corpus.budget())?;
             view.warnings.get_mut().extend(groups.misfit());
             view.syntax.groups = Some(Arc::new(groups));
@@ -100,21 +88,22 @@ impl<'a, C: Corpus> View<'a, C> {
         }
 
         // The answer is already computed, and must not fail for its explanation.
-        let Some(vocabulary) = self.vocabulary.clone().or_else(|| vocabulary(self.corpus).ok()) else {
+        let corpus = &self.corpus.grouped();
+        let Some(vocabulary) = self.vocabulary.clone().or_else(|| vocabulary(corpus).ok()) else {
             self.warn(
                 "the matched words are not listed, because no word list could be made of these texts"
                     .to_owned(),
             );
             return Ok(Vec::new());
         };
-        let searches = matches::find(self.corpus, &self.syntax, patterns, &vocabulary)?;
+        let searches = matches::find(corpus, &self.syntax, patterns, &vocabulary)?;
         for warning in searches.iter().filter_map(Matches::warning) {
             self.warn(warning);
         }
 
         let neighbours: Vec<&str> = patterns.iter().copied().filter_map(Syntax::neighbour).collect();
         if !neighbours.is_empty() {
-            let found = matches::find(self.corpus, &self.syntax, &neighbours, &vocabulary)?;
+            let found = matches::find(corpus, &self.syntax, &neighbours, &vocabulary)?;
             for warning in found.iter().filter_map(Matches::warning) {
                 self.warn(format!("after NEAR, {warning}"));
             }
@@ -122,8 +111,8 @@ impl<'a, C: Corpus> View<'a, C> {
         Ok(searches)
     }
 
-    fn undivided(&self) -> Option<&C> {
-        self.division.is_none().then_some(self.corpus)
+    fn undivided(&self) -> Option<&Flat<'a, C>> {
+        Some(&self.corpus).filter(|_| self.division.is_none())
     }
 }
 
@@ -157,7 +146,7 @@ impl<C: Corpus> Corpus for View<'_, C> {
     ) -> Result<Vec<(Text, T)>, C::Error> {
         let Some(division) = &self.division else { return self.corpus.scan(scan, begin, add, end) };
         let results = Mutex::new(Vec::new());
-        let texts = division.scan(self.corpus, scan, &|warning| self.warn(warning), &|segments| {
+        let texts = division.scan(&self.corpus, scan, &|warning| self.warn(warning), &|segments| {
             let state = begin(None);
             for segment in segments {
                 add(&state, &segment?)?;
@@ -227,5 +216,17 @@ impl<C: Corpus> Corpus for View<'_, C> {
 
     fn cache_size(&self, text: usize, words: u64) {
         self.undivided().inspect(|corpus| corpus.cache_size(text, words));
+    }
+
+    fn rows(&self) -> Option<&Rows> {
+        self.corpus.rows()
+    }
+
+    fn surveys_rows(&self) -> bool {
+        self.corpus.surveys_rows()
+    }
+
+    fn read_groups(&self, groups: &[usize], read: GroupReader<'_>) -> Result<(), C::Error> {
+        self.corpus.read_groups(groups, read)
     }
 }

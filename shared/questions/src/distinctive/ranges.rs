@@ -4,8 +4,9 @@
 
 use super::{Distinctive, KeywordList, KeywordView, report};
 use crate::report::{Block, counted};
-use crate::{Answer, Budget, Corpus, Error, Options, Question, Text};
-use measures::Keyword;
+use crate::row_groups::{self, ClassKeyword, Item, Items, Task};
+use crate::{Answer, Budget, Corpus, Error, Options, Question};
+use measures::{Comparison, Keyword, Part};
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Sheet};
 use words::{Mode, Table, WordMap};
@@ -92,6 +93,10 @@ impl Question for WithRanges {
         self.question.check(mode)
     }
 
+    fn takes_rows(&self) -> bool {
+        self.question.takes_rows()
+    }
+
     fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<RangedKeywords, C::Error> {
         self.question.with_ranges(corpus, options)
     }
@@ -117,41 +122,90 @@ impl Answer for RangedKeywords {
 #[derive(Clone, Default)]
 pub struct TextRange {
     pub texts: u64,
-    pub due_to: Option<String>,
+    /// The index of a text.
+    pub due_to: Option<usize>,
 }
 
-/// The range of each keyword among the texts of its group.
+pub struct Ranged {
+    /// The number of its group.
+    pub class: u32,
+    pub keyword: Keyword<String>,
+    pub range: TextRange,
+}
+
+/// The texts with these indexes that are not rows, each with its index and its table.
+pub fn texts_among<'a>(items: &Items<'_>, indexes: &[usize], tables: &'a [Table]) -> Vec<(usize, &'a Table)> {
+    let with_table = |index: &usize| match items.item(*index) {
+        Item::Text(text) => Some((*index, &tables[text])),
+        Item::Row(_) => None,
+    };
+    indexes.iter().filter_map(with_table).collect()
+}
+
+/// Whether a keyword would hardly set its group apart without this text.
+pub fn is_due_to(all: &Comparison, text: Part) -> bool {
+    let rate = |count: u64, words: u64| count as f64 / words.max(1) as f64;
+    let elsewhere = rate(all.there, all.words_there);
+    let in_the_rest = rate(all.here.saturating_sub(text.hits), all.words_here.saturating_sub(text.words));
+    in_the_rest - elsewhere < EXCESS_SHARE_MIN * (rate(all.here, all.words_here) - elsewhere)
+}
+
+/// The range of each keyword among some `texts` of its group, which has `size` in all.
 pub fn of(
     keywords: &[Keyword<String>],
-    texts: &[&(Text, Table)],
+    texts: &[(usize, &Table)],
+    size: usize,
     budget: &dyn Budget,
 ) -> Result<Vec<TextRange>, Error> {
-    if texts.len() == 1 {
-        return Ok(vec![TextRange { texts: 1, due_to: None }; keywords.len()]);
+    if size == 1 {
+        return Ok(vec![TextRange { texts: texts.len() as u64, due_to: None }; keywords.len()]);
     }
     let mut numbers = WordMap::default();
     for (keyword, number) in keywords.iter().zip(1..) {
         numbers.add(keyword.word.as_bytes(), number);
     }
 
-    let rate = |count: u64, words: u64| count as f64 / words.max(1) as f64;
     let mut ranges = vec![TextRange::default(); keywords.len()];
-    for (text, table) in texts {
+    for (index, table) in texts {
         budget.checkpoint()?;
         let mut entries = table.entries();
         while let Some(entry) = entries.next_entry() {
             let Some(at) = (numbers.count(entry.word) as usize).checked_sub(1) else { continue };
             ranges[at].texts += 1;
-
-            let all = &keywords[at].comparison;
-            let elsewhere = rate(all.there, all.words_there);
-            let in_the_rest = rate(all.here - entry.count, all.words_here - table.totals().total);
-            if in_the_rest - elsewhere < EXCESS_SHARE_MIN * (rate(all.here, all.words_here) - elsewhere) {
-                ranges[at].due_to = Some(text.name.clone());
+            if is_due_to(&keywords[at].comparison, Part { words: table.totals().total, hits: entry.count }) {
+                ranges[at].due_to = Some(*index);
             }
         }
     }
     Ok(ranges)
+}
+
+/// Adds the rows of tables to the ranges.
+pub fn add_rows<C: Corpus>(corpus: &C, classes: &[u32], found: &mut [Ranged]) -> Result<(), C::Error> {
+    if corpus.rows().is_none() || found.is_empty() {
+        return Ok(());
+    }
+
+    let forms = corpus.syntax().groups;
+    let mut words = Vec::new();
+    let mut keywords = Vec::new();
+    for (Ranged { class, keyword, .. }, number) in found.iter().zip(0..) {
+        let word = keyword.word.as_bytes();
+        match &forms {
+            Some(forms) => words.extend(forms.members(word).map(|(form, _)| (form.clone(), number))),
+            None => words.push((word.to_vec(), number)),
+        }
+        let Comparison { here, there, words_here, words_there } = keyword.comparison;
+        let [here, there] = [(here, words_here), (there, words_there)].map(|(hits, words)| Part { words, hits });
+        keywords.push(ClassKeyword { class: *class, here, there });
+    }
+
+    let findings = row_groups::run(corpus, &Task::Ranges { words, keywords }, Some(classes))?;
+    for (Ranged { range, .. }, of_rows) in found.iter_mut().zip(findings.ranges) {
+        range.texts += of_rows.rows;
+        range.due_to = range.due_to.max(of_rows.due_to.map(|index| index as usize));
+    }
+    Ok(())
 }
 
 pub fn warning(keywords: &[RangedKeyword]) -> Option<String> {

@@ -2,9 +2,12 @@
 
 use super::{group, number_of};
 use crate::report::counted;
+use crate::row_groups::{Item, Rows};
 use crate::{Corpus, Error, ErrorKind};
+use rows::Column;
 use std::collections::BTreeMap;
 use texts::dates::{DateOrder, DateTally, Interval, Period, Spelling};
+use texts::internal::tally_dates;
 
 /// More would be mostly empty, as after a mistyped year.
 const PERIODS_MAX: usize = 20_000;
@@ -60,14 +63,23 @@ pub fn spelling_of(selected: &DateTally, all: &dyn Fn() -> DateTally) -> Spellin
     if all.are_dates() && all.spelling().rival().is_none() { all.spelling() } else { own }
 }
 
+/// Everything is worked out once for each different value. A *code* is the number of one.
 pub struct Field {
-    /// Of each text. With a period, it is the name of that.
-    values: Vec<Option<String>>,
-    /// Of each text, if it is a field of dates.
+    /// Of each text.
+    codes: Vec<u32>,
+    /// By code, in the order of the first text that has each.
+    values: Vec<Value>,
+    /// By code, if it is a field of dates.
     dates: Option<Vec<Option<Interval>>>,
     period: Option<Period>,
     /// From the first date to the last.
     periods: Vec<Interval>,
+}
+
+struct Value {
+    /// `None` stands for the texts without the field.
+    written: Option<String>,
+    texts: usize,
 }
 
 impl Field {
@@ -85,47 +97,76 @@ impl Field {
                 .into());
         }
 
-        let everywhere =
-            || DateTally::of(&mut corpus.values_everywhere(name.name).iter().map(String::as_str));
-        Ok(Field::new(name, corpus.field(name.name)?, &everywhere, &|warning| corpus.warn(warning))?)
+        let everywhere = || {
+            let of_texts = corpus.values_everywhere(name.name);
+            let of_rows = corpus.rows().and_then(|rows| rows.list.column(name.name)).unwrap_or_default();
+            tally_dates(&mut of_texts.iter().map(|value| (value.as_str(), 1)).chain(of_rows.frequencies()))
+        };
+        let field = Field::of(name.name, &corpus.field(name.name)?, corpus.rows());
+        Ok(field.typed(name, &everywhere, &|warning| corpus.warn(warning))?)
     }
 
+    #[cfg(test)]
     pub fn plain(values: Vec<Option<String>>) -> Field {
-        Field { values, dates: None, period: None, periods: Vec::new() }
+        Field::of("", &values, None)
     }
 
-    fn new(
+    /// `of_texts` has the value of each text that is not a row.
+    fn of(name: &str, of_texts: &[Option<String>], rows: Option<&Rows>) -> Field {
+        let of_texts = Column::of(of_texts.iter().map(Option::as_deref));
+        let of_rows = rows.and_then(|rows| rows.list.column(name)).unwrap_or_default();
+        let columns = [&of_texts, &*of_rows];
+
+        let mut field = Field { codes: Vec::new(), values: Vec::new(), dates: None, period: None, periods: Vec::new() };
+        let mut known = columns.map(|column| vec![None; column.values.len() + 1]);
+        let mut add = |item: Item| {
+            let (side, at) = match item {
+                Item::Text(text) => (0, text),
+                Item::Row(slot) => (1, slot as usize),
+            };
+            let code = *known[side][columns[side].code(at) as usize].get_or_insert_with(|| {
+                field.values.push(Value { written: columns[side].get(at).map(str::to_owned), texts: 0 });
+                field.values.len() as u32 - 1
+            });
+            field.values[code as usize].texts += 1;
+            field.codes.push(code);
+        };
+        match rows {
+            Some(rows) => rows.items().for_each(add),
+            None => (0..of_texts.codes.len()).map(Item::Text).for_each(&mut add),
+        }
+        field
+    }
+
+    /// Reads its values as dates, if they are such.
+    fn typed(
+        self,
         FieldName { name, order, period }: FieldName<'_>,
-        values: Vec<Option<String>>,
         everywhere: &dyn Fn() -> DateTally,
         warn: &dyn Fn(String),
     ) -> Result<Field, Error> {
-        let given = || values.iter().flatten().map(String::as_str);
-        let tally = DateTally::of(&mut given());
+        let values = &self.values;
+        let given = || values.iter().filter_map(|value| Some((value.written.as_deref()?, value.texts)));
+        let tally = tally_dates(&mut given());
         if !tally.are_dates() && order.is_none() && period.is_none() {
-            return Ok(Field::plain(values));
+            return Ok(self);
         }
 
         let spelling = order.map_or_else(|| spelling_of(&tally, everywhere), Spelling::from);
-        if let Some(warning) = given().find_map(|value| ambiguity(name, value, spelling)) {
+        if let Some(warning) = given().find_map(|(value, _)| ambiguity(name, value, spelling)) {
             warn(warning);
         }
         let read = |value: &str| {
             let date = if order.is_some() { spelling.order.read(value) } else { spelling.read(value) }?;
             period.map_or(Some(date), |period| period.around(date))
         };
-        let dates: Vec<_> = values.iter().map(|value| read(value.as_ref()?)).collect();
+        let dates: Vec<_> = values.iter().map(|value| read(value.written.as_ref()?)).collect();
 
-        let unread: Vec<&String> = values
-            .iter()
-            .zip(&dates)
-            .filter_map(|(value, date)| value.as_ref().filter(|_| date.is_none()))
-            .collect();
-        if let Some(example) = unread.first() {
-            let fault = format!(
-                "{} of {name} could not be placed in time, such as “{example}”",
-                counted(unread.len() as u64, "value")
-            );
+        let unread = values.iter().zip(&dates).filter(|(_, date)| date.is_none());
+        let unread: Vec<_> = unread.filter_map(|(value, _)| Some((value.written.as_ref()?, value.texts as u64))).collect();
+        if let Some((example, _)) = unread.first() {
+            let number = counted(unread.iter().map(|(_, texts)| texts).sum(), "value");
+            let fault = format!("{number} of {name} could not be placed in time, such as “{example}”");
             if dates.iter().all(Option::is_none) {
                 return Err(ErrorKind::Invalid.error(
                     fault,
@@ -135,23 +176,24 @@ impl Field {
             warn(fault);
         }
 
-        if let Some(warning) = stray(name, &values, &dates) {
+        if let Some(warning) = stray(name, values, &dates) {
             warn(warning);
         }
 
-        let Some(period) = period else { return Ok(Field { dates: Some(dates), ..Field::plain(values) }) };
+        let Some(period) = period else { return Ok(Field { dates: Some(dates), ..self }) };
         let mut periods = all_periods(period, &dates);
         if periods.len() > PERIODS_MAX {
             warn("periods without texts are left out, because there are too many".to_owned());
             periods.clear();
         }
-        let values = dates.iter().map(|date| date.map(|date| period.label(date))).collect();
-        Ok(Field { values, dates: Some(dates), period: Some(period), periods })
+        Ok(Field { dates: Some(dates), period: Some(period), periods, ..self })
     }
 
     /// Whether a text has a value. Among dates, nothing else has a place on an axis.
+    #[inline]
     pub fn places(&self, text: usize) -> bool {
-        self.dates.as_ref().map_or(self.values[text].is_some(), |dates| dates[text].is_some())
+        let code = self.codes[text] as usize;
+        self.dates.as_ref().map_or_else(|| self.values[code].written.is_some(), |dates| dates[code].is_some())
     }
 
     /// Whether this is a value that others follow or precede.
@@ -167,29 +209,37 @@ impl Field {
         self.period.is_some()
     }
 
-    /// Groups all texts by their values, in order. A period may have no texts, and texts without a value come last.
-    pub fn group<'a, T>(&self, texts: &'a [T]) -> Vec<(Option<String>, Vec<&'a T>)> {
-        let groups = self.indexes().into_iter();
-        groups.map(|(name, indexes)| (name, indexes.into_iter().map(|at| &texts[at]).collect())).collect()
+    /// Groups the indexes of all texts by their values, in order. A period may have no texts, and texts without a value come last.
+    pub fn indexes(&self) -> Vec<(Option<String>, Vec<usize>)> {
+        let mut group_of = vec![0; self.values.len()];
+        let mut groups = Vec::new();
+        for (name, codes) in self.groups_of_codes() {
+            codes.iter().for_each(|code| group_of[*code] = groups.len());
+            groups.push((name, Vec::with_capacity(codes.iter().map(|code| self.values[*code].texts).sum())));
+        }
+        for (text, code) in self.codes.iter().enumerate() {
+            groups[group_of[*code as usize]].1.push(text);
+        }
+        groups
     }
 
-    /// The same, with the indexes of the texts.
-    pub fn indexes(&self) -> Vec<(Option<String>, Vec<usize>)> {
-        let empty = |date: &Interval| (*date, (self.period.map(|period| period.label(*date)), Vec::new()));
-        let mut dated: BTreeMap<_, _> = self.periods.iter().map(empty).collect();
+    fn groups_of_codes(&self) -> Vec<(Option<String>, Vec<usize>)> {
+        let name = |code: usize, date: Option<Interval>| match self.period {
+            Some(period) => date.map(|date| period.label(date)),
+            None => self.values[code].written.clone(),
+        };
+        let mut dated: BTreeMap<_, _> = self.periods.iter().map(|date| (*date, (name(0, Some(*date)), Vec::new()))).collect();
         let mut others = Vec::new();
-        for (at, value) in self.values.iter().enumerate() {
-            match self.dates.as_ref().and_then(|dates| dates[at]) {
-                Some(date) => dated.entry(date).or_insert_with(|| (value.clone(), Vec::new())).1.push(at),
-                None => others.push(at),
+        for code in 0..self.values.len() {
+            match self.dates.as_ref().and_then(|dates| dates[code]) {
+                Some(date) => dated.entry(date).or_insert_with(|| (name(code, Some(date)), Vec::new())).1.push(code),
+                None => others.push(code),
             }
         }
 
-        let others = group(&others, others.iter().map(|at| self.values[*at].clone()).collect());
-        dated
-            .into_values()
-            .chain(others.into_iter().map(|(name, texts)| (name, texts.into_iter().copied().collect())))
-            .collect()
+        let others = group(&others, others.iter().map(|code| name(*code, None)).collect());
+        let others = others.into_iter().map(|(name, codes)| (name, codes.into_iter().copied().collect()));
+        dated.into_values().chain(others).collect()
     }
 }
 
@@ -201,17 +251,18 @@ fn all_periods(period: Period, dates: &[Option<Interval>]) -> Vec<Interval> {
 }
 
 /// Finds a mistyped year, or one of two digits in the wrong century. It lies beyond a long gap, and is rare or in the future.
-fn stray(name: &str, values: &[Option<String>], dates: &[Option<Interval>]) -> Option<String> {
-    let mut dated: Vec<_> =
-        dates.iter().zip(values).filter_map(|(date, value)| date.zip(value.as_ref())).collect();
+fn stray(name: &str, values: &[Value], dates: &[Option<Interval>]) -> Option<String> {
+    let dated = dates.iter().zip(values).filter_map(|(date, value)| Some(((*date)?, value.written.as_ref()?, value.texts)));
+    let mut dated: Vec<_> = dated.collect();
     dated.sort_unstable();
 
     let gap = |at: &usize| dated[*at].0.start - dated[at - 1].0.start;
     let at = (1..dated.len()).max_by_key(gap).filter(|at| gap(at) > STRAY_GAP_SECONDS)?;
-    let is_rare = STRAY_RATIO * at.min(dated.len() - at) <= dated.len();
+    let [before, after] = [&dated[..at], &dated[at..]].map(|side| side.iter().map(|(.., texts)| texts).sum::<usize>());
+    let is_rare = STRAY_RATIO * before.min(after) <= before + after;
     let is_future = Period::Year.label(dated[at].0).as_str() >= FUTURE_YEAR;
 
-    let (date, value) = if is_future || 2 * at > dated.len() { dated[at] } else { dated[at - 1] };
+    let (date, value, _) = if is_future || before > after { dated[at] } else { dated[at - 1] };
     let year = Period::Year.label(date);
     (is_rare || is_future).then(|| format!("the {name} “{value}” is taken for {year}, far from the others"))
 }

@@ -20,10 +20,12 @@ impl PhraseCounts {
     /// `None` if there are too many.
     pub(super) fn of<C: Corpus>(corpus: &C, query: PortableQuery) -> Result<Option<Vec<Counted>>, C::Error> {
         let scan = Scan::new(query.parse(corpus.mode())?, 0, 0);
-        let all = match (Search { queries: vec![query], aim: Aim::Phrases }).run(corpus, (0, 0))? {
+        let search = Search { queries: vec![query], aim: Aim::Phrases };
+        let mut all = match search.run(corpus, (0, 0))? {
             Some(found) => found.phrases,
             None => PhraseCounts::scan(corpus, &scan)?,
         };
+        all.join(search.in_rows(corpus)?.phrases);
         Ok((!all.are_too_many()).then(|| all.0.into_iter().collect()))
     }
 

@@ -1,5 +1,6 @@
 //! Parses and evaluates conditions on fields, such as `author=Jane Austen & year<1815`.
 
+use super::RoomFields;
 use super::span::Span;
 use crate::fields::{FieldName, normalised, number_of, spelling_of, value_of};
 use crate::{Error, ErrorKind};
@@ -7,8 +8,12 @@ use search::collation::compare_names;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use texts::dates::{DateOrder, DateTally, Interval, Spelling};
+use texts::internal::tally_dates;
 
-type Fields = BTreeMap<String, String>;
+pub(super) type Fields = BTreeMap<String, String>;
+
+/// A value of a field, or the lack of one, with the number of texts that it stands for.
+pub(super) type Value<'a> = (Option<&'a str>, usize);
 
 /// The first characters of the operators.
 const SIGNS: [char; 4] = ['=', '!', '<', '>'];
@@ -73,21 +78,33 @@ impl Condition {
 
     /// The field that it compares, given the fields of all texts.
     pub fn field(&self, all: &[&Fields]) -> FieldName<'_> {
-        FieldName::parse(&self.name, &|name| all.iter().any(|fields| value_of(fields, name).is_some()))
+        self.field_in(RoomFields { texts: all, rows: None })
+    }
+
+    pub(super) fn field_in(&self, all: RoomFields<'_>) -> FieldName<'_> {
+        FieldName::parse(&self.name, &|name| all.has(name))
     }
 
     /// Says for each of some texts whether it meets the condition. Fails if that depends on a guess about dates.
     pub fn test(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
+        let name = self.field(all).name;
+        let values: Vec<Value<'_>> = texts.iter().map(|fields| (value_of(fields, name).map(String::as_str), 1)).collect();
+        self.test_values(&values, RoomFields { texts: all, rows: None })
+    }
+
+    /// The same for each of some values of its field.
+    pub(super) fn test_values(&self, values: &[Value<'_>], all: RoomFields<'_>) -> Result<Vec<bool>, Error> {
+        let field = self.field_in(all);
         if !self.has_alternatives(all) {
-            return self.test_value(texts, all);
+            return self.test_value(field, values, all);
         }
 
         // `=` needs one of the values, and `!=` none of them.
         let is_negated = self.sign == "!=";
-        let mut met = vec![is_negated; texts.len()];
+        let mut met = vec![is_negated; values.len()];
         for value in self.value.split(OR) {
             let one = Condition { name: self.name.clone(), value: normalised(value), ..*self };
-            for (all_so_far, is_met) in met.iter_mut().zip(one.test_value(texts, all)?) {
+            for (all_so_far, is_met) in met.iter_mut().zip(one.test_value(field, values, all)?) {
                 *all_so_far = if is_negated { *all_so_far && is_met } else { *all_so_far || is_met };
             }
         }
@@ -95,31 +112,24 @@ impl Condition {
     }
 
     /// Whether it has several values, as in `rating=1|2`. A bar in a text's own value stays a bar.
-    fn has_alternatives(&self, all: &[&Fields]) -> bool {
+    fn has_alternatives(&self, all: RoomFields<'_>) -> bool {
         if !self.sign.ends_with('=') || self.sign.starts_with(['<', '>']) || !self.value.contains(OR) {
             return false;
         }
-        let name = self.field(all).name;
         let whole = self.value.to_lowercase();
-        !all.iter()
-            .filter_map(|fields| value_of(fields, name))
-            .any(|value| normalised(value).to_lowercase() == whole)
+        !all.has_value(self.field_in(all).name, &|value| normalised(value).to_lowercase() == whole)
     }
 
     /// Whether its alternatives could just as well be one value, because other values of the field have a bar.
-    pub(crate) fn guesses_alternatives(&self, all: &[&Fields]) -> bool {
-        let name = self.field(all).name;
-        let mut values = all.iter().filter_map(|fields| value_of(fields, name));
-        self.sign == "=" && self.has_alternatives(all) && values.any(|value| value.contains(OR))
+    pub(crate) fn guesses_alternatives(&self, all: RoomFields<'_>) -> bool {
+        self.sign == "=" && self.has_alternatives(all) && all.has_value(self.field_in(all).name, &|value| value.contains(OR))
     }
 
-    fn test_value(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
-        let FieldName { name, order, period } = self.field(all);
-        let tally = |texts: &[&Fields]| {
-            DateTally::of(&mut texts.iter().filter_map(|it| Some(value_of(it, name)?.as_str())))
-        };
+    fn test_value(&self, field: FieldName<'_>, values: &[Value<'_>], all: RoomFields<'_>) -> Result<Vec<bool>, Error> {
+        let FieldName { name, order, period } = field;
+        let given = || values.iter().filter_map(|(value, times)| Some(((*value)?, *times)));
         let outcome = |dates: Option<(Spelling, Interval)>| -> Vec<bool> {
-            let holds = |value: &String| match dates
+            let holds = |value: &str| match dates
                 .and_then(|(spelling, bound)| Some((spelling.read(value)?, bound)))
             {
                 Some((date, bound)) if period.is_some() => {
@@ -135,10 +145,10 @@ impl Condition {
                 }
                 None => self.holds(value),
             };
-            texts.iter().map(|fields| value_of(fields, name).map_or(self.sign == "!=", holds)).collect()
+            values.iter().map(|(value, _)| value.map_or(self.sign == "!=", holds)).collect()
         };
 
-        let own = tally(texts);
+        let own = tally_dates(&mut given());
         let bound = DateTally::of(&mut [self.value.as_str()].into_iter());
         let is_range = self.sign.starts_with(['<', '>']);
         let names_a_date = is_range && bound.are_dates() && self.value.parse::<f64>().is_err();
@@ -148,11 +158,11 @@ impl Condition {
         }
 
         // The bound is spelt like the field, unless the field says nothing about the order, as ISO dates do.
-        let mut spelling = order.map_or_else(|| spelling_of(&own, &|| tally(all)), Spelling::from);
-        let has_order = |value: &String| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
+        let mut spelling = order.map_or_else(|| spelling_of(&own, &|| all.with_values(name, |values| tally_dates(values))), Spelling::from);
+        let has_order = |(value, _): (&str, usize)| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
         if order.is_none()
             && spelling == DateTally::default().spelling()
-            && !texts.iter().filter_map(|it| value_of(it, name)).any(has_order)
+            && !given().any(has_order)
         {
             spelling = bound.spelling();
         }
@@ -238,9 +248,9 @@ mod tests {
         let texts: Vec<Fields> = ["a|b", "a"].map(|value| [("tags".into(), value.into())].into()).into();
         let texts: Vec<&Fields> = texts.iter().collect();
         assert_eq!(Condition::read("tags=A|b").unwrap().test(&texts, &texts).unwrap(), [true, false]);
-        assert!(!Condition::read("tags=a|b").unwrap().guesses_alternatives(&texts));
-        assert!(Condition::read("tags=a|c").unwrap().guesses_alternatives(&texts));
-        assert!(!Condition::read("tags=a|c").unwrap().guesses_alternatives(&texts[1..]));
+        assert!(!Condition::read("tags=a|b").unwrap().guesses_alternatives(RoomFields { texts: &texts, rows: None }));
+        assert!(Condition::read("tags=a|c").unwrap().guesses_alternatives(RoomFields { texts: &texts, rows: None }));
+        assert!(!Condition::read("tags=a|c").unwrap().guesses_alternatives(RoomFields { texts: &texts[1..], rows: None }));
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use super::{Holder, Probe, Run, decode, invalid};
 use crate::corpus::WORD_BYTES;
 use crate::matches::PhraseCounts;
+use crate::row_groups::{self, Task};
 use crate::syntax::PortableQuery;
 use crate::{Budget, Corpus, Error};
 use search::{
@@ -50,7 +51,30 @@ pub(crate) struct Found {
     margins: Vec<(usize, Margin)>,
 }
 
+impl Found {
+    pub fn absorb(&mut self, aim: &Aim, other: Found) {
+        let Found { lines, collocates, positions, hits, phrases, mut margins } = other;
+        if let Aim::Lines(request) = aim {
+            self.lines.join(lines, request);
+        }
+        self.phrases.join(phrases);
+        self.collocates.join(collocates);
+        for (text, more) in positions {
+            self.positions.entry(text).or_default().join(more);
+        }
+        for (cell, more) in hits {
+            *self.hits.entry(cell).or_default() += more;
+        }
+        self.margins.append(&mut margins);
+    }
+}
+
 impl Search {
+    /// Searches the rows of tables, which [`Search::run`] and scans leave out.
+    pub fn in_rows<C: Corpus>(&self, corpus: &C) -> Result<Found, C::Error> {
+        Ok(row_groups::run(corpus, &Task::Search(self.clone()), None)?.found)
+    }
+
     /// Returns `None` if the corpus has to be scanned instead. `start` is as in a [`Scan`](crate::Scan).
     pub fn run<C: Corpus>(&self, corpus: &C, start: (usize, u64)) -> Result<Option<Found>, C::Error> {
         let Some(texts) = corpus.texts() else { return Ok(None) };
@@ -105,8 +129,7 @@ impl Search {
 
         let mut found = Found::default();
         for (index, run) in runs.iter().enumerate() {
-            let is_whole_text = run.bytes.start == 0 && run.is_last;
-            if is_whole_text
+            if run.whole_text().is_some()
                 && run.bytes.end > SKIPPED_BYTES_MIN
                 && needed.are_missing(mode, holder, index)?
             {
@@ -168,20 +191,8 @@ impl Search {
         budget: &dyn Budget,
     ) -> Option<()> {
         for bytes in findings {
-            let Found { lines, collocates, positions, hits, phrases, mut margins } = decode(bytes)?;
-            if let Aim::Lines(request) = &self.aim {
-                all.lines.join(lines, request);
-            }
-            all.phrases.join(phrases);
-            all.collocates.join(collocates);
+            all.absorb(&self.aim, decode(bytes)?);
             budget.reserve(all.collocates.entries() * WORD_BYTES).ok()?;
-            for (text, more) in positions {
-                all.positions.entry(text).or_default().join(more);
-            }
-            for (cell, more) in hits {
-                *all.hits.entry(cell).or_default() += more;
-            }
-            all.margins.append(&mut margins);
         }
 
         let mut margins = std::mem::take(&mut all.margins);

@@ -14,6 +14,10 @@ pub const SIGNIFICANCE: f64 = 0.05;
 const PERMUTATIONS: usize = 399;
 const SEED: u64 = 1;
 
+/// More texts are shuffled only once, and then dealt out in [`Pieces`].
+const SHUFFLED_TEXTS_MAX: usize = 10_000;
+const PIECES: usize = 4096;
+
 /// With fewer steps, a rise says no more than a peak, and a run of steps no more than one.
 const TREND_STEPS_MIN: usize = 3;
 const RUN_STEPS_MIN: usize = 6;
@@ -39,7 +43,7 @@ pub enum Effect {
 pub fn test(samples: &[Sample<'_>], is_ordered: bool, budget: &dyn Budget) -> Result<Option<Effect>, Error> {
     let design = Design::new(samples, is_ordered);
     let mut scores = scores(&samples.iter().flat_map(|sample| &sample.texts).copied().collect::<Vec<_>>());
-    let observed = design.measure(&scores);
+    let observed = design.measure(design.sums(&scores));
 
     // A trend and a peak share the level. The observed labels count as one of the permutations.
     let claims = if design.has_trend { 2.0 } else { 1.0 };
@@ -49,12 +53,17 @@ pub fn test(samples: &[Sample<'_>], is_ordered: bool, budget: &dyn Budget) -> Re
     // Sorted, the result does not depend on the order of a step's texts.
     scores.sort_by(f64::total_cmp);
     let mut rng = Rng::from_u64(SEED);
+    let mut pieces = (scores.len() > SHUFFLED_TEXTS_MAX).then(|| Pieces::new(&mut scores, &mut rng));
     let mut trend_rivals = 0;
     let mut peak_rivals = 0;
     for _ in 0..PERMUTATIONS {
         budget.checkpoint()?;
-        rng.shuffle(&mut scores);
-        let shuffled = design.measure(&scores);
+        let shuffled = if let Some(pieces) = &mut pieces {
+            design.measure(pieces.deal(&design.starts, &mut rng).into_iter())
+        } else {
+            rng.shuffle(&mut scores);
+            design.measure(design.sums(&scores))
+        };
         trend_rivals += is_rival(shuffled.trend.abs(), observed.trend.abs());
         peak_rivals += is_rival(shuffled.peak, observed.peak);
         if trend_rivals.min(peak_rivals) > rivals_max {
@@ -92,13 +101,62 @@ fn scores(texts: &[Part]) -> Vec<f64> {
 
     // One burst would be the peak of every permutation, and hide what the other texts agree on.
     let mut ranked: Vec<f64> = texts.iter().map(score).collect();
-    ranked.sort_by(|one, other| other.total_cmp(one));
     let outliers = texts.iter().filter(|text| text.hits > 0).count().div_ceil(OUTLIER_RATIO);
-    let ceiling = ranked[outliers.min(texts.len() - 1)];
+    let (_, &mut ceiling, _) = ranked.select_nth_unstable_by(outliers.min(texts.len() - 1), |one, other| other.total_cmp(one));
 
-    let capped = || texts.iter().map(|text| score(text).min(ceiling));
-    let mean = capped().sum::<f64>() / texts.len() as f64;
-    capped().map(|score| score - mean).collect()
+    let mut scores = ranked;
+    scores.iter_mut().zip(texts).for_each(|(capped, text)| *capped = score(text).min(ceiling));
+    let mean = scores.iter().sum::<f64>() / texts.len() as f64;
+    scores.iter_mut().for_each(|score| *score -= mean);
+    scores
+}
+
+/// Shuffled scores, cut into pieces. Any order of those is again a random permutation, and takes a time that does not grow with the texts.
+struct Pieces {
+    /// The sum of the scores before each, and at last of all.
+    before: Vec<f64>,
+    pieces: Vec<Range<usize>>,
+}
+
+impl Pieces {
+    fn new(scores: &mut [f64], rng: &mut Rng) -> Pieces {
+        rng.shuffle(scores);
+        let mut sum = 0.0;
+        let mut before = vec![sum];
+        before.extend(scores.iter().map(|score| {
+            sum += score;
+            sum
+        }));
+
+        let start = |piece: usize| (piece as u64 * scores.len() as u64 / PIECES as u64) as usize;
+        Pieces { before, pieces: (0..PIECES).map(|piece| start(piece)..start(piece + 1)).collect() }
+    }
+
+    /// The sum of each step's scores in a new order.
+    fn deal(&mut self, starts: &[usize], rng: &mut Rng) -> Vec<f64> {
+        for last in (1..PIECES).rev() {
+            self.pieces.swap(last, rng.below(last as u64 + 1) as usize);
+        }
+        let mut pieces = self.pieces.iter().cloned();
+        let mut rest = 0..0;
+
+        let mut sums = Vec::with_capacity(starts.len());
+        for step in starts.windows(2) {
+            let mut missing = step[1] - step[0];
+            let mut sum = 0.0;
+            while missing > 0 {
+                if rest.is_empty() {
+                    rest = pieces.next().expect("the steps have as many texts as the pieces");
+                }
+                let taken = missing.min(rest.len());
+                sum += self.before[rest.start + taken] - self.before[rest.start];
+                rest.start += taken;
+                missing -= taken;
+            }
+            sums.push(sum);
+        }
+        sums
+    }
 }
 
 struct Design {
@@ -149,11 +207,15 @@ impl Design {
         Design { candidates: candidates.collect(), starts, has_trend, slope }
     }
 
-    fn measure(&self, scores: &[f64]) -> Statistics {
+    /// Of the scores of each step.
+    fn sums(&self, scores: &[f64]) -> impl Iterator<Item = f64> {
+        self.starts.windows(2).map(|step| scores[step[0]..step[1]].iter().sum())
+    }
+
+    fn measure(&self, sums: impl Iterator<Item = f64>) -> Statistics {
         let mut found = Statistics { trend: 0.0, peak: 0.0, steps: 0..0 };
         let mut before = vec![0.0; self.starts.len()];
-        for (step, weight) in self.slope.iter().enumerate() {
-            let own: f64 = scores[self.starts[step]..self.starts[step + 1]].iter().sum();
+        for (step, (weight, own)) in self.slope.iter().zip(sums).enumerate() {
             before[step + 1] = before[step] + own;
             found.trend += own * weight;
         }

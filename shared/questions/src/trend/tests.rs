@@ -1,6 +1,6 @@
 use super::*;
 use crate::budget::Unlimited;
-use crate::corpus::Searched;
+use crate::row_groups::Items;
 use crate::testing::ask;
 use crate::{Analysis, Text};
 use base::rng::Rng;
@@ -12,12 +12,13 @@ fn trend(texts: &[(u64, u64)], parties: Option<usize>) -> TrendTable {
     let years = (0..texts.len()).map(|at| Some((1900 + at).to_string())).collect();
     let parties = parties
         .map(|parties| (0..texts.len()).map(|at| Some(["A", "B", "C"][at % parties].into())).collect());
-    let text =
-        |&(words, hits): &(u64, u64)| (Text::default(), Searched { hits: vec![hits], bytes: 0, words });
+    let all = Tally {
+        items: Items { texts: vec![Text::default(); texts.len()], rows: None },
+        words: texts.iter().map(|(words, _)| *words).collect(),
+        hits: vec![texts.iter().map(|(_, hits)| *hits).enumerate().collect()],
+    };
     let fields = [Some(Field::plain(years)), parties.map(Field::plain)];
-    question
-        .table(&Syntax::plain(Mode::Words), &texts.iter().map(text).collect::<Vec<_>>(), &fields, &Unlimited)
-        .unwrap()
+    question.table(&Syntax::plain(Mode::Words), &all, &fields, Layout::new(&all, &fields), &Unlimited).unwrap()
 }
 
 /// Texts of very different lengths, whose rates differ up to a hundredfold by chance.
@@ -82,4 +83,18 @@ fn rows_have_names_and_chapters_an_order() {
 fn a_broad_peak_is_named_as_a_period() {
     let texts: Vec<_> = (0..30).map(|at| (300, if (10..20).contains(&at) { 4 } else { 0 })).collect();
     assert_eq!(trend(&texts, None).headline, "“w” is more frequent from 1910 to 1919");
+}
+
+#[test]
+fn many_texts_are_tested_as_strictly_as_few() {
+    let mut rng = Rng::from_u64(1);
+    let mut is_claimed = |extra: u64| {
+        let mut month = |month: u64| (0..1000).map(|_| Part { words: 1, hits: u64::from(rng.below(1000) < 50 + extra * month) }).collect();
+        let samples: Vec<_> = (0..12).map(|at| Sample { name: "", texts: month(at) }).collect();
+        permutation::test(&samples, true, &Unlimited).unwrap().is_some()
+    };
+    // 10 are allowed, and their standard deviation is 3.
+    let claims = (0..200).filter(|_| is_claimed(0)).count();
+    assert!((2..=19).contains(&claims), "{claims}");
+    assert!((0..20).all(|_| is_claimed(4)));
 }

@@ -1,9 +1,7 @@
 //! The whole word list. It is kept in a compact form, and expanded one page at a time.
 
-use super::spread::{Kept, Spread};
+use super::spread::Spread;
 use super::{FrequencyList, Order, Selection};
-use crate::Error;
-use measures::Part;
 use words::{ByCount, Entry, Table};
 
 /// Small, so that the allocator reuses a page's memory instead of returning it to the system each time.
@@ -19,30 +17,27 @@ pub(super) struct AllWords {
     rows: ByCount,
 }
 
-impl AllWords {
-    /// `selection` must be of a first page.
-    pub fn of(table: Table, kept: Option<Kept>, selection: &Selection) -> Result<AllWords, Error> {
-        let for_each_shown = |each: &mut dyn FnMut(&[u8], u64)| {
-            let mut entries = table.entries();
-            while let Some(entry) = entries.next_entry() {
-                if entry.word.starts_with(&selection.prefix) && selection.shows(&entry) {
-                    each(entry.word, entry.count);
-                }
-            }
-        };
-        let totals = table.totals();
-        let mut spread = Spread::default();
-        match kept {
-            Some(kept) => {
-                for_each_shown(&mut |word, hits| spread.push(word, Part { words: totals.total, hits }));
-                kept.add_to(&mut spread)?;
-            }
-            None => spread.add_only_text(totals.total),
+pub fn for_each_shown(table: &Table, selection: &Selection, each: &mut dyn FnMut(&[u8], u64)) {
+    let mut entries = table.entries();
+    while let Some(entry) = entries.next_entry() {
+        if entry.word.starts_with(&selection.prefix) && selection.shows(&entry) {
+            each(entry.word, entry.count);
         }
+    }
+}
+
+impl AllWords {
+    /// `selection` must be of a first page. If there are several texts, `spread` has each word that it shows.
+    pub fn of(table: &Table, mut spread: Spread, selection: &Selection) -> AllWords {
+        let totals = table.totals();
+        if spread.texts <= 1 {
+            spread.words.clear();
+        }
+
         let mut rows = ByCount::new();
         let mut row = Vec::new();
         let mut dispersions = spread.words.iter();
-        for_each_shown(&mut |word, count| {
+        for_each_shown(table, selection, &mut |word, count| {
             row.clear();
             row.extend(word);
             if selection.order != Order::Count {
@@ -59,7 +54,7 @@ impl AllWords {
             });
         });
         let outline = FrequencyList::new(table.mode(), totals.total, spread.texts);
-        Ok(AllWords { outline, order: selection.order, unique: totals.unique, rows })
+        AllWords { outline, order: selection.order, unique: totals.unique, rows }
     }
 
     /// Calls `take` with the first page, which may be empty, and the others.

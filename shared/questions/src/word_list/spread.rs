@@ -1,6 +1,7 @@
 //! The range and dispersion of words. They need each text's counts, and the totals of all texts before those.
 
 use crate::corpus::{Spool, check_memory, count_each};
+use crate::row_groups::{self, Task};
 use crate::survey::Lookup;
 use crate::{Corpus, Error, ErrorKind, MergedCounts};
 use measures::{DispersionAccumulator, Part};
@@ -28,7 +29,36 @@ impl Spread {
         self.rows.add(word, self.words.len() as u64);
     }
 
-    /// Adds all texts from their word tables. `forms` is as for [`Spread::add_forms`]. Returns false, and adds nothing, if the corpus
+    /// Adds all texts and rows. `forms` is as for [`Spread::add_forms`].
+    pub fn add_all<C: Corpus>(&mut self, corpus: &C, mode: Mode, forms: Option<&WordMap>) -> Result<(), C::Error> {
+        let has_only_rows = corpus.rows().is_some_and(|rows| rows.other_texts() == 0);
+        let is_added = has_only_rows || self.look_up(corpus, mode, forms)?;
+        let own = std::mem::take(&mut self.rows);
+        let numbers = forms.unwrap_or(&own);
+        if !is_added {
+            let spread = Mutex::new(&mut *self);
+            count_each(corpus, mode, |counts, words| {
+                let counts = counts.unsorted();
+                spread.lock().add_forms(words, &counts, numbers);
+                Ok(())
+            })?;
+        }
+        if corpus.rows().is_none() {
+            return Ok(());
+        }
+
+        let mut words = Vec::new();
+        numbers.for_each(|word, number| words.push((word.to_vec(), number as u32 - 1)));
+        // Filling a map in another's order would crowd its first slots.
+        words.sort_unstable();
+        let task = Task::Spread { words, all: self.words.iter().map(DispersionAccumulator::all).collect() };
+        let findings = row_groups::run(corpus, &task, None)?;
+        self.texts += findings.texts;
+        self.words.iter_mut().zip(findings.spread).for_each(|(word, of_rows)| word.join(of_rows));
+        Ok(())
+    }
+
+    /// Adds the texts that are not rows, from their word tables. `forms` is as for [`Spread::add_forms`]. Returns false, and adds nothing, if the corpus
     /// has to be scanned instead.
     pub fn look_up<C: Corpus>(
         &mut self,

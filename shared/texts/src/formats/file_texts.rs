@@ -2,11 +2,12 @@
 
 use crate::lines::Lines;
 use crate::preview::{Annotations, Tables};
-use crate::records::{self, Findings, Name, OneText, Output, Records, Rows};
+use crate::records::{Groups, self, Findings, Name, OneText, Output, Records, Rows};
 use crate::structure::Structure;
 use crate::unpack::{Budget, LargeFilePermit};
 use crate::writer::{self, TextWriter};
 use crate::{DetectedEncoding, Kind, Metadata, Note, Reader, Refusal, Request, TextSink};
+use base::limits;
 use std::cell::Cell;
 use std::io::Read;
 
@@ -274,8 +275,14 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             (found.tables, found.sheets) = (tables.finish(&sheets), sheets);
             return Ok(Some(notes));
         }
-        if *by_row {
-            let mut rows = Rows::new(to);
+        if let Some(take) = request.take_group.filter(|_| *by_row) {
+            let mut groups = Groups::new(to, take);
+            let findings = run(&mut groups)?;
+            groups.finish(findings.notes)?;
+        } else if *by_row {
+            // A room stores these rows one by one. Without one, only memory limits them.
+            let rows_max = if request.memory_max.is_some() { limits::TABLE_ROWS_MAX } else { limits::TABLE_TEXTS_MAX };
+            let mut rows = Rows::new(to, rows_max);
             let read = run(&mut rows);
             rows.finish(read.map(|findings| findings.notes))?;
         } else {

@@ -6,7 +6,7 @@ use crate::api::Request;
 use crate::block::{BlockName, BlockRef};
 use crate::compute::partials::{PartialReader, Source as _};
 use crate::compute::{Blocks, ComputeError};
-use crate::state_machine::State;
+use crate::state_machine::StateMachine;
 use base::ids::{DocumentId, Hash};
 use base::limits;
 use bytes::Bytes;
@@ -56,8 +56,8 @@ impl TextRun {
     }
 
     /// Returns `None` if there are no such chunks.
-    pub(crate) fn resolve(&self, state: &State) -> Option<HeldRun> {
-        let all = &state.documents.get(&self.document)?.blocks;
+    pub(crate) fn resolve(&self, machine: &StateMachine) -> Option<HeldRun> {
+        let all = &machine.stored_text(self.document)?.blocks;
         let first = self.chunks.start as usize;
         let own =
             all.get(first..self.chunks.end as usize).filter(|own| own.len() <= limits::RUN_CHUNKS_MAX)?;

@@ -308,7 +308,8 @@ impl Blocks {
                     self.inventory.release_all_claims(Manifest::Document(*id));
                     self.gc.clear_cache(context);
                 }
-                Change::TextErased(_) => {
+                Change::TextErased(id) => {
+                    self.inventory.release_all_claims(Manifest::Document(*id));
                     self.gc.clear_cache(context);
                     self.gc.at_once(context.now);
                 }
@@ -316,6 +317,9 @@ impl Blocks {
                     // The upload may have brought back blocks that the text had lost.
                     self.has_come(context, Manifest::Document(*text));
                     self.inventory.release_all_claims(Manifest::Document(*upload));
+                    if upload == text {
+                        self.gc.soon(context.now);
+                    }
                 }
                 Change::JobForgotten(_) => self.gc.soon(context.now),
                 Change::ResultDeleted(_) => self.gc.at_once(context.now),

@@ -72,6 +72,8 @@ pub(super) struct TaskState {
     pub partial: Option<Hash>,
     /// The totals of a pack's documents.
     pub documents: Vec<Totals>,
+    /// The size of the texts that it has counted.
+    pub input_bytes: u64,
     pub votes: ResultVotes,
     /// The member whose share includes this task.
     credited: Option<NodeId>,
@@ -169,12 +171,16 @@ impl Run {
     /// Checks that an output is plausible. `None`: it does not belong to this task.
     pub fn validate(&self, task: u32, output: &TaskOutput) -> Option<Result<(), &'static str>> {
         let match_pack = |documents: &[Totals], pack: &Slice| {
+            if !pack.rows.is_empty() {
+                let rows: usize = pack.rows.iter().map(|group| group.offsets.len()).sum();
+                return pack.is_pack && documents.len() == rows;
+            }
             let sizes = pack.blocks.iter().map(|block| u64::from(block.bytes));
             pack.is_pack && documents.iter().map(|totals| totals.bytes).eq(sizes)
         };
         match (output, self.slice(task)) {
             (TaskOutput::Counted { input_bytes, .. }, Some(slice))
-                if slice.is_pack || *input_bytes != slice.bytes =>
+                if slice.is_pack || *input_bytes != slice.bytes && slice.rows.is_empty() || *input_bytes > slice.bytes =>
             {
                 Some(Err("the answer is about other bytes"))
             }
@@ -196,8 +202,9 @@ impl Run {
 
     /// The text bytes of each group, as reducers see them. They do not know those of the base.
     pub fn group_bytes(&self) -> Vec<u64> {
-        let mut slices = self.cut.slices.iter();
-        let mut bytes_of = |tasks: u32| slices.by_ref().take(tasks as usize).map(|slice| slice.bytes).sum();
+        let size = |(slice, state): (&Slice, &TaskState)| if slice.rows.is_empty() { slice.bytes } else { state.input_bytes };
+        let mut sizes = self.cut.slices.iter().zip(&self.states).map(size);
+        let mut bytes_of = |tasks: u32| sizes.by_ref().take(tasks as usize).sum();
         self.cut
             .groups
             .iter()

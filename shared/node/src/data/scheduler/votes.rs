@@ -316,6 +316,11 @@ impl Scheduler {
         {
             run.states[task as usize].documents = std::mem::take(documents);
         }
+        if let Some(Report::Output(TaskOutput::Counted { input_bytes, .. } | TaskOutput::CountedPack { input_bytes, .. })) = &agreed
+            && let Some(run) = self.runs.get_mut(&id)
+        {
+            run.states[task as usize].input_bytes = *input_bytes;
+        }
         match agreed {
             None => {}
             Some(Report::Impossible(reason)) => self.end(context, id, Command::FailJob { id, reason }),

@@ -95,7 +95,7 @@ fn servers(context: &Context<'_>, avoided: &[NodeId]) -> BTreeMap<NodeId, Share>
 }
 
 fn chunks_of<'a>(context: &Context<'a>, run: &TextRun) -> Option<&'a [BlockRef]> {
-    context.state.documents.get(&run.document)?.blocks.get(run.chunks.start as usize..run.chunks.end as usize)
+    context.machine.stored_text(run.document)?.blocks.get(run.chunks.start as usize..run.chunks.end as usize)
 }
 
 /// Chooses a server for the beginning of a run, and returns where its piece ends.

@@ -81,7 +81,7 @@ impl Server {
             Some(Call::Excerpt(order)) => Some(Work::Excerpt(order)),
             Some(Call::Attest(partials, words)) => Some(Work::Attest(partials, words)),
             Some(Call::Survey(survey, runs)) => {
-                let runs: Option<Vec<_>> = runs.iter().map(|run| run.resolve(context.state)).collect();
+                let runs: Option<Vec<_>> = runs.iter().map(|run| run.resolve(context.machine)).collect();
                 runs.map(|runs| Work::Survey(survey, runs))
             }
             Some(Call::Locate { survey, runs, avoided }) => {

@@ -21,6 +21,7 @@ use crate::wire::session::Class;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::limits;
 use base::time::Time;
+use catalogue::Placement;
 use chunk::{Chunk, LATE_HOLDER_TIME, Next, PUT_TIMEOUT};
 use finishing::{Finishing, Held};
 use renewal::Renewal;
@@ -190,6 +191,8 @@ impl Uploads {
 
     fn describe(&mut self, upload_id: UploadId, details: Details) -> Answer {
         let upload = self.uploads.get_mut(&upload_id).ok_or_else(|| refusals::no_upload(upload_id))?;
+        // A table's version that was refused is made again, which can take further blocks.
+        upload.is_finished &= upload.finishing.is_some() || !matches!(details.upload.placement, Placement::Table(_));
         upload.details = Some(details);
         Ok(Some(Reply::Done))
     }

@@ -1,0 +1,46 @@
+//! Plans the place and the fields of a table. Its rows have been paired already, since their cells are not in the state.
+
+use super::{Candidate, Plan, Planner};
+use crate::fields::Inheritance;
+use crate::{Fate, Home, Place, Refusal, Step, TableVersion};
+
+impl<'a> Planner<'a> {
+    pub(super) fn table(mut self, new: Candidate<'a>, version: &TableVersion) -> Result<Plan, Refusal> {
+        let text = version.table;
+        let known = self.text(text);
+        let manifest = self.catalogue.table(text).map(|table| table.manifest);
+        if manifest != version.earlier || known.is_some() != manifest.is_some() || self.catalogue.why_trashed(text).is_some() {
+            return Err(Refusal::TableChanged);
+        }
+        if known.is_some_and(|known| !self.rights.cover(&known)) {
+            return Err(Refusal::NotPermitted);
+        }
+        if self.texts.is_in_use(text) {
+            return Err(Refusal::InUse(text));
+        }
+
+        self.report.upload = Some((text, Fate::Added));
+        let Some(home) = &version.home else { return Ok(self.finish()) };
+        match home {
+            Home::File(Some(file)) if *self.catalogue.place_of(text) == Place::Loose => {
+                self.steps.push(Step::Place { text, place: Place::File(*file) });
+            }
+            Home::File(_) => {}
+            Home::Project { reading, part } => {
+                self.check_manages()?;
+                self.steps.push(Step::PartRead { text, part: part.clone(), reading: reading.clone() });
+            }
+        }
+        if known.is_some_and(|known| known.name != new.text.name) {
+            self.steps.push(Step::Rename { text, name: new.text.name.to_owned() });
+        }
+
+        let earlier = known.map(|known| self.catalogue.fields_of(&known)).unwrap_or_default();
+        let heir = Inheritance { keeps_read: false, unknown_is_correction: false }.apply(&new.fields, &earlier);
+        if heir.fields != earlier {
+            self.steps.push(Step::Describe { text, fields: heir.fields });
+        }
+        self.report.fields_left_behind = heir.left_behind;
+        Ok(self.finish())
+    }
+}

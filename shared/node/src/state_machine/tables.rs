@@ -1,0 +1,133 @@
+//! Commits the versions of tables, and applies the released commands to their rows.
+
+use super::apply::{Change, Results, StateMachine};
+use super::command::Rejection;
+use super::state::{Author, Document};
+use super::texts::Trashed;
+use crate::internal::{NewText, is_table};
+use base::ids::DocumentId;
+use base::limits;
+use base::time::Time;
+use catalogue::{StoredTable, TableVersion};
+use rows::RowEdit;
+use std::ops::RangeInclusive;
+
+impl StateMachine {
+    /// A table with its manifest.
+    pub(crate) fn table(&self, id: DocumentId) -> Option<(&StoredTable, &Document)> {
+        let table = self.catalogue.table(id)?;
+        Some((table, self.stored_text(table.manifest)?))
+    }
+
+    /// The text with this id, or the table that has this row.
+    pub(crate) fn text_or_table(&self, id: DocumentId) -> Option<&Document> {
+        let texts = &self.state.documents;
+        texts.get(&id).or_else(|| texts.get(&self.catalogue.table_of_row(id)?))
+    }
+
+    /// The text whose blocks these are: itself, or the table of which it is the manifest.
+    pub(crate) fn owner_of(&self, manifest: DocumentId) -> Option<&Document> {
+        let is_owner = |id: &DocumentId| self.catalogue.table(*id).is_some_and(|table| table.manifest == manifest);
+        let texts = &self.state.documents;
+        texts.get(&manifest).or_else(|| texts.get(&self.catalogue.tables().find(is_owner)?))
+    }
+
+    /// The ids by which a job can read some of a text.
+    pub(super) fn ids_of(&self, id: DocumentId) -> RangeInclusive<DocumentId> {
+        if self.stored_text(id).is_some_and(is_table) { rows::rows_of(id) } else { id..=id }
+    }
+
+    /// The planner has checked the version against the table, and the commit expects what it has read.
+    pub(super) fn commit_table(
+        &mut self,
+        (at, by): (Time, Option<Author>),
+        manifest: NewText,
+        TableVersion { table: id, mut record, earlier, folded, has_other_rows, has_lost_rows, .. }: TableVersion,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let manifest = manifest.into_document(at, by);
+        let is_taken = |id| self.stored_text(id).is_some() || self.state.removed.contains_key(&id);
+        let blocks = manifest.blocks.len();
+        let is_valid = (1..=limits::DOCUMENT_CHUNKS_MAX).contains(&blocks)
+            && record.block_starts().last() == Some(&(blocks as u32))
+            && self.catalogue.table(id).map(|table| table.manifest) == earlier
+            && !is_taken(manifest.id)
+            && (earlier.is_some() || !is_taken(id));
+        if !is_valid {
+            return Err(Rejection::NoDocument(id));
+        }
+        if let Some(job) = self.running_job_of(id) {
+            return Err(Rejection::DocumentInUse { document: id, job });
+        }
+
+        let blocks = Vec::new();
+        match self.state.documents.get(&id) {
+            None if earlier.is_some() => return Err(Rejection::NoDocument(id)),
+            None => self.add_document(Document { id, blocks, ..manifest.clone() }, changes)?,
+            Some(known) => {
+                let origin = manifest.origin.clone().or(known.origin.clone());
+                self.insert_document(Document { bytes: manifest.bytes, origin, ..known.clone() });
+                changes.push(Change::DocumentRenamed(id));
+            }
+        }
+        if has_lost_rows || has_other_rows {
+            self.delete_results_of(at, if has_lost_rows { rows::rows_of(id) } else { id..=id }, changes);
+        }
+
+        for group in record.groups.iter_mut().filter(|group| group.added_at == Time::ZERO) {
+            group.added_at = at;
+        }
+        let table = StoredTable { manifest: manifest.id, record };
+        let document = Document { name: String::new(), origin: None, by: None, ..manifest };
+        self.set_trashed(table.manifest, Some(Trashed { document, fields: Default::default() }));
+
+        // An upload that was planned again may have blocks which the table does not use.
+        changes.push(Change::DocumentAdded(table.manifest));
+        changes.push(Change::UploadRepeated { upload: table.manifest, text: table.manifest });
+        self.change_catalogue(at, changes, |catalogue, texts| catalogue.set_table(id, table, folded, texts));
+        Ok(())
+    }
+
+    /// Watchers learn only that its table has changed.
+    pub(super) fn edit_row(
+        &mut self,
+        row: DocumentId,
+        change: &dyn Fn(&mut RowEdit),
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let table = self.catalogue.table_of_row(row).ok_or(Rejection::NoDocument(row))?;
+        self.catalogue.edit_row(row, change);
+        self.record_catalogue_changes();
+        if changes.last() != Some(&Change::DocumentRenamed(table)) {
+            changes.push(Change::DocumentRenamed(table));
+        }
+        Ok(())
+    }
+
+    pub(super) fn delete_row(
+        &mut self,
+        at: Time,
+        row: DocumentId,
+        results: Results,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let table = self.catalogue.table_of_row(row).ok_or(Rejection::NoDocument(row))?;
+        if let Some(job) = self.running_job_in(table..=table) {
+            return Err(Rejection::DocumentInUse { document: row, job });
+        }
+
+        self.edit_row(row, &|edit| *edit = RowEdit { is_deleted: true, ..RowEdit::default() }, changes)?;
+        // A count of the whole table is outdated in any case.
+        self.delete_results_of(at, table..=table, changes);
+        if results == Results::Deleted {
+            self.delete_results_of(at, row..=row, changes);
+        }
+        Ok(())
+    }
+
+    /// Whether blocks still have rows or values that were deleted. Writing them again is up to the node's host.
+    pub(crate) fn has_untidy_table(&self) -> bool {
+        let mut tables = self.catalogue.tables().filter(|id| self.state.documents.contains_key(id));
+        tables.any(|id| self.catalogue.edits_of(id).next().is_some())
+    }
+}

@@ -1,0 +1,62 @@
+//! How the work on tables reaches a node. A server, a tab and the simulator each have their own way.
+
+use crate::{ServiceResult, request_error};
+use base::ids::{DocumentId, UploadId};
+use bytes::Bytes;
+use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::state_machine::BlockRef;
+use std::collections::VecDeque;
+
+/// Reads that run at once.
+const READS_AHEAD: usize = 8;
+
+pub trait Cluster: Clone {
+    type Sent: Future<Output = ServiceResult<Reply>>;
+
+    /// Sends a request at once, whether its reply is awaited or not.
+    fn send(&self, request: Request) -> Self::Sent;
+
+    /// A random one.
+    fn new_id(&self) -> DocumentId;
+
+    /// Runs [`discard`](crate::tables::discard) in the background.
+    fn abandon(&self, upload: UploadId);
+}
+
+pub(crate) fn unexpected_reply() -> RequestError {
+    request_error(ErrorCode::Internal, "the node sent an unexpected reply", "this is a bug in wordraft: please report it")
+}
+
+/// Reads some blocks, and passes each to `take` in order.
+pub(crate) async fn read_each<C: Cluster>(
+    cluster: &C,
+    blocks: &[BlockRef],
+    mut take: impl FnMut(Bytes) -> ServiceResult<()>,
+) -> ServiceResult<()> {
+    let mut reads = VecDeque::new();
+    let mut next = 0;
+    loop {
+        while reads.len() < READS_AHEAD && next < blocks.len() {
+            reads.push_back(cluster.send(Request::ReadBlock { block: blocks[next] }));
+            next += 1;
+        }
+        let Some(read) = reads.pop_front() else { return Ok(()) };
+        let Reply::Block(bytes) = read.await? else { return Err(unexpected_reply()) };
+        take(bytes)?;
+    }
+}
+
+/// The content of some blocks.
+pub(crate) async fn read_joined<C: Cluster>(cluster: &C, blocks: &[BlockRef]) -> ServiceResult<Bytes> {
+    let mut pieces = Vec::new();
+    let keep = |piece| {
+        pieces.push(piece);
+        Ok(())
+    };
+    read_each(cluster, blocks, keep).await?;
+    Ok(joined(pieces))
+}
+
+pub(crate) fn joined(mut pieces: Vec<Bytes>) -> Bytes {
+    if pieces.len() == 1 { pieces.remove(0) } else { pieces.concat().into() }
+}

@@ -1,0 +1,157 @@
+//! The tables of a room: reading their columns, and writing their versions. See `docs/decisions/0021-row-groups.md`.
+//!
+//! A version is planned from the table as it was read, and its commit names that. If another one came first, it is planned again.
+
+mod changes;
+mod fitting;
+mod import;
+mod loading;
+mod trash;
+mod writing;
+
+pub use changes::{describe_rows, make_current, needs_tidying, tidy};
+pub use import::{Import, Imported, NewTable, Replacing, has_single_rows};
+pub use loading::{ColumnCache, Listing};
+pub use trash::{change_trash, trashed_rows};
+pub use writing::discard;
+
+use crate::cluster::read_joined;
+use crate::{Cluster, ServiceResult, request_error};
+use base::ids::{DocumentId, Hash};
+use base::time::{Duration, Time};
+use bytes::Bytes;
+use node::api::{ErrorCode, RequestError};
+use node::internal::ListedTable;
+use node::internal::catalogue::Place;
+use node::state_machine::{BlockRef, Document};
+use questions::internal::{RowList, Rows, Slot, Standing};
+use rows::{Malformed, Retired, Texts};
+use std::sync::{Arc, OnceLock};
+
+#[derive(Debug, Default)]
+pub struct Tables {
+    /// In the order of the tables in `rows`.
+    pub stored: Vec<StoredTable>,
+    pub rows: Arc<RowList>,
+    /// Those of whose columns a block cannot be read now.
+    pub unreadable: Vec<Document>,
+    trashed: Vec<(DocumentId, Place)>,
+    /// The stamp of the latest edit that `rows` has.
+    last_edit: u64,
+    now: Time,
+    trash_period: Duration,
+    for_viewers: OnceLock<Arc<Tables>>,
+}
+
+#[derive(Clone, Debug)]
+pub struct StoredTable {
+    /// The text that stands for it.
+    pub text: Document,
+    pub listed: ListedTable,
+    /// The index of each group's first block.
+    starts: Vec<u32>,
+}
+
+impl StoredTable {
+    pub fn label(&self) -> &str {
+        &self.listed.stored.record.label
+    }
+
+    /// The indexes of the blocks that have a group's texts.
+    pub fn text_chunks(&self, group: usize) -> std::ops::Range<usize> {
+        self.listed.stored.record.groups[group].texts_from(self.starts[group])
+    }
+
+    fn column_chunks(&self, group: usize) -> std::ops::Range<usize> {
+        self.listed.stored.record.groups[group].columns_from(self.starts[group])
+    }
+}
+
+pub(crate) fn malformed(error: Malformed) -> RequestError {
+    request_error(ErrorCode::Internal, error.to_string(), "delete the table, and add its file again")
+}
+
+impl Tables {
+    pub fn position(&self, table: DocumentId) -> Option<usize> {
+        self.stored.iter().position(|stored| stored.text.id == table)
+    }
+
+    /// See [`RowList::without_text_columns`].
+    pub(crate) fn for_viewers(&self) -> Arc<Tables> {
+        let hide = || Tables {
+            stored: self.stored.clone(),
+            rows: Arc::new(self.rows.without_text_columns()),
+            unreadable: self.unreadable.clone(),
+            ..Tables::default()
+        };
+        self.for_viewers.get_or_init(|| Arc::new(hide())).clone()
+    }
+
+    /// The `selected` rows among other texts, which are sorted by name. `None` if there are no such rows.
+    pub fn in_order(&self, selected: &[bool], texts: &[Document]) -> Option<Rows> {
+        if !selected.contains(&true) {
+            return None;
+        }
+        let texts: Vec<_> = texts.iter().map(|text| (text.name.as_str(), Some(text.id))).collect();
+        Some(Rows::new(self.rows.clone(), selected, &texts))
+    }
+
+    /// The blocks with the texts of a group, by its number in `rows`.
+    pub fn text_blocks(&self, group: usize) -> &[BlockRef] {
+        let (table, group) = self.rows.place_of(group);
+        &self.stored[table].listed.blocks[self.stored[table].text_chunks(group)]
+    }
+
+    /// A row as a text. Its one block only stands for its content, and cannot be read: see [`Tables::read_row`].
+    pub fn document(&self, slot: Slot) -> Document {
+        let (table, row) = self.rows.row(slot);
+        let bytes = self.rows.length(slot);
+        let mut hash = [0; 32];
+        hash[..8].copy_from_slice(&table.columns(row).digests[row.position as usize].text.to_le_bytes());
+
+        let of_table = &self.stored[self.rows.table_of(slot)].text;
+        Document {
+            id: table.id_of(row),
+            name: table.name_of(row),
+            bytes: bytes.into(),
+            blocks: vec![BlockRef { hash: Hash::from_bytes(hash), bytes }],
+            added_at: table.groups[row.group as usize].record.added_at,
+            expires_at: of_table.expires_at,
+            origin: of_table.origin.clone(),
+            by: of_table.by.clone(),
+        }
+    }
+
+    /// The current version of an earlier one. A row that has left its table has that table's id.
+    pub fn successor(&self, slot: Slot) -> Option<DocumentId> {
+        let mut latest = None;
+        let mut next = Some(slot);
+        for _ in 0..self.rows.len() {
+            let Some(slot) = next.filter(|slot| self.rows.standings()[*slot as usize] == Standing::EarlierVersion) else { break };
+            let (table, row) = self.rows.row(slot);
+            let Some(Retired::Replaced(successor)) = table.retirement(row) else { break };
+            latest = Some(successor);
+            next = self.rows.find(successor);
+        }
+        latest
+    }
+
+    /// A row's text, from the encoded texts of its group.
+    pub fn row_in(&self, slot: Slot, group: &Bytes) -> ServiceResult<Bytes> {
+        let texts = Texts::decode(group).map_err(malformed)?;
+        let position = self.rows.row(slot).1.position as usize;
+        if position >= texts.len() {
+            return Err(malformed(Malformed));
+        }
+        Ok(group.slice_ref(texts.row(position)))
+    }
+
+    pub async fn read_row<C: Cluster>(&self, cluster: &C, slot: Slot) -> ServiceResult<Bytes> {
+        self.row_in(slot, &self.read_group(cluster, self.rows.group_of(slot)).await?)
+    }
+
+    /// The encoded [`Texts`] of a group.
+    pub async fn read_group<C: Cluster>(&self, cluster: &C, group: usize) -> ServiceResult<Bytes> {
+        read_joined(cluster, self.text_blocks(group)).await
+    }
+}

@@ -1,0 +1,244 @@
+//! Versions of a table that need no file: edits that go into its blocks, and rows that take the place of others.
+
+use super::import::{have_same_columns, versions_of};
+use super::writing::{ATTEMPTS_MAX, Draft, Writer};
+use super::{ColumnCache, Listing, Tables};
+use crate::{Catalogue, Cluster, ServiceResult, request_error};
+use api::OtherVersions;
+use base::ids::DocumentId;
+use base::paths::are_alike;
+use node::api::ErrorCode;
+use node::internal::catalogue::{Fields, Rights};
+use node::internal::{ListedTable, TableListing};
+use node::state_machine::{FIELDS_MAX, Retention, TextFields};
+use questions::internal::{Standing, is_same_field};
+use rows::{Pairing, Retired, Table, Tally, is_in_table};
+use std::collections::BTreeSet;
+
+/// What a change does to the rows that count.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effect {
+    SameRows,
+    OtherRows,
+}
+
+/// Commits what `change` makes of a table, and returns its result. `None` if there is no such table.
+pub(super) async fn change_table<C: Cluster, T>(
+    cluster: &C,
+    cache: &ColumnCache,
+    (id, rights, effect): (DocumentId, Rights, Effect),
+    change: impl Fn(&Tables, &mut Table) -> ServiceResult<T>,
+) -> ServiceResult<Option<T>> {
+    let mut writer: Option<Writer<C>> = None;
+    let mut result = None;
+    for _ in 0..ATTEMPTS_MAX {
+        let catalogue = Catalogue::read(cluster, cache).await?;
+        if writer.as_mut().is_some_and(|writer| writer.has_won(&catalogue)) {
+            return Ok(result);
+        }
+        let tables = &*catalogue.tables;
+        let Some(at) = tables.position(id) else { return Ok(None) };
+        let earlier = &tables.stored[at];
+
+        let mut table = tables.rows.tables()[at].table.clone();
+        result = Some(change(tables, &mut table)?);
+        if earlier.listed.edits.is_empty() && !table.groups.iter().any(|group| group.is_changed) {
+            return Ok(result);
+        }
+
+        let writer = match &mut writer {
+            Some(writer) => writer,
+            None => writer.insert(Writer::open(cluster, &table.name, Retention::Keep, rights, None).await?),
+        };
+        let draft = Draft {
+            earlier: Some(earlier),
+            table,
+            appended: &[],
+            record: earlier.listed.stored.record.clone(),
+            home: None,
+            fields: Fields::new(),
+            origin: None,
+            has_other_rows: effect == Effect::OtherRows,
+            has_lost_rows: false,
+        };
+        if writer.commit(tables, draft).await?.is_some() {
+            return Ok(result);
+        }
+    }
+    Err(request_error(ErrorCode::Conflict, "others keep changing the table", "try again"))
+}
+
+fn is_untidy(listing: &TableListing, table: &ListedTable) -> bool {
+    let has_old_trash = table.stored.record.trashed_since.is_some_and(|since| since + listing.trash_period <= listing.now);
+    has_old_trash || !table.edits.is_empty()
+}
+
+/// Whether any blocks have deleted rows, outdated fields, or rows whose time in the trash is over.
+pub fn needs_tidying(listing: &TableListing) -> bool {
+    listing.tables.iter().any(|table| is_untidy(listing, table))
+}
+
+/// Writes those blocks again.
+pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult<()> {
+    let listing = Listing::read(cluster).await?.tables;
+    let untidy: Vec<DocumentId> = listing.tables.iter().filter(|table| is_untidy(&listing, table)).map(|table| table.id).collect();
+
+    let mut outcome = Ok(());
+    for id in untidy {
+        let expire = |tables: &Tables, table: &mut Table| {
+            let is_over = |how: &Retired| matches!(how, Retired::Trashed { since, .. } if *since + tables.trash_period <= tables.now);
+            for (row, _) in table.retired().filter(|(_, how)| is_over(how)).collect::<Vec<_>>() {
+                table.retire(row, Some(Retired::Deleted));
+            }
+            Ok(())
+        };
+        // One table that cannot be written must not hold up the others.
+        outcome = change_table(cluster, cache, (id, Rights::All, Effect::SameRows), expire).await.map(drop).and(outcome);
+    }
+    outcome
+}
+
+/// Sets fields of many rows of a table, in its blocks. The table's own id stands for all its rows.
+pub async fn describe_rows<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    table: DocumentId,
+    changes: &[(DocumentId, TextFields)],
+) -> ServiceResult<()> {
+    let describe = |_: &Tables, table: &mut Table| {
+        for (id, fields) in changes {
+            let rows = if *id == table.id { table.rows().collect() } else { Vec::from_iter(table.find(*id)) };
+            for (name, value) in fields {
+                rows.iter().for_each(|row| table.set_typed(*row, name, value));
+            }
+        }
+        check_number_of_fields(table)
+    };
+    change_table(cluster, cache, (table, Rights::All, Effect::SameRows), describe).await.map(drop)
+}
+
+fn check_number_of_fields(table: &Table) -> ServiceResult<()> {
+    for group in table.groups.iter().filter(|group| group.is_changed) {
+        let columns = &group.columns;
+        let may_have_too_many = columns.cells.len() + columns.typed.len() + table.fields.len() > FIELDS_MAX;
+        let has_too_many = |row: usize| {
+            let is_typed = columns.typed.iter().any(|(_, column)| column.get(row).is_some_and(|value| !value.is_empty()));
+            is_typed && columns.fields(row, &table.fields).len() > FIELDS_MAX
+        };
+        if may_have_too_many && (0..columns.len()).any(has_too_many) {
+            return Err(request_error(ErrorCode::BadRequest, format!("a text has at most {FIELDS_MAX} fields"), "leave some out"));
+        }
+    }
+    Ok(())
+}
+
+/// Lets the rows of the table `new` replace those of `old`.
+pub(super) async fn supersede<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    old: DocumentId,
+    new: DocumentId,
+    rights: Rights,
+    tally: &mut Tally,
+) -> ServiceResult<()> {
+    let other = |tables: &Tables, id: DocumentId| tables.position(id).map(|at| tables.rows.tables()[at].table.clone());
+
+    // The fields go first. If the second commit is lost, both tables count and nothing is missing.
+    let inherit = |tables: &Tables, table: &mut Table| {
+        let inherited = other(tables, old).map(|mut old| Pairing::supersede(&mut old, table, &mut Tally::default()));
+        for (row, name, value) in inherited.unwrap_or_default() {
+            if !table.columns(row).typed_fields(row.position as usize).keys().any(|own| is_same_field(own, &name)) {
+                table.set_typed(row, &name, &value);
+            }
+        }
+        Ok(())
+    };
+    change_table(cluster, cache, (new, rights, Effect::SameRows), inherit).await?;
+
+    let retire = |tables: &Tables, table: &mut Table| {
+        let mut tally = Tally::default();
+        if let Some(new) = other(tables, new) {
+            Pairing::supersede(table, &new, &mut tally);
+        }
+        Ok(tally)
+    };
+    let more = change_table(cluster, cache, (old, rights, Effect::OtherRows), retire).await?.unwrap_or_default();
+    tally.replaced.extend(more.replaced);
+    tally.kept.extend(more.kept);
+    for (name, rows) in more.left_behind {
+        *tally.left_behind.entry(name).or_default() += rows;
+    }
+    Ok(())
+}
+
+/// Restores those of the `chosen` rows that are earlier versions. The tables of the others replace their namesakes.
+pub async fn make_current<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    chosen: &BTreeSet<DocumentId>,
+    rights: Rights,
+) -> ServiceResult<OtherVersions> {
+    let tables = Catalogue::read(cluster, cache).await?.tables;
+    let is_chosen = |table: DocumentId| chosen.range(rows::rows_of(table)).next().is_some();
+
+    let mut tally = Tally::default();
+    for stored in tables.stored.iter().filter(|stored| is_chosen(stored.text.id)) {
+        let id = stored.text.id;
+        let slots = chosen.range(rows::rows_of(id)).filter_map(|row| Some((*row, tables.rows.find(*row)?)));
+        let earlier = slots.filter(|(_, slot)| tables.rows.standings()[*slot as usize] == Standing::EarlierVersion);
+        let earlier: Vec<_> = earlier.map(|(row, slot)| (row, tables.successor(slot))).collect();
+        if !earlier.is_empty() {
+            tally.replaced.extend(restore(cluster, cache, (id, rights), &earlier, &tables).await?);
+            continue;
+        }
+
+        let is_rival = |other: &&super::StoredTable| {
+            !is_chosen(other.text.id)
+                && other.text.expires_at.is_none()
+                && are_alike(&other.text.name, &stored.text.name)
+                && have_same_columns(other, stored.label(), &stored.listed.stored.record.text_columns)
+                && rights.cover_member(other.text.by.as_ref().map(|by| by.id))
+        };
+        let rivals: Vec<DocumentId> = tables.stored.iter().filter(is_rival).map(|other| other.text.id).collect();
+        for rival in rivals {
+            supersede(cluster, cache, rival, id, rights, &mut tally).await?;
+        }
+    }
+    Ok(versions_of(tally))
+}
+
+/// `earlier` are rows of one table, each with its current version. Returns the rows that they have replaced.
+async fn restore<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    (id, rights): (DocumentId, Rights),
+    earlier: &[(DocumentId, Option<DocumentId>)],
+    tables: &Tables,
+) -> ServiceResult<Vec<DocumentId>> {
+    let restore = |_: &Tables, table: &mut Table| {
+        let rows: Vec<_> = earlier.iter().filter_map(|(row, _)| table.find(*row)).collect();
+        let replaced: Vec<_> = rows.into_iter().filter_map(|row| table.restore(row)).collect();
+        Ok(replaced.into_iter().map(|row| table.id_of(row)).collect::<Vec<_>>())
+    };
+    let mut replaced = change_table(cluster, cache, (id, rights, Effect::OtherRows), restore).await?.unwrap_or_default();
+
+    let others: Vec<DocumentId> = tables.stored.iter().map(|other| other.text.id).filter(|other| *other != id).collect();
+    for other in others {
+        let own = earlier.iter().filter_map(|(row, current)| Some((*row, current.filter(|current| is_in_table(other, *current))?)));
+        let own: Vec<(DocumentId, DocumentId)> = own.collect();
+        if own.is_empty() {
+            continue;
+        }
+        let retire = |_: &Tables, table: &mut Table| {
+            for (restored, current) in &own {
+                if let Some(row) = table.find(*current).filter(|row| table.retirement(*row).is_none()) {
+                    table.retire(row, Some(Retired::Replaced(*restored)));
+                }
+            }
+            Ok(())
+        };
+        change_table(cluster, cache, (other, rights, Effect::OtherRows), retire).await?;
+        replaced.extend(own.iter().map(|(_, current)| current));
+    }
+    Ok(replaced)
+}

@@ -1,0 +1,57 @@
+//! Leaves out the columns of a file that do not fit the limits of fields.
+
+use crate::names::some_of;
+use node::sources::is_own_field;
+use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
+use questions::fields::normalised;
+use rows::{Columns, Strings};
+use std::collections::BTreeMap;
+
+#[derive(Default)]
+pub struct Fitting {
+    /// In the order in which they first occur.
+    headers: Vec<String>,
+    /// Each with the reason.
+    unfit: BTreeMap<String, String>,
+}
+
+impl Fitting {
+    /// Normalises the cells of a new group, and drops the columns that are known not to fit.
+    pub fn check(&mut self, columns: &mut Columns) {
+        for (header, column) in &mut columns.cells {
+            *header = normalised(header);
+            if !column.values.iter().all(str::is_ascii) {
+                let mut values = Strings::default();
+                column.values.iter().for_each(|value| _ = values.push(&normalised(value)));
+                column.values = values;
+            }
+
+            // Cells have no control characters, so the longest value decides.
+            let longest = column.values.iter().max_by_key(|value| value.len()).unwrap_or_default();
+            if let Err(why) = check_fields(&TextFields::from([(header.clone(), longest.to_owned())])) {
+                self.unfit.entry(header.clone()).or_insert(why);
+            }
+            if !self.headers.contains(header) {
+                self.headers.push(header.clone());
+            }
+        }
+        columns.cells.retain(|(header, _)| !self.unfit.contains_key(header) && is_own_field(header));
+    }
+
+    /// Drops the same columns from all groups, and says which.
+    pub fn finish<'a>(mut self, groups: impl Iterator<Item = &'a mut Columns>) -> Vec<String> {
+        self.headers.retain(|header| !self.unfit.contains_key(header) && is_own_field(header));
+        let too_many = self.headers.split_off(FIELDS_MAX.min(self.headers.len()));
+        for columns in groups {
+            columns.cells.retain(|(header, _)| self.headers.contains(header));
+        }
+
+        let unfit = self.unfit.iter().map(|(name, why)| format!("the column \"{name}\" was left out of the fields: {why}"));
+        let mut notes: Vec<String> = unfit.collect();
+        if !too_many.is_empty() {
+            let names = some_of(too_many.iter().map(String::as_str));
+            notes.push(format!("a text has at most {FIELDS_MAX} fields; these columns were left out: {names}"));
+        }
+        notes
+    }
+}

@@ -1,0 +1,322 @@
+//! Stores a table while its file is being read. Nothing of it counts before one commit at the end.
+
+use super::changes::supersede;
+use super::fitting::Fitting;
+use super::writing::{ATTEMPTS_MAX, Draft, Writer, too_large};
+use super::{ColumnCache, StoredTable, Tables, malformed};
+use crate::{Catalogue, Cluster, ServiceResult, request_error};
+use api::OtherVersions;
+use base::ids::{DocumentId, Hash};
+use base::limits;
+use base::paths::are_alike;
+use node::api::{ErrorCode, Request, RequestError};
+use node::authorship::AUTHOR;
+use node::internal::catalogue::released::is_named_after_field;
+use node::internal::catalogue::{Edit, Fields, Home, Place, Reading, Rights};
+use node::internal::may_be_one_table;
+use node::sources::TABLE;
+use node::state_machine::{Origin, Retention};
+use questions::fields::value_of;
+use questions::internal::is_same_field;
+use questions::report::counted;
+use rows::{Columns, GroupRecord, Leaving, NewGroup, Paired, Pairing, Table, TableRecord, Tally};
+use std::ops::Range;
+use std::sync::Arc;
+
+/// What a client says of a table.
+#[derive(Clone, Debug)]
+pub struct NewTable {
+    pub name: String,
+    /// See [`node::sources::TableNames`].
+    pub label: String,
+    /// The headers of the columns that become its texts.
+    pub text_columns: Vec<String>,
+    pub retention: Retention,
+    pub rights: Rights,
+    pub replacing: Replacing,
+    /// Those of all its rows.
+    pub fields: Fields,
+    /// The id that a new table gets. If a table has it, this is a repetition of the request that has stored that.
+    pub id: Option<DocumentId>,
+    /// The size of its file, if that is known.
+    pub bytes: Option<u64>,
+}
+
+/// Which table a file is a version of. A hash is that of the file's absolute path.
+#[derive(Clone, Debug)]
+pub enum Replacing {
+    Nothing(Option<Hash>),
+    /// Those with the same column, and with its name or its path.
+    Namesakes(Option<Hash>),
+    /// The same, unless their fields contradict the given ones.
+    SameFile(Hash),
+    Project { reading: Reading, part: String },
+}
+
+#[derive(Debug)]
+pub struct Imported {
+    pub table: DocumentId,
+    /// The file's rows in their order, and whether each was stored already. Empty if there are too many for an answer.
+    pub rows: Vec<(DocumentId, bool)>,
+    pub is_unchanged: bool,
+    pub versions: OtherVersions,
+    pub trashed: usize,
+    pub notes: Vec<String>,
+}
+
+pub struct Import<C: Cluster> {
+    cluster: C,
+    cache: Arc<ColumnCache>,
+    new: NewTable,
+    id: DocumentId,
+    /// Whether a table with that id was there at the start.
+    is_known: bool,
+    /// Other tables that it replaces.
+    rivals: Vec<DocumentId>,
+    writer: Writer<C>,
+    pairing: Pairing,
+    fitting: Fitting,
+    /// The new groups. Their columns are stored last, since a later row can decide that one of them is left out.
+    columns: Vec<Columns>,
+    texts: Vec<Range<u32>>,
+    column_bytes: usize,
+}
+
+/// Whether an earlier release has stored rows of this table one by one. Only rows that are stored alike can replace those.
+pub fn has_single_rows(catalogue: &Catalogue, file: &str, label: &str) -> bool {
+    catalogue.texts.iter().any(|text| {
+        let fields = catalogue.fields.get(&text.id);
+        match fields.and_then(|fields| fields.get(TABLE)) {
+            Some(table) => may_be_one_table(table, label) || table.strip_prefix(label).is_some_and(|rest| rest.starts_with(" (")),
+            None => match text.name.rsplit_once(", row ") {
+                Some((own, _)) => are_alike(own, file),
+                // Release 0.3.0 recorded nothing else of a row that is named after a cell.
+                None => text.origin.as_ref().is_some_and(|origin| origin.reader < FIRST_LABELLING_READER)
+                    && fields.is_some_and(|fields| is_named_after_field(&text.name, fields)),
+            },
+        }
+    })
+}
+
+/// The version of the readers in the first release that recorded the table of each row.
+const FIRST_LABELLING_READER: u16 = 5;
+
+pub(super) fn sheet_of(label: &str) -> Option<&str> {
+    Some(label.rsplit_once(", column ")?.0.rsplit_once(", sheet ")?.1)
+}
+
+pub(super) fn have_same_columns(table: &StoredTable, label: &str, text_columns: &[String]) -> bool {
+    let own = &table.listed.stored.record.text_columns;
+    let have_same_headers = own.len() == text_columns.len() && own.iter().zip(text_columns).all(|(one, other)| is_same_field(one, other));
+    sheet_of(table.label()) == sheet_of(label) && (have_same_headers && !own.is_empty() || may_be_one_table(table.label(), label))
+}
+
+impl NewTable {
+    /// The tables that it replaces, the likeliest first.
+    fn earlier_tables(&self, tables: &Tables) -> Vec<DocumentId> {
+        let (file, needs_same_fields) = match &self.replacing {
+            Replacing::Nothing(_) => return Vec::new(),
+            Replacing::Namesakes(file) => (*file, false),
+            Replacing::SameFile(file) => (Some(*file), true),
+            Replacing::Project { .. } => {
+                let at_place = tables.stored.iter().filter(|table| Some(&table.listed.place) == self.place().as_ref());
+                return at_place.map(|table| table.text.id).take(1).collect();
+            }
+        };
+
+        let mut found = Vec::new();
+        for (table, source) in tables.stored.iter().zip(tables.rows.tables()) {
+            let (is_same_file, is_other_file) = match (&table.listed.place, file) {
+                (Place::File(own), Some(file)) => (*own == file, *own != file),
+                (Place::Project { .. } | Place::HandIn { .. }, _) => continue,
+                _ => (false, false),
+            };
+            let is_namesake = table.text.name == self.name && !(needs_same_fields && is_other_file)
+                || !is_other_file && are_alike(&table.text.name, &self.name);
+            let contradicts = |(name, given): (&String, &node::internal::catalogue::Field)| {
+                (needs_same_fields || is_same_field(name, AUTHOR))
+                    && value_of(&source.table.fields, name).is_some_and(|own| *own != given.value)
+            };
+
+            if (is_same_file || is_namesake)
+                && have_same_columns(table, &self.label, &self.text_columns)
+                && table.text.expires_at.is_none()
+                && self.rights.cover_member(table.text.by.as_ref().map(|by| by.id))
+                && !self.fields.iter().any(contradicts)
+            {
+                found.push((is_same_file, table.text.name == self.name, table.text.added_at, table.text.id));
+            }
+        }
+        found.sort_unstable();
+        found.into_iter().rev().map(|(.., id)| id).collect()
+    }
+
+    fn place(&self) -> Option<Place> {
+        let Replacing::Project { reading, part } = &self.replacing else { return None };
+        Some(Place::Project { path: reading.path.clone(), part: part.clone() })
+    }
+
+    fn home(&self) -> Home {
+        match self.replacing.clone() {
+            Replacing::Nothing(file) | Replacing::Namesakes(file) => Home::File(file),
+            Replacing::SameFile(file) => Home::File(Some(file)),
+            Replacing::Project { reading, part } => Home::Project { reading, part },
+        }
+    }
+}
+
+fn changed_meanwhile() -> RequestError {
+    request_error(ErrorCode::Conflict, "the table was changed or deleted while its file was being read", "add the file again")
+}
+
+impl<C: Cluster> Import<C> {
+    pub async fn begin(cluster: C, cache: Arc<ColumnCache>, new: NewTable) -> ServiceResult<Import<C>> {
+        let mut catalogue = Catalogue::read(&cluster, &cache).await?;
+
+        // The table of a file that was missing returns with its typed fields.
+        let place = new.place();
+        let trashed = catalogue.tables.trashed.iter().find(|(_, own)| Some(own) == place.as_ref()).map(|(id, _)| *id);
+        let mut earlier = new.earlier_tables(&catalogue.tables);
+        if let Some(id) = trashed.filter(|_| earlier.is_empty()) {
+            cluster.send(Request::Edit { edit: Box::new(Edit::Recover(vec![id])), rights: new.rights }).await?;
+            catalogue = Catalogue::read(&cluster, &cache).await?;
+            earlier = vec![id];
+        }
+
+        let id = earlier.first().copied().or(new.id).unwrap_or_else(|| cluster.new_id());
+        let known = catalogue.tables.position(id).map(|at| &catalogue.tables.rows.tables()[at].table);
+        let pairing = Pairing::new(known.unwrap_or(&Table::new(id, String::new())));
+        Ok(Import {
+            writer: Writer::open(&cluster, &new.name, new.retention, new.rights, new.bytes).await?,
+            is_known: known.is_some(),
+            rivals: earlier.into_iter().skip(1).collect(),
+            cluster,
+            cache,
+            new,
+            id,
+            pairing,
+            fitting: Fitting::default(),
+            columns: Vec::new(),
+            texts: Vec::new(),
+            column_bytes: 0,
+        })
+    }
+
+    /// Takes the next rows of the file. `text_columns` are all that have had texts so far.
+    pub async fn take(&mut self, mut group: NewGroup, text_columns: Vec<String>) -> ServiceResult<()> {
+        self.new.text_columns = text_columns;
+        self.fitting.check(&mut group.columns);
+        let Some(NewGroup { texts, columns }) = self.pairing.take(group).map_err(malformed)? else { return Ok(()) };
+
+        self.column_bytes += columns.bytes();
+        if self.column_bytes > limits::TABLE_COLUMN_BYTES_MAX {
+            return Err(too_large());
+        }
+        self.texts.push(self.writer.put(texts).await?);
+        self.columns.push(columns);
+        Ok(())
+    }
+
+    /// The node drops an upload of which it hears nothing for a while.
+    pub fn keep_alive(&self) -> impl Future<Output = ServiceResult<()>> + use<C> {
+        self.writer.keep_alive()
+    }
+
+    pub async fn finish(mut self, origin: Origin) -> ServiceResult<Imported> {
+        let mut notes = std::mem::take(&mut self.fitting).finish(self.columns.iter_mut());
+        let columns: Vec<Arc<Columns>> = self.columns.drain(..).map(Arc::new).collect();
+
+        let mut outcome = None;
+        let mut is_done = false;
+        for _ in 0..ATTEMPTS_MAX {
+            let catalogue = Catalogue::read(&self.cluster, &self.cache).await?;
+            is_done = self.writer.has_won(&catalogue);
+            if is_done {
+                break;
+            }
+            let (draft, imported, tally) = self.plan(&catalogue.tables, &columns, origin.clone())?;
+            let is_repeated = self.is_known && matches!(self.new.replacing, Replacing::Nothing(_));
+            if is_repeated && !imported.is_unchanged {
+                return Err(request_error(ErrorCode::Reused, "the key was used for another table", "use a new key"));
+            }
+
+            let appended = std::mem::take(&mut self.texts);
+            let draft = Draft { appended: &appended, ..draft };
+            let report = if is_repeated { Some(Default::default()) } else { self.writer.commit(&catalogue.tables, draft).await? };
+            self.texts = appended;
+            outcome = Some((imported, tally));
+            if let Some(report) = report {
+                is_done = true;
+                notes.extend(api::notes_on_fields(&[], &report.fields_left_behind));
+                break;
+            }
+        }
+        let (mut imported, mut tally) = outcome.filter(|_| is_done).ok_or_else(changed_meanwhile)?;
+
+        for rival in std::mem::take(&mut self.rivals) {
+            supersede(&self.cluster, &self.cache, rival, self.id, self.new.rights, &mut tally).await?;
+        }
+        for (name, rows) in &tally.left_behind {
+            notes.push(format!(
+                "the field \"{name}\" of {} was not passed on, because the rows could not be told apart",
+                counted(*rows as u64, "row")
+            ));
+        }
+        imported.notes = notes;
+        imported.trashed = tally.trashed;
+        imported.versions = versions_of(tally);
+        Ok(imported)
+    }
+
+    fn plan<'a>(&self, tables: &'a Tables, columns: &[Arc<Columns>], origin: Origin) -> ServiceResult<(Draft<'a>, Imported, Tally)> {
+        let at = tables.position(self.id);
+        if at.is_some() != self.is_known {
+            return Err(changed_meanwhile());
+        }
+        let old = at.map_or_else(|| Table::new(self.id, String::new()), |at| tables.rows.tables()[at].table.clone());
+        let counted = |table: &Table| table.groups.iter().map(|it| it.columns.len() - it.columns.retired.len()).sum::<usize>();
+        let before = counted(&old);
+
+        let leaving = if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
+        let groups = columns.iter().map(|columns| (GroupRecord::default(), columns.clone())).collect();
+        let Paired { table, rows, tally } = self.pairing.finish(old, groups, leaving);
+
+        let is_unchanged = columns.is_empty() && tally.replaced.is_empty() && tally.trashed == 0 && counted(&table) == before;
+        let listed = rows.iter().filter(|_| rows.len() <= limits::DOCUMENTS_MAX);
+        let imported = Imported {
+            table: self.id,
+            rows: listed.map(|(row, was_stored)| (table.id_of(*row), *was_stored)).collect(),
+            is_unchanged,
+            versions: OtherVersions::default(),
+            trashed: 0,
+            notes: Vec::new(),
+        };
+
+        let earlier = at.map(|at| &tables.stored[at]);
+        let record = TableRecord {
+            label: self.new.label.clone(),
+            text_columns: self.new.text_columns.clone(),
+            imports: earlier.map_or(0, |earlier| earlier.listed.stored.record.imports) + 1,
+            ..TableRecord::default()
+        };
+        let draft = Draft {
+            earlier,
+            table,
+            appended: &[],
+            record,
+            home: Some(self.new.home()),
+            fields: self.new.fields.clone(),
+            origin: Some(origin),
+            has_other_rows: !is_unchanged,
+            has_lost_rows: tally.trashed > 0,
+        };
+        Ok((draft, imported, tally))
+    }
+}
+
+/// Each list is cut to the length that an answer can have.
+pub(super) fn versions_of(Tally { mut replaced, mut kept, .. }: Tally) -> OtherVersions {
+    replaced.truncate(limits::DOCUMENTS_MAX);
+    kept.truncate(limits::DOCUMENTS_MAX);
+    OtherVersions { replaced, kept }
+}

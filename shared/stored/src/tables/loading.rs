@@ -1,0 +1,153 @@
+//! Reads the list of texts, and the columns of the tables in it.
+
+use super::{StoredTable, Tables, malformed};
+use crate::chosen::AllFields;
+use crate::cluster::{joined, read_each, unexpected_reply};
+use crate::{Catalogue, Cluster, ServiceResult};
+use base::ids::Hash;
+use node::api::{ErrorCode, Reply, Request};
+use node::internal::{ListedTable, TableListing, is_table};
+use node::sources::own_fields;
+use node::state_machine::{BlockRef, Document};
+use parking_lot::Mutex;
+use questions::internal::{RowList, SourceTable};
+use rows::{Columns, Group, Table};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Where tables change faster than they can be read, they count as unreadable in the end.
+const ATTEMPTS_MAX: usize = 5;
+
+/// Decoded columns, by the hashes of their blocks. It has those of the tables that were read last.
+#[derive(Debug, Default)]
+pub struct ColumnCache(Mutex<BTreeMap<Vec<Hash>, Arc<Columns>>>);
+
+impl ColumnCache {
+    pub fn clear(&self) {
+        self.0.lock().clear();
+    }
+}
+
+/// The texts of a room as its node lists them. It takes no block to make one.
+#[derive(Debug)]
+pub struct Listing {
+    pub version: u64,
+    /// By id. A table is one of them.
+    pub texts: Vec<Document>,
+    pub fields: AllFields,
+    pub tables: TableListing,
+}
+
+impl Listing {
+    pub fn of(reply: Reply) -> ServiceResult<Listing> {
+        let Reply::Texts { version, documents, fields, tables } = reply else { return Err(unexpected_reply()) };
+        let tables = TableListing::decode(&tables).ok_or_else(unexpected_reply)?;
+        Ok(Listing { version, texts: documents, fields, tables })
+    }
+
+    pub async fn read<C: Cluster>(cluster: &C) -> ServiceResult<Listing> {
+        Listing::of(cluster.send(Request::ListTexts).await?)
+    }
+
+    /// Reads the columns that the cache lacks.
+    pub async fn load<C: Cluster>(self, cluster: &C, cache: &ColumnCache) -> ServiceResult<Catalogue> {
+        let Listing { version, mut texts, mut fields, tables: listing } = self;
+        let mut stubs: Vec<Document> = texts.extract_if(.., |text| is_table(text)).collect();
+        let mut tables = Tables {
+            trashed: listing.trashed,
+            last_edit: listing.last_edit,
+            now: listing.now,
+            trash_period: listing.trash_period,
+            ..Tables::default()
+        };
+
+        let mut known = BTreeMap::new();
+        let mut sources = Vec::new();
+        for listed in listing.tables {
+            let Some(at) = stubs.iter().position(|text| text.id == listed.id) else { continue };
+            let stored = StoredTable { text: stubs.swap_remove(at), starts: listed.stored.record.block_starts(), listed };
+            let own = own_fields(fields.remove(&stored.text.id).as_ref());
+            match read_columns(cluster, &stored, cache).await {
+                Ok(columns) => {
+                    sources.push(source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone())));
+                    known.extend(columns);
+                    tables.stored.push(stored);
+                }
+                Err(error) if matches!(error.code, ErrorCode::NotFound | ErrorCode::Internal) => {
+                    tables.unreadable.push(stored.text)
+                }
+                Err(error) => return Err(error),
+            }
+        }
+
+        *cache.0.lock() = known;
+        tables.rows = Arc::new(RowList::new(sources));
+        Ok(Catalogue { version, texts, fields: Arc::new(fields), tables: Arc::new(tables) })
+    }
+}
+
+impl Catalogue {
+    /// Has every change that was acknowledged before the call.
+    pub async fn read<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult<Catalogue> {
+        let mut catalogue = Listing::read(cluster).await?.load(cluster, cache).await?;
+        for _ in 1..ATTEMPTS_MAX {
+            if catalogue.tables.unreadable.is_empty() {
+                break;
+            }
+
+            // A later version may have taken the place of the blocks.
+            let listing = Listing::read(cluster).await?;
+            if listing.version == catalogue.version {
+                break;
+            }
+            catalogue = listing.load(cluster, cache).await?;
+        }
+        Ok(catalogue)
+    }
+}
+
+/// Those of each group, with their key in the cache.
+async fn read_columns<C: Cluster>(
+    cluster: &C,
+    table: &StoredTable,
+    cache: &ColumnCache,
+) -> ServiceResult<Vec<(Vec<Hash>, Arc<Columns>)>> {
+    let blocks_of = |group: usize| &table.listed.blocks[table.column_chunks(group)];
+    let mut groups = Vec::new();
+    let mut missing = Vec::new();
+    let mut blocks: Vec<BlockRef> = Vec::new();
+    for group in 0..table.listed.stored.record.groups.len() {
+        let key: Vec<Hash> = blocks_of(group).iter().map(|block| block.hash).collect();
+        let known = cache.0.lock().get(&key).cloned();
+        if known.is_none() {
+            missing.push(group);
+            blocks.extend(blocks_of(group));
+        }
+        groups.push((key, known.unwrap_or_default()));
+    }
+
+    let mut next = 0;
+    let mut pieces = Vec::new();
+    let decode = |piece| {
+        pieces.push(piece);
+        let (key, columns) = &mut groups[missing[next]];
+        if pieces.len() == key.len() {
+            *columns = Arc::new(Columns::decode(&joined(std::mem::take(&mut pieces))).map_err(malformed)?);
+            next += 1;
+        }
+        Ok(())
+    };
+    read_each(cluster, &blocks, decode).await?;
+    Ok(groups)
+}
+
+fn source_of(stored: &StoredTable, fields: rows::Values, columns: impl Iterator<Item = Arc<Columns>>) -> SourceTable {
+    let ListedTable { id, stored: table, edits, .. } = &stored.listed;
+    let record = &table.record;
+    let groups = record.groups.iter().zip(columns).map(|(record, columns)| Group { record: *record, columns, is_changed: false });
+
+    let mut table =
+        Table { id: *id, name: stored.text.name.clone(), fields, groups: groups.collect(), last_serial: record.last_serial };
+    table.fold(edits);
+    SourceTable { table, text_columns: record.text_columns.clone(), added_at: stored.text.added_at, is_local: false }
+}

@@ -1,0 +1,74 @@
+//! The rows in the trash. Their tables have them, so the catalogue's list lacks them.
+
+use super::changes::{Effect, change_table};
+use super::{ColumnCache, Tables};
+use crate::{Cluster, ServiceResult};
+use base::ids::DocumentId;
+use base::time::Time;
+use node::internal::catalogue::{BATCH_MAX, Rights, TrashPage, TrashedText, Why};
+use rows::{Retired, Row, Table, is_in_table};
+
+/// Adds them to a page of the trash, which begins `after` this text.
+pub fn trashed_rows(tables: &Tables, after: Option<(Time, DocumentId)>, page: &mut TrashPage) {
+    let mut rows: Vec<((Time, DocumentId), &Table, Row, bool)> = Vec::new();
+    for table in tables.rows.tables().iter().map(|source| &source.table) {
+        for (row, how) in table.retired() {
+            if let Retired::Trashed { since, has_successor } = how {
+                rows.push(((since, table.id_of(row)), table, row, has_successor));
+            }
+        }
+    }
+    page.total += rows.len();
+    rows.retain(|(key, ..)| after.is_none_or(|after| *key < after));
+    rows.sort_unstable_by_key(|(key, ..)| std::cmp::Reverse(*key));
+
+    for ((since, id), table, row, has_successor) in rows.into_iter().take(BATCH_MAX + 1) {
+        page.texts.push(TrashedText {
+            id,
+            name: table.name_of(row),
+            bytes: table.columns(row).lengths[row.position as usize].into(),
+            added_at: table.groups[row.group as usize].record.added_at,
+            since,
+            why: if has_successor { Why::Overwritten } else { Why::LeftFile },
+            is_earlier_version: has_successor,
+        });
+    }
+    page.texts.sort_unstable_by_key(|text| std::cmp::Reverse((text.since, text.id)));
+    page.has_more |= page.texts.len() > BATCH_MAX;
+    page.texts.truncate(BATCH_MAX);
+}
+
+/// Restores or erases those of the `ids` that are rows in the trash. They are removed from the list, and returned.
+pub async fn change_trash<C: Cluster>(
+    cluster: &C,
+    cache: &ColumnCache,
+    tables: &Tables,
+    ids: &mut Vec<DocumentId>,
+    restores: bool,
+) -> ServiceResult<Vec<DocumentId>> {
+    let mut changed = Vec::new();
+    for source in tables.rows.tables() {
+        let id = source.table.id;
+        let is_trashed = |table: &Table, row: Row| matches!(table.retirement(row), Some(Retired::Trashed { .. }));
+        let is_own = |row: &mut DocumentId| {
+            is_in_table(id, *row) && source.table.find(*row).is_some_and(|row| is_trashed(&source.table, row))
+        };
+        let own: Vec<DocumentId> = ids.extract_if(.., is_own).collect();
+        if own.is_empty() {
+            continue;
+        }
+
+        let change = |_: &Tables, table: &mut Table| {
+            for row in own.iter().filter_map(|row| table.find(*row)).collect::<Vec<_>>() {
+                let Some(Retired::Trashed { has_successor, .. }) = table.retirement(row) else { continue };
+                let restored = has_successor.then_some(Retired::Replaced(id));
+                table.retire(row, if restores { restored } else { Some(Retired::Deleted) });
+            }
+            Ok(())
+        };
+        let effect = if restores { Effect::OtherRows } else { Effect::SameRows };
+        change_table(cluster, cache, (id, Rights::All, effect), change).await?;
+        changed.extend(own);
+    }
+    Ok(changed)
+}

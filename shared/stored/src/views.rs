@@ -1,0 +1,118 @@
+//! Texts and rows as the API lists them.
+
+use crate::chosen::Stored;
+use crate::{Catalogue, ServiceResult, request_error};
+use api::{DocumentList, DocumentView};
+use base::ids::DocumentId;
+use base::limits;
+use node::api::ErrorCode;
+use node::sources;
+use node::state_machine::{Document, TextFields};
+use questions::internal::{Item, Slot, Standing};
+use questions::report::thousands;
+
+/// Which part of a list is wanted.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Extent {
+    /// Whether a table stands for its rows if all of them are selected, however few they are.
+    pub tables: bool,
+    pub offset: Option<usize>,
+    pub limit: Option<usize>,
+}
+
+/// Without its fields.
+pub fn document(document: &Document) -> DocumentView {
+    let origin = document.origin.as_ref();
+    DocumentView {
+        id: document.id,
+        name: document.name.clone(),
+        bytes: document.bytes,
+        chunks: document.blocks.len() as u64,
+        added_at: document.added_at,
+        added_by: document.by.as_ref().map(|by| by.name.clone()),
+        expires_at: document.expires_at,
+        kind: origin.map(|origin| origin.kind.clone()),
+        encoding: origin.and_then(|origin| origin.encoding.clone()),
+        encoding_guessed: origin.is_some_and(|origin| origin.is_guess),
+        fields: Default::default(),
+        incomplete: None,
+        word_list: document.word_list().map(str::to_owned),
+        table: None,
+        replaced_by: None,
+        rows: None,
+    }
+}
+
+pub fn described(text: &Document, fields: Option<&TextFields>) -> DocumentView {
+    let table = fields.and_then(|fields| fields.get(sources::TABLE)).cloned();
+    DocumentView { fields: sources::own_fields(fields), table, ..document(text) }
+}
+
+impl Catalogue {
+    pub fn row_view(&self, slot: Slot) -> DocumentView {
+        let tables = &self.tables;
+        let (table, row) = tables.rows.row(slot);
+        DocumentView {
+            fields: table.fields_of(row),
+            table: Some(tables.stored[tables.rows.table_of(slot)].label().to_owned()),
+            replaced_by: tables.successor(slot),
+            ..document(&tables.document(slot))
+        }
+    }
+
+    pub fn table_view(&self, table: usize) -> DocumentView {
+        let rows = &self.tables.rows;
+        let stored = &self.tables.stored[table];
+        let standings = &rows.standings()[rows.slots_of_table(table)];
+        DocumentView {
+            bytes: stored.listed.stored.record.bytes,
+            chunks: stored.listed.blocks.len() as u64,
+            fields: rows.tables()[table].table.fields.clone(),
+            table: Some(stored.label().to_owned()),
+            rows: Some(standings.iter().filter(|standing| **standing == Standing::Current).count() as u64),
+            ..document(&stored.text)
+        }
+    }
+
+    /// The row or the table with this id.
+    pub fn view_in_tables(&self, id: DocumentId) -> Option<DocumentView> {
+        let row = self.tables.rows.find(id).map(|slot| self.row_view(slot));
+        row.or_else(|| Some(self.table_view(self.tables.position(id)?)))
+    }
+
+    /// Tables that stand for their rows come first.
+    pub fn list(&self, which: &str, stored: Stored, extent: Extent) -> ServiceResult<DocumentList> {
+        let mut chosen = self.choose(which, stored)?;
+        let is_paged = extent.offset.is_some() || extent.limit.is_some();
+
+        let mut tables: Vec<DocumentView> = chosen.unreadable.iter().map(|text| DocumentView { rows: Some(0), ..document(text) }).collect();
+        if extent.tables || !is_paged && chosen.len() > limits::DOCUMENTS_MAX {
+            tables.extend(chosen.take_whole_tables(&self.tables, stored).into_iter().map(|table| self.table_view(table)));
+        }
+
+        let total = tables.len() + chosen.len();
+        let first = extent.offset.unwrap_or(0).min(total);
+        let length = extent.limit.unwrap_or(usize::MAX).min(total - first);
+        if length > limits::DOCUMENTS_MAX + tables.len() {
+            let message = format!("these are {} texts, and a list has at most {}", thousands(total as u64), thousands(limits::DOCUMENTS_MAX as u64));
+            return Err(request_error(ErrorCode::TooLarge, message, "select fewer or whole tables, or list them with offset and limit"));
+        }
+
+        let replaced = self.sources().replaced();
+        let view = |item: Item| match item {
+            Item::Row(slot) => self.row_view(slot),
+            Item::Text(text) => {
+                let text = &chosen.texts[text];
+                DocumentView { replaced_by: replaced.get(&text.id).copied(), ..described(text, self.fields.get(&text.id)) }
+            }
+        };
+        let skipped = first.saturating_sub(tables.len());
+        let mut documents: Vec<DocumentView> = tables.into_iter().skip(first).take(length).collect();
+        let rest = length - documents.len();
+        match self.tables.in_order(&chosen.rows, &chosen.texts) {
+            Some(rows) => documents.extend(rows.items().skip(skipped).take(rest).map(view)),
+            None => documents.extend((0..chosen.texts.len()).skip(skipped).take(rest).map(Item::Text).map(view)),
+        }
+        Ok(DocumentList { documents, total: is_paged.then_some(total as u64), warnings: chosen.warnings })
+    }
+}

@@ -1,0 +1,50 @@
+//! Only for wordraft's own crates. Any release may change or remove these items.
+
+use crate::dates::DateTally;
+use crate::request::{Request, extract};
+use crate::sinks::send_events;
+use crate::{Event, Extraction, Refusal, Source, TextSink};
+use std::cell::RefCell;
+use std::io;
+
+/// Some rows of a table.
+#[derive(Debug)]
+pub struct RowGroup {
+    /// Their texts and columns.
+    pub rows: rows::NewGroup,
+    /// The headers of the columns that have become texts.
+    pub text_columns: Vec<String>,
+}
+
+/// Takes the groups of the text that has begun.
+pub type TakeGroup<'a> = &'a dyn Fn(RowGroup) -> io::Result<()>;
+
+/// Like [`Extraction::read`], but a table that is read by rows is one text, which has groups in place of its content.
+pub fn read_grouped(
+    extraction: &Extraction,
+    name: &str,
+    source: Source,
+    texts: &mut dyn TextSink,
+    take: TakeGroup<'_>,
+) -> Result<(), Refusal> {
+    extract(name, source, Request { take_group: Some(take), ..extraction.request() }, texts)
+}
+
+/// The same with events. Each group is an [`Event::Rows`].
+pub fn grouped_events(extraction: &Extraction, name: &str, source: Source, receive: &mut dyn FnMut(Event) -> bool) {
+    let receive = RefCell::new(receive);
+    let take = |group| match receive.borrow_mut()(Event::Rows(Box::new(group))) {
+        true => Ok(()),
+        false => Err(io::ErrorKind::BrokenPipe.into()),
+    };
+    send_events(&mut |event| receive.borrow_mut()(event), |texts| read_grouped(extraction, name, source, texts, &take));
+}
+
+/// Like [`DateTally::of`], for different values with their frequencies.
+pub fn tally_dates<'a>(values: &mut (dyn Iterator<Item = (&'a str, usize)> + '_)) -> DateTally {
+    let mut tally = DateTally::default();
+    for (value, times) in values {
+        tally.add_times(value, times);
+    }
+    tally
+}
