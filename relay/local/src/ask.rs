@@ -1,6 +1,7 @@
 //! Answers an [`Ask`] from files.
 
 use crate::count::most_frequent;
+use crate::grouped::{Source, Tables};
 use crate::{Counts, Error, Files, Ngrams};
 use questions::{Answered, Ask, Counting, Hidden, Question};
 use std::borrow::Cow;
@@ -13,8 +14,14 @@ impl Files {
         ask: &Ask<Q>,
         take: impl FnOnce(Answered<Q::Answer>, &mut dyn Iterator<Item = Answered<Q::Answer>>) -> T,
     ) -> Result<T, Error> {
-        self.select(ask.common.documents.as_ref())?;
-        ask.answer_in_pages(self, take)
+        let selection = ask.common.documents.as_ref();
+        let corpus = if self.has_row_groups() {
+            Source::Tables(Box::new(Tables::read(self, selection)?))
+        } else {
+            self.select(selection)?;
+            Source::Files(self)
+        };
+        ask.answer_in_pages(&corpus, take)
     }
 
     /// Counts words or phrases.

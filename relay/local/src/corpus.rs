@@ -66,12 +66,15 @@ impl Corpus for Files {
         let values: Vec<_> =
             self.fields.lock().iter().map(|fields| value_of(fields, name).cloned()).collect();
         if !values.is_empty() && values.iter().all(Option::is_none) {
-            let message = format!("none of these texts has the field \"{name}\"");
-            let hint = "take fields from the file names, with a pattern such as 'author year'";
-            return Err(Error::new(ErrorKind::NoField, message, hint));
+            return Err(no_field(name));
         }
         Ok(values)
     }
+}
+
+pub(crate) fn no_field(name: &str) -> Error {
+    let hint = "take fields from the file names, with a pattern such as 'author year'";
+    Error::new(ErrorKind::NoField, format!("none of these texts has the field \"{name}\""), hint)
 }
 
 /// Looks up a field, ignoring case, Unicode normalisation and surrounding space in its name.

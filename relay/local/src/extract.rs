@@ -98,7 +98,7 @@ impl Files {
         Ok(previews)
     }
 
-    fn extraction(&self) -> Option<Extraction> {
+    pub(crate) fn extraction(&self) -> Option<Extraction> {
         let extraction = Extraction::new(self.settings.reading.clone()?, self.sheet.clone());
         Some(extraction.with_memory_max(limits::LOCAL_MEMORY_BYTES_MAX))
     }
@@ -179,7 +179,7 @@ impl Files {
     }
 
     /// Records the warnings about a text, and returns its fields.
-    fn note_and_describe(
+    pub(crate) fn note_and_describe(
         &self,
         input: &Input,
         path: &str,
@@ -204,7 +204,7 @@ impl Files {
 }
 
 /// Works on the small inputs in parallel, then on each large one with all threads. Returns the results in input order.
-fn for_each_input<T: Send>(
+pub(crate) fn for_each_input<T: Send>(
     inputs: &[Input],
     threads: usize,
     work: impl Fn(usize, Option<u64>, usize) -> Result<T, Error> + Sync,

@@ -9,6 +9,7 @@ mod count;
 mod error;
 mod events;
 mod extract;
+mod grouped;
 mod input;
 pub mod internal;
 mod list;

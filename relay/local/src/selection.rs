@@ -3,7 +3,8 @@
 use crate::extract::Position;
 use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
 use base::paths::is_end;
-use questions::fields::{normalised, value_of};
+use questions::fields::normalised;
+use questions::internal::{RoomFields, RowList};
 use questions::selection::{Selection, Term};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,10 +45,8 @@ impl Files {
         *self.chosen.lock() = None;
         let texts = self.list()?;
 
-        let mut matches = BTreeSet::new();
-        for term in selection.terms(&|name| texts.iter().any(|text| is_called(text, name))) {
-            matches.extend(texts_of(&term, &texts)?.iter().map(|text| text.value));
-        }
+        let terms = texts_and_rows_of(selection, &texts, None)?;
+        let matches: BTreeSet<Position> = terms.into_iter().flat_map(|term| term.texts).collect();
         if matches.is_empty() {
             return Err(not_found(format!("no text has {}", selection.as_str())));
         }
@@ -65,10 +64,30 @@ fn is_called(text: &Text<Position>, name: &str) -> bool {
     is_end(&name, &normalised(&text.name)) || is_end(&name, &normalised(&text.path))
 }
 
+/// What one alternative of a selection stands for.
+pub(crate) struct TextsOfTerm {
+    pub texts: Vec<Position>,
+    /// By slot. Empty if it names texts.
+    pub rows: Vec<bool>,
+}
+
+/// The rows in groups, and those of them that the selection may name.
+type Rows<'a> = Option<(&'a RowList, &'a [Text<Position>])>;
+
+pub(crate) fn texts_and_rows_of(selection: &Selection, all: &[Text<Position>], rows: Rows<'_>) -> Result<Vec<TextsOfTerm>, Error> {
+    let terms = selection.terms(&|name| called(name, all, rows).next().is_some());
+    terms.iter().map(|term| texts_of(term, all, rows)).collect()
+}
+
+fn called<'a>(name: &str, all: &'a [Text<Position>], rows: Rows<'a>) -> impl Iterator<Item = &'a Text<Position>> {
+    all.iter().chain(rows.into_iter().flat_map(|(_, named)| named)).filter(move |text| is_called(text, name))
+}
+
 /// As on a cluster, a whole name comes first, then the end of a path, and then conditions.
-fn texts_of<'a>(term: &Term, all: &'a [Text<Position>]) -> Result<Vec<&'a Text<Position>>, Error> {
+fn texts_of(term: &Term, all: &[Text<Position>], rows: Rows<'_>) -> Result<TextsOfTerm, Error> {
     let name = &term.name;
-    let mut named: Vec<_> = all.iter().filter(|text| is_called(text, name)).collect();
+    let positions = |texts: Vec<&Text<Position>>| texts.iter().map(|text| text.value).collect();
+    let mut named: Vec<_> = called(name, all, rows).collect();
     if named.iter().any(|text| text.name == *name) {
         named.retain(|text| text.name == *name);
     }
@@ -80,30 +99,34 @@ fn texts_of<'a>(term: &Term, all: &'a [Text<Position>]) -> Result<Vec<&'a Text<P
         ));
     }
     if !named.is_empty() {
-        return Ok(named);
+        return Ok(TextsOfTerm { texts: positions(named), rows: Vec::new() });
     }
+
+    let list = rows.map(|(list, _)| list);
+    let mut rows = vec![true; list.map_or(0, RowList::len)];
+    let mut matching: Vec<_> = all.iter().collect();
     if term.is_all() {
-        return Ok(all.iter().collect());
+        return Ok(TextsOfTerm { texts: positions(matching), rows });
     }
 
     let Some(conditions) = &term.conditions else {
         return Err(not_found(format!("there is no text called \"{name}\"")));
     };
-    let all_fields: Vec<&Fields> = all.iter().map(|text| &text.fields).collect();
-    let mut matching: Vec<_> = all.iter().collect();
+    let of_texts: Vec<&Fields> = all.iter().map(|text| &text.fields).collect();
+    let all_fields = RoomFields { texts: &of_texts, rows: list };
     for condition in conditions {
-        let field = condition.field(&all_fields).name;
-        if all.iter().all(|text| value_of(&text.fields, field).is_none()) {
+        let field = all_fields.field_of(condition);
+        if !all_fields.has(field) {
             return Err(not_found(format!("no text has the field \"{field}\"")));
         }
         let own: Vec<&Fields> = matching.iter().map(|text| &text.fields).collect();
-        let mut met = condition.test(&own, &all_fields)?.into_iter();
+        let mut met = all_fields.test(condition, &own, &mut rows)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
     }
-    Ok(matching)
+    Ok(TextsOfTerm { texts: positions(matching), rows })
 }
 
-fn not_found(message: String) -> Error {
+pub(crate) fn not_found(message: String) -> Error {
     let hint = "a text is named after its file. It gets fields from that name with the option fields, or from its table with the option rows";
     Error::new(ErrorKind::NotFound, message, hint)
 }

@@ -85,13 +85,18 @@ impl TableListing {
         TableListing { tables, trashed, last_edit: catalogue.last_edit(), now, trash_period: catalogue.trash_period() }
     }
 
-    pub(crate) fn encode(&self) -> bytes::Bytes {
+    pub fn encode(&self) -> bytes::Bytes {
         base::codec::encode(0, self).into()
     }
 
     pub fn decode(bytes: &[u8]) -> Option<TableListing> {
         base::codec::decode(0, bytes, bytes.len()).ok()
     }
+}
+
+/// The encoded [`TableListing`] of what a node has applied, for a driver that lists texts without a leader.
+pub fn applied_tables(node: &Node) -> bytes::Bytes {
+    TableListing::of(&node.env.machine, node.env.clock.estimate(node.env.now)).encode()
 }
 
 /// Whether a listed text stands for a table. It then has the size of the table's blocks, but only the catalogue has those.

@@ -287,7 +287,7 @@ pub(crate) fn reserve_rows(budget: &dyn Budget, limit: usize, count: &impl Count
 }
 
 /// Copies a count into memory.
-pub(crate) fn in_memory<C: Count>(count: &C, budget: &dyn Budget) -> Result<Table, C::Error> {
+pub fn in_memory<C: Count>(count: &C, budget: &dyn Budget) -> Result<Table, C::Error> {
     if count.job().is_some() {
         check_vocabulary(count.totals().unique)?;
     }
@@ -317,7 +317,7 @@ pub(crate) fn count_each<C: Corpus, T: Send>(
 }
 
 /// The word list of all texts: from their finished count, if there is one.
-pub(crate) fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
+pub fn vocabulary<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
     if let Some(count) = corpus.finished_count()? {
         return Ok(in_memory(&count, corpus.budget())?);
     }

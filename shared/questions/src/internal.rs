@@ -1,7 +1,8 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
+pub use crate::corpus::{in_memory, vocabulary};
 pub use crate::fields::is_same_field;
-pub use crate::row_groups::{GroupReader, Item, RowList, Rows, Slot, SourceTable, Standing, count as count_rows};
+pub use crate::row_groups::{GroupReader, Item, RowList, Rows, Slot, SourceTable, Standing};
 pub use crate::selection::RoomFields;
 
 use crate::selection::Selection;

@@ -13,8 +13,8 @@ mod task;
 mod tests;
 
 pub use list::{RowList, Slot, SourceTable, Standing};
-pub use running::{GroupReader, count};
-pub(crate) use running::{RowProbe, count_by_class, read_each, read_some, run};
+pub use running::GroupReader;
+pub(crate) use running::{RowProbe, count, count_by_class, read_each, read_some, run};
 pub(crate) use task::{ClassKeyword, Task};
 
 use crate::Text;
@@ -34,6 +34,8 @@ pub struct Rows {
     pub list: Arc<RowList>,
     /// What a cursor names in place of a job, since the word list of rows needs none.
     pub key: Option<JobId>,
+    /// In an answer about more texts than this, tables stand for their rows.
+    pub listed_max: usize,
     /// By index: a slot, or the number of another text plus that of all slots.
     items: Vec<u32>,
     /// The inverse of that.
@@ -73,7 +75,7 @@ impl Rows {
         for (item, index) in items.iter().zip(0..) {
             indexes[*item as usize] = index;
         }
-        Rows { list, key: None, items, indexes }
+        Rows { list, key: None, listed_max: limits::DOCUMENTS_MAX, items, indexes }
     }
 
     /// The number of selected rows.
@@ -243,5 +245,5 @@ impl Items<'_> {
 }
 
 pub(crate) fn are_listed(rows: &Rows) -> bool {
-    rows.items.len() <= limits::DOCUMENTS_MAX
+    rows.items.len() <= rows.listed_max
 }

@@ -52,7 +52,7 @@ pub type Take<'a> = &'a mut dyn FnMut(&[&[u8]]) -> ControlFlow<()>;
 /// A piece of a text that is not empty. It may begin and end anywhere.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Run {
-    text: usize,
+    pub(crate) text: usize,
     bytes: Range<u64>,
     is_last: bool,
 }
@@ -61,11 +61,6 @@ impl Run {
     /// `text` is the index of its text, which ends with it if it `is_last`.
     pub fn new(text: usize, bytes: Range<u64>, is_last: bool) -> Run {
         Run { text, bytes, is_last }
-    }
-
-    /// The index of its text, if it is all of that.
-    pub(crate) fn whole_text(&self) -> Option<usize> {
-        Some(self.text).filter(|_| self.bytes.start == 0 && self.is_last)
     }
 }
 

@@ -104,6 +104,8 @@ pub struct Selected {
     /// As in [`Chosen`].
     pub rows: Vec<bool>,
     pub unreadable: Vec<Document>,
+    /// In an answer about more texts than this, tables stand for their rows.
+    pub listed_max: usize,
     /// Of all texts in the room.
     pub fields: Arc<AllFields>,
     /// Their count, if the question needs one.
@@ -121,6 +123,7 @@ impl Selected {
             tables: Arc::default(),
             rows: Vec::new(),
             unreadable: Vec::new(),
+            listed_max: limits::DOCUMENTS_MAX,
             fields: Arc::default(),
             job: None,
             warnings: Vec::new(),

@@ -300,7 +300,9 @@ fn matching<'a>(
     checkpoint: Checkpoint<'_>,
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
-    let of_texts: Vec<&TextFields> = catalogue.fields.values().collect();
+    let tables = &catalogue.tables;
+    let labels: Vec<TextFields> = tables.stored.iter().map(|table| [(TABLE.to_owned(), table.label().to_owned())].into()).collect();
+    let of_texts: Vec<&TextFields> = catalogue.fields.values().chain(&labels).collect();
     let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
     let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
     for condition in conditions {
@@ -311,9 +313,19 @@ fn matching<'a>(
         if !all.has(name) {
             return Err(no_field(&catalogue.fields, &catalogue.tables, &format!("no text has the field \"{name}\"")));
         }
-        let own: Vec<_> = matching.iter().map(|text| catalogue.fields.get(&text.id).unwrap_or(&nothing)).collect();
-        let mut met = all.test(condition, &own, rows).map_err(|error| CorpusError::from(error).0)?.into_iter();
+        let mut own: Vec<_> = matching.iter().map(|text| catalogue.fields.get(&text.id).unwrap_or(&nothing)).collect();
+
+        // Rows that are stored in groups have their table's label without a column for it.
+        let is_of_tables = name == TABLE;
+        if is_of_tables {
+            own.extend(&labels);
+        }
+        let tested = if is_of_tables { &mut [] } else { &mut *rows };
+        let mut met = all.test(condition, &own, tested).map_err(|error| CorpusError::from(error).0)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
+        for (table, _) in met.enumerate().filter(|(_, is_met)| !is_met) {
+            rows[tables.rows.slots_of_table(table)].fill(false);
+        }
     }
     Ok(matching)
 }

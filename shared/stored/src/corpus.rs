@@ -12,10 +12,10 @@ use node::sources::own_fields;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
 use questions::fields::value_of;
-use questions::internal::{GroupReader, Rows, count_rows};
+use questions::internal::{GroupReader, Rows, vocabulary};
 use questions::survey::{Order, Take};
 use questions::{Budget, Corpus, Count, ErrorKind, Scan, Text};
-use search::{Counter, Query, Segment, Segmenter, Span};
+use search::{Segment, Segmenter};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
@@ -102,7 +102,10 @@ where
             Text { id: id.to_string(), name: name.clone(), fields }
         });
         let threads = source.threads();
-        let rows = selected.tables.in_order(&selected.rows, &selected.documents);
+        let mut rows = selected.tables.in_order(&selected.rows, &selected.documents);
+        if let Some(rows) = &mut rows {
+            rows.listed_max = selected.listed_max;
+        }
         StoredCorpus {
             source,
             rows,
@@ -153,15 +156,9 @@ where
         pieces.split_off(begun.saturating_sub(2))
     }
 
-    /// Counts the texts together, without the cluster's help.
+    /// The word list of the texts. It starts no job.
     pub fn count(&self) -> Result<Table> {
-        let counter = Counter::new(self.mode());
-        let query = Query::any_word(self.mode());
-        let scan =
-            Scan { query, span: Span { left: 0, right: 0 }, start: (0, 0), stop: AtomicBool::new(false) };
-        self.scan(&scan, |_| (), |(), segment| Ok(counter.add(segment).map(drop)?), Ok)?;
-        let table = counter.into_table();
-        Ok(if self.rows.is_some() { Table::merge(self.mode(), &[table, count_rows(self)?]) } else { table })
+        vocabulary(self)
     }
 }
 

@@ -2,6 +2,7 @@
 //! [`questions::Corpus`]. A server and a tab each supply the lists of texts and jobs, and a [`Source`] of blocks.
 
 mod archive;
+pub mod browsing;
 mod catalogue;
 pub mod chosen;
 mod cluster;

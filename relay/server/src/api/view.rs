@@ -2,41 +2,19 @@
 
 use crate::service::{StoredFile, StoredText};
 use api::{
-    AddedDocument, AddedFile, DeletedView, DocumentView, Figures, JobView, KeyChange, KeyEventView, KeyRow,
+    AddedDocument, AddedFile, DeletedView, Figures, JobView, KeyChange, KeyEventView, KeyRow,
     MissingChunks, ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted,
     WorkerView,
 };
+use base::limits;
 use node::api::{IncompleteView, KeyView};
-use node::sources;
-use node::state_machine::{Deletion, Document, Job, JobState, KeyEvent, KeyHappened, TextFields};
+use node::state_machine::{Deletion, Document, Job, JobState, KeyEvent, KeyHappened};
 use node::wire::peer::{self, JobProgress, WorkerProgress};
+use stored::Catalogue;
+use stored::tables::Imported;
 use words::Totals;
 
-pub fn document(document: &Document) -> DocumentView {
-    let origin = document.origin.as_ref();
-    DocumentView {
-        id: document.id,
-        name: document.name.clone(),
-        bytes: document.bytes,
-        chunks: document.blocks.len() as u64,
-        added_at: document.added_at,
-        added_by: document.by.as_ref().map(|by| by.name.clone()),
-        expires_at: document.expires_at,
-        kind: origin.map(|origin| origin.kind.clone()),
-        encoding: origin.and_then(|origin| origin.encoding.clone()),
-        encoding_guessed: origin.is_some_and(|origin| origin.is_guess),
-        fields: Default::default(),
-        incomplete: None,
-        word_list: document.word_list().map(str::to_owned),
-        table: None,
-        replaced_by: None,
-    }
-}
-
-pub fn described(text: &Document, fields: Option<&TextFields>) -> DocumentView {
-    let table = fields.and_then(|fields| fields.get(sources::TABLE)).cloned();
-    DocumentView { fields: sources::own_fields(fields), table, ..document(text) }
-}
+pub use stored::views::{described, document};
 
 pub fn missing_chunks(text: &IncompleteView) -> MissingChunks {
     MissingChunks { missing: text.missing, lost: text.lost, members: text.members.clone() }
@@ -48,19 +26,37 @@ pub fn added_text(text: &Document) -> AddedFile {
     AddedFile { first, documents: Vec::new(), refused: Vec::new(), versions: None, trashed: 0 }
 }
 
-/// `None` if no text was stored.
-pub fn added_file(file: &StoredFile) -> Option<AddedFile> {
+/// `None` if no text was stored. The catalogue has the file's tables.
+pub fn added_file(file: &StoredFile, catalogue: &Catalogue) -> Option<AddedFile> {
     let added = |StoredText { document: text, notes, fields, is_unchanged, .. }: &StoredText| AddedDocument {
         document: described(text, Some(&fields.iter().cloned().collect())),
         notes: notes.clone(),
         unchanged: *is_unchanged,
     };
     let mut documents: Vec<AddedDocument> = file.texts.iter().map(added).collect();
+    let are_listed = file.tables.iter().map(|(_, table)| table.rows.len()).sum::<usize>() <= limits::DOCUMENTS_MAX;
+    for (position, table) in file.tables.iter().rev() {
+        documents.splice(position..position, added_rows(table, catalogue, are_listed));
+    }
     let (first, refused) = (documents.first()?.clone(), refused_files(file));
     if documents.len() == 1 && refused.is_empty() {
         documents.clear();
     }
     Some(AddedFile { first, documents, refused, versions: file.versions.clone(), trashed: file.trashed })
+}
+
+fn added_rows(table: &Imported, catalogue: &Catalogue, are_listed: bool) -> Vec<AddedDocument> {
+    let whole = [(table.table, table.is_unchanged)];
+    let ids = if are_listed && !table.rows.is_empty() { table.rows.as_slice() } else { &whole };
+    let added = |&(id, unchanged): &(_, bool)| {
+        Some(AddedDocument { document: catalogue.view_in_tables(id)?, notes: Vec::new(), unchanged })
+    };
+
+    let mut rows: Vec<AddedDocument> = ids.iter().filter_map(added).collect();
+    if let Some(first) = rows.first_mut() {
+        first.notes.clone_from(&table.notes);
+    }
+    rows
 }
 
 pub fn refused_files(archive: &StoredFile) -> Vec<RefusedFile> {

@@ -155,6 +155,7 @@ fn open(launch: Launch, prepare: fn(&NodeHandle)) -> Result<NodeHandle, StartErr
     let (runner, handle) = Runner::new(node, recording, clock, storage, transport, pool, completed);
     prepare(&handle);
     tokio::spawn(runner.run());
+    tokio::spawn(crate::service::keep_tables_tidy(handle.clone()));
     Ok(handle)
 }
 

@@ -6,11 +6,13 @@ use super::description::Described;
 use super::error::ApiResult;
 use super::query::Query;
 use crate::budget::Queue;
-use crate::service::{Admitted, Attempts, Blocking, Selected, StoredCorpus};
+use crate::service::{Admitted, Attempts, Blocking, Selected, StoredCorpus, request_error};
 use api::code;
 use axum::response::Response;
+use base::ids::JobId;
 use base::limits;
 use futures_util::FutureExt as _;
+use node::api::ErrorCode;
 use node::wire::invitation::Permission;
 use questions::forms::Form;
 use questions::matches::Matches;
@@ -23,6 +25,8 @@ use utoipa::{IntoParams, PartialSchema as _, ToSchema};
 
 /// What a text costs in a question, with its name, fields and figures.
 const TEXT_BYTES: usize = 1 << 10;
+/// The same for a row of a table, which has only its figures.
+const ROW_BYTES: usize = 32;
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -60,7 +64,7 @@ async fn ask<Q: Question>(
 
     // A long wait begins the response, after which no error has its status. A question that may wait is therefore validated first.
     let node = access.node.clone();
-    let asking = Asking { access, ask, labels, fingerprint: None };
+    let asking = Asking { access, ask, labels, fingerprint: None, key: None };
     let Analysis { regex, lemmas, .. } = &asking.ask.analysed.analysis;
     if !regex
         && lemmas.is_none()
@@ -85,6 +89,7 @@ struct Asking<Q> {
     labels: bool,
     /// Of the texts that were selected last.
     fingerprint: Option<String>,
+    key: Option<JobId>,
 }
 
 enum Attempt<Q: Question> {
@@ -112,10 +117,29 @@ impl<Q: Question> Asking<Q> {
 
     fn select(&self, cluster: &Blocking) -> ApiResult<Selected> {
         let Ask { common, cursor, .. } = &self.ask;
-        if let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? {
-            return Ok(cluster.wait(cluster.node.select_counted(job))??);
+        let select = |which: &str, mode| cluster.select(which, mode, self.access.may_read());
+        let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? else { return Ok(select(self.which(), common.mode)?) };
+
+        let unknown = match cluster.wait(cluster.node.select_counted(job))? {
+            Err(error) if error.code == ErrorCode::NotFound => error,
+            counted => return Ok(counted?),
+        };
+
+        // The word list of rows has a key in place of a job. Another relay knows only this request's own selection.
+        let known = cluster.node.catalogue_cache.selection(job);
+        let (which, mode) = known.clone().unwrap_or((self.which().to_owned(), common.mode));
+        match select(&which, mode) {
+            Ok(texts) if texts.has_rows() && texts.key() == job => Ok(texts),
+            _ if known.is_some() => {
+                let message = "the texts have changed since the previous page";
+                Err(request_error(ErrorCode::NotFound, message, "ask again from the start").into())
+            }
+            _ => Err(unknown.into()),
         }
-        Ok(cluster.select(common.documents.as_ref().map_or("", Selection::as_str), common.mode)?)
+    }
+
+    fn which(&self) -> &str {
+        self.ask.common.documents.as_ref().map_or("", Selection::as_str)
     }
 
     async fn run(mut self, mut admitted: Admitted) -> ApiResult<Answered<Q::Answer>> {
@@ -164,11 +188,18 @@ impl<Q: Question> Asking<Q> {
 
     fn attempt(&mut self, cluster: Blocking) -> ApiResult<Attempt<Q>> {
         let mut texts = self.select(&cluster)?;
+        if Q::NEEDS_COUNT && texts.has_rows() {
+            self.access.check_passages(texts.mode.needs_spaces())?;
+            let key = *self.key.insert(texts.key());
+            if self.ask.cursor.is_none() {
+                cluster.node.catalogue_cache.note_selection(key, self.which(), texts.mode);
+            }
+        }
         if self.labels {
             self.fingerprint = Some(texts.label());
         }
 
-        if Q::NEEDS_COUNT && !texts.documents.is_empty() {
+        if Q::NEEDS_COUNT && !texts.documents.is_empty() && !texts.has_rows() {
             texts.job = cluster.wait(cluster.node.count_of(&texts))??;
             if texts.job.is_none() {
                 return Ok(Attempt::NeedsCount(texts));
@@ -184,11 +215,11 @@ impl<Q: Question> Asking<Q> {
         if self.ask.analysed.analysis.regex {
             cluster.reserve(limits::FREQUENCY_PATTERNS_MAX * limits::REGEX_BYTES_MAX)?;
         }
-        cluster.reserve(texts.documents.len() * TEXT_BYTES)?;
+        cluster.reserve(texts.documents.len() * TEXT_BYTES + texts.rows.len() * ROW_BYTES)?;
         cluster.load_lemmas(&mut self.ask)?;
 
         let left_out = texts.warnings.clone();
-        let mut answer = StoredCorpus::new(cluster, texts).answer(|corpus| self.ask.answer(corpus))?;
+        let mut answer = StoredCorpus::new(cluster, texts).with_key(self.key).answer(|corpus| self.ask.answer(corpus))?;
         answer.warn(left_out);
         answer.fingerprint = self.fingerprint.take();
         Ok(answer)

@@ -6,14 +6,18 @@ use super::error::{ApiError, ApiResult};
 use super::jobs::check_top;
 use super::query::Query;
 use crate::budget::Queue;
-use crate::service::{Attempts, Blocking, StoredCount};
+use crate::service::{Attempts, Blocking, Pair, Selected, StoredCorpus, StoredCount};
 use api::code;
 use axum::response::Response;
+use questions::internal::in_memory;
 use questions::keywords::{Compare, Compared, Reference};
 use questions::{Answered, Ask};
 use serde::Deserialize;
+use stored::StoredList;
+use stored::sides::{Counted, Side};
 use utoipa::IntoParams;
 use utoipa::openapi::path::{Parameter, ParameterIn};
+use words::{Mode, Table};
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -93,8 +97,15 @@ async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiRes
 
     // With a list, only one side needs a count.
     let b = if list.is_some() { &sides.a } else { &sides.b };
-    let [(name, target), (other_name, other)] =
-        access.node.pair(&sides.a, b, mode, access.may_count(mode).await).await?;
+    let pair = access.node.pair([&sides.a, b], mode, access.may_read(), access.may_count(mode).await).await?;
+    let [(name, target), (other_name, other)] = match pair {
+        Pair::Jobs(jobs) => jobs,
+        Pair::Uncounted(sides, mode) => {
+            access.check_passages(mode.needs_spaces())?;
+            let compare = move |cluster: Blocking| compare_with_rows(&cluster, ask, sides, mode, list);
+            return Blocking::run(access.node.clone(), Queue::Questions, compare).await;
+        }
+    };
     if list.is_some() && target.kind.sequence().is_some() {
         let message = "a reference list has single words, and this count has phrases";
         return Err(ApiError::bad_request(message).hint("compare two counts"));
@@ -111,4 +122,28 @@ async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiRes
         Ok(ask.compare((name, StoredCount::new(&cluster, target)?), reference, Some(cluster.budget()))?)
     };
     Blocking::run(access.node.clone(), Queue::Questions, compare).await
+}
+
+fn compare_with_rows(
+    cluster: &Blocking,
+    mut ask: Ask<Compare>,
+    [target, other]: [Side; 2],
+    mode: Mode,
+    list: Option<StoredList>,
+) -> ApiResult<Answered<Compared>> {
+    let count = |side: Counted| -> ApiResult<Table> {
+        let texts = match side {
+            Counted::Job(job) => return Ok(in_memory(&StoredCount::new(cluster, job)?, cluster.budget())?),
+            Counted::Texts(texts) => Selected::of(texts, mode),
+            Counted::Rows(texts) => Selected { mode, ..*texts },
+        };
+        Ok(StoredCorpus::new(cluster.clone(), texts).answer(StoredCorpus::count)?)
+    };
+
+    cluster.load_lemmas(&mut ask)?;
+    let reference = match list {
+        Some(list) => (list.name().to_owned(), Reference::List(cluster.read_list(&list)?)),
+        None => (other.name, Reference::Count(count(other.counted)?)),
+    };
+    Ok(ask.compare((target.name, count(target.counted)?), reference, Some(cluster.budget()))?)
 }

@@ -25,11 +25,14 @@ use base::ids::{DocumentId, Hash};
 use base::limits;
 use catalogue::{Reading, Rights};
 use futures_util::{Stream, StreamExt as _, stream};
-use node::api::ClusterView;
+use node::api::{ClusterView, ErrorCode};
+use node::internal::is_table;
 use node::sources::is_own_field;
 use node::state_machine::{Document, Retention, TextFields, check_fields};
-use node::wire::invitation::Permission;
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
+use std::sync::Arc;
+use stored::views::Extent;
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]
@@ -95,30 +98,43 @@ pub struct ListParameters {
     /// How to list duplicates. `false`: one of each, as questions use them. `true`: all copies, even those whose name
     /// or fields do not match. By default, exactly the texts that `documents` selects
     copies: Option<bool>,
+    /// Let a table stand for its rows if all of them are selected. It does so in any case if there are more than 100,000 texts
+    #[param(default = false)]
+    #[serde(default)]
+    tables: bool,
+    /// Skip this many texts, in the order of their names
+    offset: Option<usize>,
+    /// List at most this many
+    #[param(maximum = 100_000)]
+    limit: Option<usize>,
 }
 
 /// List the texts
 #[utoipa::path(
     get, path = "/documents", tag = "texts", operation_id = "list_documents",
     params(ListParameters),
-    responses((status = 200, body = DocumentList)),
+    responses(
+        (status = 200, body = DocumentList),
+        (status = 413, description = "`too_large`: more than 100,000 rows of parts of tables are selected"),
+    ),
 )]
-pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> ApiResult<Json<DocumentList>> {
+pub async fn list(access: Access, Query(parameters): Query<ListParameters>) -> ApiResult<Response> {
     let stored = match parameters.copies {
         None => Stored::AsChosen,
         Some(false) => Stored::Once,
         Some(true) => Stored::WithCopies,
     };
-    let catalogue = access.node.catalogue().await?;
-    let chosen = catalogue.choose(&parameters.documents, stored)?;
-    let replaced = catalogue.sources().replaced();
+    let ListParameters { documents, tables, offset, limit, .. } = parameters;
+    let catalogue = access.node.catalogue_for(access.may_read()).await?;
     let cluster = access.node.cluster().await?;
-    let view = |document: &Document| DocumentView {
-        replaced_by: replaced.get(&document.id).copied(),
-        incomplete: missing_chunks(&cluster, document.id),
-        ..view::described(document, catalogue.fields.get(&document.id))
-    };
-    Ok(Json(DocumentList { documents: chosen.texts.iter().map(view).collect(), warnings: chosen.warnings }))
+
+    long_work::run(|| {
+        let mut list = catalogue.list(&documents, stored, Extent { tables, offset, limit })?;
+        for text in list.documents.iter_mut().filter(|_| !cluster.incomplete.is_empty()) {
+            text.incomplete = missing_chunks(&cluster, text.id);
+        }
+        Ok(Json(list).into_response())
+    })
 }
 
 /// Set fields of texts
@@ -317,7 +333,8 @@ pub async fn store(
             return Ok(view::added_text(&node.store_as_one_text(file.name, file.retention, content).await?));
         }
     };
-    long_work::run(move || view::added_file(&taken))
+    let catalogue = if taken.tables.is_empty() { Arc::default() } else { node.catalogue().await? };
+    long_work::run(move || view::added_file(&taken, &catalogue))
         .ok_or_else(|| ApiError::defect("a file was taken without a text"))
 }
 
@@ -337,9 +354,16 @@ pub async fn show(
     Id(document): Id<DocumentId>,
     _: NoParameters,
 ) -> ApiResult<Json<DocumentView>> {
-    let known = access.node.document(document).await?;
-    let fields = access.node.fields_of(document).await?;
     let incomplete = missing_chunks(&access.node.cluster().await?, document);
+    let known = access.node.document(document).await;
+    if known.as_ref().map_or_else(|error| error.code == ErrorCode::NotFound, is_table)
+        && let Some(view) = access.node.catalogue_for(access.may_read()).await?.view_in_tables(document)
+    {
+        return Ok(Json(DocumentView { incomplete, ..view }));
+    }
+
+    let known = known?;
+    let fields = access.node.fields_of(document).await?;
     let mut replaced_by = None;
     if catalogue::released::has_successor(&fields) {
         replaced_by = access.node.catalogue().await?.sources().replaced().remove(&document);
@@ -368,7 +392,7 @@ pub async fn rename(
     let Json(Renaming { name }) =
         body.map_err(|error| error.hint(r#"send {"name":"Emma"} with Content-Type: application/json"#))?;
     let (renaming, known) =
-        (Renaming { name: name.trim().to_owned() }, access.node.document(document).await?);
+        (Renaming { name: name.trim().to_owned() }, access.node.any_text(document).await?);
     access.check_own(known.by.as_ref())?;
     renaming
         .check(&known.name)
@@ -378,7 +402,8 @@ pub async fn rename(
 }
 
 fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<MissingChunks> {
-    cluster.incomplete.iter().find(|text| text.document == document).map(view::missing_chunks)
+    // A row has the state of its table.
+    cluster.incomplete.iter().find(|text| rows::rows_of(text.document).contains(&document)).map(view::missing_chunks)
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
@@ -406,9 +431,8 @@ pub async fn remove(
     Id(document): Id<DocumentId>,
     Query(parameters): Query<RemoveParameters>,
 ) -> ApiResult<StatusCode> {
-    if access.permission != Permission::Manage {
-        access.check_own(access.node.document(document).await?.by.as_ref())?;
-    }
+    // The node cannot tell whether a table still has a row.
+    access.check_own(access.node.text_to_delete(document).await?.by.as_ref())?;
     match parameters.keep_results {
         true => access.node.delete_document_only(document).await?,
         false => access.node.delete_document(document).await?,
@@ -433,9 +457,23 @@ pub async fn content(
 }
 
 pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange) -> ApiResult<Response> {
-    let document = node.document(document).await?;
-    let end = range.end.map_or(document.bytes, |end| end.min(document.bytes));
-    let start = range.start.unwrap_or(0).min(end);
+    let document = match node.document(document).await {
+        Ok(table) if is_table(&table) => {
+            let hint = "read its rows, which GET documents lists, or download the room";
+            return Err(ApiError::bad_request("a table has no text of its own").hint(hint));
+        }
+        Err(error) if error.code == ErrorCode::NotFound => {
+            let tables = node.catalogue().await?.tables.clone();
+            let slot = tables.rows.find(document).ok_or(error)?;
+            let text = tables.read_row(&node, slot).await?;
+            let Range { start, end } = range.within(text.len() as u64);
+            let headers = download_headers(&tables.rows.name(slot), end - start);
+            return Ok((headers, text.slice(start as usize..end as usize)).into_response());
+        }
+        document => document?,
+    };
+
+    let Range { start, end } = range.within(document.bytes);
     let parts: Vec<_> = stored::parts_of(&document.blocks, start..end).collect();
     let read = move |(block, part)| {
         let node = node.clone();
@@ -445,11 +483,22 @@ pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange
     // Reads the first block up front, so that an unreadable document gets an error status, not a broken stream.
     let first = blocks.next().await.transpose()?;
     let stream = stream::iter(first.map(Ok)).chain(blocks);
+    Ok((download_headers(&document.name, end - start), Body::from_stream(stream)).into_response())
+}
+
+fn download_headers(name: &str, bytes: u64) -> HeaderMap {
     let mut headers = HeaderMap::new();
-    headers.insert(header::CONTENT_LENGTH, HeaderValue::from(end - start));
+    headers.insert(header::CONTENT_LENGTH, HeaderValue::from(bytes));
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
-    headers.insert(header::CONTENT_DISPOSITION, attachment(&document.name));
-    Ok((headers, Body::from_stream(stream)).into_response())
+    headers.insert(header::CONTENT_DISPOSITION, attachment(name));
+    headers
+}
+
+impl ByteRange {
+    fn within(&self, bytes: u64) -> Range<u64> {
+        let end = self.end.map_or(bytes, |end| end.min(bytes));
+        self.start.unwrap_or(0).min(end)..end
+    }
 }
 
 #[derive(Default, Deserialize, IntoParams)]

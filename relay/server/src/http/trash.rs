@@ -74,17 +74,17 @@ pub async fn change(
     _: NoParameters,
     Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Json<TrashChanged>> {
-    let TrashChange { restore, erase, days } =
+    let TrashChange { mut restore, mut erase, days } =
         json(body, r#"send {"restore":["ID"]}, {"erase":["ID"]} or {"days":7}"#)?;
     let edit = |edit| access.node.edit(edit, Rights::All);
 
-    let mut restored = BTreeSet::new();
+    let mut restored = BTreeSet::from_iter(access.node.change_trashed_rows(&mut restore, true).await?);
     for batch in restore.chunks(BATCH_MAX) {
         // A version comes back with its text.
         let texts = batch.iter().copied().filter(|id| !restored.contains(id)).collect();
         restored.extend(edit(Edit::Recover(texts)).await?.recovered);
     }
-    let mut erased = Vec::new();
+    let mut erased = access.node.change_trashed_rows(&mut erase, false).await?;
     for batch in erase.chunks(BATCH_MAX) {
         erased.extend(edit(Edit::Erase(batch.to_vec())).await?.erased);
     }
@@ -101,14 +101,18 @@ pub async fn change(
 )]
 pub async fn empty(access: Access, _: NoParameters) -> ApiResult<Json<TrashChanged>> {
     // It goes from the latest to the oldest, so a text that arrives meanwhile stays.
-    let mut erased = Vec::new();
+    let mut texts = Vec::new();
     let mut after = None;
     loop {
-        let texts = access.node.trash(after).await?.texts;
-        let Some(last) = texts.last() else { return Ok(Json(TrashChanged { restored: Vec::new(), erased })) };
+        let page = access.node.trash(after).await?.texts;
+        let Some(last) = page.last() else { break };
         after = Some((last.since, last.id));
-
-        let ids = texts.iter().map(|text| text.id).collect();
-        erased.extend(access.node.edit(Edit::Erase(ids), Rights::All).await?.erased);
+        texts.extend(page.iter().map(|text| text.id));
     }
+
+    let mut erased = access.node.change_trashed_rows(&mut texts, false).await?;
+    for batch in texts.chunks(BATCH_MAX) {
+        erased.extend(access.node.edit(Edit::Erase(batch.to_vec()), Rights::All).await?.erased);
+    }
+    Ok(Json(TrashChanged { restored: Vec::new(), erased }))
 }

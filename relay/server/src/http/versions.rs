@@ -29,7 +29,7 @@ pub async fn make_current(
     let listed = access.node.catalogue().await?;
     for id in &documents {
         let text = listed
-            .text(*id)
+            .any_text(*id)
             .ok_or_else(|| refusal(ErrorCode::NotFound, format!("there is no text with the id {id}")))?;
         access.check_own(text.by.as_ref())?;
     }

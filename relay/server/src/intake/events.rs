@@ -5,6 +5,7 @@ use bytes::Bytes;
 use node::state_machine::Origin;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
+use texts::internal::{RowGroup, grouped_stream_events};
 
 /// What to do with a file.
 #[derive(Default)]
@@ -12,6 +13,8 @@ pub struct Task {
     pub extraction: Extraction,
     /// Describe it with this many rows, instead of extracting its texts.
     pub preview: Option<usize>,
+    /// Whether a table that is read by rows is one text, with [`Event::Rows`] in place of its content.
+    pub in_groups: bool,
 }
 
 impl Task {
@@ -37,6 +40,15 @@ pub enum Event {
     Failed(Unreadable),
     /// The only event of a preview that succeeds.
     Preview(Preview),
+    Rows(Rows),
+}
+
+/// An encoded [`rows::NewGroup`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Rows {
+    pub texts: Bytes,
+    pub columns: Bytes,
+    pub text_columns: Vec<String>,
 }
 
 /// What is known about a text besides its content.
@@ -80,7 +92,7 @@ impl From<Refusal> for Unreadable {
 }
 
 /// Reads a file, and passes its events to `receive` until that returns `false`.
-pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
+pub(super) fn read(name: &str, mut file: impl Read, task: Task, mut receive: impl FnMut(Event) -> bool) {
     if let Some(rows) = task.preview {
         receive(
             task.extraction
@@ -91,12 +103,17 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
     }
     let mut current = Kind::Plain;
     let mut remarks = Vec::new();
-    task.extraction.read_stream_with(name, file, &mut |event| {
+    let mut pass_on = |event| {
         let event = match event {
             texts::Event::Read(event) => event,
             texts::Event::Remark(remark) => {
                 remarks.push(remark.to_string());
                 return true;
+            }
+            texts::Event::Rows(group) => {
+                let RowGroup { rows, text_columns } = *group;
+                let columns = rows.columns.encode().into();
+                return receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns }));
             }
             _ => return true,
         };
@@ -115,5 +132,10 @@ pub(super) fn read(name: &str, file: impl Read, task: Task, mut receive: impl Fn
             ReadEvent::Refused { name, why } => Event::Refused { name, why: why.into() },
             ReadEvent::Failed(why) => Event::Failed(why.into()),
         })
-    });
+    };
+    if task.in_groups {
+        grouped_stream_events(&task.extraction, name, &mut file, &mut pass_on);
+    } else {
+        task.extraction.read_stream_with(name, file, &mut pass_on);
+    }
 }

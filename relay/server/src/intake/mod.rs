@@ -18,7 +18,7 @@ use node::state_machine::Origin;
 use std::io::{self, Read};
 use tokio::sync::mpsc;
 
-pub use events::{Cause, Event, Extracted, Task, Unreadable};
+pub use events::{Cause, Event, Extracted, Rows, Task, Unreadable};
 pub use texts::{
     About, By, Encoding, Evidence, Extraction, HEAD_BYTES, Kind, Metadata, Note, Options, Preview, ReadEvent,
     Refusal, TextColumn, WINDOW_BYTES, is_plain, notes_on, read_first, rows,

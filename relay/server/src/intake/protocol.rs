@@ -47,10 +47,11 @@ pub struct File {
     column: Option<(String, bool)>,
     sheet: Option<String>,
     preview: Option<usize>,
+    in_groups: bool,
 }
 
 impl File {
-    pub fn new(name: String, Task { extraction, preview }: Task) -> File {
+    pub fn new(name: String, Task { extraction, preview, in_groups }: Task) -> File {
         let Extraction { options: Options { encoding, column }, sheet, .. } = extraction;
         let encoding = encoding.map(|encoding| encoding.name().to_owned());
         File {
@@ -59,6 +60,7 @@ impl File {
             column: column.map(|TextColumn { name, by_row }| (name, by_row)),
             sheet,
             preview,
+            in_groups,
         }
     }
 
@@ -67,7 +69,7 @@ impl File {
             encoding: self.encoding.as_ref().and_then(|name| Encoding::for_label(name.as_bytes())),
             column: self.column.clone().map(|(name, by_row)| TextColumn { name, by_row }),
         };
-        Task { extraction: Extraction::new(options, self.sheet.clone()), preview: self.preview }
+        Task { extraction: Extraction::new(options, self.sheet.clone()), preview: self.preview, in_groups: self.in_groups }
     }
 }
 

@@ -12,10 +12,12 @@ use futures_util::future::{OptionFuture, join_all};
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
 use node::api::{ErrorCode, RequestError};
 use node::state_machine::{BlockRef, Document, Job};
+use node::wire::session::Kind;
 use questions::survey::{Order, Take};
 use questions::{Budget, Count};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use stored::tables::Tables;
 use stored::{CorpusError, Selected, Source, result_of};
 use words::{Entry, Mode, Totals};
 
@@ -106,11 +108,12 @@ fn in_parallel<I: Send, T: Send>(
 
 impl Blocking {
     /// The texts that `which` selects.
-    pub(crate) fn select(&self, which: &str, mode: Mode) -> ServiceResult<Selected> {
+    pub(crate) fn select(&self, which: &str, mode: Mode, may_read: bool) -> ServiceResult<Selected> {
         let job = self.wait(OptionFuture::from(which.trim().parse().ok().map(|id| self.node.job(id))))?;
-        let catalogue = self.wait(self.node.catalogue())??;
+        let catalogue = self.wait(self.node.catalogue_for(may_read))??;
         let mode = self.wait(self.node.mode_in_use(mode))??;
-        catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())
+        let selected = catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())?;
+        selected.check_tables().map(|()| selected)
     }
 }
 
@@ -123,18 +126,13 @@ impl NodeHandle {
         // The count of a single text says all about it, and outlives it.
         let documents =
             if job.documents.len() > 1 { self.documents_by_id(&job.documents).await? } else { Vec::new() };
-        Ok(Selected {
-            mode: job.options.mode,
-            documents,
-            fields: Arc::default(),
-            job: Some(job),
-            warnings: Vec::new(),
-        })
+        let texts = Selected::of(documents, job.options.mode);
+        Ok(Selected { job: Some(job), ..texts })
     }
 
     /// The newest finished count of exactly these texts.
     pub(crate) async fn count_of(&self, texts: &Selected) -> ServiceResult<Option<Arc<Job>>> {
-        if texts.job.is_some() {
+        if texts.job.is_some() || texts.has_rows() {
             return Ok(texts.job.clone());
         }
         Ok(texts.newest_count(&self.intact_jobs().await?).cloned().map(Arc::new))
@@ -175,6 +173,18 @@ impl Source for Blocking {
 
     fn survey(&self, texts: &[Document], order: &Order, take: Take<'_>) -> Result<bool> {
         Ok(super::survey::survey(self, texts, order, take)?)
+    }
+
+    /// The nodes of one machine share its cores, and have nothing to gain from sending each other findings.
+    fn surveys_rows(&self) -> bool {
+        let Ok(Ok(cluster)) = self.wait(self.node.cluster()) else { return false };
+        let servers = || cluster.members.iter().filter(|member| member.online && member.kind == Kind::Server);
+        let own = servers().find(|member| member.node == cluster.node).and_then(|member| member.machine.as_ref());
+        servers().any(|member| member.node != cluster.node && (own.is_none() || member.machine.as_ref() != own))
+    }
+
+    fn survey_rows(&self, tables: &Tables, order: &Order, take: Take<'_>) -> Result<bool> {
+        Ok(super::survey::survey_rows(self, tables, order, take)?)
     }
 
     fn finished_count(&self, texts: &Selected) -> Result<Option<StoredCount>> {

@@ -2,6 +2,7 @@
 
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
+use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
 use catalogue::released::is_of_table;
@@ -9,6 +10,7 @@ use catalogue::{Answer, BATCH_MAX, Edit, Query, Report, Rights, TrashPage};
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::{JobState, TextFields};
 use std::collections::BTreeSet;
+use stored::tables;
 
 impl NodeHandle {
     pub(crate) async fn read_catalogue(&self, query: Query) -> ServiceResult<Answer> {
@@ -37,7 +39,19 @@ impl NodeHandle {
         &self,
         after: Option<(base::time::Time, DocumentId)>,
     ) -> ServiceResult<TrashPage> {
-        unpack!(self.read_catalogue(Query::Trash { after }).await?, Answer::Trash(page) => page)
+        let mut page = unpack!(self.read_catalogue(Query::Trash { after }).await?, Answer::Trash(page) => page)?;
+        let catalogue = self.catalogue().await?;
+        long_work::run(|| tables::trashed_rows(&catalogue.tables, after, &mut page));
+        Ok(page)
+    }
+
+    /// See [`tables::change_trash`].
+    pub(crate) async fn change_trashed_rows(&self, ids: &mut Vec<DocumentId>, restores: bool) -> ServiceResult<Vec<DocumentId>> {
+        if ids.is_empty() {
+            return Ok(Vec::new());
+        }
+        let catalogue = self.catalogue().await?;
+        long_work::run_async(tables::change_trash(self, &self.columns(), &catalogue.tables, ids, restores)).await
     }
 
     /// Lets texts replace their namesakes, or restores earlier versions.
@@ -53,11 +67,15 @@ impl NodeHandle {
                 .text(*id)
                 .is_some_and(|text| is_of_table(&text.name, listed.fields.get(id).unwrap_or(&no_fields)))
         };
+        let (chosen, in_tables): (BTreeSet<_>, BTreeSet<_>) = chosen.into_iter().partition(|id| listed.text(*id).is_some());
         let (rows, texts): (Vec<DocumentId>, Vec<DocumentId>) = chosen.into_iter().partition(is_row);
 
         let mut versions = OtherVersions::default();
+        if !in_tables.is_empty() {
+            versions = long_work::run_async(tables::make_current(self, &self.columns(), &in_tables, rights)).await?;
+        }
         if !rows.is_empty() {
-            versions = self.replace_rows(&rows.into_iter().collect(), rights).await?;
+            versions.append(self.replace_rows(&rows.into_iter().collect(), rights).await?);
         }
         for batch in texts.chunks(BATCH_MAX) {
             let Report { replaced, kept, .. } = self.edit(Edit::MakeCurrent(batch.to_vec()), rights).await?;

@@ -3,14 +3,20 @@
 use super::ServiceResult;
 use super::placing::tidy;
 use crate::driver::NodeHandle;
+use crate::long_work;
 use base::ids::DocumentId;
+use base::paths::last_part;
 use node::api::{ErrorCode, Request, RequestError};
-use node::sources::{Sources, TABLE};
+use node::sources::TABLE;
 use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
-use questions::fields::value_of;
-use std::collections::{BTreeMap, BTreeSet};
+use questions::fields::{normalised, value_of};
+use questions::internal::Standing;
+use rows::rows_of;
+use std::collections::BTreeSet;
+use stored::Catalogue;
 use stored::chosen::{AllFields, refusal, unknown};
 use stored::names::Names;
+use stored::tables::describe_rows;
 
 impl NodeHandle {
     /// Sets fields of the texts with these names or ids. An empty value removes a field. Returns the number of texts.
@@ -20,15 +26,47 @@ impl NodeHandle {
         may_describe: impl Fn(&Document) -> Result<(), E>,
     ) -> Result<usize, E> {
         let catalogue = self.catalogue().await?;
-        let mut fields = resolve(&catalogue.texts, &catalogue.fields, changes)?;
+        let mut fields = long_work::run(|| resolve(&catalogue, changes))?;
         for (text, changes) in &mut fields {
             make_space(catalogue.fields.get(text), changes);
         }
         let texts: Vec<&Document> =
             catalogue.texts.iter().filter(|text| fields.contains_key(&text.id)).collect();
-        texts.iter().copied().try_for_each(may_describe)?;
+        texts.iter().copied().try_for_each(&may_describe)?;
+        let mut described = texts.len() - catalogue.sources().redundant(&texts, &BTreeSet::new()).len();
+
+        let tables = &catalogue.tables;
+        let mut rows = vec![false; tables.rows.len()];
+        let mut in_blocks = Vec::new();
+        for (number, table) in tables.stored.iter().enumerate() {
+            let ids: Vec<DocumentId> = fields.range(rows_of(table.text.id)).map(|(id, _)| *id).collect();
+            if ids.is_empty() {
+                continue;
+            }
+            may_describe(&table.text)?;
+
+            let is_whole = ids.contains(&table.text.id);
+            for slot in tables.rows.slots_of_table(number).filter(|_| is_whole) {
+                rows[slot] = tables.rows.standings()[slot] != Standing::Gone;
+            }
+            for slot in ids.iter().filter_map(|id| tables.rows.find(*id)) {
+                rows[slot as usize] = true;
+                let (table, row) = tables.rows.row(slot);
+                check_room(table.fields_of(row), &fields[&table.id_of(row)])?;
+            }
+            if is_whole || ids.len() > EDITED_ROWS_MAX {
+                let own = ids.into_iter().filter_map(|id| Some((id, tidy(fields.remove(&id)?))));
+                in_blocks.push((table.text.id, own.collect::<Vec<_>>()));
+            }
+        }
+        tables.rows.drop_copies(&mut rows, &|_| false);
+        described += rows.iter().filter(|is_described| **is_described).count();
+
+        for (table, changes) in in_blocks {
+            long_work::run_async(describe_rows(self, &self.columns(), table, &changes)).await?;
+        }
         self.set_fields(fields).await?;
-        Ok(texts.len() - catalogue.sources().redundant(&texts, &BTreeSet::new()).len())
+        Ok(described)
     }
 
     pub async fn set_fields(&self, texts: AllFields) -> ServiceResult<()> {
@@ -52,6 +90,19 @@ impl NodeHandle {
 /// The target size of one command, well below the limit.
 const BATCH_BYTES: usize = 128 << 10;
 
+/// The fields of more rows of a table go straight into its blocks, instead of through the replicated state.
+const EDITED_ROWS_MAX: usize = 200;
+
+/// The node cannot check this for a row, since it does not know its cells.
+fn check_room(mut known: TextFields, changes: &TextFields) -> ServiceResult<()> {
+    known.retain(|name, _| value_of(changes, name).is_none());
+    known.extend(changes.iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| (name.clone(), value.clone())));
+    if known.len() > FIELDS_MAX {
+        return check_fields(&known).map_err(|message| refusal(ErrorCode::BadRequest, message));
+    }
+    Ok(())
+}
+
 /// The user may have all of a text's fields, so the one with its table gives way.
 fn make_space(known: Option<&TextFields>, changes: &mut TextFields) {
     let Some(known) = known.filter(|known| known.contains_key(TABLE)) else { return };
@@ -62,13 +113,15 @@ fn make_space(known: Option<&TextFields>, changes: &mut TextFields) {
 }
 
 /// Matches each name exactly, then as an id, then as a path. Copies that are not named get their original's fields.
-fn resolve(
-    texts: &[Document],
-    known: &AllFields,
-    changes: Vec<(String, TextFields)>,
-) -> ServiceResult<AllFields> {
-    let (names, mut resolved, mut others) = (Names::of(texts), AllFields::new(), Vec::new());
-    let by_id: BTreeMap<DocumentId, &Document> = texts.iter().map(|text| (text.id, text)).collect();
+fn resolve(catalogue: &Catalogue, changes: Vec<(String, TextFields)>) -> ServiceResult<AllFields> {
+    let list = &catalogue.tables.rows;
+    let ends: Vec<String> = changes.iter().map(|(name, _)| normalised(last_part(name))).collect();
+    let rows = list.with_ends(&ends.iter().map(String::as_str).collect::<Vec<_>>());
+    let rows: Vec<Document> = rows.into_iter().map(|slot| catalogue.tables.document(slot)).collect();
+
+    let names = Names::of(catalogue.texts.iter().chain(&rows));
+    let mut resolved = AllFields::new();
+    let mut others = Vec::new();
     let mut originals = BTreeSet::new();
     let mut describe = |text: &Document, fields: &TextFields| {
         resolved.entry(text.id).or_default().extend(fields.clone());
@@ -76,8 +129,8 @@ fn resolve(
     for (name, fields) in &changes {
         check_fields(fields).map_err(|message| refusal(ErrorCode::BadRequest, message))?;
         let named = names.exactly(name);
-        match name.parse().ok().and_then(|id| by_id.get(&id)).filter(|_| named.is_empty()) {
-            Some(text) => describe(text, fields),
+        match name.parse().ok().and_then(|id| catalogue.any_text(id)).filter(|_| named.is_empty()) {
+            Some(text) => describe(&text, fields),
             None if named.is_empty() => others.push((name, fields)),
             None => named.into_iter().for_each(|text| {
                 describe(text, fields);
@@ -101,9 +154,15 @@ fn resolve(
     if !missing.is_empty() {
         return Err(unknown(&names, &missing));
     }
-    for (copy, original) in Sources::new(texts, known).copies_of(&originals) {
+    for (copy, original) in catalogue.sources().copies_of(&originals) {
         let fields = resolved[&original].clone();
         resolved.entry(copy).or_insert(fields);
+    }
+    for copies in list.copies().filter(|_| !rows.is_empty()) {
+        let ids: Vec<DocumentId> = copies.map(|slot| list.id(slot)).collect();
+        if let Some(fields) = ids.iter().find(|id| originals.contains(id)).map(|id| resolved[id].clone()) {
+            ids.into_iter().for_each(|id| _ = resolved.entry(id).or_insert_with(|| fields.clone()));
+        }
     }
     Ok(resolved)
 }

@@ -1,11 +1,12 @@
 //! Stores the texts of an uploaded file while it is being read.
 
+use super::imports::Groups;
 use super::placing::{Part, Placing, Target, tidy};
 use super::rows::Tables;
 use super::upload::{About, Placed};
 use super::{ServiceResult, unexpected_reply};
 use crate::driver::NodeHandle;
-use crate::intake::{self, Event, Extracted, Extraction, Kind, Preview, Refusal, Task, Unreadable};
+use crate::intake::{self, Event, Extracted, Extraction, Kind, Preview, Refusal, Rows, Task, Unreadable};
 use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
@@ -21,7 +22,9 @@ use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fie
 use std::collections::HashMap;
 use std::pin::{Pin, pin};
 use std::sync::OnceLock;
+use std::task::Poll;
 use stored::names::some_of;
+use stored::tables::Imported;
 use tokio::sync::{Semaphore, mpsc};
 
 /// The capacity of the channel to the reader.
@@ -38,6 +41,8 @@ static PERMITS: Semaphore = Semaphore::const_new(limits::SMALL_TEXTS_MAX);
 pub struct StoredFile {
     /// An archive or a table can yield several.
     pub texts: Vec<StoredText>,
+    /// Those that are stored in groups, each with the number of the texts before it.
+    pub tables: Vec<(usize, Imported)>,
     /// Files in an archive that cannot be read, by name.
     pub refused: Vec<(String, Unreadable)>,
     /// `None` unless the file was to replace texts.
@@ -143,15 +148,19 @@ impl NodeHandle {
         content: impl Stream<Item = Result<Bytes, E>>,
     ) -> Result<StoredFile, E> {
         let _reader = self.take_reader()?;
-        let tables = Tables::of(&file, &extraction);
+        let groups = self.groups_for(&file, &extraction).await?;
+        let in_groups = groups.is_some();
+        let tables = Tables::of(&file, &extraction).filter(|_| !in_groups);
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
         let mut storing = Storing {
             node: self,
             file: &file,
             id: &id,
             tables,
+            groups,
             names: HashMap::new(),
-            events: intake::extract(file.name.clone(), source, Task { extraction, preview: None }),
+            events: intake::extract(file.name.clone(), source, Task { extraction, preview: None, in_groups }),
+            peeked: None,
             flight: FuturesOrdered::new(),
             taken: StoredFile::new(&file.placing),
         };
@@ -165,7 +174,7 @@ impl NodeHandle {
             text.into_iter().for_each(|text| storing.taken.push(text));
         }
         let Storing { mut taken, tables, .. } = storing;
-        if stored.is_ok() && taken.texts.is_empty() {
+        if stored.is_ok() && taken.texts.is_empty() && taken.tables.is_empty() {
             let why = taken.refused.pop().map(|(_, why)| why);
             stored = Err(why
                 .unwrap_or_else(|| Refusal::damaged("archive", "there is no text in it").into())
@@ -181,6 +190,7 @@ impl NodeHandle {
         // The id of a deleted document cannot be reused. Another request may have been given a replacement as its own unchanged text.
         if stored.is_err() && id(0).is_none() && file.placing.target.replace().is_none() {
             let added = taken.texts.iter().filter(|text| !text.is_unchanged).map(|text| text.document.id);
+            let added = added.chain(taken.tables.iter().map(|(_, table)| table.table));
             // Best effort: any leftovers appear in the document list.
             let _stay = self.delete_all(added.collect()).await;
         }
@@ -222,7 +232,7 @@ impl NodeHandle {
     ) -> Result<Preview, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let mut events = intake::extract(name, source, Task { extraction, preview: Some(rows) });
+        let mut events = intake::extract(name, source, Task { extraction, preview: Some(rows), in_groups: false });
         tokio::select! {
             event = events.recv() => match event {
                 Some(Event::Preview(preview)) => Ok(preview),
@@ -257,9 +267,13 @@ struct Storing<'a, I> {
     id: &'a I,
     /// Set if a column is read.
     tables: Option<Tables>,
+    /// Set instead of that if its rows are stored in groups.
+    groups: Option<Groups>,
     /// How many texts have had each name.
     names: HashMap<String, usize>,
     events: mpsc::Receiver<Event>,
+    /// An event that was received, and put back.
+    peeked: Option<Event>,
     /// The small texts in flight.
     flight: FuturesOrdered<Sending<'a>>,
     taken: StoredFile,
@@ -272,7 +286,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 Event::Begin { name } => self.take::<E>(document_name(name)).await?,
                 Event::Refused { name, why } => self.taken.refused.push((name, why)),
                 Event::Failed(why) => return Err(why.into()),
-                Event::Text(_) | Event::End(_) | Event::Preview(_) => return Err(unexpected_reply().into()),
+                Event::Text(_) | Event::End(_) | Event::Preview(_) | Event::Rows(_) => return Err(unexpected_reply().into()),
             }
         }
         Ok(self.drain().await?)
@@ -280,6 +294,9 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
 
     /// Returns the reader's next event, driving the texts in flight while it waits.
     async fn next(&mut self) -> ServiceResult<Option<Event>> {
+        if self.peeked.is_some() {
+            return Ok(self.peeked.take());
+        }
         loop {
             let has_room = self.flight.len() < limits::SMALL_TEXTS_MAX;
             tokio::select! {
@@ -306,8 +323,15 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
             self.drain().await?;
         }
 
+        let number = self.taken.texts.len() + self.taken.tables.len() + self.flight.len();
+        if self.groups.is_some() {
+            match self.next().await? {
+                Some(Event::Rows(first)) => return self.take_table(part, number, first).await,
+                other => self.peeked = other,
+            }
+        }
+
         let (mut begun, mut bytes) = (Vec::new(), 0);
-        let number = self.taken.texts.len() + self.flight.len();
         // The first text may be the only one, so it is always streamed.
         while number > 0 && bytes <= SMALL_BYTES {
             match self.next().await? {
@@ -324,13 +348,13 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                     return Ok(());
                 }
                 Some(Event::Failed(why)) => return Err(why.into()),
-                Some(Event::Begin { .. } | Event::Preview(_)) | None => return Err(unexpected_reply().into()),
+                Some(Event::Begin { .. } | Event::Preview(_) | Event::Rows(_)) | None => return Err(unexpected_reply().into()),
             }
         }
         self.drain().await?;
-        let (about, events) = (OnceLock::new(), &mut self.events);
+        let (about, events, peeked) = (OnceLock::new(), &mut self.events, &mut self.peeked);
         let rest = futures_util::stream::poll_fn(|context| {
-            events.poll_recv(context).map(|next| match next {
+            peeked.take().map_or_else(|| events.poll_recv(context), |event| Poll::Ready(Some(event))).map(|next| match next {
                 Some(Event::Text(piece)) => Some(Ok(piece)),
                 Some(Event::End(of)) => {
                     let _only_one = about.set(of);
@@ -338,7 +362,7 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 }
                 Some(Event::Refused { name, why }) => Some(Err(End::Refused(name, why))),
                 Some(Event::Failed(why)) => Some(Err(End::Failed(why))),
-                Some(Event::Begin { .. } | Event::Preview(_)) | None => {
+                Some(Event::Begin { .. } | Event::Preview(_) | Event::Rows(_)) | None => {
                     Some(Err(End::Request(unexpected_reply())))
                 }
             })
@@ -358,6 +382,24 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 if self.taken.texts.len() == 1 {
                     self.node.begin_rows(id, &mut self.tables).await?;
                 }
+            }
+            Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
+            Err(End::Failed(why)) => return Err(why.into()),
+            Err(End::Request(error)) => return Err(error.into()),
+        }
+        Ok(())
+    }
+
+    async fn take_table<E: From<RequestError> + From<Unreadable>>(&mut self, part: Part, number: usize, first: Rows) -> Result<(), E> {
+        self.drain().await?;
+        let Some(groups) = &mut self.groups else { return Err(unexpected_reply().into()) };
+        let table = groups.table(self.file, &part, (self.id)(number), &first);
+
+        match long_work::run_async(self.node.import(table, first, &mut self.events)).await {
+            Ok(table) => {
+                self.taken.trashed += table.trashed;
+                self.taken.versions.iter_mut().for_each(|versions| versions.append(table.versions.clone()));
+                self.taken.tables.push((self.taken.texts.len(), table));
             }
             Err(End::Refused(name, why)) => self.taken.refused.push((name, why)),
             Err(End::Failed(why)) => return Err(why.into()),
@@ -429,7 +471,7 @@ impl NewFile {
 }
 
 /// Why a text ended early.
-enum End {
+pub(super) enum End {
     Refused(String, Unreadable),
     Failed(Unreadable),
     Request(RequestError),

@@ -2,39 +2,78 @@
 
 use super::{ServiceResult, unpack};
 use crate::driver::NodeHandle;
-use base::ids::DocumentId;
+use crate::long_work;
+use base::ids::{DocumentId, JobId};
 use node::api::{Reply, Request};
-use node::state_machine::{Document, TextFields};
+use node::state_machine::TextFields;
 use parking_lot::Mutex;
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use stored::Catalogue;
-use stored::chosen::{AllFields, Stored};
+use stored::chosen::AllFields;
+use stored::tables::ColumnCache;
+use tokio::time::Instant;
+use words::Mode;
 
-/// A room that nobody queries should not hold its list twice.
+/// A room that nobody queries should not hold its list twice, nor the columns of its tables.
 const KEPT_FOR: Duration = Duration::from_secs(60);
 
+/// The selections whose word lists can be continued.
+const SELECTIONS_MAX: usize = 64;
+
 #[derive(Debug, Default)]
-pub struct CatalogueCache(Mutex<Option<Arc<Catalogue>>>);
+pub struct CatalogueCache {
+    catalogue: Mutex<Option<Arc<Catalogue>>>,
+    columns: Arc<ColumnCache>,
+    /// `None` if nothing is kept.
+    used_at: Mutex<Option<Instant>>,
+    /// Requests that arrive together read the columns once.
+    reading: tokio::sync::Mutex<()>,
+    /// By their [keys](stored::Selected::key), the latest last.
+    selections: Mutex<VecDeque<(JobId, String, Mode)>>,
+}
 
 impl CatalogueCache {
     fn get(&self, version: u64) -> Option<Arc<Catalogue>> {
-        self.0.lock().clone().filter(|catalogue| catalogue.version == version)
+        let catalogue = self.catalogue.lock().clone();
+        catalogue.filter(|catalogue| catalogue.version == version && catalogue.tables.unreadable.is_empty())
     }
 
-    fn keep(self: &Arc<Self>, catalogue: Arc<Catalogue>) {
-        let replaced = self.0.lock().replace(catalogue);
-        if replaced.is_some() {
+    /// Keeps what it has for another while.
+    fn touch(self: &Arc<Self>) {
+        if self.used_at.lock().replace(Instant::now()).is_some() {
             return;
         }
 
         let cache = Arc::downgrade(self);
         tokio::spawn(async move {
-            tokio::time::sleep(KEPT_FOR).await;
-            if let Some(cache) = cache.upgrade() {
-                *cache.0.lock() = None;
+            let mut deadline = Instant::now() + KEPT_FOR;
+            loop {
+                tokio::time::sleep_until(deadline).await;
+                let Some(cache) = cache.upgrade() else { return };
+                let mut used_at = cache.used_at.lock();
+                deadline = used_at.map_or(deadline, |at| at + KEPT_FOR);
+                if deadline <= Instant::now() {
+                    *used_at = None;
+                    *cache.catalogue.lock() = None;
+                    return cache.columns.clear();
+                }
             }
         });
+    }
+
+    pub fn note_selection(&self, key: JobId, which: &str, mode: Mode) {
+        let mut selections = self.selections.lock();
+        selections.retain(|(known, ..)| *known != key);
+        if selections.len() == SELECTIONS_MAX {
+            selections.pop_front();
+        }
+        selections.push_back((key, which.to_owned(), mode));
+    }
+
+    pub fn selection(&self, key: JobId) -> Option<(String, Mode)> {
+        self.selections.lock().iter().find(|(known, ..)| *known == key).map(|(_, which, mode)| (which.clone(), *mode))
     }
 }
 
@@ -52,26 +91,39 @@ impl NodeHandle {
         unpack!(self.request(Request::ListFields { document }).await?, Reply::Fields(fields) => fields)
     }
 
-    /// The texts that `which` selects, sorted by name. Commas separate ids, names, and conditions such as
-    /// `author=Jane Austen & year<1815`. `*` selects all texts. An empty string selects the permanent ones, or else the temporary ones.
-    /// Also returns the fields of all texts.
-    pub async fn list_texts(&self, which: &str, stored: Stored) -> ServiceResult<(Vec<Document>, AllFields)> {
-        let catalogue = self.catalogue().await?;
-        Ok((catalogue.choose(which, stored)?.texts, AllFields::clone(&catalogue.fields)))
-    }
-
     /// Has every change that was acknowledged before the call.
     pub(crate) async fn catalogue(&self) -> ServiceResult<Arc<Catalogue>> {
-        if let Some(catalogue) = self.catalogue_cache.get(self.texts_version().await?) {
+        let cache = &self.catalogue_cache;
+        let version = self.texts_version().await?;
+        cache.touch();
+        if let Some(catalogue) = cache.get(version) {
             return Ok(catalogue);
         }
 
-        let reply = self.request(Request::ListTexts).await?;
-        let catalogue = Arc::new(unpack!(reply, Reply::Texts { version, documents, fields } => {
-            Catalogue { version, texts: documents, fields: Arc::new(fields) }
-        })?);
-        self.catalogue_cache.keep(catalogue.clone());
+        let _reading = cache.reading.lock().await;
+        if let Some(catalogue) = cache.get(version) {
+            return Ok(catalogue);
+        }
+        let catalogue = Arc::new(long_work::run_async(Catalogue::read(self, &cache.columns)).await?);
+        *cache.catalogue.lock() = Some(catalogue.clone());
+        cache.touch();
         Ok(catalogue)
+    }
+
+    /// The same, as a client may see it that may not read passages.
+    pub(crate) async fn catalogue_for(&self, may_read: bool) -> ServiceResult<Arc<Catalogue>> {
+        let catalogue = self.catalogue().await?;
+        Ok(if may_read { catalogue } else { long_work::run(|| catalogue.for_viewers()) })
+    }
+
+    /// The one that was read last, however old it is.
+    pub(super) fn last_catalogue(&self) -> Option<Arc<Catalogue>> {
+        self.catalogue_cache.catalogue.lock().clone()
+    }
+
+    pub(super) fn columns(&self) -> Arc<ColumnCache> {
+        self.catalogue_cache.touch();
+        self.catalogue_cache.columns.clone()
     }
 
     pub(super) async fn texts_version(&self) -> ServiceResult<u64> {

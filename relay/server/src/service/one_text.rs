@@ -51,7 +51,7 @@ fn joined<E: From<Unreadable>>(events: impl Stream<Item = Event>) -> impl Stream
             Event::Begin { .. } => Some(Ok(BETWEEN)),
             Event::Text(piece) => Some(Ok(piece)),
             // Files without text have no words.
-            Event::End(_) | Event::Refused { .. } | Event::Preview(_) => None,
+            Event::End(_) | Event::Refused { .. } | Event::Preview(_) | Event::Rows(_) => None,
             Event::Failed(why) => Some(Err(why.into())),
         };
         std::future::ready(piece)

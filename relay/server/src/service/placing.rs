@@ -134,7 +134,7 @@ impl Part {
         self.container != Container::None
     }
 
-    fn source_in(&self, file: Hash) -> Hash {
+    pub fn source_in(&self, file: Hash) -> Hash {
         match self.container {
             Container::None => file,
             Container::Archive => Hash::of(format!("{file} {} {}", self.namesakes, self.name).as_bytes()),

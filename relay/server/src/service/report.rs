@@ -3,9 +3,12 @@
 use super::table::StoredTable;
 use super::{ServiceResult, if_found};
 use crate::driver::NodeHandle;
+use crate::long_work;
 use futures_util::future::{FutureExt as _, try_join_all};
 use node::state_machine::{Document, Job, JobResult, WorkerShare};
-use words::{CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
+use questions::internal::Slot;
+use rows::Texts;
+use words::{Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
 
 /// The report of a job and its result, with the `top` most frequent words. Words that the summary shows only in part
 /// are looked up in the table, and so is a `top` that is longer than the summary's.
@@ -44,6 +47,34 @@ async fn documents(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Doc
     let mut documents = Vec::with_capacity(job.documents.len());
     for some in job.documents.chunks(DOCUMENTS_AT_ONCE) {
         documents.extend(try_join_all(some.iter().map(|id| node.document(*id).map(if_found))).await?);
+        if documents.iter().rev().take(some.len()).any(Option::is_none) {
+            return long_work::run_async(documents_and_rows(node, job)).await;
+        }
+    }
+    Ok(documents)
+}
+
+/// The same from the catalogue. The lengths of rows are not stored, so they are measured now.
+async fn documents_and_rows(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Document>>> {
+    let catalogue = node.catalogue().await?;
+    let tables = &catalogue.tables;
+    let mut documents: Vec<Option<Document>> = job.documents.iter().map(|id| catalogue.any_text(*id)).collect();
+    let rows = job.documents.iter().enumerate().filter(|_| job.reports_lengths());
+    let mut rows: Vec<(Slot, usize)> = rows.filter_map(|(at, id)| Some((tables.rows.find(*id)?, at))).collect();
+    rows.sort_unstable();
+
+    let groups: Vec<_> = rows.chunk_by(|one, next| tables.rows.group_of(one.0) == tables.rows.group_of(next.0)).collect();
+    for rows in groups {
+        let Some(encoded) = if_found(tables.read_group(node, tables.rows.group_of(rows[0].0)).await)? else { continue };
+        let Ok(texts) = Texts::decode(&encoded) else { continue };
+        for (slot, at) in rows {
+            let mut chunker = Chunker::new();
+            chunker.push(&encoded.slice_ref(texts.row(tables.rows.row(*slot).1.position as usize)));
+            while chunker.finish().is_some() {}
+            if let Some(row) = &mut documents[*at] {
+                row.origin = row.origin.take().map(|origin| origin.counted_by(&chunker));
+            }
+        }
     }
     Ok(documents)
 }

@@ -48,8 +48,26 @@ impl NodeHandle {
         unpack!(self.request(Request::ListDocuments).await?, Reply::Documents(documents) => documents)
     }
 
+    /// A text or a table, but no row.
     pub async fn document(&self, document: DocumentId) -> ServiceResult<Document> {
         unpack!(self.request(Request::GetDocument { document }).await?, Reply::Document(document) => *document)
+    }
+
+    /// A text, a table or a row. The block of a row cannot be read.
+    pub(crate) async fn any_text(&self, id: DocumentId) -> ServiceResult<Document> {
+        match self.document(id).await {
+            Err(error) if error.code == ErrorCode::NotFound => self.catalogue().await?.any_text(id).ok_or(error),
+            found => found,
+        }
+    }
+
+    /// The same, but a row may just have been deleted. Each deletion outdates the catalogue, and a series should not read it each time.
+    pub(crate) async fn text_to_delete(&self, id: DocumentId) -> ServiceResult<Document> {
+        let known = self.last_catalogue().and_then(|it| Some(it.tables.document(it.tables.rows.find(id)?)));
+        match known {
+            Some(row) => Ok(row),
+            None => self.any_text(id).await,
+        }
     }
 
     pub async fn rename_document(&self, document: DocumentId, name: &str) -> ServiceResult<()> {
@@ -81,7 +99,7 @@ impl NodeHandle {
             deleted => return deleted,
         };
         let mut jobs = self.jobs().await?;
-        jobs.retain(|job| job.state == JobState::Running && job.documents.contains(&document));
+        jobs.retain(|job| job.state == JobState::Running && job.documents.iter().any(|id| rows::rows_of(document).contains(id)));
         if !jobs.iter().all(Job::is_common) {
             return Err(conflict);
         }

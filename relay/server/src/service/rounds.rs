@@ -132,7 +132,7 @@ impl NodeHandle {
                     }
                     Event::End(about) => origin = Some(about.origin),
                     Event::Failed(why) | Event::Refused { why, .. } => return Err(why.into()),
-                    Event::Begin { .. } | Event::Preview(_) => {}
+                    Event::Begin { .. } | Event::Preview(_) | Event::Rows(_) => {}
                 }
                 if bytes > HAND_IN_BYTES_MAX {
                     let message =

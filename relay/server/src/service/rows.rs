@@ -1,4 +1,6 @@
-//! The rows of a table are stored one by one. Once all are, they get their fields and replace the table's earlier rows.
+//! Stores rows one by one, as earlier releases did. Once all are stored, they get their fields and replace the table's earlier rows.
+//!
+//! This serves clusters below the level of row groups, tables of which such rows are stored already, and a room's download.
 
 use super::ServiceResult;
 use super::files::{NewFile, StoredFile, StoredText};

@@ -9,25 +9,26 @@ use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
 use std::sync::Arc;
 use std::time::Duration;
-use stored::sides::{Counted, TOP, common_rules, is_count_of, mode_in_use, refusal, sides};
+use stored::sides::{Counted, Side, TOP, common_rules, is_count_of, mode_in_use, refusal, sides};
 use words::Mode;
 
 const DELETION_TIME: Duration = Duration::from_millis(250);
 
+/// The two sides of a comparison, each with its name.
+pub(crate) enum Pair {
+    Jobs([(String, Arc<Job>); 2]),
+    /// With rows on either side, the asker counts the words itself.
+    Uncounted([Side; 2], Mode),
+}
+
 impl NodeHandle {
     /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
     /// made now, if the client `may_count`.
-    pub async fn pair(
-        &self,
-        a: &str,
-        b: &str,
-        mode: Mode,
-        may_count: bool,
-    ) -> ServiceResult<[(String, Arc<Job>); 2]> {
+    pub(crate) async fn pair(&self, [a, b]: [&str; 2], mode: Mode, may_read: bool, may_count: bool) -> ServiceResult<Pair> {
         let [a, b] = [a, b].map(str::to_owned);
         let select = move |cluster: Blocking| {
             let (catalogue, jobs) =
-                cluster.wait(try_join(cluster.node.catalogue(), cluster.node.jobs()))??;
+                cluster.wait(try_join(cluster.node.catalogue_for(may_read), cluster.node.jobs()))??;
             ServiceResult::Ok((sides(&catalogue, &jobs, &a, &b, &|| cluster.checkpoint())?, jobs))
         };
         let (sides, mut jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
@@ -35,6 +36,9 @@ impl NodeHandle {
         jobs.retain(|job| !self.damaged_results.contains(job.id));
 
         let (mode, kind) = common_rules(&sides, mode)?;
+        if kind == JobKind::Words && sides.iter().any(|side| matches!(side.counted, Counted::Rows(_))) {
+            return Ok(Pair::Uncounted(sides, mode));
+        }
         let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
         let (a, b) = try_join(a, b).await?;
@@ -44,7 +48,7 @@ impl NodeHandle {
             let message = "only one count has the earlier word rules of protocol level 3";
             return Err(refusal(message, "count the texts of the older one again"));
         }
-        Ok([(name_a, a), (name_b, b)])
+        Ok(Pair::Jobs([(name_a, a), (name_b, b)]))
     }
 
     pub(super) async fn mode_in_use(&self, wanted: Mode) -> ServiceResult<Mode> {
@@ -72,6 +76,9 @@ impl NodeHandle {
         let texts = match counted {
             Counted::Job(job) => return Ok(job),
             Counted::Texts(texts) => texts,
+            Counted::Rows(texts) => {
+                texts.for_job().ok_or_else(|| refusal("these rows are too many for one count", "select fewer, or whole tables"))?
+            }
         };
         let documents: Vec<DocumentId> = texts.iter().map(|text| text.id).collect();
         let set = documents.iter().copied().collect();

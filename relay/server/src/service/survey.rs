@@ -6,6 +6,7 @@ use node::api::Reply;
 use node::compute::server::{Survey, TextRun};
 use node::state_machine::Document;
 use questions::survey::{Order, Take};
+use stored::tables::Tables;
 
 /// The expected findings of a wave. They may all be in the relay's queue for this member at once.
 const WAVE_FINDINGS_BYTES: u64 = limits::BULK_QUEUE_BYTES_MAX as u64 / 2;
@@ -20,6 +21,7 @@ const WAVE_BYTES_MAX: u64 = 1 << 30;
 const TASK_BYTES: u64 = 64 << 20;
 const TABLES_TASK_BYTES: u64 = 6 << 20;
 const FEW_WORDS_BYTES: u64 = 2 << 10;
+const ROWS_TASK_BYTES: u64 = 4 << 20;
 
 /// A search is divided into at least this many runs, if it has the chunks.
 const SEARCHED_RUNS_MIN: usize = 32;
@@ -67,6 +69,30 @@ pub(super) fn survey(
             break;
         }
     }
+    Ok(true)
+}
+
+/// The same for row groups, which an order names in one wave.
+pub(super) fn survey_rows(cluster: &Blocking, tables: &Tables, order: &Order, take: Take<'_>) -> ServiceResult<bool> {
+    let mut runs = Vec::new();
+    for group in &order.texts {
+        let (table, number) = tables.rows.place_of(*group);
+        let stored = &tables.stored[table];
+        let chunks = stored.text_chunks(number);
+        // A run of several chunks may be divided among holders.
+        if chunks.len() > 1 {
+            return Ok(false);
+        }
+        runs.push(TextRun::new(*group as u32, stored.listed.stored.manifest, chunks.start as u32..chunks.end as u32));
+    }
+    if order.probe.len() > limits::CALL_BYTES_MAX / 2 {
+        return Ok(false);
+    }
+
+    cluster.reserve(order.findings_bytes as usize * runs.len())?;
+    let survey = Survey::new(order.mode, order.probe.clone().into(), false, ROWS_TASK_BYTES);
+    let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&runs)))?? else { return Ok(false) };
+    let _only_one_wave = take(&findings.iter().map(|bytes| &bytes[..]).collect::<Vec<_>>());
     Ok(true)
 }
 

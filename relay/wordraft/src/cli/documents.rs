@@ -5,7 +5,7 @@ use super::failure::Failure;
 use super::fields::{Fields, Place};
 use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
-use super::size::thousands;
+use super::size::{counted, thousands};
 use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload, versions};
 use api::client::{Method, Placing, Request, Upload};
@@ -16,8 +16,10 @@ use api::{
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
-use questions::internal::guesses_alternatives;
+use questions::internal::{RoomFields, guesses_alternatives};
+use node::internal::rows::rows_of;
 use server::service::{some_of, sort_key};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// List, add, read, rename and delete stored texts
@@ -187,6 +189,11 @@ pub async fn listed(client: &Client, which: &str, copies: Option<bool>) -> Resul
     Ok(client.fetch(request).await?)
 }
 
+/// The number of texts that some entries of a list stand for.
+pub fn number_of(documents: &[DocumentView]) -> u64 {
+    documents.iter().map(|text| text.rows.unwrap_or(1)).sum()
+}
+
 /// The selected texts, without duplicates.
 pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentView>, Failure> {
     chosen(client, which, Some(false)).await
@@ -195,7 +202,7 @@ pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentVie
 async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Result<(), Failure> {
     let mut documents = chosen(client, which.unwrap_or_default(), None).await?;
     if output.is_json() {
-        return output.json(&DocumentList { documents, warnings: Vec::new() });
+        return output.json(&DocumentList { documents, total: None, warnings: Vec::new() });
     }
 
     documents.sort_by_cached_key(|document| sort_key(&document.name));
@@ -210,6 +217,7 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
         };
         let kept = expires_at.map_or_else(|| "for good".to_owned(), |at| format!("for {}", time::until(at)));
         let kept = if document.replaced_by.is_some() { "as an earlier version".to_owned() } else { kept };
+        let name = document.rows.map_or_else(|| name.clone(), |rows| format!("{name} ({})", counted(rows, "row")));
         let fields: Vec<_> = document.fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
         [
             left("id", id),
@@ -314,10 +322,10 @@ async fn only_one(client: &Client, which: &str) -> Result<DocumentId, Failure> {
     Ok(match which.parse() {
         Ok(document) => document,
         Err(_) => match chosen_once(client, which).await?.as_slice() {
-            [document] => document.id,
+            [document] if document.rows.is_none() => document.id,
             several => {
                 let names = some_of(several.iter().map(|text| text.name.as_str()));
-                let message = format!("these are {} texts: {names}", several.len());
+                let message = format!("these are {} texts: {names}", number_of(several));
                 return Err(Failure::usage(message).hint("name one of them, or use its id"));
             }
         },
@@ -368,7 +376,7 @@ async fn delete_all(
 /// Once the text with `genre=Action|Comedy` is gone, the same selection must not go on to delete those of both genres.
 fn check_bars(selections: &[String], all: &[DocumentView]) -> Result<(), Failure> {
     let fields: Vec<_> = all.iter().map(|text| &text.fields).collect();
-    match selections.iter().find(|which| guesses_alternatives(&which.as_str().into(), &fields)) {
+    match selections.iter().find(|which| guesses_alternatives(&which.as_str().into(), RoomFields { texts: &fields, rows: None })) {
         Some(which) => Err(Failure::conflict(format!("no text has {}", printable(which)))
             .hint("other values of this field have a bar too. To delete texts with several values, give a selection for each")),
         None => Ok(()),
@@ -382,7 +390,7 @@ async fn remove(
     output: &mut Output,
 ) -> Result<(), Failure> {
     let mut documents = Vec::<DocumentId>::new();
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen = BTreeSet::new();
     for which in which {
         let found = match which.parse() {
             Ok(document) => vec![document],
@@ -399,8 +407,20 @@ async fn remove(
         .filter(|text| text.replaced_by.is_some_and(|id| seen.contains(&id)) && !seen.contains(&text.id));
     documents.splice(..0, earlier.map(|text| text.id));
 
-    delete_all(client, &documents, keep_results).await?;
-    match (output.is_json(), documents.len()) {
+    // One request deletes a table of which nothing is to stay.
+    let tables = client.fetch::<DocumentList>(Request::get("documents?tables=true")).await;
+    let doomed: BTreeSet<DocumentId> = documents.iter().copied().collect();
+    let mut whole: Vec<DocumentId> =
+        tables.iter().flat_map(|list| &list.documents).filter(|text| text.rows.is_some()).map(|table| table.id).collect();
+    whole.retain(|table| {
+        let mut rows = all.iter().filter(|text| rows_of(*table).contains(&text.id)).peekable();
+        rows.peek().is_some() && rows.all(|row| doomed.contains(&row.id))
+    });
+    let others = documents.iter().filter(|id| !whole.iter().any(|table| rows_of(*table).contains(id)));
+    delete_all(client, others.chain(&whole), keep_results).await?;
+
+    let rows = all.iter().filter(|text| doomed.contains(&text.id)).filter_map(|table| table.rows);
+    match (output.is_json(), rows.fold(documents.len() as u64, |all, rows| all + rows - 1)) {
         (true, _) => output.json(&serde_json::json!({"removed": documents})),
         (false, 1) => output.line("1 text is deleted"),
         (false, number) => output.line(format_args!("{number} texts are deleted")),

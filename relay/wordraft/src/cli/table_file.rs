@@ -106,8 +106,13 @@ impl TableFile {
         which: Option<&str>,
     ) -> Result<(), Failure> {
         if self.form == Format::Workbook {
-            let texts =
-                client.fetch::<Value>(Request::get("documents?copies=false").query(&[("documents", which)]));
+            // Only their number is needed. An earlier relay has no pages.
+            let list = |path: &str| client.fetch::<Value>(Request::get(path).query(&[("documents", which)]));
+            if let Some(total) = list("documents?copies=false&limit=0").await.ok().and_then(|list| list["total"].as_u64()) {
+                self.note(label, &total);
+                return Ok(());
+            }
+            let texts = list("documents?copies=false");
             let texts = match (texts.await, which.and_then(|id| id.parse::<JobId>().ok())) {
                 (Err(_), Some(job)) => client.fetch(Request::get(format!("jobs/{job}"))).await?,
                 (texts, _) => texts?,

@@ -6,7 +6,6 @@ use crate::report::thousands;
 use crate::row_groups::{GroupReader, Item, Rows, are_listed, read_each, read_some};
 use crate::survey::{Order, Take};
 use crate::{Corpus, Error, Scan, Spool, Syntax, Text};
-use base::limits;
 use parking_lot::Mutex;
 use rows::ROW_END;
 use search::internal::whole;
@@ -82,10 +81,10 @@ impl<'a, C: Corpus> Flat<'a, C> {
     }
 
     pub fn warning(&self) -> Option<String> {
-        self.layout.as_ref().filter(|layout| !are_listed(layout.rows))?;
+        let layout = self.layout.as_ref().filter(|layout| !are_listed(layout.rows))?;
         Some(format!(
             "each table counts as one text here, because this answer has a figure for each text, and there are more than {}. Select fewer rows, or group them by a field",
-            thousands(limits::DOCUMENTS_MAX as u64)
+            thousands(layout.rows.listed_max as u64)
         ))
     }
 

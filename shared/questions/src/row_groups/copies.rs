@@ -97,7 +97,7 @@ fn keyed_rows(list: &RowList) -> Vec<Keyed> {
     };
 
     let mut rows = Vec::new();
-    for number in (0..tables.len()).filter(|number| !tables[*number].is_local && may_have_copies(*number)) {
+    for number in (0..tables.len()).filter(|number| tables[*number].path.is_none() && may_have_copies(*number)) {
         let table = &tables[number].table;
         let all = table.rows().zip(list.slots_of_table(number));
         for (row, slot) in all.filter(|(_, slot)| list.standings()[*slot] == Standing::Current) {

@@ -28,8 +28,8 @@ pub struct SourceTable {
     pub text_columns: Vec<String>,
     /// Of two copies of a row, the later one counts.
     pub added_at: Time,
-    /// Set for a file that is not stored. Its rows then have their names for ids.
-    pub is_local: bool,
+    /// Set for a file that is not stored. Its rows then have paths or names for ids.
+    pub path: Option<String>,
 }
 
 /// What a row is to a reader.
@@ -270,7 +270,12 @@ impl RowList {
     }
 
     pub(super) fn shown_id(&self, slot: Slot) -> String {
-        if self.tables[self.table_of(slot)].is_local { self.name(slot) } else { self.id(slot).to_string() }
+        let (table, row) = self.row(slot);
+        match (&self.tables[self.table_of(slot)].path, table.own_name(row)) {
+            (None, _) => table.id_of(row).to_string(),
+            (Some(_), Some(name)) => name.to_owned(),
+            (Some(path), None) => format!("{path}, row {}", table.number(row)),
+        }
     }
 
     /// A row as an answer shows it.
@@ -281,8 +286,8 @@ impl RowList {
 
     /// A table as an answer shows it in place of its rows.
     pub(crate) fn table_text(&self, table: usize) -> Text {
-        let SourceTable { table, is_local, .. } = &self.tables[table];
-        let id = if *is_local { table.name.clone() } else { table.id.to_string() };
+        let SourceTable { table, path, .. } = &self.tables[table];
+        let id = path.clone().unwrap_or_else(|| table.id.to_string());
         Text { id, name: table.name.clone(), fields: Arc::new(table.fields.clone()) }
     }
 
@@ -349,6 +354,11 @@ impl RowList {
                 set.iter().for_each(|copy| selected[copy.slot as usize] = true);
             }
         }
+    }
+
+    /// Each set of equal rows in several tables.
+    pub fn copies(&self) -> impl Iterator<Item = impl Iterator<Item = Slot>> {
+        self.sets_of_copies().map(|set| set.iter().map(|copy| copy.slot))
     }
 
     fn sets_of_copies(&self) -> impl Iterator<Item = &[copies::Copy]> {

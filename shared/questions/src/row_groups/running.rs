@@ -39,7 +39,7 @@ impl RowProbe {
     pub fn answer<H: Holder>(&self, mode: Mode, runs: &[Run], holder: &mut H) -> Result<Findings, H::Error> {
         let mut worker = Worker::new(&self.task, mode)?;
         for (index, run) in runs.iter().enumerate() {
-            let picks = self.picks.iter().find(|(group, _)| Some(*group) == run.whole_text());
+            let picks = self.picks.iter().find(|(group, _)| *group == run.text);
             let (_, picks) = picks.ok_or_else(survey::invalid)?;
             let texts = holder.chunk(index, 0)?.ok_or_else(survey::invalid)?;
             worker.add(texts.as_ref(), picks, holder.budget())?;

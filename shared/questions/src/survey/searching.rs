@@ -129,7 +129,8 @@ impl Search {
 
         let mut found = Found::default();
         for (index, run) in runs.iter().enumerate() {
-            if run.whole_text().is_some()
+            let is_whole_text = run.bytes.start == 0 && run.is_last;
+            if is_whole_text
                 && run.bytes.end > SKIPPED_BYTES_MIN
                 && needed.are_missing(mode, holder, index)?
             {

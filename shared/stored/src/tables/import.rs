@@ -206,7 +206,9 @@ impl<C: Cluster> Import<C> {
     pub async fn take(&mut self, mut group: NewGroup, text_columns: Vec<String>) -> ServiceResult<()> {
         self.new.text_columns = text_columns;
         self.fitting.check(&mut group.columns);
-        let Some(NewGroup { texts, columns }) = self.pairing.take(group).map_err(malformed)? else { return Ok(()) };
+        let Some(NewGroup { texts, columns }) = self.pairing.take(group).map_err(malformed)? else {
+            return self.keep_alive().await;
+        };
 
         self.column_bytes += columns.bytes();
         if self.column_bytes > limits::TABLE_COLUMN_BYTES_MAX {

@@ -149,5 +149,5 @@ fn source_of(stored: &StoredTable, fields: rows::Values, columns: impl Iterator<
     let mut table =
         Table { id: *id, name: stored.text.name.clone(), fields, groups: groups.collect(), last_serial: record.last_serial };
     table.fold(edits);
-    SourceTable { table, text_columns: record.text_columns.clone(), added_at: stored.text.added_at, is_local: false }
+    SourceTable { table, text_columns: record.text_columns.clone(), added_at: stored.text.added_at, path: None }
 }

@@ -1,0 +1,92 @@
+//! Routes that show large tables without listing all their rows.
+
+use super::access::Access;
+use super::error::{ApiError, ApiResult};
+use super::query::Query;
+use api::{DocumentList, TableSummary};
+use axum::Json;
+use base::ids::DocumentId;
+use serde::Deserialize;
+use stored::browsing::{Browsing, Summarising};
+use stored::{Catalogue, ServiceResult};
+use utoipa::IntoParams;
+
+const PAGE_ROWS: usize = 100;
+
+#[derive(Default, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(default)]
+pub struct SummaryParameters {
+    /// Select texts by id, name or fields (`rating=1 & year<2020`). Separate several with commas
+    documents: String,
+    /// List the values of this field, or of all fields with `*`
+    field: String,
+    /// List all the ids that a job needs to count the selection
+    countable: bool,
+}
+
+#[derive(Default, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(default)]
+pub struct RowParameters {
+    /// Select texts by id, name or fields (`rating=1 & year<2020`). Separate several with commas
+    documents: String,
+    /// List only the rows of tables that have this in their name, or as the value of a field
+    search: String,
+    /// Sort by this field, and not by name
+    sort: String,
+    /// Begin with the highest value of that field
+    descending: bool,
+    /// Begin after the text with this id
+    after: Option<DocumentId>,
+    /// Skip this many rows
+    #[param(minimum = 0, maximum = 4294967295u32)]
+    offset: Option<u32>,
+    /// The number of rows on the page
+    #[param(default = 100, minimum = 0, maximum = 1000)]
+    limit: Option<u32>,
+}
+
+/// A pass over millions of rows must not hold up other requests.
+async fn read<T: Send + 'static>(
+    access: &Access,
+    read: impl FnOnce(&Catalogue) -> ServiceResult<T> + Send + 'static,
+) -> ApiResult<Json<T>> {
+    let mut catalogue = access.node.catalogue().await?;
+    if !access.may_read() {
+        catalogue = catalogue.for_viewers();
+    }
+    let outcome = tokio::task::spawn_blocking(move || read(&catalogue)).await;
+    Ok(Json(outcome.map_err(ApiError::internal)??))
+}
+
+/// Summarise the selected rows of tables
+///
+/// It has the number of rows in each table, and the values of their fields. Texts are selected as for a question.
+#[utoipa::path(
+    get, path = "/tables", tag = "texts", operation_id = "summarise_tables",
+    params(SummaryParameters),
+    responses((status = 200, body = TableSummary)),
+)]
+pub async fn summary(access: Access, Query(parameters): Query<SummaryParameters>) -> ApiResult<Json<TableSummary>> {
+    let SummaryParameters { documents, field, countable } = parameters;
+    read(&access, move |catalogue| catalogue.summarise(Summarising { which: &documents, field: &field, countable })).await
+}
+
+/// Sort, search and page through the selected texts
+///
+/// Texts are selected as for a question, and each row of a table is one.
+#[utoipa::path(
+    get, path = "/rows", tag = "texts", operation_id = "list_rows",
+    params(RowParameters),
+    responses((status = 200, body = DocumentList)),
+)]
+pub async fn rows(access: Access, Query(parameters): Query<RowParameters>) -> ApiResult<Json<DocumentList>> {
+    let RowParameters { documents, search, sort, descending, after, offset, limit } = parameters;
+    let offset = offset.unwrap_or(0) as usize;
+    let limit = limit.map_or(PAGE_ROWS, |limit| limit as usize);
+    read(&access, move |catalogue| {
+        catalogue.browse(Browsing { which: &documents, search: &search, sort: &sort, descending, after, offset, limit })
+    })
+    .await
+}

@@ -1,0 +1,97 @@
+//! Stores the tables of an uploaded file in row groups.
+
+use super::files::{End, NewFile};
+use super::placing::{Part, Target};
+use super::{ServiceResult, defect, unexpected_reply};
+use crate::driver::NodeHandle;
+use crate::intake::{Event, Extraction, Rows};
+use base::ids::DocumentId;
+use base::limits;
+use catalogue::Fields;
+use node::program::Level;
+use node::sources::TableNames;
+use rows::NewGroup;
+use stored::tables::{Import, Imported, NewTable, Replacing, has_single_rows};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+/// Labels the tables of a file.
+pub(super) struct Groups(TableNames);
+
+impl Groups {
+    pub fn table(&mut self, file: &NewFile, part: &Part, id: Option<DocumentId>, first: &Rows) -> NewTable {
+        let placing = &file.placing;
+        let in_file = |source| part.source_in(source);
+        let replacing = match &placing.target {
+            Target::New { source } => Replacing::Nothing(source.map(in_file)),
+            // The first table of this name must not be replaced by the second.
+            Target::Namesakes { source } if part.namesakes > 0 => Replacing::Nothing(source.map(in_file)),
+            Target::Namesakes { source } => Replacing::Namesakes(source.map(in_file)),
+            Target::File { source } => Replacing::SameFile(in_file(*source)),
+            Target::Project(reading) => {
+                let namesakes = "\n".repeat(part.namesakes);
+                Replacing::Project { reading: reading.clone(), part: format!("{}{namesakes}", reading.part_of(&part.name)) }
+            }
+        };
+
+        let mut fields = placing.upload(part, Fields::new()).fields;
+        fields.retain(|_, field| !field.value.is_empty());
+        NewTable {
+            name: part.name.clone(),
+            // To these labels, a name that recurs is the start of the next table.
+            label: self.0.of(""),
+            text_columns: first.text_columns.clone(),
+            retention: file.retention,
+            rights: placing.rights,
+            replacing,
+            fields,
+            id,
+            bytes: placing.bytes_of(part),
+        }
+    }
+}
+
+impl NodeHandle {
+    /// `None` unless a file is read by rows, and those can be stored in groups.
+    pub(super) async fn groups_for(&self, file: &NewFile, extraction: &Extraction) -> ServiceResult<Option<Groups>> {
+        let Some(column) = extraction.options.column.as_ref().filter(|column| column.by_row) else { return Ok(None) };
+        let names = TableNames::new(&file.name, extraction.sheet.as_deref(), &column.name);
+
+        // A new cluster has reached its level once it has answered this.
+        let catalogue = self.catalogue().await?;
+        if self.cluster().await?.level < Level::CATALOGUE || has_single_rows(&catalogue, &file.name, names.first()) {
+            return Ok(None);
+        }
+        Ok(Some(Groups(names)))
+    }
+
+    /// Stores the table that begins with the `first` rows.
+    pub(super) async fn import(&self, table: NewTable, first: Rows, events: &mut mpsc::Receiver<Event>) -> Result<Imported, End> {
+        let mut import = Import::begin(self.clone(), self.columns(), table).await?;
+        let mut next = Some(Event::Rows(first));
+        loop {
+            match next {
+                Some(Event::Rows(Rows { texts, columns, text_columns })) => {
+                    let group = NewGroup::decode(texts.into(), &columns).map_err(|error| defect(error.to_string()))?;
+                    import.take(group, text_columns).await?;
+                }
+                Some(Event::Text(_)) => {}
+                Some(Event::End(read)) => {
+                    let mut imported = import.finish(read.origin).await?;
+                    imported.notes.splice(..0, read.notes);
+                    return Ok(imported);
+                }
+                Some(Event::Refused { name, why }) => return Err(End::Refused(name, why)),
+                Some(Event::Failed(why)) => return Err(End::Failed(why)),
+                Some(Event::Begin { .. } | Event::Preview(_)) | None => return Err(unexpected_reply().into()),
+            }
+
+            next = loop {
+                match timeout(limits::UPLOAD_KEEP_INTERVAL, events.recv()).await {
+                    Ok(event) => break event,
+                    Err(_) => import.keep_alive().await?,
+                }
+            };
+        }
+    }
+}

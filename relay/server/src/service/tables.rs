@@ -1,0 +1,123 @@
+//! Gives the work on tables its node, and keeps their blocks free of deleted rows.
+
+use super::{ServiceResult, defect};
+use crate::driver::NodeHandle;
+use crate::long_work;
+use base::ids::{DocumentId, UploadId};
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Either, ready};
+use node::api::{Event, Reply, Request};
+use node::internal::is_table;
+use relay::os::random_bytes;
+use std::time::Duration;
+use stored::Cluster;
+use stored::tables::{self, Listing};
+use tokio::sync::broadcast::Receiver;
+use tokio::time::sleep;
+
+const LOG: &str = "relay::tables";
+
+/// Edits often come in series, which one version should cover. The other members give the leader time to write it.
+const LEADER_DELAY: Duration = Duration::from_secs(3);
+const FOLLOWER_DELAY: Duration = Duration::from_secs(15);
+
+/// No event says that a row's time in the trash is over, or that this time was shortened.
+const TRASH_INTERVAL: Duration = Duration::from_secs(30);
+
+/// A task that ends when its handle is dropped.
+struct Task(tokio::task::JoinHandle<ServiceResult<Reply>>);
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+impl Cluster for NodeHandle {
+    type Sent = Either<futures_util::future::Ready<ServiceResult<Reply>>, BoxFuture<'static, ServiceResult<Reply>>>;
+
+    fn send(&self, request: Request) -> Self::Sent {
+        let node = self.clone();
+        if let Request::UploadChunk { bytes, .. } = &request {
+            // The permit must be given back when the chunk is stored, even if its upload is waiting for its client.
+            let size = bytes.len() as u32;
+            let mut task = Task(tokio::spawn(async move {
+                let _permit = node.upload_bytes.acquire_many(size).await;
+                node.request(request).await
+            }));
+            return Either::Right(async move { (&mut task.0).await.unwrap_or_else(|error| Err(defect(error.to_string()))) }.boxed());
+        }
+
+        // The first poll sends it.
+        let mut reply = async move { node.request(request).await }.boxed();
+        match (&mut reply).now_or_never() {
+            Some(reply) => Either::Left(ready(reply)),
+            None => Either::Right(reply),
+        }
+    }
+
+    fn new_id(&self) -> DocumentId {
+        DocumentId::from_bytes(random_bytes())
+    }
+
+    fn abandon(&self, upload: UploadId) {
+        tokio::spawn(tables::discard(self.clone(), upload));
+    }
+}
+
+/// What the last look at the tables has found.
+#[derive(Clone, Copy, PartialEq)]
+enum Outlook {
+    Tidy,
+    HasTrash,
+    /// It has failed, or is still to come.
+    Unknown,
+}
+
+/// Runs as long as the node does.
+pub async fn keep_tables_tidy(node: NodeHandle) {
+    let work = async {
+        let mut events = node.events();
+        let mut outlook = Outlook::Unknown;
+        loop {
+            match outlook {
+                Outlook::Unknown => {}
+                Outlook::Tidy => next_change(&mut events).await,
+                Outlook::HasTrash => _ = tokio::time::timeout(TRASH_INTERVAL, next_change(&mut events)).await,
+            }
+
+            let leads = node.inspect(|node| node.measures().is_leader).await == Some(true);
+            sleep(if leads { LEADER_DELAY } else { FOLLOWER_DELAY }).await;
+            events = events.resubscribe();
+            outlook = node.tidy_tables().await.unwrap_or_else(|error| {
+                tracing::debug!(target: LOG, error = error.message, "the tables could not be tidied");
+                Outlook::Unknown
+            });
+        }
+    };
+    tokio::select! {
+        _ = node.ended() => {}
+        () = work => {}
+    }
+}
+
+/// Waits for an event that may concern a table.
+async fn next_change(events: &mut Receiver<Event>) {
+    while events.recv().await.is_ok_and(|event| !matches!(event, Event::DocumentAdded(text) if is_table(&text))) {}
+}
+
+impl NodeHandle {
+    async fn tidy_tables(&self) -> ServiceResult<Outlook> {
+        // Listing the texts of a large room is expensive.
+        if self.inspect(|node| node::internal::catalogue_of(node::internal::machine_of(node)).tables().next().is_some()).await == Some(false) {
+            return Ok(Outlook::Tidy);
+        }
+
+        let listing = Listing::read(self).await?.tables;
+        if tables::needs_tidying(&listing) {
+            long_work::run_async(tables::tidy(self, &self.columns())).await?;
+        }
+        let has_trash = listing.tables.iter().any(|table| table.stored.record.trashed_since.is_some());
+        Ok(if has_trash { Outlook::HasTrash } else { Outlook::Tidy })
+    }
+}
