@@ -18,6 +18,7 @@ mod project;
 mod rooms;
 mod rounds;
 mod safety;
+mod tables;
 mod trash;
 
 pub use base::WORD_LIST_PREFIX;
@@ -29,6 +30,7 @@ pub use project::*;
 pub use rooms::*;
 pub use rounds::*;
 pub use safety::*;
+pub use tables::*;
 pub use trash::*;
 
 /// The longest path below a room, with its query. A URL has at most 65,534 bytes.

@@ -278,7 +278,13 @@ pub const TABLE_TEXTS_MAX: usize = DOCUMENTS_MAX;
 /// The rows of a table, including those that no longer count.
 pub const TABLE_ROWS_MAX: usize = 12_000_000;
 
-/// The other columns of one such table. A member holds them in memory while it is asked about the table.
+/// The rows of a table that is imported on the static site, where one worker holds its columns and its texts.
+pub const SITE_TABLE_ROWS_MAX: usize = 2_000_000;
+
+/// In an answer for the page about more texts than this, tables stand for their rows.
+pub const SHOWN_ROWS_MAX: usize = 1_000;
+
+/// The other columns of one table. A member holds them in memory while it is asked about the table.
 pub const TABLE_COLUMN_BYTES_MAX: usize = if cfg!(target_family = "wasm") { 400 << 20 } else { 1 << 30 };
 
 /// What a document's reader holds in memory at once: one XML tag or text node, one row of a sheet, the styles, or an

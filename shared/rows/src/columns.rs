@@ -129,6 +129,26 @@ impl Columns {
         self.typed[at].1.set(row, Some(value));
     }
 
+    /// Gives the cells other headers, and drops those that get none. The digests then have no trace of these either.
+    pub fn rename_cells(&mut self, rename: impl Fn(&str) -> Option<String>) {
+        let mut kept: Vec<(String, Column)> = Vec::new();
+        for (header, column) in std::mem::take(&mut self.cells) {
+            let new = rename(&header).filter(|new| kept.iter().all(|(known, _)| known != new));
+            if new.as_ref() != Some(&header) {
+                let change = |value: &str| {
+                    let digest = new.as_ref().map_or(0, |new| Digest::of_cell(new, value));
+                    digest.wrapping_sub(Digest::of_cell(&header, value))
+                };
+                let changes: Vec<u64> = [0].into_iter().chain(column.values.iter().map(change)).collect();
+                for (digest, code) in self.digests.iter_mut().zip(&column.codes) {
+                    digest.cells = digest.cells.wrapping_add(changes[*code as usize]);
+                }
+            }
+            kept.extend(new.map(|new| (new, column)));
+        }
+        self.cells = kept;
+    }
+
     /// These rows, and no trace of the others or of values that were overwritten.
     pub fn select(&self, rows: &[u32]) -> Columns {
         let numbers = |all: &[u32]| rows.iter().map(|row| all[*row as usize]).collect();

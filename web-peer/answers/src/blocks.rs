@@ -67,7 +67,7 @@ pub fn make_room_for(wanted: &[BlockRef]) {
 }
 
 /// Fetches those that are not kept. One that no connected member has stays missing.
-pub async fn fetch(node: &mut NodeLink, mut blocks: Vec<BlockRef>) -> ServiceResult<()> {
+pub async fn fetch(node: &NodeLink, mut blocks: Vec<BlockRef>) -> ServiceResult<()> {
     blocks.retain(|block| !has(block));
     for batch in stored::batches(&blocks, BATCH_BYTES, BLOCK_COST) {
         let replies = node.ask_all(batch.iter().map(|&block| Request::ReadBlock { block }).collect()).await;

@@ -2,12 +2,16 @@
 //!
 //! Questions block while they read, and a worker cannot wait for another. It therefore fetches a question's blocks from the tab's node
 //! first, and keeps them for the next.
+//!
+//! It has the code for tables, so it also tidies them, and a second instance of it imports them.
 
 mod blocks;
 mod count;
+mod importing;
 mod link;
 mod room;
 mod routes;
+mod tidying;
 
 use bridge::answers::{FromAnswers, ToAnswers};
 use bridge::failure::report_panics;
@@ -22,6 +26,7 @@ use room::Room;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use stored::tables::ColumnCache;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
@@ -49,18 +54,28 @@ fn main() {
     report_panics(|message| tell_page(&FromAnswers::Crashed { message }));
 
     let (queue, requests) = unbounded();
-    let mut requests = Some(requests);
+    let (import, steps) = unbounded();
+    let mut queues = Some((requests, steps));
     let awaited = Awaited::default();
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         match from_value(&event.data()).expect("the page and its worker are of one version") {
             (ToAnswers::Attach, attachment) => {
-                if let (Attachment::Port(port), Some(requests)) = (attachment, requests.take()) {
-                    spawn_local(serve(Room::new(NodeLink::new(port)), requests, awaited.clone()));
+                if let (Attachment::Port(port), Some((requests, steps))) = (attachment, queues.take()) {
+                    let node = NodeLink::new(port);
+                    let cache = Rc::new(ColumnCache::default());
+                    spawn_local(serve(Room::new(node.clone(), cache.clone()), requests, awaited.clone()));
+                    spawn_local(tidying::run(node.clone(), cache));
+                    spawn_local(importing::serve(node, steps, |done| {
+                        tell_page(&FromAnswers::Imported(done))
+                    }));
                 }
             }
             (ToAnswers::Get { id, path }, _) => {
                 awaited.borrow_mut().insert(id);
                 let _never_closed = queue.unbounded_send((id, path));
+            }
+            (ToAnswers::Import(step), attachment) => {
+                let _never_closed = import.unbounded_send((step, attachment));
             }
             (ToAnswers::Cancel { id }, _) => _ = awaited.borrow_mut().remove(&id),
         }

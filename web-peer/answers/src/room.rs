@@ -3,16 +3,19 @@
 use super::count::LoadedCount;
 use super::link::{NodeLink, unexpected};
 use super::{Failure, blocks};
-use base::ids::DocumentId;
+use api::TableSummary;
+use base::ids::{DocumentId, JobId};
 use bytes::Bytes;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
 use node::program::Level;
-use node::state_machine::{BlockRef, Document, Job, JobKind, JobOptions, JobState};
+use node::state_machine::{BlockRef, Job, JobKind, JobOptions, JobState};
 use questions::Budget;
 use questions::report::counted;
+use std::rc::Rc;
 use std::sync::Arc;
 use stored::sides::{TOP, is_count_of, mode_in_use};
+use stored::tables::ColumnCache;
 use stored::{
     Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, damaged,
     request_error, result_of,
@@ -27,28 +30,34 @@ const COUNT_POLL_MS: u32 = 30;
 pub struct Room {
     pub node: NodeLink,
     pub catalogue: Arc<Catalogue>,
+    columns: Rc<ColumnCache>,
     level: Level,
     has_leader: bool,
     /// The word list that was read last.
     table: Option<LoadedCount>,
     own_count: Option<OwnCount>,
+    /// The last summary, by its query string. Several parts of the page ask for the same.
+    pub summary: Option<(String, TableSummary)>,
 }
 
 /// The last word list that this worker has made itself.
 struct OwnCount {
-    texts: Vec<DocumentId>,
+    /// See [`Selected::key`].
+    key: JobId,
     count: LoadedCount,
 }
 
 impl Room {
-    pub fn new(node: NodeLink) -> Room {
+    pub fn new(node: NodeLink, columns: Rc<ColumnCache>) -> Room {
         Room {
             node,
             catalogue: Arc::default(),
+            columns,
             level: Level::FIRST,
             has_leader: false,
             table: None,
             own_count: None,
+            summary: None,
         }
     }
 
@@ -61,18 +70,19 @@ impl Room {
         self.level = view.level;
         self.has_leader =
             view.leader.is_some() && view.trouble_code != Some(node::api::TroubleCode::NotConnected);
-        if *version == self.catalogue.version {
+        // The members that have a table's columns may have returned.
+        if *version == self.catalogue.version && self.catalogue.tables.unreadable.is_empty() {
             return Ok(());
         }
 
-        let Reply::Texts { version, documents: texts, fields } = self.node.ask(Request::ListTexts).await?
-        else {
-            return Err(unexpected());
-        };
-        blocks::retain(&texts.iter().flat_map(|text| &text.blocks).map(|block| block.hash).collect());
+        let catalogue = Catalogue::read(&self.node, &self.columns).await?;
+        let of_texts = catalogue.texts.iter().flat_map(|text| &text.blocks);
+        let of_tables = catalogue.tables.stored.iter().flat_map(|table| &table.listed.blocks);
+        blocks::retain(&of_texts.chain(of_tables).map(|block| block.hash).collect());
         self.table = None;
         self.own_count = None;
-        self.catalogue = Arc::new(Catalogue { version, texts, fields: Arc::new(fields) });
+        self.summary = None;
+        self.catalogue = Arc::new(catalogue);
         Ok(())
     }
 
@@ -92,18 +102,25 @@ impl Room {
 
     /// Fetches the texts of a question, and leaves out those that cannot be had.
     pub async fn load(&mut self, texts: &mut Selected) -> Result<(), Failure> {
-        if texts.documents.iter().map(|text| text.bytes).sum::<u64>() > blocks::BYTES_MAX {
+        texts.check_tables()?;
+        let wanted = blocks_of(texts);
+        if wanted.iter().map(|block| u64::from(block.bytes)).sum::<u64>() > blocks::BYTES_MAX {
             let message =
                 format!("a tab answers questions about at most {} GiB of texts", blocks::BYTES_MAX >> 30);
             let hint = "select fewer texts, or open them with the program wordraft";
             return Err(request_error(ErrorCode::TooLarge, message, hint).into());
         }
-        let wanted = blocks_of(&texts.documents);
         blocks::make_room_for(&wanted);
-        blocks::fetch(&mut self.node, wanted).await?;
+        blocks::fetch(&self.node, wanted).await?;
 
-        let missing = texts.documents.extract_if(.., |text| !text.blocks.iter().all(blocks::has)).count();
-        if missing > 0 && texts.documents.is_empty() {
+        let mut missing = texts.documents.extract_if(.., |text| !text.blocks.iter().all(blocks::has)).count();
+        let is_missing = |group: &usize| !texts.tables.text_blocks(*group).iter().all(blocks::has);
+        for group in texts.groups().filter(is_missing).collect::<Vec<_>>() {
+            let rows = &mut texts.rows[texts.tables.rows.slots_of(group)];
+            missing += rows.iter().filter(|is_selected| **is_selected).count();
+            rows.fill(false);
+        }
+        if missing > 0 && texts.documents.is_empty() && !texts.has_rows() {
             let message = "this tab holds none of these texts";
             return Err(request_error(ErrorCode::NotFound, message, "ask again when the room is back").into());
         }
@@ -112,14 +129,14 @@ impl Room {
                 .warnings
                 .push(format!("left out: {} that this tab does not hold", counted(missing as u64, "text")));
         }
-        if blocks_of(&texts.documents).iter().any(blocks::lacks_dictionaries) {
+        if blocks_of(texts).iter().any(blocks::lacks_dictionaries) {
             crate::load_dictionaries().await?;
         }
         Ok(())
     }
 
     pub async fn read_list(&mut self, list: &StoredList) -> Result<String, Failure> {
-        blocks::fetch(&mut self.node, list.document().blocks.clone()).await?;
+        blocks::fetch(&self.node, list.document().blocks.clone()).await?;
         let content = list.read(blocks::read)?;
         if words::lacks_dictionaries(content.as_bytes()) {
             crate::load_dictionaries().await?;
@@ -134,7 +151,7 @@ impl Room {
             return Ok(table.clone());
         }
 
-        blocks::fetch(&mut self.node, result.table.clone()).await?;
+        blocks::fetch(&self.node, result.table.clone()).await?;
         let mut words = Vec::new();
         for part in result.parts_from(b"", 0) {
             let mut reader = part.reader();
@@ -160,25 +177,26 @@ impl Room {
             return Ok(count);
         }
 
-        let documents = texts.documents.clone();
-        let copy =
-            Selected { mode: texts.mode, documents, fields: Arc::default(), job: None, warnings: Vec::new() };
-        let table = StoredCorpus::new(Fetched { count: None }, copy).count()?;
+        let table = StoredCorpus::new(Fetched { count: None }, texts.clone()).count()?;
         let count = LoadedCount { table: Arc::new(table), job: None };
-        self.own_count = Some(OwnCount { texts: ids_of(texts), count: count.clone() });
+        self.own_count = Some(OwnCount { key: texts.key(), count: count.clone() });
         Ok(count)
     }
 
     /// The last result of [`Room::count_alone`], if it is of exactly these texts.
     pub fn own_count(&self, texts: &Selected) -> Option<LoadedCount> {
         let own = self.own_count.as_ref()?;
-        (own.count.table.mode() == texts.mode && own.texts == ids_of(texts)).then(|| own.count.clone())
+        (own.key == texts.key()).then(|| own.count.clone())
     }
 
     /// The cluster's count of exactly these texts. As on a server, it is made now if there is none: the page shows its totals, and selects
-    /// texts by its id. `None` if the cluster cannot count.
+    /// texts by its id. `None` if the cluster cannot count, and for the rows of tables.
     pub async fn count_together(&mut self, texts: &Selected, jobs: &[Job]) -> Option<LoadedCount> {
-        if texts.newest_count(jobs).is_some() || !self.has_leader || texts.documents.is_empty() {
+        if texts.newest_count(jobs).is_some()
+            || !self.has_leader
+            || texts.documents.is_empty()
+            || texts.has_rows()
+        {
             return self.finished_count(texts, jobs).await;
         }
 
@@ -219,8 +237,9 @@ fn ids_of(texts: &Selected) -> Vec<DocumentId> {
     texts.documents.iter().map(|text| text.id).collect()
 }
 
-pub fn blocks_of(texts: &[Document]) -> Vec<BlockRef> {
-    texts.iter().flat_map(|text| &text.blocks).copied().collect()
+fn blocks_of(texts: &Selected) -> Vec<BlockRef> {
+    let of_rows = texts.groups().flat_map(|group| texts.tables.text_blocks(group));
+    texts.documents.iter().flat_map(|text| &text.blocks).chain(of_rows).copied().collect()
 }
 
 /// What has been fetched for a question.

@@ -1,10 +1,12 @@
 //! The routes of the HTTP API that the page needs for its answers, with the parameters that it uses.
 
 use super::count::LoadedCount;
-use super::room::{Fetched, Room, blocks_of};
+use super::room::{Fetched, Room};
 use super::{Failure, blocks};
+use base::ids::DocumentId;
 use base::limits;
 use bridge::Attachment;
+use bytes::Bytes;
 use js_sys::{Array, Uint8Array};
 use node::api::ErrorCode;
 use node::state_machine::{Job, JobKind};
@@ -16,7 +18,7 @@ use questions::{Analysis, Answered, Ask, Common, Listing, Question, Registry, Su
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufWriter, Write};
-use std::sync::Arc;
+use stored::browsing::{Browsing, Summarising};
 use stored::chosen::Stored;
 use stored::sides::{Counted, common_rules, sides};
 use stored::{Archive, Selected, ServiceResult, StoredCorpus, request_error};
@@ -33,6 +35,8 @@ pub async fn answer(room: &mut Room, path: &str) -> Outcome {
     match route.split('/').collect::<Vec<_>>()[..] {
         ["documents"] => list(room, parse(query)?),
         ["documents", text, "content"] => content(room, text, parse(query)?).await,
+        ["tables"] => summarise(room, query),
+        ["rows"] => browse(room, parse(query)?),
         ["jobs", job, "words"] => words_of_job(room, job, query).await,
         ["stop-words"] => Ok(stop_words(parse(query)?)),
         ["compare"] => compare(room, query).await,
@@ -89,6 +93,7 @@ struct Presentation {
     limit: Option<u64>,
     cursor: Option<String>,
     labels: bool,
+    tables: bool,
 }
 
 /// A registered question. Only its last step depends on its type, which keeps the worker small.
@@ -122,11 +127,18 @@ async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     let which = documents.as_ref().map_or("", Selection::as_str);
     let jobs = room.jobs().await?;
     let mut texts = room.catalogue.select(which, named(&jobs, which), room.mode_in_use(*mode), &|| Ok(()))?;
-    let fingerprint = if parse::<Presentation>(query)?.labels { Some(texts.label()) } else { None };
+    let Presentation { labels, tables, .. } = parse(query)?;
+    let fingerprint = if labels { Some(texts.label()) } else { None };
+    if tables {
+        texts.listed_max = limits::SHOWN_ROWS_MAX;
+    }
 
     room.load(&mut texts).await?;
     texts.warnings.extend(room.warning());
-    let count = if question.needs_count {
+    let count = if texts.has_rows() {
+        // The question counts them itself, and their list keeps the result.
+        None
+    } else if question.needs_count {
         room.count_together(&texts, &jobs).await
     } else if let Some(count) = room.finished_count(&texts, &jobs).await {
         Some(count)
@@ -153,7 +165,8 @@ fn run<Q: Question>(
     ask.check()?;
 
     let warnings = texts.warnings.clone();
-    let mut answer = StoredCorpus::new(fetched, texts).answer(|corpus| ask.answer(corpus))?;
+    let key = texts.has_rows().then(|| texts.key());
+    let mut answer = StoredCorpus::new(fetched, texts).with_key(key).answer(|corpus| ask.answer(corpus))?;
     answer.warn(warnings);
     answer.fingerprint = fingerprint;
     Ok(json(&answer))
@@ -208,17 +221,17 @@ async fn count(
     (mode, kind): (Mode, JobKind),
     warnings: &mut Vec<String>,
 ) -> Result<LoadedCount, Failure> {
-    let documents = match side {
+    let mut texts = match side {
         Counted::Job(job) => return Ok(room.table(&job).await?),
-        Counted::Texts(texts) if kind == JobKind::Words => texts,
-        Counted::Texts(_) => {
+        Counted::Texts(texts) if kind == JobKind::Words => Selected::of(texts, mode),
+        Counted::Rows(texts) if kind == JobKind::Words => Selected { mode, warnings: Vec::new(), ..*texts },
+        Counted::Texts(_) | Counted::Rows(_) => {
             return Err(
                 stored::sides::refusal("only one side is a count of phrases", "compare two counts").into()
             );
         }
     };
 
-    let mut texts = Selected { mode, documents, fields: Arc::default(), job: None, warnings: Vec::new() };
     if let Some(table) = room.finished_count(&texts, jobs).await {
         return Ok(table);
     }
@@ -278,18 +291,63 @@ fn list(room: &Room, Which { documents }: Which) -> Outcome {
     Ok(json(&serde_json::json!({ "documents": ids })))
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Summary {
+    documents: String,
+    field: String,
+    countable: bool,
+}
+
+fn summarise(room: &mut Room, query: &str) -> Outcome {
+    let Summary { documents, field, countable } = parse(query)?;
+    let summary = match room.summary.take() {
+        Some((known, summary)) if known == query => summary,
+        _ => room.catalogue.summarise(Summarising { which: &documents, field: &field, countable })?,
+    };
+    Ok(json(&room.summary.insert((query.to_owned(), summary)).1))
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Page {
+    documents: String,
+    search: String,
+    sort: String,
+    descending: bool,
+    after: Option<DocumentId>,
+    offset: usize,
+    limit: usize,
+}
+
+fn browse(room: &Room, Page { documents, search, sort, descending, after, offset, limit }: Page) -> Outcome {
+    let page = Browsing { which: &documents, search: &search, sort: &sort, descending, after, offset, limit };
+    Ok(json(&room.catalogue.browse(page)?))
+}
+
 #[derive(Deserialize)]
 struct ByteRange {
     start: u64,
     end: u64,
 }
 
-async fn content(room: &mut Room, id: &str, ByteRange { start, end }: ByteRange) -> Outcome {
-    let texts = &room.catalogue.texts;
-    let at = id.parse().ok().and_then(|id| texts.binary_search_by_key(&id, |text| text.id).ok());
+async fn content(room: &Room, id: &str, ByteRange { start, end }: ByteRange) -> Outcome {
     let deleted = || request_error(ErrorCode::NotFound, "there is no such text", "it may have been deleted");
-    let parts: Vec<_> = stored::parts_of(&texts[at.ok_or_else(deleted)?].blocks, start..end).collect();
-    blocks::fetch(&mut room.node, parts.iter().map(|(block, _)| *block).collect()).await?;
+    let id = id.parse().map_err(|_| deleted())?;
+
+    let tables = &room.catalogue.tables;
+    if let Some(slot) = tables.rows.find(id) {
+        let group = tables.text_blocks(tables.rows.group_of(slot));
+        blocks::fetch(&room.node, group.to_vec()).await?;
+        let pieces: Vec<Bytes> = group.iter().copied().map(blocks::read).collect::<Result<_, _>>()?;
+        let row = tables.row_in(slot, &pieces.concat().into())?;
+        let [start, end] = [start, end.max(start)].map(|at| at.min(row.len() as u64) as usize);
+        return Ok(Attachment::Bytes(row[start..end].into()));
+    }
+
+    let parts: Vec<_> =
+        stored::parts_of(&room.catalogue.text(id).ok_or_else(deleted)?.blocks, start..end).collect();
+    blocks::fetch(&room.node, parts.iter().map(|(block, _)| *block).collect()).await?;
 
     let mut bytes = Vec::new();
     for (block, part) in parts {
@@ -308,9 +366,9 @@ fn stop_words(Sample { words }: Sample) -> Attachment {
 }
 
 /// It has no limit of its own, since it is the way out for texts that are too large for questions.
-async fn download(room: &mut Room) -> Outcome {
+async fn download(room: &Room) -> Outcome {
     let archive = Archive::new(&room.catalogue)?;
-    blocks::fetch(&mut room.node, blocks_of(&archive.texts)).await?;
+    blocks::fetch(&room.node, archive.blocks()).await?;
 
     let pieces = Array::new();
     let written = archive.write(blocks::read, true, BufWriter::with_capacity(PIECE_BYTES, Pieces(&pieces)));

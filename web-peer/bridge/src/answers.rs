@@ -1,5 +1,7 @@
 //! The protocol between the page and the worker that answers its questions.
 
+use crate::import::{Done, Step};
+use node::api::RequestError;
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
@@ -10,6 +12,8 @@ pub enum ToAnswers {
     Get { id: u32, path: String },
     /// The page no longer waits for the answer.
     Cancel { id: u32 },
+    /// Answered by [`FromAnswers::Imported`].
+    Import(Step),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -28,4 +32,5 @@ pub enum FromAnswers {
     Crashed {
         message: String,
     },
+    Imported(Result<Done, RequestError>),
 }

@@ -1,5 +1,6 @@
 //! The protocol between the page and the worker that reads and writes files.
 
+use crate::import::Group;
 use node::state_machine::{FIELD_NAME_BYTES_MAX, Job, Origin, TextFields};
 use serde::{Deserialize, Serialize};
 use tables::{Cell, Format, Sheet};
@@ -19,6 +20,8 @@ pub enum ToFiles {
     Write { form: Format, job: Box<Job>, texts: TextsOfJob },
     /// Writes a workbook, and how it was made. Answered by [`FromFiles::Table`].
     WriteSheet(OwnedSheet, Vec<[String; 2]>),
+    /// Like `Read`, but the rows of a table arrive as [`FromFiles::Rows`], followed by an empty text.
+    ReadGroups { name: String, encoding: Option<String>, choice: Option<String> },
 }
 
 /// A [`Sheet`] that can be kept for a later click, and sent to this worker.
@@ -65,6 +68,8 @@ pub enum FromFiles {
     Crashed,
     /// The file is a table: its `texts::Preview` as JSON.
     Preview(String),
+    /// The group is attached.
+    Rows(Group),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -9,6 +9,7 @@ pub mod counter;
 pub mod dictionaries;
 pub mod failure;
 pub mod files;
+pub mod import;
 mod message;
 mod node_worker;
 

@@ -7,28 +7,36 @@ use texts::{Encoding, Extraction, Note, Options, TextColumn};
 /// A smaller file is previewed with all its rows, since it may be a table of fields.
 const WHOLE_BYTES_MAX: f64 = 4e6;
 
-pub fn extraction(choice: &Choice, encoding: Option<&'static Encoding>) -> Extraction {
+pub fn parse(json: Option<&str>) -> Choice {
+    json.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default()
+}
+
+pub fn extraction(choice: &Choice, encoding: Option<&str>) -> Extraction {
+    let encoding = encoding.and_then(|label| Encoding::for_label(label.as_bytes()));
     let column = choice.column.clone().map(|name| TextColumn { name, by_row: choice.by_row });
     Extraction::new(Options { encoding, column }, choice.sheet.clone())
 }
 
 /// The wanted fields of a text that the cluster can store.
 pub fn fields(choice: &Choice, cells: Vec<(String, String)>) -> TextFields {
-    let is_left_out = |name: &str| {
-        // In nested data, the columns next to the text lose their common path.
-        choice.left_out.iter().any(|path| {
-            path.strip_suffix(name).is_some_and(|start| {
-                start.is_empty()
-                    || start.ends_with('.')
-                        && choice.column.as_ref().is_some_and(|column| column.starts_with(start))
-            })
-        })
-    };
-    let wanted = cells
-        .into_iter()
-        .filter(|(name, _)| !is_left_out(name) && choice.only.as_ref().is_none_or(|only| only.contains(name)))
-        .map(|(name, value)| (field_name(&name), value));
+    let wanted = cells.into_iter().filter_map(|(header, value)| Some((field_of(choice, &header)?, value)));
     wanted.filter(|field| check_fields(&[field.clone()].into()).is_ok()).take(FIELDS_MAX).collect()
+}
+
+/// The name of a column's field, if it is wanted.
+pub fn field_of(choice: &Choice, header: &str) -> Option<String> {
+    // In nested data, the columns next to the text lose their common path.
+    let is_common = |start: &str| {
+        start.ends_with('.') && choice.column.as_ref().is_some_and(|column| column.starts_with(start))
+    };
+    let is_this =
+        |path: &str| path.strip_suffix(header).is_some_and(|start| start.is_empty() || is_common(start));
+    // A group's headers have single spaces in place of line breaks and the like.
+    let is_spaced_alike = |name: &str| name.split_whitespace().eq(header.split_whitespace());
+
+    let is_left_out = choice.left_out.iter().any(|path| is_this(path) || is_spaced_alike(path));
+    let is_allowed = choice.only.as_ref().is_none_or(|only| only.iter().any(|name| is_spaced_alike(name)));
+    (is_allowed && !is_left_out).then(|| field_name(header))
 }
 
 pub fn rows_to_preview(file_bytes: f64) -> usize {

@@ -2,6 +2,7 @@
 //! loads it on demand, which keeps these parsers out of the initial download.
 
 mod choice;
+mod groups;
 
 use bridge::files::{Choice, FromFiles, OwnedSheet, RefusedFile, TextOfFile, TextsOfJob, ToFiles};
 use bridge::{Attachment, READY, from_value, post, post_with};
@@ -10,7 +11,7 @@ use node::sources::{self, TableNames};
 use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
 use std::io::{self, Read};
 use tables::{Format, Sheet};
-use texts::{Encoding, Evidence, Kind, Metadata, Note, Refusal, TextSink};
+use texts::{Evidence, Kind, Metadata, Note, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -39,6 +40,18 @@ fn main() {
             Ok((ToFiles::Read { name, encoding, choice }, Attachment::Blob(blob))) => {
                 read(&target, &name, encoding.as_deref(), choice.as_deref(), blob)
             }
+            Ok((ToFiles::ReadGroups { name, encoding, choice }, Attachment::Blob(blob))) => {
+                let chosen = choice::parse(choice.as_deref());
+                let sink = PageSink::new(&name, &chosen);
+                let read = groups::read(
+                    &target,
+                    &choice::extraction(&chosen, encoding.as_deref()),
+                    &name,
+                    blob,
+                    sink,
+                );
+                post(&target, &read.map_or(FromFiles::Crashed, |()| FromFiles::Done))
+            }
             Ok((ToFiles::Write { form, job, texts }, Attachment::Blob(table))) => {
                 post_table(&target, write(form, &job, texts, table))
             }
@@ -58,11 +71,9 @@ fn read(
     choice: Option<&str>,
     blob: Blob,
 ) -> Result<(), JsValue> {
-    let chosen: Choice = choice.and_then(|choice| serde_json::from_str(choice).ok()).unwrap_or_default();
-    let extraction =
-        choice::extraction(&chosen, encoding.and_then(|label| Encoding::for_label(label.as_bytes())));
-    let tables = chosen.column.as_ref().map(|column| TableNames::new(name, chosen.sheet.as_deref(), column));
-    let mut sink = PageSink { text: None, tables, choice: &chosen, messages: Vec::new(), is_table: None };
+    let chosen = choice::parse(choice);
+    let extraction = choice::extraction(&chosen, encoding);
+    let mut sink = PageSink::new(name, &chosen);
     if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
         let _never_fails = sink.refused(name, why);
     }
@@ -145,6 +156,14 @@ struct PendingText {
     remarks: Vec<String>,
     /// In a word processor's document: the number of cells, and of lines.
     cells_and_lines: [usize; 2],
+}
+
+impl<'a> PageSink<'a> {
+    fn new(file: &str, choice: &'a Choice) -> PageSink<'a> {
+        let tables =
+            choice.column.as_ref().map(|column| TableNames::new(file, choice.sheet.as_deref(), column));
+        PageSink { text: None, tables, choice, messages: Vec::new(), is_table: None }
+    }
 }
 
 impl TextSink for PageSink<'_> {

@@ -36,6 +36,10 @@ struct Naming {
     #[param(default = false)]
     #[serde(default)]
     labels: bool,
+    /// Let each table stand for its rows if more than 1,000 texts are selected, and not only beyond 100,000
+    #[param(default = false)]
+    #[serde(default)]
+    tables: bool,
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -51,7 +55,7 @@ async fn ask<Q: Question>(
     access: Access,
     Asked(mut ask): Asked<Q>,
     Query(PageParameters { limit, cursor }): Query<PageParameters>,
-    Query(Naming { labels }): Query<Naming>,
+    Query(Naming { labels, tables }): Query<Naming>,
 ) -> ApiResult<Response> {
     access.check_analysis(ask.analysed.analysis.reveals_order())?;
     if let Some(Paging { page, page_max, .. }) = Q::PAGING {
@@ -64,7 +68,7 @@ async fn ask<Q: Question>(
 
     // A long wait begins the response, after which no error has its status. A question that may wait is therefore validated first.
     let node = access.node.clone();
-    let asking = Asking { access, ask, labels, fingerprint: None, key: None };
+    let asking = Asking { access, ask, labels, tables, fingerprint: None, key: None };
     let Analysis { regex, lemmas, .. } = &asking.ask.analysed.analysis;
     if !regex
         && lemmas.is_none()
@@ -87,6 +91,7 @@ struct Asking<Q> {
     access: Access,
     ask: Ask<Q>,
     labels: bool,
+    tables: bool,
     /// Of the texts that were selected last.
     fingerprint: Option<String>,
     key: Option<JobId>,
@@ -198,6 +203,9 @@ impl<Q: Question> Asking<Q> {
         if self.labels {
             self.fingerprint = Some(texts.label());
         }
+        if self.tables {
+            texts.listed_max = limits::SHOWN_ROWS_MAX;
+        }
 
         if Q::NEEDS_COUNT && !texts.documents.is_empty() && !texts.has_rows() {
             texts.job = cluster.wait(cluster.node.count_of(&texts))??;
@@ -268,7 +276,7 @@ fn parameters<Q: Question + IntoParams>() -> Vec<Parameter> {
         own.push(limit);
         own.extend(pattern.map(|_| cursor));
     }
-    asked::parameters::<Q>(&["documents", "mode", "labels", "stop_words", "without"], own)
+    asked::parameters::<Q>(&["documents", "mode", "labels", "tables", "stop_words", "without"], own)
 }
 
 /// The schema of a question's answer with what [`Answered`] adds, and those that it refers to.

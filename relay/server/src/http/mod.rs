@@ -46,6 +46,7 @@ mod rounds;
 mod safety;
 mod schemas;
 mod stop_words;
+mod tables;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls_onboarding;
@@ -137,6 +138,8 @@ fn described(state: &AppState) -> Described {
         .of_room(Contribute, routes!(count::count))
         .of_room(Contribute, routes!(preview::preview))
         .of_room_with_lists(View, routes!(documents::list))
+        .of_room_with_lists(View, routes!(tables::summary))
+        .of_room_with_lists(View, routes!(tables::rows))
         .of_room(Contribute, routes!(documents::add))
         .of_room_with_lists(Contribute, routes!(documents::describe))
         .of_room_with_lists(Contribute, routes!(versions::make_current))

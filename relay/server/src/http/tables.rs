@@ -52,12 +52,9 @@ async fn read<T: Send + 'static>(
     access: &Access,
     read: impl FnOnce(&Catalogue) -> ServiceResult<T> + Send + 'static,
 ) -> ApiResult<Json<T>> {
-    let mut catalogue = access.node.catalogue().await?;
-    if !access.may_read() {
-        catalogue = catalogue.for_viewers();
-    }
+    let catalogue = access.node.catalogue_for(access.may_read()).await?;
     let outcome = tokio::task::spawn_blocking(move || read(&catalogue)).await;
-    Ok(Json(outcome.map_err(ApiError::internal)??))
+    Ok(Json(outcome.map_err(|_| ApiError::defect("reading the tables has failed"))??))
 }
 
 /// Summarise the selected rows of tables
@@ -68,9 +65,15 @@ async fn read<T: Send + 'static>(
     params(SummaryParameters),
     responses((status = 200, body = TableSummary)),
 )]
-pub async fn summary(access: Access, Query(parameters): Query<SummaryParameters>) -> ApiResult<Json<TableSummary>> {
+pub async fn summary(
+    access: Access,
+    Query(parameters): Query<SummaryParameters>,
+) -> ApiResult<Json<TableSummary>> {
     let SummaryParameters { documents, field, countable } = parameters;
-    read(&access, move |catalogue| catalogue.summarise(Summarising { which: &documents, field: &field, countable })).await
+    read(&access, move |catalogue| {
+        catalogue.summarise(Summarising { which: &documents, field: &field, countable })
+    })
+    .await
 }
 
 /// Sort, search and page through the selected texts
@@ -86,7 +89,15 @@ pub async fn rows(access: Access, Query(parameters): Query<RowParameters>) -> Ap
     let offset = offset.unwrap_or(0) as usize;
     let limit = limit.map_or(PAGE_ROWS, |limit| limit as usize);
     read(&access, move |catalogue| {
-        catalogue.browse(Browsing { which: &documents, search: &search, sort: &sort, descending, after, offset, limit })
+        catalogue.browse(Browsing {
+            which: &documents,
+            search: &search,
+            sort: &sort,
+            descending,
+            after,
+            offset,
+            limit,
+        })
     })
     .await
 }

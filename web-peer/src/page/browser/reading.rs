@@ -7,6 +7,8 @@ use bridge::{Attachment, BUILDING, READY, from_value, post_with};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use node::state_machine::Origin;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use texts::{HEAD_BYTES, Kind, WINDOW_BYTES};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, MessageEvent, Worker};
@@ -186,7 +188,7 @@ fn not_loaded(name: &str, why: &str) -> Found {
 /// Called with `true` when the wait for the worker's build begins, and with `false` when it ends.
 pub type OnWait<'a> = &'a dyn Fn(bool);
 
-/// The worker for files.
+/// The worker for files, or another one that answers its messages in order.
 pub struct Files {
     worker: Worker,
     told: UnboundedReceiver<Result<JsValue, String>>,
@@ -202,7 +204,11 @@ impl Drop for Files {
 impl Files {
     /// Waits if `cargo xtask run` is still compiling the worker. The error says why it could not be loaded.
     pub async fn start(on_wait: OnWait<'_>) -> Result<Files, String> {
-        let worker = Worker::new(&crate::site::url_of(FILES_SCRIPT)).map_err(|thrown| text_of(&thrown))?;
+        Files::start_script(FILES_SCRIPT, on_wait).await
+    }
+
+    pub async fn start_script(script: &str, on_wait: OnWait<'_>) -> Result<Files, String> {
+        let worker = Worker::new(&crate::site::url_of(script)).map_err(|thrown| text_of(&thrown))?;
         let (sender, told) = unbounded();
         let broken = sender.clone();
         // The receiver may have been dropped.
@@ -234,11 +240,19 @@ impl Files {
 
     /// Returns false if the worker is shutting down.
     pub fn ask(&self, message: &ToFiles, blob: &Blob) -> bool {
-        post_with(&self.worker, message, Attachment::Blob(blob.clone())).is_ok()
+        self.send(message, Attachment::Blob(blob.clone()))
+    }
+
+    pub fn send(&self, message: &impl Serialize, attachment: Attachment) -> bool {
+        post_with(&self.worker, message, attachment).is_ok()
     }
 
     /// Returns `None` if the worker has crashed.
     pub async fn hear(&mut self) -> Option<(FromFiles, Attachment)> {
+        self.receive().await
+    }
+
+    pub async fn receive<T: DeserializeOwned>(&mut self) -> Option<(T, Attachment)> {
         from_value(&self.told.next().await?.ok()?).ok()
     }
 }

@@ -1,14 +1,14 @@
 //! What the answer on show rests on: its requests, and its texts if it has left some out.
 
+use super::rows::Selected;
 use crate::page::browser::http::Fetched;
 use api::client::Request;
-use base::ids::DocumentId;
 use serde::Deserialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use yew::prelude::*;
 
-pub type Ids = Rc<BTreeSet<DocumentId>>;
+pub type Ids = Rc<Selected>;
 
 #[derive(Clone, Default, PartialEq)]
 pub struct Basis {

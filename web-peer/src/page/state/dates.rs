@@ -1,8 +1,7 @@
 //! The periods by which a field of dates can select and group texts.
 
 use super::fields::{VALUES_MAX, Value};
-use base::ids::DocumentId;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use texts::dates::{DateOrder, DateTally, Interval, Period, Spelling};
 
 /// A trend begins with the shortest period that has no more steps.
@@ -72,19 +71,12 @@ impl Dates {
         Period::ALL.iter().filter_map(|(name, period)| Some((*name, period.around(self.last)?)))
     }
 
-    /// The grouping for a trend of these `texts`, among the field's `values`.
-    pub fn timeline(&self, field: &str, values: &[Value], texts: Option<&BTreeSet<DocumentId>>) -> String {
-        let mut count = 0;
-        let mut dates = Vec::new();
-        for value in values {
-            let own = value.texts.iter().filter(|id| texts.is_none_or(|texts| texts.contains(id))).count();
-            count += own as i64;
-            dates.extend(self.read(value).filter(|_| own > 0));
-        }
-
+    /// The grouping for a trend of so many `texts`, which have these `values`.
+    pub fn timeline(&self, field: &str, values: &mut dyn Iterator<Item = &Value>, texts: usize) -> String {
+        let dates: Vec<Interval> = values.filter_map(|value| self.read(value)).collect();
         let length =
             dates.iter().min().zip(dates.iter().max()).map_or(0, |(first, last)| last.end - first.start);
-        let steps = (count / TEXTS_PER_STEP).clamp(STEPS_FEW, STEPS_MAX);
+        let steps = (texts as i64 / TEXTS_PER_STEP).clamp(STEPS_FEW, STEPS_MAX);
         let fits =
             |(name, one): &(&str, Interval)| *name != "week" && length <= steps * (one.end - one.start);
         format!("{field}:{}", self.periods().find(fits).map_or("year", |(name, _)| name))
@@ -125,17 +117,17 @@ impl Dates {
 
         let mut spans = Vec::new();
         for period in [Period::Year, Period::Month] {
-            let mut texts = BTreeMap::<String, BTreeSet<_>>::new();
+            let mut texts = BTreeMap::<String, Value>::new();
             for value in values {
                 if let Some(date) = self.read(value).and_then(|date| period.around(date)) {
-                    texts.entry(period.label(date)).or_default().extend(&value.texts);
+                    texts.entry(period.label(date)).or_default().add(value);
                 }
             }
             if period == Period::Year || texts.len() <= VALUES_MAX {
                 spans.extend(texts.into_iter().map(|(label, texts)| Value {
                     condition: Some(format!("{field}{option}={label}")),
                     label: label + &remark,
-                    texts,
+                    ..texts
                 }));
             }
         }

@@ -5,9 +5,11 @@ use super::filter::{self, Test};
 use super::usefulness;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::capitalised;
+use api::TableSummary;
 use api::naming::NameIndex;
 use base::ids::DocumentId;
 use js_sys::JsString;
+use node::internal::is_table;
 use node::sources::{TABLE, is_own_field};
 use node::state_machine::{Document, TextFields};
 use questions::fields::{ValueKey, number_of};
@@ -36,6 +38,14 @@ pub struct Field {
     /// Decades or centuries, where there are many years. Years and months, where there are many dates.
     pub spans: Vec<Value>,
     pub dates: Option<Dates>,
+    /// The values that the summary of the tables has left out.
+    pub omitted: Omitted,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Omitted {
+    pub values: usize,
+    pub rows: usize,
 }
 
 impl Field {
@@ -63,7 +73,7 @@ impl Field {
 
     /// The number of texts that have it.
     pub fn texts(&self) -> usize {
-        self.every().iter().map(|value| value.texts.len()).sum()
+        self.every().iter().map(Value::len).sum::<usize>() + self.omitted.rows
     }
 
     /// Whether it tells the tables of a room apart. No user has set it.
@@ -125,12 +135,14 @@ impl Field {
         let written = values.iter().map(|value| &*value.label).collect::<Vec<_>>().join("|");
         // If any value has a bar, a condition takes it literally.
         let may_join = values.len() == 1 || self.values.iter().all(|value| !value.label.contains('|'));
-        let is_clear = may_join && values.iter().all(|value| value.condition.is_some());
+        let rows = values.iter().map(|value| value.rows).sum();
+        let is_clear = rows > 0 || may_join && values.iter().all(|value| value.condition.is_some());
         Value {
             // The name can be a long question, and labels are cut off at their end.
             label: if labels.iter().all(is_telling) { label } else { format!("{label} ({})", self.name) },
             condition: is_clear.then(|| format!("{}={written}", self.name)),
             texts: values.iter().flat_map(|value| value.texts.iter().copied()).collect(),
+            rows,
         }
     }
 
@@ -139,8 +151,7 @@ impl Field {
         let is_point = |value: &Value| {
             number_of(&value.label).is_some_and(|it| it.fract() == 0.0 && (0.0..=10.0).contains(&it))
         };
-        let is_shared =
-            self.values.iter().map(|value| value.texts.len()).sum::<usize>() >= 3 * self.values.len();
+        let is_shared = self.values.iter().map(Value::len).sum::<usize>() >= 3 * self.values.len();
         let [one, two, .., last_but_one, last] = &self.values[..] else { return None };
         (is_shared && self.values.iter().all(is_point))
             .then(|| [self.union(&[one, two]), self.union(&[last_but_one, last])])
@@ -148,15 +159,29 @@ impl Field {
 }
 
 /// A value of a field, and the texts that have it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Value {
     pub label: String,
-    /// Such as `author=Jane Austen`. `None` if the value's characters would make the condition ambiguous.
+    /// Such as `author=Jane Austen`. `None` if the value's characters would make the condition ambiguous, and its texts can be listed instead.
     pub condition: Option<String>,
+    /// Those that are stored one by one.
     pub texts: BTreeSet<DocumentId>,
+    /// The number of the others, which are rows of tables.
+    pub rows: usize,
 }
 
 impl Value {
+    /// The number of texts that have it.
+    pub fn len(&self) -> usize {
+        self.texts.len() + self.rows
+    }
+
+    /// Takes in the texts of another value.
+    pub fn add(&mut self, other: &Value) {
+        self.texts.extend(&other.texts);
+        self.rows += other.rows;
+    }
+
     /// The query parameter that selects these texts.
     pub fn written(&self) -> String {
         self.condition.clone().unwrap_or_else(|| written(&self.texts))
@@ -182,39 +207,56 @@ pub fn table_title(source: &str) -> &str {
     source.rsplit_once(", column ").map_or(source, |(file, _)| file)
 }
 
-/// The fields that occur in any of these texts, the most useful first.
-pub fn fields_of(texts: &[Rc<Document>], said: &AllFields) -> Vec<Field> {
+/// The fields that occur in any of these texts or in the summarised rows, the most useful first.
+pub fn fields_of(texts: &[Rc<Document>], said: &AllFields, summary: Option<&TableSummary>) -> Vec<Field> {
+    let singles = texts.iter().filter(|text| !is_table(text));
+
     // Most values recur, so they are gathered as they are written before any is parsed.
-    let mut written = BTreeMap::<&str, BTreeMap<&str, Vec<DocumentId>>>::new();
-    for text in texts {
+    let mut written = BTreeMap::<&str, BTreeMap<&str, (Vec<DocumentId>, usize)>>::new();
+    for text in singles.clone() {
         let own = said.get(&text.id).into_iter().flatten();
         for (name, value) in own.filter(|(name, _)| is_own_field(name) || *name == TABLE) {
-            written.entry(name).or_default().entry(value).or_default().push(text.id);
+            written.entry(name).or_default().entry(value).or_default().0.push(text.id);
         }
+    }
+
+    let tables = summary.iter().flat_map(|summary| &summary.tables);
+    let summarised = summary.iter().flat_map(|summary| &summary.fields);
+    let cells =
+        summarised.clone().flat_map(|field| field.values.iter().map(|it| (&*field.name, &it.value, it.rows)));
+    for (name, value, rows) in cells.chain(tables.clone().map(|table| (TABLE, &table.label, table.rows))) {
+        written.entry(name).or_default().entry(value).or_default().1 += rows;
     }
 
     let mut fields: BTreeMap<String, (&str, BTreeMap<ValueKey, Value>)> = BTreeMap::new();
     for (name, labels) in written {
         let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, BTreeMap::new()));
-        for (label, ids) in labels {
-            let new = || Value { label: label.to_owned(), condition: None, texts: BTreeSet::new() };
-            values.entry(ValueKey::of(label)).or_insert_with(new).texts.extend(ids);
+        for (label, (ids, rows)) in labels {
+            let new = || Value { label: label.to_owned(), ..Value::default() };
+            let value = values.entry(ValueKey::of(label)).or_insert_with(new);
+            value.texts.extend(ids);
+            value.rows += rows;
         }
     }
 
+    let all = singles.count() + tables.map(|table| table.rows).sum::<usize>();
     let names: BTreeSet<&str> = texts.iter().map(|text| &*text.name).collect();
-    let fields =
-        fields.into_values().map(|(name, values)| field(name, values.into_values().collect(), &names));
+    let fields = fields.into_iter().map(|(key, (name, values))| {
+        let of_rows = summarised.clone().find(|field| field.name.to_lowercase() == key);
+        let omitted =
+            of_rows.map(|it| Omitted { values: it.other_values, rows: it.other_rows }).unwrap_or_default();
+        field(name, values.into_values().collect(), omitted, &names)
+    });
     let tells_apart = |field: &Field| {
-        let has_rows = field.every().iter().any(|table| table.texts.len() > 1);
-        has_rows && field.every()[0].texts.len() < texts.len()
+        let has_rows = field.every().iter().any(|table| table.len() > 1);
+        has_rows && field.every()[0].len() < all
     };
-    usefulness::sort(fields.filter(|field| !field.is_table() || tells_apart(field)).collect(), texts.len())
+    usefulness::sort(fields.filter(|field| !field.is_table() || tells_apart(field)).collect(), all)
 }
 
 /// `values` are in the order of their keys.
-fn field(name: &str, mut values: Vec<Value>, texts: &BTreeSet<&str>) -> Field {
-    for value in values.iter_mut().filter(|value| is_plain(&value.label, texts)) {
+fn field(name: &str, mut values: Vec<Value>, omitted: Omitted, texts: &BTreeSet<&str>) -> Field {
+    for value in values.iter_mut().filter(|value| value.rows > 0 || is_plain(&value.label, texts)) {
         value.condition = Some(format!("{name}={}", value.label));
     }
 
@@ -222,6 +264,7 @@ fn field(name: &str, mut values: Vec<Value>, texts: &BTreeSet<&str>) -> Field {
     let is_listed = values.len() <= if dates.is_some() { NUMBERS_MAX } else { VALUES_MAX };
     let spans = match &dates {
         Some(dates) if !is_listed => dates.spans(name, &values),
+        _ if omitted.values > 0 => Vec::new(),
         _ => spans(name, &values),
     };
 
@@ -232,7 +275,7 @@ fn field(name: &str, mut values: Vec<Value>, texts: &BTreeSet<&str>) -> Field {
         sort_by_name(&mut values[numbers..], |value| &value.label);
     }
     let unlisted = if is_listed { Vec::new() } else { std::mem::take(&mut values) };
-    Field { name: name.to_owned(), values, unlisted, spans, dates }
+    Field { name: name.to_owned(), values, unlisted, spans, dates, omitted }
 }
 
 /// Whether a value is unambiguous in a condition. `,` and `&` act as separators only before another selector.
@@ -263,6 +306,7 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
             label: format!("{from} to {to}"),
             condition: Some(format!("{name}>={from} & {name}<={to}")),
             texts: numbers.iter().flat_map(|(_, value)| value.texts.iter().copied()).collect(),
+            rows: numbers.iter().map(|(_, value)| value.rows).sum(),
         }
     };
     spans.map(span).collect()
@@ -293,7 +337,7 @@ pub mod tests {
             let of_text = fields.entry(DocumentId::from_bytes([*id; 10])).or_default();
             of_text.insert((*name).to_owned(), (*value).to_owned());
         }
-        fields_of(&[text(1, "emma"), text(2, "hard times"), text(3, "Charles")], &fields)
+        fields_of(&[text(1, "emma"), text(2, "hard times"), text(3, "Charles")], &fields, None)
     }
 
     /// The cells are separated by semicolons. Each row's id is its number.
@@ -303,11 +347,11 @@ pub mod tests {
             let filled = header.split(';').zip(row.split(';')).filter(|(_, cell)| !cell.is_empty());
             filled.map(|(name, cell)| (name.to_owned(), cell.to_owned())).collect()
         };
-        fields_of(&texts, &texts.iter().map(|text| text.id).zip(rows.iter().map(cells)).collect())
+        fields_of(&texts, &texts.iter().map(|text| text.id).zip(rows.iter().map(cells)).collect(), None)
     }
 
     fn shown(values: &[Value]) -> Vec<(&str, usize)> {
-        values.iter().map(|value| (&*value.label, value.texts.len())).collect()
+        values.iter().map(|value| (&*value.label, value.len())).collect()
     }
 
     #[wasm_bindgen_test]
@@ -317,6 +361,22 @@ pub mod tests {
         assert_eq!((fields.len(), &*fields[0].name), (1, "Year"));
         assert_eq!(shown(&fields[0].values), [("95", 1), ("1815", 2)]);
         assert_eq!(fields[0].values[1].written(), "Year=1815");
+    }
+
+    #[wasm_bindgen_test]
+    fn summarised_rows_count_with_the_other_texts() {
+        let values =
+            [("1815", 40), ("1820", 2)].map(|(year, rows)| api::ValueCount { value: year.to_owned(), rows });
+        let year = api::FieldSummary {
+            name: "Year".to_owned(),
+            values: values.into(),
+            other_values: 0,
+            other_rows: 0,
+        };
+        let summary = TableSummary { fields: vec![year], ..TableSummary::default() };
+        let said = [(text(1, "").id, [("year".to_owned(), "1815".to_owned())].into())];
+        let fields = fields_of(&[text(1, "emma")], &said.into(), Some(&summary));
+        assert_eq!(shown(&fields[0].values), [("1815", 41), ("1820", 2)]);
     }
 
     #[wasm_bindgen_test]
@@ -333,6 +393,7 @@ pub mod tests {
             label: year.to_string(),
             condition: None,
             texts: BTreeSet::from([DocumentId::from_bytes([(year % 251) as u8; 10])]),
+            rows: 0,
         };
         let years: Vec<Value> = (1789..=2021).step_by(4).map(value).collect();
         let spans = spans("year", &years);

@@ -45,6 +45,16 @@ impl<'a> Clause<'a> {
         labels.iter().filter_map(|label| self.field.value(label)).collect()
     }
 
+    /// Whether the texts with this value of its field pass it.
+    pub fn admits(&self, value: &Value) -> bool {
+        match &self.test {
+            Test::OneOf(labels) => labels.contains(&value.label),
+            Test::Range { from, to } => {
+                bounds(self.field, from, to).is_some_and(|bounds| is_within(self.field, bounds, value))
+            }
+        }
+    }
+
     /// The condition for all other texts, if there is one.
     pub fn negated(&self) -> Option<String> {
         let condition = self.value.condition.as_ref().filter(|_| matches!(self.test, Test::OneOf(_)))?;
@@ -52,17 +62,31 @@ impl<'a> Clause<'a> {
     }
 }
 
-fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
-    // A date is an interval, and a number one without length.
-    let interval = |text: &str, is_bound: bool| match &field.dates {
+/// A date is an interval, and a number one without length.
+fn interval(field: &Field, text: &str, is_bound: bool) -> Option<[f64; 2]> {
+    match &field.dates {
         Some(dates) => dates.read_text(text).map(|date| [date.start as f64, date.end as f64]),
         None if is_bound => text.parse().ok().filter(|number: &f64| number.is_finite()).map(|it| [it; 2]),
         None => number_of(text).map(|number| [number; 2]),
-    };
-    let start = if from.is_empty() { f64::MIN } else { interval(from, true)?[0] };
-    let end = if to.is_empty() { f64::MAX } else { interval(to, true)?[1] };
-    let is_within =
-        |value: &&Value| interval(&value.label, false).is_some_and(|it| start <= it[0] && it[1] <= end);
+    }
+}
+
+fn bounds(field: &Field, from: &str, to: &str) -> Option<[f64; 2]> {
+    let start = if from.is_empty() { f64::MIN } else { interval(field, from, true)?[0] };
+    let end = if to.is_empty() { f64::MAX } else { interval(field, to, true)?[1] };
+    Some([start, end])
+}
+
+fn is_within(field: &Field, [start, end]: [f64; 2], value: &Value) -> bool {
+    interval(field, &value.label, false).is_some_and(|it| start <= it[0] && it[1] <= end)
+}
+
+fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
+    let bounds = bounds(field, from, to)?;
+    let mut within = Value::default();
+    for value in field.every().iter().filter(|value| is_within(field, bounds, value)) {
+        within.add(value);
+    }
 
     let name = field.name_in_ranges();
     let (label, condition) = match (from, to) {
@@ -75,7 +99,7 @@ fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
     Some(Value {
         label: if field.is_time() { label } else { format!("{label} ({})", field.name) },
         condition: Some(condition),
-        texts: field.every().iter().filter(is_within).flat_map(|value| value.texts.iter().copied()).collect(),
+        ..within
     })
 }
 
@@ -126,7 +150,7 @@ fn equality(field: &Field, value: &str, is_alone: bool) -> Option<Test> {
     }
 }
 
-/// The texts that pass all clauses, or `None` if there are none.
+/// The single texts that pass all clauses, or `None` if there are no clauses.
 pub fn passing<'a>(mut values: impl Iterator<Item = &'a Value>) -> Option<BTreeSet<DocumentId>> {
     let first = values.next()?.texts.clone();
     Some(values.fold(first, |common, value| &common & &value.texts))

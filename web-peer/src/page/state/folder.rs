@@ -1,5 +1,6 @@
 //! Shortens the names of texts by the folder, or the table, that all of them share.
 
+use node::internal::is_table;
 use node::state_machine::Document;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -10,6 +11,12 @@ pub struct Folder(AttrValue);
 
 impl Folder {
     pub fn of<'a>(texts: impl Iterator<Item = &'a Rc<Document>> + Clone) -> Folder {
+        if let Some(table) =
+            texts.clone().next().filter(|only| is_table(only) && texts.clone().nth(1).is_none())
+        {
+            return Folder(format!("{}, ", table.name).into());
+        }
+
         let first = texts.clone().next().map_or("", |text| &text.name);
         let table = first.rfind(", row ").map(|at| &first[..at + ", ".len()]);
         let mut folders = table.into_iter().chain(first.rmatch_indices('/').map(|(at, _)| &first[..=at]));

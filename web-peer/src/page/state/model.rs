@@ -10,15 +10,17 @@ use crate::page::browser::address;
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::count;
 use crate::page::browser::reading::InputFile;
-use api::OtherVersions;
+use api::{OtherVersions, TableShare, TableSummary};
 use base::ids::{DocumentId, JobId, NodeId};
 use base::internal::{map_of, set_of};
 use bridge::files::TextsOfJob;
 use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
 use node::authorship::FOLDER;
+use node::internal::rows::{is_in_table, rows_of};
+use node::internal::{has_read, is_table};
 use node::program::Level;
-use node::sources::{Sources, StoredTable};
+use node::sources::{Import, Sources};
 use node::state_machine::{Document, Job, JobKind, JobState, mode_at};
 use node::wire::invitation::Permission;
 use node::wire::peer::JobProgress;
@@ -54,7 +56,8 @@ pub struct Model {
     pub cluster: Option<Rc<ClusterView>>,
     /// Members that were removed recently. The diagram of an election needs the rows of those that took part.
     pub former_members: Rc<Vec<MemberView>>,
-    /// This and the fields are shared, because the model is copied for each change, and a table can have 100,000 rows.
+    /// This and the fields are shared, because the model is copied for each change, and a room can have 100,000 texts. A table whose rows
+    /// are stored in groups is one of them.
     pub documents: Rc<BTreeMap<DocumentId, Rc<Document>>>,
     /// Stored lists of lemmas or frequencies.
     pub word_lists: BTreeMap<DocumentId, Rc<Document>>,
@@ -71,8 +74,14 @@ pub struct Model {
     /// The names of deleted texts that this tab had added.
     pub own_deleted: BTreeMap<DocumentId, String>,
     pub fields: Rc<AllFields>,
+    /// Of the rows of those tables. It arrives some time after they have changed.
+    pub summary: Option<Rc<TableSummary>>,
     /// Increases whenever a text or a field changes.
+    pub stored_changed: u32,
+    /// Increases with that, and with the summary.
     pub texts_changed: u32,
+    /// Increases whenever a known table changes, which may have erased some of its rows.
+    pub tables_changed: u32,
     pub jobs: BTreeMap<JobId, Rc<Job>>,
     /// Jobs started implicitly by questions: see [`Job::is_common`].
     pub common: BTreeSet<JobId>,
@@ -88,8 +97,8 @@ pub struct Model {
     /// The files that are being added. Both numbers return to 0 when all are done.
     pub files_added: usize,
     pub files_done: usize,
-    /// The table that this tab is importing. The two numbers above then count its rows.
-    pub importing: Option<String>,
+    /// The table that this tab is importing. If it stores the rows one by one, the two numbers above count those.
+    pub importing: Option<TableProgress>,
     /// The question whose answer is on show. Without one, the page shows a count.
     pub asked: Option<Question>,
     /// Increases when a question is repeated, which fetches it again: the texts may have changed.
@@ -125,15 +134,27 @@ pub struct ModelProps {
 pub struct Corpus {
     texts: OnceCell<Rc<Vec<Rc<Document>>>>,
     labels: OnceCell<Rc<BTreeMap<DocumentId, String>>>,
+    has_tables: OnceCell<bool>,
     /// Only the view of texts knows these types, which keeps their code out of the first download.
     fields: OnceCell<Rc<dyn Any>>,
     listing: OnceCell<Rc<dyn Any>>,
 }
 
+/// An entry of the list of texts that stands for many.
+#[derive(Clone, PartialEq)]
+pub struct ListedTable {
+    /// Its file, sheet and column.
+    pub source: String,
+    /// If its rows are stored in groups, this has only the table's own id.
+    pub rows: Vec<DocumentId>,
+    /// Set while some rows are missing.
+    pub import: Option<Import>,
+}
+
 /// The rows of the list of texts, and the tables among them.
 struct Listing {
     rows: Vec<Rc<Document>>,
-    tables: Vec<Rc<StoredTable>>,
+    tables: Vec<Rc<ListedTable>>,
 }
 
 fn cached<T: 'static>(cell: &OnceCell<Rc<dyn Any>>, make: impl FnOnce() -> T) -> Rc<T> {
@@ -161,6 +182,18 @@ pub struct Upload {
     pub name: String,
     /// `None` while the file is being read.
     pub progress: Option<UploadProgress>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TableProgress {
+    /// Of the file that is being read.
+    pub name: String,
+    /// Those that are stored so far.
+    pub rows: usize,
+    /// Zero if it is unknown.
+    pub expected: usize,
+    pub seconds_left: Option<u32>,
+    pub may_cancel: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -239,7 +272,8 @@ pub enum Action {
     FilesAdded(usize),
     /// This many of them have been stored, or given up.
     FilesDone(usize),
-    Importing(Option<String>),
+    Importing(Option<TableProgress>),
+    Summarised(Rc<TableSummary>),
     Open(Option<Question>),
     Select(Option<JobId>),
     Pasting(bool),
@@ -346,7 +380,7 @@ impl Model {
 
     pub fn labels(&self) -> &BTreeMap<DocumentId, String> {
         self.corpus.labels.get_or_init(|| {
-            Rc::new(node::authorship::labels(self.documents.values().map(Rc::as_ref), &self.fields))
+            Rc::new(node::authorship::labels(self.single_texts().map(Rc::as_ref), &self.fields))
         })
     }
 
@@ -368,18 +402,49 @@ impl Model {
     }
 
     /// Returns the corpus for questions, sorted by name and without duplicates: the permanent texts, if there are any.
-    /// Their names are their labels.
+    /// Their names are their labels. A table stands for its rows.
     pub fn texts(&self) -> Vec<Rc<Document>> {
         self.corpus.texts.get_or_init(|| Rc::new(self.distinct_texts())).to_vec()
     }
 
     /// The fields of [`Model::texts`], the most useful first.
     pub fn fields_of_texts(&self) -> Fields {
-        cached(&self.corpus.fields, || fields_of(&self.texts(), &self.fields))
+        cached(&self.corpus.fields, || fields_of(&self.texts(), &self.fields, self.summary.as_deref()))
+    }
+
+    /// Whether any rows are stored in groups.
+    pub fn has_tables(&self) -> bool {
+        *self.corpus.has_tables.get_or_init(|| self.documents.values().any(|text| is_table(text)))
+    }
+
+    /// The table that has this id, or a row with it.
+    pub fn table_of(&self, id: DocumentId) -> Option<&Rc<Document>> {
+        self.documents.range(rows_of(id)).map(|(_, text)| text).find(|text| is_table(text))
+    }
+
+    /// The rows of a table that count.
+    pub fn rows_of(&self, table: DocumentId) -> Option<&TableShare> {
+        self.summary.as_ref()?.tables.iter().find(|share| share.id == table)
+    }
+
+    /// The rows that count in all tables.
+    pub fn rows(&self) -> usize {
+        self.summary.iter().flat_map(|summary| &summary.tables).map(|share| share.rows).sum()
+    }
+
+    /// The number of [`Model::texts`], with each row of a table as one.
+    pub fn number_of_texts(&self) -> usize {
+        let texts = self.corpus.texts.get_or_init(|| Rc::new(self.distinct_texts()));
+        texts.iter().filter(|text| !is_table(text)).count() + self.rows()
+    }
+
+    /// Those that are stored one by one.
+    pub fn single_texts(&self) -> impl Iterator<Item = &Rc<Document>> {
+        self.documents.values().filter(|text| !is_table(text))
     }
 
     pub fn sources(&self) -> Sources<'_> {
-        Sources::new(self.documents.values().map(Rc::as_ref), &self.fields)
+        Sources::new(self.single_texts().map(Rc::as_ref), &self.fields)
     }
 
     /// All texts but the earlier versions.
@@ -393,8 +458,8 @@ impl Model {
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
         }
-        let redundant =
-            self.sources().redundant(&texts.iter().map(Rc::as_ref).collect::<Vec<_>>(), &BTreeSet::new());
+        let singles: Vec<&Document> = texts.iter().map(Rc::as_ref).filter(|text| !is_table(text)).collect();
+        let redundant = self.sources().redundant(&singles, &BTreeSet::new());
         texts.retain(|text| !redundant.contains(&text.id));
         for text in &mut texts {
             self.labels().get(&text.id).inspect(|label| Rc::make_mut(text).name.clone_from(label));
@@ -409,23 +474,35 @@ impl Model {
         self.listing().rows.clone()
     }
 
-    /// The tables among those rows.
-    pub fn tables(&self) -> Vec<Rc<StoredTable>> {
+    /// The tables among those rows, and those that are stored in groups.
+    pub fn tables(&self) -> Vec<Rc<ListedTable>> {
         self.listing().tables.clone()
     }
 
     fn listing(&self) -> Rc<Listing> {
         cached(&self.corpus.listing, || {
             let rows = self.distinct_rows();
-            let tables =
-                self.sources().tables(rows.iter().map(Rc::as_ref)).into_iter().map(Rc::new).collect();
-            Listing { rows, tables }
+            let grouped = self.documents.values().filter(|text| is_table(text)).map(|table| ListedTable {
+                source: self.rows_of(table.id).map_or(&table.name, |share| &share.label).clone(),
+                rows: vec![table.id],
+                import: None,
+            });
+            let of_singles = self.sources().tables(rows.iter().map(Rc::as_ref)).into_iter();
+            let of_singles = of_singles.map(|table| ListedTable {
+                source: table.source,
+                rows: table.rows,
+                import: table.import,
+            });
+            let mut tables: Vec<ListedTable> = of_singles.chain(grouped).collect();
+            sort_by_name(&mut tables, |table| &table.source);
+            Listing { rows, tables: tables.into_iter().map(Rc::new).collect() }
         })
     }
 
     fn distinct_rows(&self) -> Vec<Rc<Document>> {
         let sources = self.sources();
         let mut texts = self.current_texts();
+        texts.retain(|text| !is_table(text));
         texts.sort_by_cached_key(|text| {
             let by = text.by.as_ref().map(|by| by.id);
             let is_bare = !self.fields.contains_key(&text.id);
@@ -456,7 +533,9 @@ impl Model {
 
     /// Includes the texts themselves.
     pub fn copies_of(&self, texts: &[Rc<Document>]) -> Vec<DocumentId> {
-        self.sources().copies_of(&texts.iter().map(|text| text.id).collect()).into_keys().collect()
+        let mut ids: BTreeSet<DocumentId> = texts.iter().map(|text| text.id).collect();
+        ids.extend(self.sources().copies_of(&ids).into_keys());
+        ids.into_iter().collect()
     }
 
     /// Returns the word count of each text that has been counted in the default mode.
@@ -485,10 +564,13 @@ impl Model {
 
     /// Returns the newest count of exactly these texts with these rules, preferring a finished one.
     pub fn count_of(&self, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> Option<&Rc<Job>> {
+        // A table keeps its id when its rows change.
+        let is_current =
+            |job: &Job, id| self.documents.get(&id).is_none_or(|text| !is_table(text) || has_read(job, text));
         let is_same = |job: &&Rc<Job>| {
             self.has_rules(job, rules)
                 && job.documents.len() == documents.len()
-                && job.documents.iter().all(|document| documents.contains(document))
+                && job.documents.iter().all(|id| documents.contains(id) && is_current(job, *id))
         };
         let jobs = self.jobs.values().filter(is_same);
         jobs.max_by_key(|job| (matches!(job.state, JobState::Done(_)), job.submitted_at, job.id))
@@ -518,6 +600,9 @@ impl Model {
     }
 
     pub fn document_name(&self, id: DocumentId) -> String {
+        if let Some(table) = self.table_of(id).filter(|table| table.id != id) {
+            return format!("a row of {}", table.name);
+        }
         match (self.documents.get(&id), self.deleted.get(&id)) {
             (Some(document), _) => self.labels().get(&id).unwrap_or(&document.name).clone(),
             (None, Some(name)) => format!("{name} (deleted)"),
@@ -556,6 +641,11 @@ impl Model {
         }
     }
 
+    fn note_change(&mut self) {
+        self.stored_changed = self.stored_changed.wrapping_add(1);
+        self.forget_corpus();
+    }
+
     fn forget_corpus(&mut self) {
         self.corpus = Corpus::default();
         self.texts_changed = self.texts_changed.wrapping_add(1);
@@ -571,7 +661,7 @@ impl Model {
             changed.note(&event);
         }
         if matches!(event, Event::DocumentAdded(_) | Event::DocumentRemoved(_) | Event::Fields(_)) {
-            self.forget_corpus();
+            self.note_change();
         }
         match event {
             Event::Cluster(view) => self.set_cluster(*view),
@@ -580,12 +670,17 @@ impl Model {
             }
             Event::Job(job) => self.job(*job),
             Event::DocumentAdded(document) => {
+                self.tables_changed +=
+                    u32::from(is_table(&document) && self.documents.contains_key(&document.id));
                 let is_list = document.word_list().is_some();
                 let all = if is_list { &mut self.word_lists } else { Rc::make_mut(&mut self.documents) };
                 all.insert(document.id, Rc::new(*document));
             }
             Event::DocumentRemoved(id) => {
                 let document = Rc::make_mut(&mut self.documents).remove(&id);
+                if document.as_deref().is_some_and(is_table) {
+                    self.summary = None;
+                }
                 let is_own = |text: &Document| text.by.as_ref().is_some_and(|by| self.is_me(by.id));
                 if let Some(text) = document.as_deref().filter(|text| is_own(text)) {
                     self.own_deleted.insert(id, text.name.clone());
@@ -694,7 +789,7 @@ impl Reducible for Model {
                 model.common = set_of(model.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
                 model.is_loaded = true;
                 model.loaded_level = level;
-                model.forget_corpus();
+                model.note_change();
             }
             Action::UploadStarted(upload) => model.uploads.push(upload),
             Action::UploadProgress(key, progress) => {
@@ -727,6 +822,17 @@ impl Reducible for Model {
                 }
             }
             Action::Importing(table) => model.importing = table,
+            Action::Summarised(summary) => {
+                // No event names a deleted row.
+                let is_row = |id: DocumentId| summary.tables.iter().any(|table| is_in_table(table.id, id));
+                let done = model
+                    .deletions
+                    .extract_if(.., |id, state| *state == Deletion::Requested && is_row(*id))
+                    .count();
+                model.repeats += u32::from(done > 0 && model.asked.is_some());
+                model.summary = Some(summary);
+                model.forget_corpus();
+            }
             Action::Open(question) => {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;

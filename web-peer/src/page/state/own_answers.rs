@@ -16,7 +16,7 @@ use wasm_bindgen::JsCast as _;
 use web_sys::{AbortSignal, MessageChannel, MessageEvent, Response, ResponseInit, Worker};
 use yew::prelude::*;
 
-const ANSWERS_SCRIPT: &str = "answers_loader.js";
+pub(super) const ANSWERS_SCRIPT: &str = "answers_loader.js";
 
 /// The worker comes from the relay, so it is loaded while the relay is up, but after what the page needs first.
 const PRELOAD_AFTER_MS: u32 = 5000;
@@ -142,7 +142,7 @@ impl Answers {
                 }
             }
             Ok((FromAnswers::Unknown { id }, _)) => _ = self.pending.remove(&id),
-            Ok((FromAnswers::Reserved, _)) => {}
+            Ok((FromAnswers::Reserved | FromAnswers::Imported(_), _)) => {}
             Ok((FromAnswers::Crashed { message }, _)) => self.fail(&message),
             Err(error) => self.fail(&error.to_string()),
         }

@@ -39,12 +39,14 @@ pub fn use_preloading(model: &Model, texts: &str) -> Callback<()> {
 }
 
 fn is_worthwhile(model: &Model) -> bool {
-    let is_idle = model.files_added == 0 && model.jobs.values().all(|job| job.state != JobState::Running);
+    let is_idle = model.files_added == 0
+        && model.importing.is_none()
+        && model.jobs.values().all(|job| job.state != JobState::Running);
     is_site() && is_idle && BYTES.contains(&model.documents.values().map(|text| text.bytes).sum())
 }
 
 fn search_path(mode: Mode, texts: &str) -> String {
-    let mut options = Options::default().among(texts);
+    let mut options = Options::default().with_tables().among(texts);
     options.common.mode = mode;
     options.common.matches = Listed::Always;
     options.ask(&Dispersion { phrase: WORD.to_owned(), by: None }).into_path()

@@ -27,7 +27,12 @@ use yew::prelude::*;
 pub struct Options {
     pub common: Common,
     pub analysis: Analysis,
+    has_tables: bool,
 }
+
+/// Whether the room has rows in groups. Answers then let tables stand for many rows, which earlier relays refuse.
+#[derive(Clone, PartialEq)]
+pub struct HasTables(pub bool);
 
 /// Whether the relays know the option `matches`, which those of version 0.3.0 refuse.
 #[derive(Clone, PartialEq)]
@@ -60,7 +65,8 @@ pub fn use_options_by_part(texts: &str, is_divided: bool) -> Options {
         analysis.parts = Some(CHAPTERS.to_owned());
     }
 
-    Options { common, analysis }.among(texts)
+    let has_tables = use_context::<HasTables>().is_some_and(|it| it.0);
+    Options { common, analysis, has_tables }.among(texts)
 }
 
 /// Forms and addresses have an empty string for what was not chosen.
@@ -73,6 +79,11 @@ impl Options {
     pub fn among(mut self, texts: &str) -> Options {
         self.common.documents = Some(Selection::from(texts)).filter(|texts| !texts.is_empty());
         self
+    }
+
+    /// Lets tables stand for many rows.
+    pub fn with_tables(self) -> Options {
+        Options { has_tables: true, ..self }
     }
 
     /// Has the answer say what its searches matched, however large the texts are.
@@ -89,7 +100,8 @@ impl Options {
 
     /// The request for a question, without its own parameters.
     pub fn request(&self, route: &str, signature: Signature) -> Request {
-        Request::asking(route, signature, &self.common, &self.analysis).parameter("labels", Some("true"))
+        let request = Request::asking(route, signature, &self.common, &self.analysis);
+        request.parameter("tables", self.has_tables.then_some("true")).parameter("labels", Some("true"))
     }
 
     /// See [`Request::sides`].

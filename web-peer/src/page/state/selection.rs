@@ -5,6 +5,7 @@ use super::filter::{self, Clause, passing};
 use crate::page::browser::format::plural;
 use base::ids::DocumentId;
 use node::state_machine::Document;
+use questions::selection::has_condition;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -33,13 +34,26 @@ impl<'a> Chosen<'a> {
         if let Chosen::Filter(clauses) = self { clauses } else { &[] }
     }
 
-    /// `None`: all, or only the relay knows.
+    /// Without the rows that a filter selects. `None`: all, or only the relay knows.
     pub fn texts(&self) -> Option<BTreeSet<DocumentId>> {
         match self {
             Chosen::Filter(clauses) => passing(clauses.iter().map(|clause| &clause.value)),
             Chosen::Texts(texts) => Some(texts.clone()),
             Chosen::All | Chosen::Written(_) => None,
         }
+    }
+
+    /// Those of these texts that also meet a condition. `None` if no selection can say so.
+    pub fn and(&self, condition: &str) -> Option<String> {
+        let own: Option<Vec<&str>> = match self {
+            Chosen::All => Some(Vec::new()),
+            Chosen::Filter(clauses) => {
+                clauses.iter().map(|clause| clause.value.condition.as_deref()).collect()
+            }
+            Chosen::Written(chosen) if has_condition(chosen) && !chosen.contains(',') => Some(vec![chosen]),
+            Chosen::Written(_) | Chosen::Texts(_) => None,
+        };
+        Some([own?, vec![condition]].concat().join(" & "))
     }
 
     /// A label, if the texts are selected by fields.

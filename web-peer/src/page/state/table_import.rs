@@ -1,8 +1,10 @@
-//! Stores the rows of tables as texts. An import is marked until it is complete, and can continue where it was interrupted.
+//! Stores the rows of tables as texts: [in groups](super::group_import), or else one by one, as before protocol level 7. Such an import is
+//! marked until it is complete, and can continue where it was interrupted.
 
 use super::controller::Controller;
+use super::group_import::{Ended, GroupImport};
 use super::loading;
-use super::model::{Action, Model, may_change};
+use super::model::{Action, Model, TableProgress, may_change};
 use super::upload::{SMALL_UPLOADS_AT_ONCE, StoredText, Taken};
 use crate::client::Client;
 use crate::page::browser::address;
@@ -74,8 +76,8 @@ pub fn pair_rows(
 }
 
 impl Controller {
-    /// Like [`Controller::count`], for files whose rows are texts.
-    pub fn import(&self, files: Vec<InputFile>, interrupted: Vec<Interrupted>, mode: Mode) {
+    /// Like [`Controller::count`], for files whose rows are texts. `expected` is the number of those, as far as it is known.
+    pub fn import(&self, files: Vec<InputFile>, expected: usize, interrupted: Vec<Interrupted>, mode: Mode) {
         let Some(client) = self.client() else { return };
         address::ask_to_keep_storage();
         self.open(None);
@@ -85,11 +87,12 @@ impl Controller {
             let ask_first = |event: web_sys::Event| event.prevent_default();
             let _leaving =
                 web_sys::window().map(|window| Listener::new(window.into(), "beforeunload", ask_first));
-            let taken = controller.import_files(&client, &files, &interrupted).await;
+            let mut taken = Vec::new();
+            let outcome = controller.import_files(&client, &files, expected, &interrupted, &mut taken).await;
             controller.dispatch(Action::Importing(None));
-            match taken {
-                Ok(taken) => controller.count_taken(files, taken, mode).await,
-                Err(error) => controller.complain(&error),
+            match outcome {
+                Ok(()) | Err(Ended::Cancelled) => controller.count_taken(files, taken, mode).await,
+                Err(Ended::Failed(error)) => controller.complain(&error),
             }
         });
     }
@@ -122,16 +125,33 @@ impl Controller {
         &self,
         client: &Client,
         files: &[InputFile],
+        expected: usize,
         interrupted: &[Interrupted],
-    ) -> Result<Vec<Taken>, RequestError> {
+        taken: &mut Vec<Taken>,
+    ) -> Result<(), Ended> {
+        let show = |file: &InputFile| {
+            self.dispatch(Action::Importing(Some(TableProgress {
+                name: file.name.clone(),
+                ..TableProgress::default()
+            })));
+        };
+        files.iter().take(1).for_each(show);
+
+        let mut groups = GroupImport::start(self, client, expected).await?;
         let mut reading = Reading::default();
-        let mut taken = Vec::new();
         for (at, file) in files.iter().enumerate() {
-            self.dispatch(Action::Importing(Some(file.name.clone())));
-            let content = file.blob.clone().map_or_else(Plain::Unreadable, Plain::Other);
+            let found = if let Some(mut rest) = groups.file(at, file).await? {
+                taken.append(&mut rest.stored);
+                rest.found
+            } else {
+                show(file);
+                let content = file.blob.clone().map_or_else(Plain::Unreadable, Plain::Other);
+                reading.read(file, content, &self.build_notice()).await
+            };
+
             // An archive can have several tables.
             let mut tables = BTreeMap::<String, Vec<ReadText>>::new();
-            for found in reading.read(file, content, &self.build_notice()).await {
+            for found in found {
                 match found {
                     Found::Text(row) => {
                         let table = row.0.fields.get(TABLE).unwrap_or(&file.name);
@@ -149,12 +169,12 @@ impl Controller {
                 let before = taken.len();
                 self.dispatch(Action::FilesAdded(all));
                 let outcome =
-                    self.import_rows(client, at, Import::new(table, all), rows, &earlier, &mut taken).await;
+                    self.import_rows(client, at, Import::new(table, all), rows, &earlier, taken).await;
                 self.dispatch(Action::FilesDone(all - (taken.len() - before)));
                 outcome?;
             }
         }
-        Ok(taken)
+        Ok(())
     }
 
     async fn import_rows(

@@ -115,7 +115,7 @@ pub fn use_upkeep(model: &Model) {
         upkeep.has_node.set(model.me.is_some() && model.end.is_none());
     }
 
-    use_effect_with(model.deleted.len(), move |deleted| {
+    use_effect_with(model.deleted.len() + model.tables_changed as usize, move |deleted| {
         if let Some(upkeep) = upkeep.as_ref().as_ref().filter(|_| *deleted > 0) {
             upkeep.stand_ins.erase();
         }

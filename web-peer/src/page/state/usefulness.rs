@@ -33,7 +33,7 @@ enum Kind {
 }
 
 fn kind(field: &Field, texts: usize) -> Kind {
-    let values = field.every().len();
+    let values = field.every().len() + field.omitted.values;
     let is_rare = 2 * field.texts() < texts && telling(field) == TELLING.len();
     if is_rare || values == 1 && field.texts() == texts {
         Kind::Useless

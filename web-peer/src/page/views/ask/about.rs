@@ -11,11 +11,13 @@ use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::request::use_options;
+use crate::page::state::rows::{Selected, summary_path};
 use crate::page::state::selection::Chosen;
 use crate::page::state::table_questions::Input;
 use crate::page::state::word_lists;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::export::About;
+use api::TableSummary;
 use api::client::Request;
 use base::ids::DocumentId;
 use bridge::files::OwnedSheet;
@@ -35,31 +37,47 @@ const CITED_MAX: usize = 60;
 #[hook]
 pub fn use_selected<R: Clone + PartialEq + 'static>(model: &Model, which: &str, revision: R) -> Option<Ids> {
     let asked = use_mut_ref(|| 0);
-    let known = use_memo((which.to_owned(), revision, model.is_loaded), |_| {
-        *asked.borrow_mut() += 1;
-        if let Some(job) = which.parse().ok().and_then(|id| model.jobs.get(&id)) {
-            return Some(Rc::new(job.documents.iter().copied().collect()));
-        }
-        let fields = model.fields_of_texts();
-        match Chosen::read(which, &fields) {
-            Chosen::All => Some(Rc::new(model.texts().iter().map(|text| text.id).collect())),
-            Chosen::Texts(mut ids) => {
-                ids.retain(|id| model.documents.contains_key(id));
-                Some(Rc::new(ids))
-            }
-            chosen => chosen.texts().map(Rc::new),
-        }
-    });
+    let has_tables = model.has_tables();
+    // With tables, all texts and those of a count are known from the summary, which follows the room.
+    let job = which.parse().ok().and_then(|id| model.jobs.get(&id));
+    let summary = model.summary.clone().filter(|_| has_tables && (which.is_empty() || job.is_some()));
+    let known =
+        use_memo((which.to_owned(), revision, model.is_loaded, has_tables, summary), |(.., summary)| {
+            *asked.borrow_mut() += 1;
+            let selected = match job {
+                Some(job) => Selected::of_ids(model, &job.documents),
+                None if has_tables => Selected::from(summary.as_deref()?),
+                None => singles_of(model, which)?.into(),
+            };
+            Some(Rc::new(selected))
+        });
 
-    let path =
-        known.is_none().then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
+    let is_asked = known.is_none() && !which.is_empty();
     let revision = *asked.borrow();
+    let path = (is_asked && !has_tables)
+        .then(|| format!("documents?copies=false&{}", parameters(&[("documents", which)])));
     let listed = use_revised::<SelectedTexts>(path.unwrap_or_default(), revision);
+    let path = (is_asked && has_tables).then(|| summary_path(which, ""));
+    let summarised = use_revised::<TableSummary>(path.unwrap_or_default(), revision);
+
     // The relay refuses a selection that has no texts.
-    let listed = use_memo(listed, |listed| {
-        Some(Rc::new(listed.as_deref()?.as_ref().map(SelectedTexts::ids).unwrap_or_default()))
+    let fetched = use_memo((listed, summarised), |(listed, summarised)| {
+        let selected = match summarised.as_deref() {
+            Some(summary) => summary.as_ref().map(Selected::from),
+            None => listed.as_deref()?.as_ref().map(|listed| listed.ids().into()),
+        };
+        Some(Rc::new(selected.unwrap_or_default()))
     });
-    (*known).clone().or_else(|| (*listed).clone())
+    (*known).clone().or_else(|| (*fetched).clone())
+}
+
+/// The texts of a selection in a room without tables, unless only the relay can tell.
+fn singles_of(model: &Model, which: &str) -> Option<BTreeSet<DocumentId>> {
+    match Chosen::read(which, &model.fields_of_texts()) {
+        Chosen::All => Some(model.texts().iter().map(|text| text.id).collect()),
+        Chosen::Texts(ids) => Some(ids.into_iter().filter(|id| model.documents.contains_key(id)).collect()),
+        chosen => chosen.texts(),
+    }
 }
 
 pub struct Selection {
@@ -84,39 +102,47 @@ pub fn use_selection(model: &Model, which: &str) -> Selection {
     let asked = (model.asked.clone(), model.repeats, settings);
 
     let ids = use_selected(model, which, asked.clone());
-    let name = use_memo((which.to_owned(), asked, model.is_loaded), |_| {
-        match which.parse().ok().and_then(|id| model.jobs.get(&id)) {
-            Some(job) => Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)),
-            None => Chosen::read(which, &model.fields_of_texts()).name(&model.texts()),
-        }
-    });
+    let name =
+        use_memo((which.to_owned(), asked, model.is_loaded, model.summary.is_some()), |_| {
+            match which.parse().ok().and_then(|id| model.jobs.get(&id)) {
+                Some(job) => Some(model.title_of(job)).filter(|_| !model.is_of_all_texts(job)),
+                None => Chosen::read(which, &model.fields_of_texts()).name(&model.texts()),
+            }
+        });
     Selection { name: (*name).clone(), ids }
 }
 
 /// Of these texts as this tab has them now.
-pub fn fingerprint(model: &Model, texts: &BTreeSet<DocumentId>) -> String {
-    node::internal::fingerprint(
-        &mut texts.iter().filter_map(|id| Some(&**model.documents.get(id)?)),
-        &model.fields,
-    )
+pub fn fingerprint(model: &Model, texts: &Selected) -> String {
+    let mut singles = texts.singles.iter().filter_map(|id| Some(&**model.documents.get(id)?));
+    texts.fingerprint.clone().unwrap_or_else(|| node::internal::fingerprint(&mut singles, &model.fields))
 }
 
-fn list_of_texts(model: &Model, texts: &BTreeSet<DocumentId>) -> OwnedSheet {
-    let row = |id: &DocumentId| {
+/// The ids and the names of these texts. A table stands for its selected rows.
+pub fn names_of(model: &Model, texts: &Selected) -> Vec<(DocumentId, String)> {
+    let tables = texts
+        .tables
+        .iter()
+        .map(|it| (it.id, format!("{} of {}", plural(it.rows as u64, "row", "rows"), it.label)));
+    texts.singles.iter().map(|id| (*id, model.document_name(*id))).chain(tables).collect()
+}
+
+fn list_of_texts(model: &Model, texts: &Selected) -> OwnedSheet {
+    let row = |(id, name): (DocumentId, String)| {
         let fields: Vec<String> =
-            own_fields(model.fields.get(id)).iter().map(|(name, value)| format!("{name}={value}")).collect();
-        [model.document_name(*id), id.to_string(), fields.join("; ")].map(Cell::Text).into()
+            own_fields(model.fields.get(&id)).iter().map(|(name, value)| format!("{name}={value}")).collect();
+        [name, id.to_string(), fields.join("; ")].map(Cell::Text).into()
     };
-    Sheet { name: "texts", head: vec!["text", "version", "fields"], rows: texts.iter().map(row).collect() }
-        .into()
+    let rows = names_of(model, texts).into_iter().map(row).collect();
+    Sheet { name: "texts", head: vec!["text", "version", "fields"], rows }.into()
 }
 
 /// The names of the texts, if they are few.
-fn cited(model: &Model, texts: &BTreeSet<DocumentId>) -> String {
-    if texts.len() > CITED_MAX {
+fn cited(model: &Model, texts: &Selected) -> String {
+    if texts.singles.len() + texts.tables.len() > CITED_MAX {
         return "Export lists the texts.".to_owned();
     }
-    let mut names: Vec<String> = texts.iter().map(|id| model.document_name(*id)).collect();
+    let mut names: Vec<String> = names_of(model, texts).into_iter().map(|(_, name)| name).collect();
     names.sort();
     format!("The texts are: {}.", names.join("; "))
 }
@@ -214,14 +240,10 @@ pub fn use_about(
         use_memo(
             (own.ids.clone(), other.ids.clone().filter(|_| beside.is_some())),
             |(own, other)| match other {
-                Some(other) => Some(Rc::new(own.as_deref()? | other)),
+                Some(other) => Some(Rc::new(Selected::from(&own.as_ref()?.singles | &other.singles))),
                 None => own.clone(),
             },
         );
-    let used = basis.texts.clone().or_else(|| (*both).clone());
-    let names = use_memo(used.clone(), |used| {
-        used.as_ref().map(|used| (fingerprint(model, used), cited(model, used)))
-    });
     let is_job = |side: &str| side.parse().is_ok_and(|id| model.jobs.contains_key(&id));
     let selection = match beside {
         _ if model.asked.is_none() => counted.to_owned(),
@@ -231,6 +253,13 @@ pub fn use_about(
         None => which.to_owned(),
     };
     let selected = use_selection(model, &selection).ids;
+
+    // Only the relay can join two selections of rows.
+    let has_rows = selected.as_ref().is_some_and(|selected| selected.rows() > 0);
+    let used = if has_rows { selected.clone() } else { basis.texts.clone().or_else(|| (*both).clone()) };
+    let names = use_memo(used.clone(), |used| {
+        used.as_ref().map(|used| (fingerprint(model, used), cited(model, used)))
+    });
 
     // Counts and phrases come from jobs, which the page asks for in its own way.
     let options = use_options(if selection.is_empty() { "*" } else { &selection });
@@ -255,8 +284,8 @@ pub fn use_about(
         .into_iter()
         .find_map(|side| beside.and(model.jobs.get(&side?.parse().ok()?)))
         .map_or(mode, |job| job.options.mode);
-    if let Question::Trend { by, group, is_share, .. } = &mut question {
-        [*by, *group] = trend::axes(model, [by, group], own.ids.as_ref());
+    if let Question::Trend { by, group, is_share, texts, .. } = &mut question {
+        [*by, *group] = trend::axes(model, [by, group], texts, own.ids.as_ref());
         *is_share = Some(trend::shows_share(model, by, *is_share));
     }
 
@@ -279,7 +308,7 @@ pub fn use_about(
             analysis.headings.clone().filter(|it| described.ends_with(" by part") && !it.is_empty()),
         ),
         ("texts", Some(count(basis.texts.as_ref().map_or(texts, |used| used.len()) as u64))),
-        ("incomplete", incomplete(model, used.as_deref())),
+        ("incomplete", incomplete(model, used.as_ref().map(|used| &used.singles))),
         ("filter", Some(filter.clone().unwrap_or_else(|| "none".to_owned()))),
         ("compared with", reference),
         ("word rules", Some(if mode == Mode::Words { "standard".to_owned() } else { mode.to_string() })),

@@ -3,6 +3,7 @@
 use super::figures::{Row, bar, forms, largest, shown, without};
 use super::literally;
 use crate::page::browser::format::{count, plural, rate};
+use crate::page::browser::http::use_answer;
 use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, Figure, offer};
 use crate::page::state::folder::{Folder, use_folder};
@@ -14,6 +15,8 @@ use crate::page::widgets::hiding_form::Hiding;
 use base::ids::JobId;
 use measures::{ComparedWord, ComparisonReport};
 use questions::forms::WithForms;
+use questions::mentions::Mentions;
+use questions::trend::{Trend, TrendTable};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use tables::Sheet;
@@ -55,7 +58,7 @@ pub fn Comparison(props: &Props) -> Html {
     let answer = use_ask(Some(query));
 
     let report = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|found| &found.answer);
-    let spreads = [use_spread(report, 0), use_spread(report, 1)];
+    let spreads = [use_spread(report, 0, a), use_spread(report, 1, if *is_list { "" } else { b })];
     let on_words = [a, if *is_list { a } else { b }].into_iter().zip(0..).map(|(side, at): (_, usize)| {
         let side = side.clone();
         let job = report.and_then(|report| report.texts[at].job);
@@ -73,7 +76,7 @@ pub fn Comparison(props: &Props) -> Html {
                 if report.mode != options.common.mode {
                     <p class="quiet">{ sentences::other_rules(report.mode) }</p>
                 }
-                { chart(report, names, remark.as_deref(), &folder, &sides) }
+                { chart(report, *is_list, names, remark.as_deref(), &folder, &sides) }
                 <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
                 { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
             </>
@@ -102,19 +105,35 @@ struct Side {
 
 /// A keyword that one person repeats says little about the group. `None` for a single text, and until the answer has arrived.
 #[hook]
-fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> {
+fn use_spread(report: Option<&ComparisonReport>, side: usize, selection: &str) -> Option<Spread> {
     let mut options = use_options("");
+    let job = report.and_then(|report| report.texts[side].job);
     let mut words = Vec::new();
-    if let Some(report) = report
-        && let Some(job) = report.texts[side].job
-    {
-        options = options.among(&job.to_string());
+    if let Some(report) = report {
+        options = options.among(&job.map_or_else(|| selection.to_owned(), |job| job.to_string()));
         options.common.mode = report.mode;
         options.analysis.regex = false;
         words.extend([&report.typical.a, &report.typical.b][side].iter().map(|word| literally(&word.word)));
     }
 
-    let found = use_frequencies(words, &options)?;
+    // Rows have no count, and are too many for a figure each. They are grouped by the field that selects them.
+    let field =
+        selection.split_once(['=', '<', '>']).map(|(field, _)| field.trim_end_matches('!').to_owned());
+    let by_field = field.filter(|_| job.is_none() && !words.is_empty());
+    let mentions =
+        by_field.map(|by| Mentions::new(Trend { words: words.clone(), by: Some(by), group: None }));
+    let mentions = use_answer::<WithForms<TrendTable>>(
+        mentions.map(|it| options.ask(&it).into_path()).unwrap_or_default(),
+    );
+    let found = use_frequencies(if job.is_some() { words } else { Vec::new() }, &options);
+
+    if let Some(Ok(WithForms { answer, .. })) = mentions.as_deref() {
+        let all = answer.points.iter().map(|point| point.total).sum();
+        let texts = answer.rows.iter().map(|row| (row.word.clone(), row.hits.iter().sum()));
+        return (all > 1 && answer.left_out == 0).then(|| (all, texts.collect()));
+    }
+
+    let found = found?;
     let table = &found.as_ref().as_ref().ok().filter(|found| found.answer.columns.len() > 1)?.answer;
     let texts = table
         .rows
@@ -125,6 +144,7 @@ fn use_spread(report: Option<&ComparisonReport>, side: usize) -> Option<Spread> 
 
 fn chart(
     report: &ComparisonReport,
+    is_list: bool,
     names: &[Option<String>; 2],
     remark: Option<&str>,
     folder: &Folder,
@@ -132,7 +152,6 @@ fn chart(
 ) -> Html {
     let names =
         [0, 1].map(|side| names[side].clone().unwrap_or_else(|| folder.shorten(&report.texts[side].name)));
-    let is_list = report.texts[1].job.is_none();
     let is_rare = |side: usize, word: &ComparedWord| {
         sides[side].spread.as_ref().is_some_and(|(all, texts)| {
             *all > 5 && texts.get(&literally(&word.word)).is_some_and(|texts| *texts < 3)

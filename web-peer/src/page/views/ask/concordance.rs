@@ -186,7 +186,7 @@ pub fn Concordance(props: &Props) -> Html {
     };
 
     let shown = lines.list.as_ref().map_or(&[][..], |list| &list.lines);
-    let has_texts = model.documents.len() > 1;
+    let has_texts = model.documents.len() > 1 || model.has_tables();
     let row = |(at, line): (usize, &LineView)| {
         let is_open = *opened == Some(at);
         let toggle = {
@@ -194,7 +194,8 @@ pub fn Concordance(props: &Props) -> Html {
             move |_: MouseEvent| opened.set((!is_open).then_some(at))
         };
         let is_signed = line.document.parse().is_ok_and(|id| model.labels().contains_key(&id));
-        let document = is_open.then(|| model.documents.get(&line.document.parse().ok()?)).flatten();
+        let is_stored = |id: &_| model.documents.contains_key(id) || model.table_of(*id).is_some();
+        let document = line.document.parse().ok().filter(|id| is_open && is_stored(id));
         html! {
             <>
                 <tr dir="auto" class={is_open.then_some("open")} onclick={toggle}>
@@ -210,7 +211,7 @@ pub fn Concordance(props: &Props) -> Html {
                         if has_texts {
                             <p class="quiet"><bdi>{ line.name.clone() }</bdi></p>
                         }
-                        <Passage document={document.clone()} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
+                        <Passage {document} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
                     </td></tr>
                 }
             </>

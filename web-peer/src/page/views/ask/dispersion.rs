@@ -50,11 +50,13 @@ pub fn Dispersion(props: &Props) -> Html {
         let opened = opened.clone();
         Callback::from(move |place: usize| opened.set(Some((document, place))))
     };
-    let may_read = !address::hides_texts();
+    // A table that stands for its rows has no positions.
+    let has_positions = spread.hits == 0 || spread.texts.iter().any(|text| !text.places.is_empty());
+    let may_read = !address::hides_texts() && has_positions;
 
     let passage = opened.and_then(|(id, place)| {
         let text = spread.texts.iter().find(|text| text.document == id.to_string())?;
-        let document = model.documents.get(&id)?;
+        model.documents.get(&id).or(model.table_of(id))?;
         let share = text.places.get(place)?;
         let step = |to: usize, label: &'static str| html! {
             <button disabled={to >= text.places.len()} onclick={open(id).reform(move |_: MouseEvent| to)}>{ label }</button>
@@ -69,7 +71,7 @@ pub fn Dispersion(props: &Props) -> Html {
                         { format!(", at {:.0} %", share * 100.0) }
                     </span>
                 </p>
-                <Marked document={document.clone()} phrase={phrase.clone()} place={*share} />
+                <Marked document={id} bytes={text.bytes} phrase={phrase.clone()} place={*share} />
             </div>
         })
     });

@@ -1,17 +1,21 @@
 //! Selects the texts of all questions: by values and ranges of their fields, or one by one.
 
 use crate::page::browser::format::{count, shorten};
+use crate::page::browser::http::use_answer;
 use crate::page::state::fields::{Field, Fields, Value, written};
 use crate::page::state::filter::{Clause, Test, all_of, passing};
+use crate::page::state::rows::summary_path;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::usefulness::is_useful;
 use crate::page::widgets::markup::{value_in, value_of, warning};
 use crate::page::widgets::popover::Popover;
 use crate::page::widgets::text_checkboxes::Ticks;
+use api::TableSummary;
 use base::ids::DocumentId;
 use node::state_machine::Document;
-use std::collections::BTreeSet;
+use questions::fields::ValueKey;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use web_sys::{Element, HtmlElement, HtmlInputElement};
 use yew::prelude::*;
@@ -37,6 +41,8 @@ pub fn use_filter() -> String {
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub texts: Vec<Rc<Document>>,
+    /// Their number, with each row of a table as one.
+    pub all: usize,
     pub fields: Fields,
     pub chosen: String,
     /// The number of texts that remain, if it is known.
@@ -53,7 +59,7 @@ pub fn FilterBar(props: &Props) -> Html {
     use_effect_with(added.last().cloned(), |name| _ = name.as_deref().and_then(open_menu));
 
     let is_shown = |(at, field): &(usize, &Field)| {
-        *at < OFFERED_MAX && is_useful(field, texts.len())
+        *at < OFFERED_MAX && is_useful(field, props.all)
             || added.contains(&field.name)
             || clauses.iter().any(|clause| clause.field.name == field.name)
     };
@@ -84,7 +90,7 @@ pub fn FilterBar(props: &Props) -> Html {
     let ticked = if let Chosen::Texts(ids) = &chosen { ids.clone() } else { BTreeSet::new() };
     html! {
         <div id="filter" role="group" aria-label="Filter">
-            <span id="remaining" role="status">{ sentences::remaining(&chosen, props.remaining, texts.len()) }</span>
+            <span id="remaining" role="status">{ sentences::remaining(&chosen, props.remaining, props.all) }</span>
             if !props.chosen.is_empty() {
                 <button id="clear-filter" class="link" onclick={on_choose.reform(|_| String::new())}>{ "Clear" }</button>
             }
@@ -148,7 +154,8 @@ fn Menu(props: &MenuProps) -> Html {
     let (own, others): (Vec<_>, Vec<_>) =
         chosen.clauses().iter().partition(|clause| clause.field.name == field.name);
     let test = own.first().map(|clause| clause.test.clone());
-    let among = passing(others.iter().map(|clause| &clause.value));
+    let others: Vec<&Value> = others.iter().map(|clause| &clause.value).collect();
+    let among = passing(others.iter().copied());
 
     // It answers whether the test makes sense. `None` removes the field's clause.
     let apply = {
@@ -188,7 +195,7 @@ fn Menu(props: &MenuProps) -> Html {
                 <Range fields={props.fields.clone()} at={props.at} test={test.clone()} apply={&apply} />
             }
             if is_listed {
-                <Values fields={props.fields.clone()} at={props.at} {test} among={among.map(Rc::new)} {apply} />
+                <Values fields={props.fields.clone()} at={props.at} {test} among={among.map(Rc::new)} others={all_of(&others)} {apply} />
             }
         </>
     }
@@ -227,6 +234,9 @@ struct ControlProps {
     /// The texts that pass the filters on other fields, if there are any.
     #[prop_or_default]
     among: Option<Rc<BTreeSet<DocumentId>>>,
+    /// Those filters as a selection.
+    #[prop_or_default]
+    others: String,
     apply: Callback<Option<Test>, bool>,
 }
 
@@ -273,6 +283,29 @@ fn Range(props: &ControlProps) -> Html {
     }
 }
 
+/// The numbers of selected rows that have each value of a field. `None` while they are being fetched, or if they are not needed.
+#[hook]
+fn use_rows_by_value(field: &Field, selection: &str) -> Rc<Option<BTreeMap<ValueKey, usize>>> {
+    let is_needed = !selection.is_empty() && field.every().iter().any(|value| value.rows > 0);
+    let answer = use_answer::<TableSummary>(if is_needed {
+        summary_path(selection, &field.name)
+    } else {
+        String::new()
+    });
+    use_memo(answer, |answer| {
+        let mut rows = BTreeMap::new();
+        // The relay refuses a selection that has no texts.
+        if let Ok(summary) = answer.as_deref()? {
+            let values = summary.fields.iter().flat_map(|field| &field.values).map(|it| (&it.value, it.rows));
+            let tables = summary.tables.iter().filter(|_| field.is_table()).map(|it| (&it.label, it.rows));
+            for (value, times) in values.chain(tables) {
+                *rows.entry(ValueKey::of(value)).or_default() += times;
+            }
+        }
+        Some(rows)
+    })
+}
+
 #[component]
 fn Values(props: &ControlProps) -> Html {
     let field = &props.fields[props.at];
@@ -281,9 +314,16 @@ fn Values(props: &ControlProps) -> Html {
     let ticked = use_mut_ref(Vec::new);
     ticked.replace(if let Some(Test::OneOf(labels)) = &props.test { labels.clone() } else { Vec::new() });
 
-    let texts_of = |value: &Value| match &props.among {
-        Some(among) => value.texts.iter().filter(|id| among.contains(id)).count(),
-        None => value.texts.len(),
+    let rows_among = use_rows_by_value(field, &props.others);
+    let texts_of = |value: &Value| {
+        let rows = rows_among
+            .as_ref()
+            .as_ref()
+            .map_or(value.rows, |rows| rows.get(&ValueKey::of(&value.label)).copied().unwrap_or(0));
+        match &props.among {
+            Some(among) => rows + value.texts.iter().filter(|id| among.contains(id)).count(),
+            None => value.len(),
+        }
     };
     let is_ticked = |value: &Value| ticked.borrow().contains(&value.label);
     let mut values: Vec<(&Value, usize)> = (field.every().iter())
@@ -327,7 +367,7 @@ fn Values(props: &ControlProps) -> Html {
                 { for values.iter().take(LISTED_MAX).map(tick) }
             </fieldset>
             if values.len() > LISTED_MAX {
-                <p class="quiet">{ format!("These are the most frequent of {}.", count(values.len() as u64)) }</p>
+                <p class="quiet">{ format!("These are the most frequent of {}.", count((values.len() + field.omitted.values) as u64)) }</p>
             }
         </>
     }

@@ -43,14 +43,17 @@ pub fn Grouped(props: &Props) -> Html {
     let spread = answer.as_ref().as_ref().ok().map(|found| &found.answer);
     let groupings =
         use_memo((texts.clone(), model.texts_changed, spread.map(|spread| spread.texts.len())), |_| {
+            if model.has_tables() {
+                return model.fields_of_texts().iter().flat_map(Field::groupings).collect();
+            }
             let searched = spread.iter().flat_map(|spread| &spread.texts);
             let known: Vec<_> = searched
                 .filter_map(|text| model.documents.get(&text.document.parse().ok()?).cloned())
                 .collect();
-            fields_of(&known, &model.fields).iter().flat_map(Field::groupings).collect::<Vec<_>>()
+            fields_of(&known, &model.fields, None).iter().flat_map(Field::groupings).collect::<Vec<_>>()
         });
     let Some(spread) = spread else { return Html::default() };
-    if spread.hits == 0 || spread.texts.len() < 2 {
+    if spread.hits == 0 || spread.texts.len().max(spread.range[1] as usize) < 2 {
         return Html::default();
     }
 

@@ -5,7 +5,7 @@ use super::reader::{Start, use_first_hit};
 use super::{in_context, literally, sides};
 use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, offer};
-use crate::page::state::fields::{Fields, written};
+use crate::page::state::fields::{Fields, Value, written};
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
@@ -61,19 +61,21 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
         first.name.as_ref().map_or_else(|| sentences::unsaid(field), |name| folder.shorten(name))
     };
     let read_hit = use_first_hit(on_ask.clone(), false);
-    let selected = Chosen::read(texts, fields).texts();
+    let chosen = Chosen::read(texts, fields);
+    let selected = chosen.texts();
     let card = |keywords: &&[RangedKeyword]| {
         let first = &keywords[0];
         let name = name(&keywords[0]);
-        let values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
-        let group = values
-            .filter(|value| first.document.parse().is_ok_and(|id| value.texts.contains(&id)))
-            .map(|value| {
-                selected
-                    .as_ref()
-                    .map_or_else(|| value.written(), |selected| written(&(selected & &value.texts)))
-            })
-            .next();
+        let mut values = fields.iter().filter(|it| it.name == field).flat_map(|it| &it.values);
+        let is_of_group = |value: &&Value| {
+            first.document.parse().is_ok_and(|id| value.texts.contains(&id))
+                || value.rows > 0 && first.name.as_ref() == Some(&value.label)
+        };
+        let group = values.find(is_of_group).and_then(|value| match &selected {
+            _ if value.rows > 0 => chosen.and(&value.written()),
+            Some(selected) => Some(written(&(selected & &value.texts))),
+            None => Some(value.written()),
+        });
         let (text, at) = locate(&first.document)
             .map_or((&*first.document, None), |(text, bytes)| (text, Some(bytes.start)));
         let read = Question::reading(text, at.unwrap_or(0), "");

@@ -37,7 +37,7 @@ use crate::page::browser::{address, lifecycle};
 use crate::page::state::analysis::{self, use_analysis};
 use crate::page::state::basis::{Basis, BasisReporter};
 use crate::page::state::controller::use_controller;
-use crate::page::state::fields::{Field, written};
+use crate::page::state::fields::{Field, Value, written};
 use crate::page::state::hidden_words::{Hidden, use_hidden};
 use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::question::{Question, filter_in_address, filter_of_address, mode_of_address};
@@ -240,7 +240,12 @@ fn texts_of(model: &Model, job: Option<&Rc<Job>>) -> String {
 
     let fields = model.fields_of_texts();
     let tables = fields.iter().filter(|field| field.is_table()).flat_map(Field::every);
-    let table = tables.filter(|table| table.texts == stored).find_map(|table| table.condition.clone());
+    let grouped = stored.first().filter(|_| stored.len() == 1).and_then(|id| model.rows_of(*id));
+    let is_counted = |table: &&Value| match grouped {
+        Some(grouped) => table.label == grouped.label && table.len() == grouped.rows,
+        None => table.rows == 0 && table.texts == stored,
+    };
+    let table = tables.filter(is_counted).find_map(|table| table.condition.clone());
     table.unwrap_or_else(|| if stored.len() > LISTED_MAX { String::new() } else { written(&stored) })
 }
 
@@ -350,6 +355,11 @@ fn Answers(props: &AnswersProps) -> Html {
         Question::WordList { .. } => {
             html! { <word_list::WordList model={model.clone()} {texts} {among} {on_word} /> }
         }
+        Question::Read { text, phrase, .. }
+            if text.parse().is_ok_and(|id| model.table_of(id).is_some_and(|it| it.id == id)) =>
+        {
+            html! { <reader::FirstRow model={model.clone()} table={text} {phrase} {on_ask} /> }
+        }
         Question::Read { text, at, phrase } => {
             html! { <reader::Reader key={text.clone()} model={model.clone()} text={text.clone()} {at} {phrase} {on_ask} /> }
         }
@@ -358,7 +368,7 @@ fn Answers(props: &AnswersProps) -> Html {
         }
         Question::Comparison { a, b } => {
             let is_list = b.parse().is_ok_and(|id| model.word_lists.contains_key(&id));
-            let is_alone = known.len() < 2 && !is_list;
+            let is_alone = model.number_of_texts() < 2 && !is_list;
             let label = |side: &str| {
                 let id = match &known[..] {
                     [one, other] | [other, one] if side.is_empty() && one.id.to_string() == a => other.id,

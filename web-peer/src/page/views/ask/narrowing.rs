@@ -31,11 +31,14 @@ pub fn narrowed(model: &Model, sides: [&str; 2], filter: &str) -> Narrowed {
         |name: &str| a.clauses().iter().chain(b.clauses()).any(|clause| clause.field.name == name);
     let filter = Chosen::read(filter, &fields);
     let limits: Vec<Value> = match &filter {
+        // A list of ids cannot be joined with a condition on rows.
+        Chosen::Texts(ids) if ids.iter().any(|id| model.table_of(*id).is_some()) => return ignored(),
         Chosen::Texts(ids) => {
             vec![Value {
                 label: filter.name(&texts).unwrap_or_default(),
                 condition: None,
                 texts: ids.clone(),
+                rows: 0,
             }]
         }
         Chosen::Written(_) => return ignored(),
@@ -70,9 +73,13 @@ pub fn narrowed(model: &Model, sides: [&str; 2], filter: &str) -> Narrowed {
             label: String::new(),
             condition: if let [clause] = a.clauses() { clause.negated() } else { None },
             texts: &allowed - &own,
+            rows: 0,
         };
         let all: Vec<&Value> = [&rest].into_iter().chain(&limits).collect();
         let is_short = all.iter().all(|value| value.condition.is_some());
+        if limits.iter().all(|limit| limit.rows > 0) {
+            return is_short.then(|| all_of(&all));
+        }
         (!rest.texts.is_empty() && (is_short || rest.texts.len() <= LISTED_MAX))
             .then(|| if is_short { all_of(&all) } else { written(&rest.texts) })
     };

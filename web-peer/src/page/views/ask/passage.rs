@@ -8,9 +8,8 @@ use crate::page::state::controller::use_controller;
 use crate::page::state::question::Question;
 use crate::page::state::request::{use_ask, use_options};
 use crate::page::widgets::markup::warning;
+use base::ids::DocumentId;
 use js_sys::Uint8Array;
-use node::state_machine::Document;
-use std::rc::Rc;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Element, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::platform::spawn_local;
@@ -21,7 +20,7 @@ const BYTES_AROUND: u64 = 200;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
-    pub document: Rc<Document>,
+    pub document: DocumentId,
     /// The hit's offset and approximate length in bytes.
     pub at: u64,
     pub length: usize,
@@ -32,15 +31,15 @@ pub struct Props {
 pub fn Passage(props: &Props) -> Html {
     let controller = use_controller();
     let passage = use_state(|| None);
-    let question = Question::reading(props.document.id, props.at, &props.phrase);
+    let question = Question::reading(props.document, props.at, &props.phrase);
     let read_on = controller.on_click(move |controller| controller.open(Some(question.clone())));
-    use_effect_with((props.document.clone(), props.at, props.length), {
+    use_effect_with((props.document, props.at, props.length), {
         let passage = passage.clone();
         move |(document, at, length)| {
-            let document = document.clone();
+            let document = *document;
             let at = *at;
             let length = *length;
-            spawn_local(async move { passage.set(Some(read(&document, at, length).await)) });
+            spawn_local(async move { passage.set(Some(read(document, at, length).await)) });
         }
     });
     let quote = use_node_ref();
@@ -65,7 +64,9 @@ pub fn Passage(props: &Props) -> Html {
 
 #[derive(PartialEq, Properties)]
 pub struct MarkedProps {
-    pub document: Rc<Document>,
+    pub document: DocumentId,
+    /// Its size.
+    pub bytes: u64,
     pub phrase: String,
     /// The mark's position from 0 to 1, rounded down.
     pub place: f64,
@@ -74,15 +75,15 @@ pub struct MarkedProps {
 /// The first hit at or after a mark of the dispersion plot.
 #[component]
 pub fn Marked(props: &MarkedProps) -> Html {
-    let MarkedProps { document, phrase, place } = props;
+    let MarkedProps { document, bytes, phrase, place } = props;
     let options = use_options("");
-    let at = (place * document.bytes as f64).floor() as u64;
-    let answer = use_ask(Some(first_hit(&options, phrase, &document.id.to_string(), at)));
+    let at = (place * *bytes as f64).floor() as u64;
+    let answer = use_ask(Some(first_hit(&options, phrase, &document.to_string(), at)));
 
     match answer.as_deref() {
         Some(Ok(found)) => html! {
             { for found.answer.lines.iter().map(|line| html! {
-                <Passage document={document.clone()} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
+                <Passage document={*document} at={line.at} length={line.hit.len()} phrase={phrase.clone()} />
             }) }
         },
         answer => without(answer),
@@ -90,12 +91,12 @@ pub fn Marked(props: &MarkedProps) -> Html {
 }
 
 /// Reads the left context, the hit and the right context.
-async fn read(document: &Document, at: u64, length: usize) -> Result<[String; 3], String> {
+async fn read(document: DocumentId, at: u64, length: usize) -> Result<[String; 3], String> {
     let from = at.saturating_sub(BYTES_AROUND);
     let to = at + length as u64 + BYTES_AROUND;
     // The bytes around the range show whether the text continues, and complete its last letter.
     let text_from = from.saturating_sub(1);
-    let path = format!("documents/{}/content?start={text_from}&end={}", document.id, to + 4);
+    let path = format!("documents/{document}/content?start={text_from}&end={}", to + 4);
     let answer = send(&RoomAddress::here()?, "GET", &path, None).await?;
     let broken = |_| "the passage did not arrive";
     let text =

@@ -3,13 +3,14 @@
 use super::figures::{frequency, without};
 use crate::page::browser::address;
 use crate::page::browser::format::percent;
-use crate::page::browser::http::{Answer, parameters, use_revised};
+use crate::page::browser::http::{Answer, Fetched, parameters, use_fetched};
 use crate::page::charts::rows::Row;
 use crate::page::charts::{Chart, offer};
 use crate::page::state::controller::{counting, use_controller};
 use crate::page::state::hidden_words::use_hidden;
 use crate::page::state::model::Model;
 use crate::page::state::question::LENGTHS;
+use crate::page::state::rows::Selected;
 use crate::page::state::sentences;
 use crate::page::state::top_words::{SHOWN, Top, WordCount, use_top};
 use crate::page::state::word_rules::use_mode;
@@ -17,6 +18,7 @@ use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::filters;
 use crate::page::widgets::markup::{headings, progress_bar, value_of, warning};
 use crate::page::widgets::typing::use_typed;
+use api::TableSummary;
 use base::ids::DocumentId;
 use bridge::files::TextsOfJob;
 use measures::per_million;
@@ -50,10 +52,10 @@ pub fn Phrases(props: &Props) -> Html {
     let controller = use_controller();
     let mode = use_mode();
     let Props { model, length, texts, among, on_word, on_length } = props;
-    let answer = use_texts(texts, 0);
+    let answer = use_texts(model, texts, 0);
     let attempts = use_state(|| 0);
     let trouble = use_state(|| None::<String>);
-    let documents = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|texts| texts.ids());
+    let documents = answer.as_deref().and_then(|answer| answer.as_ref().ok()).cloned();
     let kind = JobKind::of_sequence(*length).unwrap_or_default();
     let job = documents.as_ref().and_then(|documents| model.count_of(documents, (*mode, kind))).cloned();
     // A read-only link cannot count again when texts are added, so it shows the count of the earlier ones.
@@ -72,7 +74,8 @@ pub fn Phrases(props: &Props) -> Html {
     use_effect_with((to_count, model.mode_in_use(*mode), kind, *attempts), {
         // A failed or cancelled job keeps its id.
         let trouble = trouble.clone();
-        let is_first = job.is_none();
+        // So does the count of a table's earlier rows.
+        let is_first = job.is_none() && !model.has_tables();
         move |(documents, mode, kind, _)| {
             trouble.set(None);
             if let Some(documents) = documents.clone().filter(|_| is_wanted) {
@@ -103,7 +106,7 @@ pub fn Phrases(props: &Props) -> Html {
             None => html! { <p class="quiet" role="status">{ "Asking for a count …" }</p> },
         },
     };
-    let texts = documents.map_or(0, |documents| documents.len());
+    let texts = documents.map_or(0, |documents| Selected::of_ids(model, &Vec::from_iter(documents)).len());
     html! {
         <div id="phrases">
             <div class="title">
@@ -224,8 +227,23 @@ impl SelectedTexts {
     }
 }
 
-/// The texts as the relay selects them: copies count once.
+/// The texts as the relay selects them, and as a count names them: copies count once, and a table stands for all its rows.
 #[hook]
-pub fn use_texts(which: &str, revision: u32) -> Option<Answer<SelectedTexts>> {
-    use_revised(format!("documents?{}", parameters(&[("copies", "false"), ("documents", which)])), revision)
+pub fn use_texts(model: &Model, which: &str, revision: u32) -> Option<Answer<BTreeSet<DocumentId>>> {
+    let has_tables = model.has_tables();
+    let path = if has_tables {
+        format!("tables?{}", parameters(&[("countable", "true"), ("documents", which)]))
+    } else {
+        format!("documents?{}", parameters(&[("copies", "false"), ("documents", which)]))
+    };
+    let fetched = use_fetched(path.clone(), revision).filter(|fetched| fetched.path == path);
+
+    let ids = |fetched: &Rc<Fetched>| {
+        if has_tables {
+            fetched.parse().map(|summary: TableSummary| summary.documents.into_iter().collect())
+        } else {
+            fetched.parse().map(|listed: SelectedTexts| listed.ids())
+        }
+    };
+    (*use_memo(fetched, |fetched| fetched.as_ref().map(ids).map(Rc::new))).clone()
 }

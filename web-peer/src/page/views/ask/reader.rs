@@ -6,15 +6,17 @@ use super::filter_bar::use_filter;
 use super::{centre, in_context, literally};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, percent, plural};
-use crate::page::browser::http::{Fetched, Stop, fetch_until, use_answer, use_latest};
+use crate::page::browser::http::{Fetched, Stop, fetch_until, parameters, use_answer, use_latest};
 use crate::page::browser::lifecycle::Listener;
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
 use crate::page::state::request::{Options, given, use_ask, use_options, use_options_by_part};
+use crate::page::state::rows::{document_of, use_row};
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::widgets::markup::{menu, value_of};
+use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
 use questions::concordance::LineList;
 use questions::forms::WithForms;
@@ -39,8 +41,11 @@ pub struct Props {
 
 #[component]
 pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
-    let document =
-        text.parse().ok().and_then(|id| model.documents.get(&id)).filter(|_| !address::hides_texts());
+    let id = text.parse().ok().filter(|_| !address::hides_texts());
+    let is_row = id.is_some_and(|id| model.table_of(id).is_some());
+    let row = use_row(model, is_row.then(|| parameters(&[("documents", text)])));
+    let of_row = row.as_ref().and_then(|row| document_of(model, row.as_ref()?));
+    let document = id.and_then(|id| model.documents.get(&id)).or(of_row.as_ref());
     let folder = use_folder();
     let filter = use_filter();
     let options = use_options_by_part(text, true);
@@ -63,6 +68,15 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     let page = use_latest::<WithForms<TextPage>>(document.map(|_| path.clone()).unwrap_or_default());
     use_effect_with(page.as_ref().map(|(path, _)| path.clone()), |_| _ = centre("#reader [aria-current]"));
 
+    let among = if filter == *text { "" } else { &filter };
+    let later = use_row(
+        model,
+        id.filter(|_| model.has_tables()).map(|_| parameters(&[("documents", among), ("after", text)])),
+    );
+
+    if is_row && row.is_none() {
+        return without::<()>(None);
+    }
     let Some(document) = document else {
         return html! { <p class="hint">{ if address::hides_texts() { sentences::NO_LINES } else { "This text is not in the room. Choose another in the list." } }</p> };
     };
@@ -90,6 +104,12 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
 
     let answer = page.as_ref().map(|(_, answer)| &**answer);
     let bytes = document.bytes;
+    let next = if model.has_tables() {
+        later.flatten().map(|row| row.id)
+    } else {
+        next_text(model, document.id, &filter)
+    };
+    let next = next.map(|next| Question::reading(next, 0, phrase));
     let paragraph = |paragraph: &Paragraph| {
         let runs = paragraph.runs.iter().map(|TextRun { text, hit }| match hit {
             Some(hit) => html! { <mark aria-current={(hit == at).then_some("true")}>{ text }</mark> },
@@ -102,7 +122,7 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
     };
     html! {
         <div id="reader">
-            <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&model.document_name(document.id)) }</bdi></h2>{ contents }</div>
+            <div class="title"><h2 class="asked"><bdi>{ folder.shorten(&if is_row { document.name.clone() } else { model.document_name(document.id) }) }</bdi></h2>{ contents }</div>
             if let Some(Ok(WithForms { answer: page, .. })) = answer {
                 <small>{ "Tap or click a word to ask about it." }</small>
                 { (!phrase.is_empty()).then(|| hits(page, *at, current.map_or(&document.name, |part| &part.title), &go)) }
@@ -113,13 +133,35 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
                     { step("next-page", "Read on ›", page.next, &go) }
                 </nav>
                 if page.next.is_none() {
-                    { next_text(model, text, phrase, &filter, on_ask) }
+                    { next.map(|next| html! { <button id="next-text" onclick={on_ask.reform(move |_| next.clone())}>{ "Next text ›" }</button> }) }
                 }
                 <Selected key={path} text={text.clone()} marked={phrase.clone()} {on_ask} />
             } else {
                 { without(answer) }
             }
         </div>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub struct FirstRowProps {
+    pub model: UseReducerHandle<Model>,
+    pub table: String,
+    pub phrase: String,
+    pub on_ask: Callback<Question>,
+}
+
+/// A table is read row by row, beginning with the first that passes the filter.
+#[component]
+pub fn FirstRow(FirstRowProps { model, table, phrase, on_ask }: &FirstRowProps) -> Html {
+    let filter = use_filter();
+    match use_row(model, Some(parameters(&[("documents", if filter.is_empty() { table } else { &filter })])))
+    {
+        Some(Some(row)) => {
+            html! { <Reader key={row.id.to_string()} model={model.clone()} text={row.id.to_string()} at=0 phrase={phrase.clone()} {on_ask} /> }
+        }
+        Some(None) => html! { <p class="hint">{ "There is no row to read." }</p> },
+        None => without::<()>(None),
     }
 }
 
@@ -154,23 +196,12 @@ pub fn use_first_hit(on_ask: Callback<Question>, is_typed: bool) -> Callback<Sta
 }
 
 /// The next text that passes the filter.
-fn next_text(
-    model: &Model,
-    current: &str,
-    phrase: &str,
-    filter: &str,
-    on_ask: &Callback<Question>,
-) -> Option<Html> {
-    let current = current.parse().ok()?;
+fn next_text(model: &Model, current: DocumentId, filter: &str) -> Option<DocumentId> {
     let selected = Chosen::read(filter, &model.fields_of_texts())
         .texts()
         .filter(|ids| ids.len() > 1 || !ids.contains(&current));
     let mut later = model.listed().into_iter().skip_while(|text| text.id != current).skip(1);
-    let next = later.find(|text| selected.as_ref().is_none_or(|ids| ids.contains(&text.id)))?;
-    let question = Question::reading(next.id, 0, phrase);
-    Some(
-        html! { <button id="next-text" onclick={on_ask.reform(move |_| question.clone())}>{ "Next text ›" }</button> },
-    )
+    later.find(|text| selected.as_ref().is_none_or(|ids| ids.contains(&text.id))).map(|text| text.id)
 }
 
 fn step(id: &'static str, label: &str, to: Option<u64>, go: &Callback<u64>) -> Html {

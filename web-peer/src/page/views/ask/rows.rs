@@ -1,18 +1,16 @@
 //! The selected texts as the rows of a grid, with a column for each field. It shows one page, however many rows there are.
 
-use super::about::use_selected;
 use super::excerpt::Excerpt;
+use super::figures::without;
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural};
-use crate::page::state::fields::Field;
+use crate::page::browser::http::{parameters, use_fetched};
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
 use crate::page::widgets::markup::value_of;
-use base::ids::DocumentId;
-use node::state_machine::Document;
-use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use api::{DocumentList, DocumentView};
+use questions::fields::value_of as field_in;
 use yew::prelude::*;
 
 const PAGE_ROWS: usize = 25;
@@ -33,21 +31,10 @@ struct Order {
     is_descending: bool,
 }
 
-/// Rows without a value come last, in both directions.
-fn sorted(mut rows: Vec<Rc<Document>>, field: &Field, is_descending: bool) -> Vec<Rc<Document>> {
-    let mut ranks = BTreeMap::<DocumentId, isize>::new();
-    for (rank, value) in (0..).zip(field.every()) {
-        ranks.extend(value.texts.iter().map(|id| (*id, if is_descending { -rank } else { rank })));
-    }
-    rows.sort_by_cached_key(|row| ranks.get(&row.id).copied().unwrap_or(isize::MAX));
-    rows
-}
-
 #[component]
 pub fn Rows(Props { model, texts, among, on_ask }: &Props) -> Html {
     let folder = use_folder();
     let fields = model.fields_of_texts();
-    let selected = use_selected(model, texts, model.repeats);
     let order = use_state(|| None::<Order>);
     let page = use_state_eq(|| 0);
     use_effect_with((texts.clone(), (*order).clone()), {
@@ -55,26 +42,25 @@ pub fn Rows(Props { model, texts, among, on_ask }: &Props) -> Html {
         move |_| page.set(0)
     });
 
-    let grid = use_memo((selected, fields.clone(), (*order).clone()), |(selected, fields, order)| {
-        let mut rows = model.texts();
-        rows.retain(|row| selected.as_ref().is_some_and(|ids| ids.contains(&row.id)));
-        let names: BTreeSet<&String> =
-            rows.iter().filter_map(|row| model.fields.get(&row.id)).flat_map(BTreeMap::keys).collect();
-        let names: BTreeSet<String> = names.into_iter().map(|name| name.to_lowercase()).collect();
-        let is_column = |field: &&Field| !field.is_table() && names.contains(&field.name.to_lowercase());
-        let columns: Vec<String> = fields.iter().filter(is_column).map(|field| field.name.clone()).collect();
+    // The earlier page stays until the next one has arrived.
+    let sort = order.as_ref().map_or("", |order| &order.field);
+    let descending = if order.as_ref().is_some_and(|order| order.is_descending) { "true" } else { "" };
+    let given = parameters(&[("documents", texts), ("sort", sort), ("descending", descending)]);
+    let path = format!("rows?limit={PAGE_ROWS}&offset={}&{given}", *page * PAGE_ROWS);
+    let answer = use_fetched(path, model.stored_changed).map(|fetched| fetched.answer::<DocumentList>());
+    let Some(Ok(DocumentList { documents: shown, total, .. })) = answer.as_deref() else {
+        return without(answer.as_deref());
+    };
 
-        let by =
-            order.as_ref().and_then(|order| Some((fields.iter().find(|it| it.name == order.field)?, order)));
-        match by {
-            Some((field, order)) => (sorted(rows, field, order.is_descending), columns),
-            None => (rows, columns),
-        }
-    });
-    let (rows, columns) = &*grid;
-    let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
+    let total = total.unwrap_or(0);
+    let pages = (total as usize).div_ceil(PAGE_ROWS).max(1);
     let current = (*page).min(pages - 1);
-    let shown = &rows[current * PAGE_ROWS..rows.len().min((current + 1) * PAGE_ROWS)];
+    if current != *page {
+        page.set(current);
+    }
+    let is_column =
+        |name: &&String| *name == sort || shown.iter().any(|row| field_in(&row.fields, name).is_some());
+    let columns: Vec<&String> = fields.iter().map(|field| &field.name).filter(is_column).collect();
 
     let head = |name: &String| {
         let now = order.as_ref().filter(|order| order.field == *name).map(|order| order.is_descending);
@@ -87,11 +73,9 @@ pub fn Rows(Props { model, texts, among, on_ask }: &Props) -> Html {
         }
     };
     let may_read = !address::hides_texts();
-    let row = |text: &Rc<Document>| {
-        let own = model.fields.get(&text.id);
+    let row = |text: &DocumentView| {
         let cell = |name: &String| {
-            let value = own.into_iter().flatten().find(|(own, _)| own.to_lowercase() == name.to_lowercase());
-            let value = value.map(|(_, value)| value.clone());
+            let value = field_in(&text.fields, name).cloned();
             html! { <td title={value.clone()}><bdi>{ value }</bdi></td> }
         };
         let id = text.id;
@@ -105,7 +89,7 @@ pub fn Rows(Props { model, texts, among, on_ask }: &Props) -> Html {
                 if may_read {
                     <td class="text"><div><Excerpt text={id} bytes={text.bytes} shown={0..EXCERPT_BYTES} /></div></td>
                 }
-                { for columns.iter().map(cell) }
+                { for columns.iter().copied().map(cell) }
             </tr>
         }
     };
@@ -116,11 +100,11 @@ pub fn Rows(Props { model, texts, among, on_ask }: &Props) -> Html {
     };
     let jump = {
         let page = page.setter();
-        move |event: Event| page.set(value_of(&event).parse().unwrap_or(1_usize).saturating_sub(1))
+        move |event: Event| page.set(value_of(&event).parse().unwrap_or(1_usize).clamp(1, pages) - 1)
     };
     html! {
         <div id="rows">
-            <h2 class="asked">{ plural(rows.len() as u64, "row", "rows") }{ among.clone() }</h2>
+            <h2 class="asked">{ plural(total, "row", "rows") }{ among.clone() }</h2>
             <div class="scroll" tabindex="0" role="region" aria-label="Rows">
                 <table>
                     <thead><tr>
@@ -128,7 +112,7 @@ pub fn Rows(Props { model, texts, among, on_ask }: &Props) -> Html {
                         if may_read {
                             <th scope="col">{ "Text" }</th>
                         }
-                        { for columns.iter().map(head) }
+                        { for columns.iter().copied().map(head) }
                     </tr></thead>
                     <tbody>{ for shown.iter().map(row) }</tbody>
                 </table>

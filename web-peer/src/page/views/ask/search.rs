@@ -161,7 +161,7 @@ pub fn Search(props: &Props) -> Html {
         .into_iter()
         .map(tab)
         .collect();
-    let texts = model.texts();
+    let all = model.number_of_texts();
     html! {
         <>
             <div class="search">
@@ -171,8 +171,8 @@ pub fn Search(props: &Props) -> Html {
                     <button type="submit" class="link">{ "Search" }</button>
                 </form>
             </div>
-            if texts.len() > 1 || !chosen.is_empty() {
-                <FilterBar fields={model.fields_of_texts()} {texts} chosen={(**chosen).clone()} {remaining} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
+            if all > 1 || !chosen.is_empty() {
+                <FilterBar fields={model.fields_of_texts()} texts={model.texts()} {all} chosen={(**chosen).clone()} {remaining} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
             }
             <nav class="tabs" aria-label="Questions">{ tabs }</nav>
         </>

@@ -8,6 +8,7 @@ use crate::page::state::selection::Chosen;
 use crate::page::state::{sentences, word_lists};
 use crate::page::widgets::markup::{menu, value_in};
 use crate::page::widgets::word_list_file;
+use node::internal::is_table;
 use node::state_machine::{Document, JobKind, JobState};
 use std::cell::Cell;
 use std::rc::Rc;
@@ -63,7 +64,7 @@ pub fn Sides(props: &Props) -> Html {
             if props.is_narrowed {
                 option(value.written(), value.label.clone())
             } else {
-                option(value.written(), sentences::group(value, value.texts.len()))
+                option(value.written(), sentences::group(value, value.len()))
             }
         };
         let listed =
@@ -110,16 +111,17 @@ pub fn Sides(props: &Props) -> Html {
             values_of(fields, texts).and_then(|(field, ticked)| ticks(label, field, &ticked, &ask(side)))
         },
     );
+    let has_several = model.number_of_texts() > 1;
     let single = if texts.len() > 1 && texts.iter().any(|text| text.id.to_string() == *a) { a } else { "" };
     html! {
         <form id="ask-typical" autocomplete="off">
             <div class="choices">
                 { kinds(texts, fields, "", single, &props.on_ask) }
                 <span class="pair" onchange={submit}>
-                    <select id="typical" hidden={texts.len() < 2} aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
+                    <select id="typical" hidden={!has_several} aria-label="The texts to examine" ~value={a.clone()} ref={here}>{ options(a) }</select>
                     <label for="beside">{ "against" }</label>
                     <select key={model.word_lists.len()} id="beside" ~value={b.clone()} ref={there}>
-                        <option value="" selected={b.is_empty()}>{ if texts.len() > 1 { "all other texts" } else { "choose a list" } }</option>
+                        <option value="" selected={b.is_empty()}>{ if has_several { "all other texts" } else { "choose a list" } }</option>
                         { for word_lists::stored(model).map(|[id, name]| html! { <option selected={id == *b} value={id.clone()}>{ format!("List: {name}") }</option> }) }
                         { options(b) }
                     </select>
@@ -139,8 +141,9 @@ pub fn kinds(
     selected: &str,
     on_ask: &Callback<Question>,
 ) -> Html {
+    let has_several = texts.len() > 1 || texts.iter().any(|text| is_table(text));
     let usual = [
-        ["", if texts.len() > 1 { "two sides" } else { "with a list" }],
+        ["", if has_several { "two sides" } else { "with a list" }],
         [BY_PART, "each part"],
         [BY_TEXT, "each text"],
     ]
@@ -149,7 +152,11 @@ pub fn kinds(
         .iter()
         .filter(|field| field.values.len() > 1 && !field.is_table())
         .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
-    let options = usual.into_iter().take(texts.len() + 1).chain(fields_of_groups).collect();
+    let options = usual
+        .into_iter()
+        .take(if has_several { 3 } else { texts.len() + 1 })
+        .chain(fields_of_groups)
+        .collect();
     let sides = first_comparison(texts, fields, selected);
     let selected = selected.to_owned();
     let is_one = selected.parse::<base::ids::DocumentId>().is_ok();
@@ -218,7 +225,7 @@ pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str
 fn first_groups(fields: &[Field]) -> Option<(String, String)> {
     let mut groups =
         fields.iter().map(|field| if field.spans.is_empty() { &field.values } else { &field.spans });
-    let is_group = |value: &Value| value.texts.len() > 1;
+    let is_group = |value: &Value| value.len() > 1;
     match groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?.as_slice() {
         [one, other] => Some((one.written(), other.written())),
         [one, ..] => Some((one.written(), String::new())),

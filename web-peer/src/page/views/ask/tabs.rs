@@ -7,7 +7,10 @@ use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question, WINDOWS};
 use crate::page::state::selection::Chosen;
 use crate::page::state::table_questions::Input;
+use node::internal::is_table;
+use node::state_machine::Document;
 use node::wire::invitation::Permission;
+use std::rc::Rc;
 
 /// The default length of n-grams.
 const LENGTH: u8 = 3;
@@ -51,7 +54,7 @@ impl Tab {
         let is_offered = |tab: &Tab| match tab {
             Tab::Words | Tab::Context | Tab::Trend => true,
             Tab::Read | Tab::Phrases => may_read,
-            Tab::Keywords => may_read || model.texts().len() > 1 && model.may_count(),
+            Tab::Keywords => may_read || model.number_of_texts() > 1 && model.may_count(),
             Tab::Variety => !is_pupil,
             Tab::Table(index) => may_read || !TABLES[*index].quotes_texts,
             Tab::Rows => !model.tables().is_empty(),
@@ -84,10 +87,18 @@ impl Tab {
         let texts = chosen.to_owned();
         let known = model.texts();
         let fields = model.fields_of_texts();
-        let ids = Chosen::read(chosen, &fields).texts();
-        let mut selected = known.iter().filter(|text| ids.as_ref().is_none_or(|ids| ids.contains(&text.id)));
-        let first = selected.next().map(|text| text.id.to_string()).unwrap_or_default();
-        let is_one = selected.next().is_none();
+        let selection = Chosen::read(chosen, &fields);
+        let ids = selection.texts();
+        // Only the relay knows which tables have rows that pass a filter.
+        let clauses = selection.clauses();
+        let may_have_rows = !clauses.is_empty() && clauses.iter().all(|clause| clause.value.rows > 0);
+        let is_selected = |text: &&Rc<Document>| {
+            ids.as_ref().is_none_or(|ids| ids.contains(&text.id)) || may_have_rows && is_table(text)
+        };
+        let mut selected = known.iter().filter(is_selected);
+        let first = selected.next();
+        let is_one = selected.next().is_none() && !first.is_some_and(|text| is_table(text));
+        let first = first.map(|text| text.id.to_string()).unwrap_or_default();
 
         match self {
             Tab::Words => Question::WordList { texts },

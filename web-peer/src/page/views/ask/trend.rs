@@ -10,14 +10,17 @@ use crate::page::charts::multiples::{self, Kind, Mark, Multiples, Panel};
 use crate::page::charts::{Chart, Content, Figure, offer, scale};
 use crate::page::state::analysis::use_analysis;
 use crate::page::state::basis::{Ids, use_reported_texts};
-use crate::page::state::fields::{Field, Fields};
+use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::request::{Found, given, use_ask, use_options_by_part};
+use crate::page::state::rows::Selected;
+use crate::page::state::selection::Chosen;
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, quoting};
+use base::limits;
 use measures::per_million;
 use node::program::Level;
 use questions::Analysis;
@@ -25,7 +28,9 @@ use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
+use questions::trend::TrendPoint;
 use questions::trend::{self, TrendTable};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -58,18 +63,39 @@ pub struct Props {
 }
 
 /// The axis and the groups that are drawn for the selected texts.
-pub fn axes(model: &Model, [by, group]: [&str; 2], selected: Option<&Ids>) -> [String; 2] {
+pub fn axes(model: &Model, [by, group]: [&str; 2], texts: &str, selected: Option<&Ids>) -> [String; 2] {
     if selected.is_some_and(|ids| ids.len() == 1) && !address::hides_texts() {
         return [BY_PART, ""].map(String::from);
     }
 
     // Dates always get a period. Side by side, they would hide how far apart they are.
     let fields = model.fields_of_texts();
+    let chosen = Chosen::read(texts, &fields);
     let by_period = |field: &Field| {
-        Some(field.dates.as_ref()?.timeline(&field.name, field.every(), selected.map(Rc::as_ref)))
+        // Of rows, the page knows only whether the filter admits their date.
+        let clause = chosen.clauses().iter().find(|clause| clause.field.name == field.name);
+        let texts_with = |value: &Value| {
+            let singles =
+                value.texts.iter().filter(|id| selected.is_none_or(|it| it.singles.contains(id))).count();
+            let has_rows =
+                selected.is_none_or(|it| it.rows() > 0) && clause.is_none_or(|clause| clause.admits(value));
+            singles + if has_rows { value.rows } else { 0 }
+        };
+        let count = field
+            .every()
+            .iter()
+            .map(texts_with)
+            .sum::<usize>()
+            .min(selected.map_or(usize::MAX, |it| it.len()));
+        let mut values = field.every().iter().filter(|value| texts_with(value) > 0);
+        Some(field.dates.as_ref()?.timeline(&field.name, &mut values, count))
+    };
+    let first_grouping = || {
+        fields.iter().find(|field| !field.groupings().is_empty()).filter(|_| has_many_rows(model, selected))
     };
     let by = match by {
-        "" => timeline(&fields, model.texts().len())
+        "" => timeline(&fields, model.number_of_texts())
+            .or_else(first_grouping)
             .map(|field| by_period(field).unwrap_or_else(|| field.name.clone())),
         _ => fields.iter().find(|field| field.name == by).and_then(by_period).or_else(|| given(by)),
     };
@@ -77,11 +103,16 @@ pub fn axes(model: &Model, [by, group]: [&str; 2], selected: Option<&Ids>) -> [S
     [by.as_str(), if group == by { "" } else { group }].map(String::from)
 }
 
+/// Whether they are too many for a bar each.
+fn has_many_rows(model: &Model, selected: Option<&Ids>) -> bool {
+    selected.map_or_else(|| model.rows(), |selected| selected.rows()) > limits::SHOWN_ROWS_MAX
+}
+
 /// Whether the share of texts is drawn. Unless the user has chosen, it is for short texts that are grouped by a field.
 pub fn shows_share(model: &Model, by: &str, chosen: Option<bool>) -> bool {
     let are_short = || {
         let texts = model.texts();
-        trend::are_short(texts.len(), texts.iter().map(|text| text.bytes / WORD_BYTES).sum())
+        trend::are_short(model.number_of_texts(), texts.iter().map(|text| text.bytes / WORD_BYTES).sum())
     };
     let has_route = model.level() >= Level::LOCALITY;
     ![BY_PART, BY_TEXT].contains(&by) && chosen.unwrap_or_else(|| has_route && are_short())
@@ -90,9 +121,10 @@ pub fn shows_share(model: &Model, by: &str, chosen: Option<bool>) -> bool {
 #[component]
 pub fn Trend(props: &Props) -> Html {
     let Props { model, words, by, group, texts, selected, among, .. } = props;
-    let axes = use_memo((by.clone(), group.clone(), selected.clone(), model.texts_changed), |_| {
-        axes(model, [by, group], selected.as_ref())
-    });
+    let axes =
+        use_memo((by.clone(), group.clone(), texts.clone(), selected.clone(), model.texts_changed), |_| {
+            axes(model, [by, group], texts, selected.as_ref())
+        });
     let [by, group] = axes.each_ref().map(String::as_str);
     let is_share = shows_share(model, by, props.is_share);
     let is_divided = by == BY_PART;
@@ -105,13 +137,17 @@ pub fn Trend(props: &Props) -> Html {
         if is_share { options.ask(&Mentions::new(question.clone())).into() } else { options.ask(&question) }
     };
     let path = query().into_path();
-    let answer = use_ask(given(words).map(|_| query()));
+    // The axis depends on the fields of the tables.
+    let is_waiting = model.has_tables() && model.summary.is_none();
+    let is_too_fine = by.is_empty() && has_many_rows(model, selected.as_ref());
+    let answer = use_ask(given(words).filter(|_| !is_waiting && !is_too_fine).map(|_| query()));
     let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts);
 
     let drawn = use_memo(answer.clone(), |answer| {
         let points = &answer.as_deref()?.as_ref().ok()?.answer.points;
         let ids = points.iter().flat_map(|point| &point.documents).map(|id| id.parse().ok());
-        ids.collect::<Option<_>>().filter(|_| !is_divided).map(Rc::new)
+        let ids = ids.collect::<Option<BTreeSet<_>>>().filter(|_| !is_divided)?;
+        ids.iter().all(|id| model.table_of(*id).is_none()).then(|| Rc::new(Selected::from(ids)))
     });
     use_reported_texts((*drawn).clone());
 
@@ -168,8 +204,10 @@ pub fn Trend(props: &Props) -> Html {
                 if by.is_empty() && !is_divided && !address::only_watches() {
                     <p class="quiet">{ "Select one text to see its chapters, or enter years in the list of texts to see a timeline." }</p>
                 }
-                { on_point.map(|on_point| passages(model, &found.answer, chart, selected, &on_point)) }
+                { on_point.map(|on_point| passages(props, &found.answer, chart, selected, &on_point)) }
                 <Figures answer={answer.clone()} counted={counted.sentence()} {is_share} />
+            } else if is_too_fine {
+                <p class="hint">{ "There are too many rows for a bar each. Choose a field under By, or select fewer rows." }</p>
             } else {
                 { without(answer.as_deref()) }
             }
@@ -261,7 +299,7 @@ fn chosen_axis<'a>(axes: &'a [[String; 2]], axis: &str) -> &'a str {
 
 /// The concordance of the selected point, and a menu of all points with hits for those who cannot click one.
 fn passages(
-    model: &UseReducerHandle<Model>,
+    props: &Props,
     table: &TrendTable,
     chart: &Chart,
     selected: Option<usize>,
@@ -279,10 +317,37 @@ fn passages(
         <div id="point">
             { menu("trend-point", "Passages", options.collect(), &chosen, on_point.reform(|id: String| id.parse().ok())) }
             if let Some((row, point)) = point {
-                <Concordance model={model.clone()} phrase={row.pattern.clone()} texts={point.documents.join(",")} is_detail=true />
+                if let Some(texts) = texts_of(props, table, point) {
+                    <Concordance model={props.model.clone()} phrase={row.pattern.clone()} {texts} is_detail=true />
+                } else {
+                    <p class="hint">{ "To read the passages of a point, select these rows by their fields." }</p>
+                }
             }
         </div>
     }
+}
+
+/// The selection of a point's texts. A table stands for its rows where they are many, so conditions have to select those.
+fn texts_of(
+    Props { model, texts, fields, .. }: &Props,
+    table: &TrendTable,
+    point: &TrendPoint,
+) -> Option<String> {
+    let is_table =
+        |id: &String| id.parse().is_ok_and(|id| model.table_of(id).is_some_and(|table| table.id == id));
+    if !point.documents.iter().any(is_table) {
+        return Some(point.documents.join(","));
+    }
+
+    let condition = |by: &str, value: &str| {
+        let has_period = fields.iter().all(|field| field.name != by);
+        format!("{}={value}", by.rsplit_once(':').filter(|_| has_period).map_or(by, |(field, _)| field))
+    };
+    let mut conditions = vec![condition(table.by.as_ref()?, &table.steps[point.step])];
+    conditions.extend(
+        table.group.as_ref().zip(table.groups.get(point.group)).map(|(by, value)| condition(by, value)),
+    );
+    Chosen::read(texts, fields).and(&conditions.join(" & "))
 }
 
 /// The field that orders texts in time: one of dates, `year`, or else any field of numbers, if most texts have it.

@@ -12,11 +12,13 @@ use crate::page::browser::http::use_answer;
 use crate::page::state::hidden_words::Hidden;
 use crate::page::state::model::Model;
 use crate::page::state::request::{use_ask, use_options};
+use crate::page::state::rows::Selected;
 use crate::page::state::sentences;
 use crate::page::state::top_words::{WordList, listing};
 use measures::per_million;
 use node::state_machine::{JobKind, JobState};
 use questions::dispersion::{self, SpreadList};
+use std::collections::BTreeSet;
 use words::Mode;
 use yew::prelude::*;
 
@@ -110,10 +112,10 @@ fn headline(spread: &SpreadList, rank: Option<[u64; 2]>) -> Html {
 fn use_rank(model: &Model, phrase: &str, mode: Mode, spread: Option<&SpreadList>) -> Option<[u64; 2]> {
     let words = u8::try_from(phrase.split_whitespace().count()).ok();
     let counted = words.and_then(JobKind::of_sequence).zip(spread).and_then(|(kind, spread)| {
-        let job = model.count_of(
-            &spread.texts.iter().filter_map(|text| text.document.parse().ok()).collect(),
-            (mode, kind),
-        )?;
+        // A table may stand for only some of its rows.
+        let ids: BTreeSet<_> = spread.texts.iter().filter_map(|text| text.document.parse().ok()).collect();
+        let is_whole = Selected::of_ids(model, &Vec::from_iter(ids.clone())).len() as u64 == spread.range[1];
+        let job = model.count_of(&ids, (mode, kind)).filter(|_| is_whole || !model.has_tables())?;
         let JobState::Done(result) = &job.state else { return None };
         let listing = listing(job.id, &Hidden::default()).parameter("min", Some(&spread.hits.to_string()));
         Some((result.summary.totals.unique, listing.page(Some(RANK_MAX), None).into_path()))

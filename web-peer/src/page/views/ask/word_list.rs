@@ -8,6 +8,7 @@ use crate::page::charts::ranking::{Entry, Ranking, use_ranking};
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::Model;
 use crate::page::state::request::{use_asked, use_options};
+use crate::page::state::rows::Selected;
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
 use crate::page::views::texts::Totals;
@@ -48,20 +49,28 @@ pub fn WordList(props: &Props) -> Html {
     let question = word_list::WordList { prefix: (*prefix).clone(), min: 0, order: Order::Count };
     let fetched = use_asked(options.ask(&question).page(ranking.limit() as u64, "").into_path(), revision);
     let waits = use_waits_for_language(fetched.is_some() && prefix.is_empty());
-    let answer = fetched.filter(|_| !waits).map(|fetched| fetched.answer());
+    let answer = fetched.filter(|_| !waits).map(|fetched| fetched.answer::<WithForms<FrequencyList>>());
 
     let mode = options.common.mode;
-    let selected = use_texts(texts, revision);
-    let ids = use_memo(selected, |selected| Some(selected.as_deref()?.as_ref().ok()?.ids()));
-    let job = ids.as_ref().as_ref().and_then(|ids| model.count_of(ids, (mode, JobKind::Words)));
+    let selected = use_texts(model, texts, revision);
+    let job = selected
+        .as_deref()
+        .and_then(|ids| ids.as_ref().ok())
+        .and_then(|ids| model.count_of(ids, (mode, JobKind::Words)));
     // The earlier totals stay while new texts are counted.
     let done = use_memo((texts.clone(), mode), |_| Cell::new(None));
     done.update(|done| job.filter(|job| matches!(job.state, JobState::Done(_))).map(|job| job.id).or(done));
     let job = done.get().and_then(|id| model.jobs.get(&id)).or(job);
 
     let all = job.filter(|_| texts.is_empty() && model.follows_texts()).map(|job| {
-        html! { <span class="among">{ format!(" · {}", plural(job.documents.len() as u64, "text", "texts")) }</span> }
+        html! { <span class="among">{ format!(" · {}", plural(Selected::of_ids(model, &job.documents).len() as u64, "text", "texts")) }</span> }
     });
+    // The word list of rows comes from no count.
+    let found = answer.as_deref().and_then(|answer| answer.as_ref().ok()).filter(|_| model.has_tables());
+    let totals = match job {
+        Some(job) => Some(html! { <Totals job={job.clone()} texts={model.texts_of(job)} name={model.title_of(job)} /> }),
+        None => found.map(|found| html! { <dl class="totals"><div><dt>{ "Words" }</dt><dd id="words">{ count(found.answer.total) }</dd></div></dl> }),
+    };
     let id = job.map(|job| job.id);
     let show_count = controller.on_click(move |controller| {
         if let Some(id) = id {
@@ -84,7 +93,7 @@ pub fn WordList(props: &Props) -> Html {
     html! {
         <div id="frequent" class="counted">
             <h2 class="asked">{ "Frequent words" }{ among.clone() }{ all }</h2>
-            <div class="headline">{ job.map(|job| html! { <Totals job={job.clone()} texts={model.texts_of(job)} name={model.title_of(job)} /> }) }</div>
+            <div class="headline">{ totals }</div>
             { filters("begins", "Words starting with", on_input) }
             <div class="awaited">{ words }</div>
             <button id="totals" class="link" onclick={show_count}>{ "Totals by text, and other counts" }</button>

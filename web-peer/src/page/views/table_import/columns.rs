@@ -1,10 +1,13 @@
 //! Asks which column of a table has the text.
 
-use super::{Dialog, Props, beginning_with, interrupted, more_files, sample, use_add, waiting};
+use super::{Dialog, Props, beginning_with, interrupted, more_files, previewed, sample, use_add, waiting};
 use crate::page::browser::format::{capitalised, count, plural, shorten};
+use crate::page::state::group_import;
+use crate::page::state::model::Model;
 use crate::page::widgets::markup::value_of;
 use base::limits;
 use bridge::files::Choice;
+use node::program::Level;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
 use std::collections::BTreeSet;
 use texts::{Column, PreviewedText, Table};
@@ -34,7 +37,7 @@ impl Chosen {
             table: at,
             column,
             fields: fields.take(COLUMNS_MAX).collect(),
-            by_row: table.records <= limits::TABLE_TEXTS_MAX,
+            by_row: true,
             has_all_sheets: false,
         }
     }
@@ -62,6 +65,16 @@ impl Chosen {
             |table: &&Table| text.sheets.iter().any(|sheet| !sheet.is_hidden && sheet.name == table.name);
         let columns = text.tables.iter().filter(is_visible).flat_map(|table| &table.columns);
         columns.filter(|column| column.name.to_lowercase() == name).map(|column| column.filled).collect()
+    }
+}
+
+/// The most rows that can become texts.
+fn rows_max(model: &Model) -> usize {
+    // A tab that has not joined yet knows no level.
+    if model.is_loaded && model.level() < Level::CATALOGUE {
+        limits::TABLE_TEXTS_MAX
+    } else {
+        group_import::rows_max()
     }
 }
 
@@ -111,8 +124,14 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
             columns.iter().position(|it| Some(&*it.name.trim().to_lowercase()) == former),
         ))
     });
-    let Some(chosen) = &*state else { return Html::default() };
-    let table = &text.tables[chosen.table];
+    let rows_of_others = use_memo(alike.len(), |_| {
+        let others = alike.iter().filter(|other| other.key != pending.key);
+        others.filter_map(|other| Some(previewed(other).tables.first()?.records)).sum::<usize>()
+    });
+    let Some(wanted) = &*state else { return Html::default() };
+    let table = &text.tables[wanted.table];
+    let rows_max = rows_max(model);
+    let chosen = &Chosen { by_row: wanted.by_row && table.records <= rows_max, ..wanted.clone() };
     let sheets = chosen.filled_by_sheet(text);
 
     // Makes the handler of a control, from how it changes the choice. The number is the control's value.
@@ -176,11 +195,11 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                     </select>
                 </label>
                 <label class="pair">
-                    <input id="by-row" type="checkbox" checked={chosen.by_row} disabled={table.records > limits::TABLE_TEXTS_MAX}
+                    <input id="by-row" type="checkbox" checked={chosen.by_row} disabled={table.records > rows_max}
                         onchange={change(|_, chosen, _| Chosen { by_row: !chosen.by_row, ..chosen.clone() })} />
                     { "Each row is a text" }
                 </label>
-                if sheets.len() > 1 && sheets.iter().sum::<usize>() <= limits::TABLE_TEXTS_MAX {
+                if sheets.len() > 1 && sheets.iter().sum::<usize>() <= rows_max {
                     <label class="pair">
                         <input id="all-sheets" type="checkbox" checked={chosen.has_all_sheets}
                             onchange={change(|_, chosen, _| Chosen { has_all_sheets: !chosen.has_all_sheets, ..chosen.clone() })} />
@@ -194,15 +213,15 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                     { "The ticked columns become fields, by which you can select and compare the texts." }
                     if !crate::site::is_site() { { " Everyone in this room can see them." } }
                 </p>
-            } else if table.records > limits::TABLE_TEXTS_MAX {
-                <p class="quiet">{ format!("A room holds at most {} texts, so all rows become one.", count(limits::TABLE_TEXTS_MAX as u64)) }</p>
+            } else if table.records > rows_max {
+                <p class="quiet">{ format!("Here a table has at most {} rows, so all of these become one text. Split the file to keep them apart.", count(rows_max as u64)) }</p>
             }
             if let Some(begun) = &*begun {
                 <p>{ format!("An interrupted import has stored {}. With the same column, it continues there.", plural(begun.rows.len() as u64, "row", "rows")) }</p>
             }
             { for text.notes.iter().map(|note| html! { <p class="quiet">{ capitalised(note) }{ "." }</p> }) }
             <p class="choices">
-                <button id="use-table" class="primary" disabled={filled == 0} onclick={add.on_click(&alike, chosen.choice(text))}>{ label }</button>
+                <button id="use-table" class="primary" disabled={filled == 0} onclick={add.rows_on_click(&alike, chosen.choice(text), filled as usize + *rows_of_others)}>{ label }</button>
                 <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
                 <button id="all-cells" class="link" onclick={add.on_click(&model.tables, Choice::default())}>
                     { if model.tables.len() > 1 { format!("Count all cells of all {} tables", count(model.tables.len() as u64)) } else { "Count all cells as one text".to_owned() } }

@@ -37,7 +37,7 @@ impl Matched {
     pub fn find(text: &PreviewedText, model: &Model) -> Option<Matched> {
         let permission = address::permission();
         let stored: Vec<Rc<Document>> =
-            model.documents.values().filter(|text| may_change(model, text, permission)).cloned().collect();
+            model.single_texts().filter(|text| may_change(model, text, permission)).cloned().collect();
         let index = name_index(&stored);
         let tables =
             text.tables.iter().filter(|table| table.columns.len() > 1 && table.rows.len() == table.records);

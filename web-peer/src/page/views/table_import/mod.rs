@@ -8,11 +8,10 @@ use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::browser::reading::InputFile;
 use crate::page::state::controller::{Controller, use_controller};
-use crate::page::state::model::{Action, Model, ModelProps, PendingTable};
+use crate::page::state::model::{Action, ListedTable, Model, ModelProps, PendingTable};
 use crate::page::state::table_import::Interrupted;
 use crate::page::state::word_rules::use_mode;
 use bridge::files::Choice;
-use node::sources::StoredTable;
 use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};
 use web_sys::HtmlDialogElement;
@@ -72,8 +71,8 @@ pub struct Props {
 }
 
 /// The unfinished import of a file with this name.
-fn interrupted(model: &Model, pending: &PendingTable) -> Option<Rc<StoredTable>> {
-    let is_of_file = |table: &Rc<StoredTable>| table.source.starts_with(&format!("{}, ", pending.file.name));
+fn interrupted(model: &Model, pending: &PendingTable) -> Option<Rc<ListedTable>> {
+    let is_of_file = |table: &Rc<ListedTable>| table.source.starts_with(&format!("{}, ", pending.file.name));
     model.tables().into_iter().filter(|table| table.import.is_some()).find(is_of_file)
 }
 
@@ -103,6 +102,16 @@ fn use_add(model: &UseReducerHandle<Model>) -> Add {
 
 impl Add {
     fn on_click(&self, tables: &[PendingTable], choice: Choice) -> Callback<MouseEvent> {
+        self.rows_on_click(tables, choice, 0)
+    }
+
+    /// `expected` is the number of rows in all these tables, as far as it is known.
+    fn rows_on_click(
+        &self,
+        tables: &[PendingTable],
+        choice: Choice,
+        expected: usize,
+    ) -> Callback<MouseEvent> {
         let tables = tables.to_vec();
         let has_rows = choice.by_row;
         let choice = serde_json::to_string(&choice).ok();
@@ -114,7 +123,7 @@ impl Add {
             let file = |table: &PendingTable| InputFile { choice: choice.clone(), ..table.file.clone() };
             let files = tables.iter().map(file).collect();
             if has_rows {
-                controller.import(files, Interrupted::all(&model), mode);
+                controller.import(files, expected, Interrupted::all(&model), mode);
             } else {
                 controller.count(files, mode);
             }

@@ -4,6 +4,7 @@ use crate::page::browser::{address, person};
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, ModelProps};
 use node::authorship::{AUTHOR, author_in};
+use node::internal::is_table;
 use node::state_machine::TextFields;
 use node::wire::invitation::Permission;
 use yew::prelude::*;
@@ -15,8 +16,13 @@ pub fn Arrival(ModelProps { model }: &ModelProps) -> Html {
     // For someone who explores texts alone, the count says enough.
     let is_wanted = model.asked.is_none()
         && (name.is_some() || model.is_class() || address::permission() == Permission::Contribute);
-    let texts: Vec<_> =
-        model.arrived.iter().filter(|_| is_wanted).filter_map(|id| model.documents.get(id)).collect();
+    let texts: Vec<_> = model
+        .arrived
+        .iter()
+        .filter(|_| is_wanted)
+        .filter_map(|id| model.documents.get(id))
+        .filter(|text| !is_table(text))
+        .collect();
     // This scrolls to it, and screen readers read it.
     use_effect_with(texts.first().map(|text| text.id), |_| _ = address::focus("arrival"));
     let author = |id| model.fields.get(id).and_then(author_in);

@@ -69,8 +69,13 @@ impl Grid {
         let fields = TextFields::from([(self.columns[column].clone(), cell.value().trim().to_owned())]);
         let model = &self.model;
         let permission = address::permission();
-        let is_mine =
-            |id: &DocumentId| model.documents.get(id).is_some_and(|copy| may_change(model, copy, permission));
+        let is_mine = |id: &DocumentId| {
+            model
+                .documents
+                .get(id)
+                .or(model.table_of(*id))
+                .is_some_and(|copy| may_change(model, copy, permission))
+        };
         let copies = model.copies_of(&self.rows[row..=row]).into_iter().filter(is_mine);
         let texts = copies.map(|id| (id, fields.clone())).collect();
         self.controller.spawn(async move |controller| {

@@ -9,17 +9,21 @@ use super::undo::Deleting;
 use super::versions::Versions;
 use crate::page::browser::address;
 use crate::page::browser::format::{bytes, count, plural};
+use crate::page::browser::http::parameters;
 use crate::page::browser::person::as_typed;
 use crate::page::state::controller::use_controller;
+use crate::page::state::fields::AllFields;
 use crate::page::state::folder::use_folder;
-use crate::page::state::model::{Model, ModelProps, is_of_folder, may_change};
+use crate::page::state::model::{ListedTable, Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
+use crate::page::state::rows::{document_of, use_rows};
 use crate::page::state::sentences;
 use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::naming;
 use crate::page::widgets::typing::use_typed;
+use api::DocumentList;
 use base::ids::DocumentId;
-use node::sources::{StoredTable, is_own_field, own_fields};
+use node::sources::{is_own_field, own_fields};
 use node::state_machine::{Document, TextFields};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,15 +53,19 @@ pub fn Documents(props: &ModelProps) -> Html {
     let has_search = is_long || selection.is_open();
     let wanted = if has_search { wanted.to_lowercase() } else { String::new() };
     let is_searching = !wanted.is_empty();
-    let list = use_memo((model.texts_changed, wanted), |(_, wanted)| List::of(model, wanted));
-    let List { texts, columns, is_wide, versioned } = &*list;
+    let search = || parameters(&[("search", &wanted), ("limit", &ROWS_MAX.to_string())]);
+    let found = use_rows(model, (is_searching && model.has_tables()).then(search));
+    let list = use_memo((model.texts_changed, wanted, found), |(_, wanted, found)| {
+        List::of(model, wanted, found.as_deref().and_then(|found| found.as_ref().ok()))
+    });
+    let List { texts, row_fields, unfetched, columns, is_wide, versioned } = &*list;
     let first = selection.deleting();
     let hidden = selection.hidden();
     let shown = first
         .iter()
-        .filter_map(|id| model.documents.get(id))
+        .filter_map(|id| model.documents.get(id).or_else(|| texts.iter().find(|row| row.id == *id)))
         .chain(texts.iter().filter(|text| !hidden.contains(&text.id)));
-    let more = shown.clone().count().saturating_sub(ROWS_MAX);
+    let more = shown.clone().count().saturating_sub(ROWS_MAX) + unfetched;
     let words = use_memo((model.jobs.clone(), texts.is_empty()), |(_, is_empty)| {
         if *is_empty { BTreeMap::new() } else { model.words() }
     });
@@ -77,7 +85,7 @@ pub fn Documents(props: &ModelProps) -> Html {
             .chain(model.notes.get(&text.id).cloned().unwrap_or_default());
         html! {
             <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
-                columns={columns.clone()} fields={own_fields(model.fields.get(&text.id))}
+                columns={columns.clone()} fields={own_fields(model.fields.get(&text.id).or(row_fields.get(&text.id)))}
                 may_change={may_change(model, text, permission)} model={latest.clone()} versions={versioned.contains(&text.id).then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
@@ -86,7 +94,7 @@ pub fn Documents(props: &ModelProps) -> Html {
         Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
     let bar = selection.bar(&typed.controller, model, texts);
     let pasted = typed.clone();
-    let table = |table: Rc<StoredTable>| html! { <li key={table.source.clone()}><TableEntry model={model.clone()} table={table.clone()} /></li> };
+    let table = |table: Rc<ListedTable>| html! { <li key={table.rows.first().map(ToString::to_string).unwrap_or_default()}><TableEntry model={model.clone()} table={table.clone()} /></li> };
     let is_shown = is_searching || !texts.is_empty() || tables.is_empty();
     html! {
         <div class="stored">
@@ -124,6 +132,10 @@ pub fn Documents(props: &ModelProps) -> Html {
 /// What the list shows, apart from tables.
 struct List {
     texts: Rc<Vec<Rc<Document>>>,
+    /// Of the rows among them that are stored in groups.
+    row_fields: AllFields,
+    /// The number of further rows that the search has found.
+    unfetched: usize,
     columns: Rc<Vec<String>>,
     is_wide: bool,
     /// The texts that have earlier versions.
@@ -131,9 +143,16 @@ struct List {
 }
 
 impl List {
-    /// A search finds the rows of tables too.
-    fn of(model: &Model, wanted: &str) -> List {
-        let fields_of = |text: &Rc<Document>| model.fields.get(&text.id).into_iter().flatten();
+    /// A search finds the rows of tables too. Those that are stored in groups were `found` by the relay.
+    fn of(model: &Model, wanted: &str, found: Option<&DocumentList>) -> List {
+        let found_rows = found.iter().flat_map(|found| &found.documents);
+        let row_fields: AllFields = found_rows.clone().map(|row| (row.id, row.fields.clone())).collect();
+        let unfetched =
+            (found.and_then(|found| found.total).unwrap_or(0) as usize).saturating_sub(row_fields.len());
+
+        let fields_of = |text: &Rc<Document>| {
+            model.fields.get(&text.id).or(row_fields.get(&text.id)).into_iter().flatten()
+        };
         let mut texts = model.listed();
         if wanted.is_empty() {
             let rows: BTreeSet<DocumentId> =
@@ -143,6 +162,7 @@ impl List {
             let has_value =
                 |text: &Rc<Document>| fields_of(text).any(|(_, value)| value.to_lowercase() == wanted);
             texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
+            texts.extend(found_rows.filter_map(|row| document_of(model, row)));
         }
 
         let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_own_field(name));
@@ -150,7 +170,7 @@ impl List {
         let is_wide =
             columns.len() > 2 || own.clone().any(|(_, value)| value.chars().count() > CELL_CHARS_MAX);
         let versioned = model.sources().replaced().into_values().collect();
-        List { texts: Rc::new(texts), columns: Rc::new(columns), is_wide, versioned }
+        List { texts: Rc::new(texts), row_fields, unfetched, columns: Rc::new(columns), is_wide, versioned }
     }
 }
 

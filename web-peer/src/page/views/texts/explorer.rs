@@ -5,6 +5,8 @@ use crate::page::browser::address;
 use crate::page::browser::format::plural;
 use crate::page::state::model::ModelProps;
 use crate::page::state::own_answers::use_own_answers;
+use crate::page::state::request::HasTables;
+use crate::page::state::rows::use_summary_of_room;
 use crate::page::state::{analysis, hidden_words, sentences};
 use crate::page::views::ask::Ask;
 use crate::page::widgets::delay::Later;
@@ -14,8 +16,9 @@ use yew::prelude::*;
 pub fn Explorer(props: &ModelProps) -> Html {
     let model = &props.model;
     use_own_answers(model.is_connected());
+    use_summary_of_room(model);
     let is_listed = use_state(|| false);
-    let texts = plural(model.listed().len() as u64, "text", "texts");
+    let texts = plural((model.listed().len() + model.rows()) as u64, "text", "texts");
     let expanded = *is_listed;
     let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
     html! {
@@ -50,7 +53,9 @@ pub fn Explorer(props: &ModelProps) -> Html {
                 }
                 <tables::Incomplete model={model.clone()} />
                 <hidden_words::Provider model={model.clone()}>
-                    <analysis::Provider><Later><Ask model={model.clone()} /></Later></analysis::Provider>
+                    <ContextProvider<HasTables> context={HasTables(model.has_tables())}>
+                        <analysis::Provider><Later><Ask model={model.clone()} /></Later></analysis::Provider>
+                    </ContextProvider<HasTables>>
                 </hidden_words::Provider>
             </div>
         </div>

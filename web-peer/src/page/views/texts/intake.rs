@@ -2,10 +2,11 @@
 
 use crate::page::browser::address::is_for_manager;
 use crate::page::browser::dropped::files_of;
-use crate::page::browser::format::{bytes, count, percent};
+use crate::page::browser::format::{bytes, count, percent, time_left};
 use crate::page::state::controller::use_controller;
+use crate::page::state::group_import;
 use crate::page::state::loading::{Part, Piece};
-use crate::page::state::model::{Action, Model, ModelProps, Upload};
+use crate::page::state::model::{Action, Model, ModelProps, TableProgress, Upload};
 use crate::page::state::word_rules::use_mode;
 use crate::page::views::encoding::encoding_question;
 use crate::page::widgets::lazy::Lazy;
@@ -85,14 +86,27 @@ pub fn Uploads(props: &ModelProps) -> Html {
     }
 }
 
-fn table_progress(table: &str, [done, all]: [u64; 2]) -> Html {
-    let label = match all {
-        0 => html! { <span>{ "Reading " }<bdi>{ table }</bdi></span> },
-        _ => {
-            html! { <span>{ "Adding " }<bdi>{ table }</bdi>{ format!(": {} of {} rows", count(done), count(all)) }</span> }
+/// `single_rows` is the progress of an import that stores them one by one.
+fn table_progress(table: &TableProgress, single_rows: [u64; 2]) -> Html {
+    let [done, all] =
+        if single_rows[1] > 0 { single_rows } else { [table.rows, table.expected].map(|rows| rows as u64) };
+    let is_known = done <= all && all > 0;
+    let label = html! {
+        if done == 0 {
+            <span>{ "Reading " }<bdi>{ &table.name }</bdi></span>
+        } else {
+            <span>{ "Adding " }<bdi>{ &table.name }</bdi>{ format!(": {}", count(done)) }{ is_known.then(|| format!(" of {}", count(all))) }{ " rows" }</span>
+            <span>{ table.seconds_left.map(time_left) }</span>
         }
     };
-    progress_bar("table-progress", label, (all > 0).then_some([done, all]))
+    html! {
+        <div class="import">
+            { progress_bar("table-progress", label, (is_known && done > 0).then_some([done, all])) }
+            if table.may_cancel {
+                <button id="cancel-import" onclick={|_| group_import::cancel()}>{ "Cancel" }</button>
+            }
+        </div>
+    }
 }
 
 fn upload(upload: &Upload) -> Html {

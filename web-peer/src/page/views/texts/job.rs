@@ -44,8 +44,8 @@ pub fn Jobs(props: &Props) -> Html {
     let counted: BTreeSet<_> = shown.iter().flat_map(|job| &job.documents).collect();
     let is_all = texts.iter().all(|text| counted.contains(&text.id));
     let all = (!is_all).then(|| {
-        let label = format!("List the words of all {}", plural(texts.len() as u64, "text", "texts"));
-        let label = if texts.len() == 1 { "List the words of the stored text".to_owned() } else { label };
+        let label = format!("List the words of all {}", plural(model.number_of_texts() as u64, "text", "texts"));
+        let label = if model.number_of_texts() == 1 { "List the words of the stored text".to_owned() } else { label };
         html! { <button id="all-words" class={if shown.is_some() { "link" } else { "primary" }} onclick={&props.on_all}>{ label }</button> }
     });
     html! {

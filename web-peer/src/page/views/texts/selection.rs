@@ -113,10 +113,11 @@ impl Selection {
             let state = self.state.dispatcher();
             let model = model.clone();
             controller.on_click(move |controller| {
-                let rows: Vec<&Rc<Document>> = rows.iter().filter_map(|id| model.documents.get(id)).collect();
-                let Some(first) = rows.first().map(|text| text.id) else { return };
-                let all: Texts =
-                    model.texts_of_rows(&rows.iter().map(|text| text.id).collect()).into_iter().collect();
+                let is_stored =
+                    |id: &DocumentId| model.documents.contains_key(id) || model.table_of(*id).is_some();
+                let rows: Texts = rows.iter().copied().filter(is_stored).collect();
+                let Some(&first) = rows.first() else { return };
+                let all: Texts = model.texts_of_rows(&rows).into_iter().collect();
                 // The first goes last, so that its row shows the deletion until it is complete.
                 controller
                     .delete(first, all.iter().copied().filter(|id| *id != first).chain([first]).collect());

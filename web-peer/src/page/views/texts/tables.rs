@@ -6,16 +6,17 @@ use crate::page::browser::dropped::files_of;
 use crate::page::browser::format::{count, plural};
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::fields::table_title;
-use crate::page::state::model::{Model, ModelProps, may_change};
+use crate::page::state::model::{ListedTable, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::word_rules::use_mode;
-use node::sources::{Import, StoredTable};
+use node::internal::is_table;
+use node::sources::Import;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;
 use words::Mode;
 use yew::prelude::*;
 
-fn progress(table: &StoredTable, import: &Import) -> String {
+fn progress(table: &ListedTable, import: &Import) -> String {
     match import.rows {
         0 => plural(table.rows.len() as u64, "row so far", "rows so far"),
         all => {
@@ -25,13 +26,13 @@ fn progress(table: &StoredTable, import: &Import) -> String {
 }
 
 /// The selection of a table's rows. Empty if they are all that the room has.
-fn selection(model: &Model, table: &StoredTable) -> String {
+fn selection(model: &Model, table: &ListedTable) -> String {
     let fields = model.fields_of_texts();
     let value = fields.iter().find(|field| field.is_table()).and_then(|field| field.value(&table.source));
     value.map(|value| value.written()).unwrap_or_default()
 }
 
-fn delete(controller: &Controller, model: &Model, table: &StoredTable) {
+fn delete(controller: &Controller, model: &Model, table: &ListedTable) {
     // The last row shows the deletion until that is complete.
     if let Some(last) = table.rows.iter().max() {
         controller.delete(*last, model.texts_of_rows(&table.rows.iter().copied().collect()));
@@ -41,7 +42,7 @@ fn delete(controller: &Controller, model: &Model, table: &StoredTable) {
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
-    pub table: Rc<StoredTable>,
+    pub table: Rc<ListedTable>,
 }
 
 #[component]
@@ -55,7 +56,7 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
         return html! { <table><Deleting document={last.clone()} deletion={*deletion} {others} columns={1} /></table> };
     }
 
-    let act = |action: fn(&Controller, &Model, &StoredTable)| {
+    let act = |action: fn(&Controller, &Model, &ListedTable)| {
         let model = model.clone();
         let table = table.clone();
         controller.on_click(move |controller| action(controller, &model, &table))
@@ -63,7 +64,9 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
     let title = table_title(&table.source);
     let size = match &table.import {
         Some(import) => progress(table, import),
-        None => plural(table.rows.len() as u64, "row", "rows"),
+        None if !is_table(last) => plural(table.rows.len() as u64, "row", "rows"),
+        None if model.summary.is_none() => "…".to_owned(),
+        None => plural(model.rows_of(last.id).map_or(0, |share| share.rows) as u64, "row", "rows"),
     };
     let column = table.source.rsplit_once(", column ").map(|(_, column)| format!(", column {column}"));
     let notes = model.notes.iter().filter(|(id, _)| table.rows.contains(id)).flat_map(|(_, notes)| notes);
@@ -93,7 +96,7 @@ pub fn Incomplete(ModelProps { model }: &ModelProps) -> Html {
     }
 
     let tables = model.tables();
-    let notice = |table: &Rc<StoredTable>| {
+    let notice = |table: &Rc<ListedTable>| {
         let import = table.import.as_ref()?;
         Some(html! {
             <div class="suggestion incomplete" role="status">

@@ -19,7 +19,7 @@ const COMMANDS: [&str; 11] = [
 const POSITIONAL: [&str; 5] = ["a", "b", "words", "word", "phrase"];
 
 /// They change only how the page shows an answer.
-const PAGES_OWN: [&str; 4] = ["labels", "matches", "names", "cursor"];
+const PAGES_OWN: [&str; 5] = ["labels", "tables", "matches", "names", "cursor"];
 
 /// The options that a command reads from a file, and what the file has.
 const FILES: [[&str; 3]; 3] = [

@@ -9,7 +9,7 @@ use crate::page::state::basis::Ids;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::Model;
 use crate::page::state::question::Question;
-use crate::page::views::ask::about::fingerprint;
+use crate::page::views::ask::about::{fingerprint, names_of};
 use crate::page::views::ask::filter_bar::use_filter;
 use crate::page::widgets::export::{self, Offered, svg_of};
 use crate::page::widgets::markup::{value_in, warning};
@@ -155,8 +155,8 @@ async fn figures(props: Props, offered: Vec<Offered>, frame: NodeRef) -> Figures
     figures.commands.dedup();
 
     let selected = props.selected.unwrap_or_default();
-    if selected.len() <= VERSIONS_MAX {
-        figures.versions = selected.iter().map(|id| (*id, props.model.document_name(*id))).collect();
+    if selected.singles.len() <= VERSIONS_MAX {
+        figures.versions = names_of(&props.model, &selected);
     } else {
         figures.left_out.push("the list of the texts, for which their fingerprint stands".to_owned());
     }

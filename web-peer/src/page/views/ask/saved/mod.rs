@@ -6,7 +6,7 @@ mod store;
 
 pub use form::SaveForm;
 
-use super::about::{fingerprint, use_selected};
+use super::about::{fingerprint, names_of, use_selected};
 use super::excerpt::Excerpt;
 use super::tabular;
 use crate::page::browser::address::{self, is_for_manager};
@@ -18,7 +18,7 @@ use crate::page::state::question::Question;
 use crate::page::widgets::copyable::Copyable;
 use crate::page::widgets::export::Quotation;
 use crate::page::widgets::markup::warning;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use store::{Figures, Summary};
 use yew::prelude::*;
@@ -180,11 +180,12 @@ fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
     });
 
     let quotation = |Quotation { text, hit }: &Quotation| {
-        let document = model.documents.get(text)?;
         let shown = hit.start.saturating_sub(CONTEXT_BYTES)..hit.end.saturating_add(CONTEXT_BYTES);
+        // The size of a row is not known here.
+        let bytes = model.documents.get(text).map(|it| it.bytes).or(model.table_of(*text).map(|_| 0))?;
         Some(html! {
             <li key={format!("{text} {}", hit.start)}>
-                <Excerpt text={*text} bytes={document.bytes} {shown} marked={hit.start..hit.end.max(hit.start)} />
+                <Excerpt text={*text} {bytes} {shown} marked={hit.start..hit.end.max(hit.start)} />
                 <small><bdi>{ model.document_name(*text) }</bdi></small>
             </li>
         })
@@ -218,11 +219,16 @@ fn Content(ContentProps { model, figures, now }: &ContentProps) -> Html {
 
 /// Names the texts that differ. An edited text has a new id, and its old name.
 fn changes(model: &Model, figures: &Figures, now: &Ids) -> Html {
+    let now: BTreeMap<_, _> = names_of(model, now).into_iter().collect();
     let then: BTreeSet<_> = figures.versions.iter().map(|(id, _)| id).collect();
-    let gone: BTreeSet<String> =
-        figures.versions.iter().filter(|(id, _)| !now.contains(id)).map(|(_, name)| name.clone()).collect();
+    let gone: BTreeSet<String> = figures
+        .versions
+        .iter()
+        .filter(|(id, _)| !now.contains_key(id))
+        .map(|(_, name)| name.clone())
+        .collect();
     let new: BTreeSet<String> =
-        now.iter().filter(|id| !then.contains(id)).map(|id| model.document_name(*id)).collect();
+        now.iter().filter(|(id, _)| !then.contains(id)).map(|(_, name)| name.clone()).collect();
 
     let groups = [("Edited", &gone & &new), ("New", &new - &gone), ("No longer among them", &gone - &new)];
     let lines = groups.iter().filter(|(_, names)| !names.is_empty()).map(|(what, names)| {
@@ -234,7 +240,7 @@ fn changes(model: &Model, figures: &Figures, now: &Ids) -> Html {
         <div class="suggestion changes">
             { for lines }
             if gone.is_empty() && new.is_empty() {
-                <p>{ "Their names or fields have changed." }</p>
+                <p>{ if model.has_tables() { "Their rows, names or fields have changed." } else { "Their names or fields have changed." } }</p>
             }
             <p class="quiet">{ "The figures below are as they were saved." }</p>
         </div>

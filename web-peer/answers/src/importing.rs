@@ -1,0 +1,139 @@
+//! Stores the groups of rows that the page passes on from the worker for files.
+
+use super::link::{NodeLink, unexpected};
+use base::limits;
+use bridge::Attachment;
+use bridge::import::{Done, Step, TableFile};
+use futures_channel::mpsc::UnboundedReceiver;
+use futures_util::StreamExt as _;
+use futures_util::future::{Either, select};
+use gloo_timers::future::TimeoutFuture;
+use node::api::{ErrorCode, Reply, Request};
+use node::internal::catalogue::{Fields, Rights};
+use node::internal::rows::NewGroup;
+use node::program::Level;
+use node::state_machine::Retention;
+use questions::report::{counted, thousands};
+use std::sync::Arc;
+use stored::tables::{ColumnCache, Import, Imported, Listing, NewTable, Replacing, has_single_rows};
+use stored::{Catalogue, Cluster as _, ServiceResult, request_error};
+
+struct Importer {
+    node: NodeLink,
+    cache: Arc<ColumnCache>,
+    table: Option<OpenTable>,
+}
+
+struct OpenTable {
+    import: Import<NodeLink>,
+    rows: usize,
+    rows_max: usize,
+}
+
+/// Answers each step in turn.
+pub async fn serve(
+    node: NodeLink,
+    mut steps: UnboundedReceiver<(Step, Attachment)>,
+    reply: impl Fn(ServiceResult<Done>),
+) {
+    let mut importer = Importer { node: node.with_retries(), cache: Arc::default(), table: None };
+    loop {
+        let pause = TimeoutFuture::new(limits::UPLOAD_KEEP_INTERVAL.as_millis() as u32);
+        match select(steps.next(), pause).await {
+            Either::Left((Some((step, attachment)), _)) => reply(importer.take(step, attachment).await),
+            Either::Left((None, _)) => return,
+            Either::Right(_) => {
+                if let Some(table) = &importer.table {
+                    let _reported_by_the_next_step = table.import.keep_alive().await;
+                }
+            }
+        }
+    }
+}
+
+impl Importer {
+    async fn take(&mut self, step: Step, attachment: Attachment) -> ServiceResult<Done> {
+        match step {
+            Step::Check { file, label } => return self.takes_groups(&file, &label).await.map(Done::Checked),
+            Step::Begin(file) => self.begin(file).await?,
+            Step::Add(group) => {
+                let Attachment::Bytes(bytes) = attachment else { return Err(unexpected()) };
+                let texts = bytes.subarray(0, group.text_bytes).to_vec();
+                let columns = bytes.subarray(group.text_bytes, bytes.length()).to_vec();
+                self.add(NewGroup::decode(texts, &columns).map_err(|_| unexpected())?, group.text_columns)
+                    .await?;
+            }
+            Step::Finish(origin) => {
+                let before = Listing::read(&self.node).await?.tables.tables;
+                let imported = self.table.take().ok_or_else(unexpected)?.import.finish(origin).await?;
+                let is_new = before.iter().all(|table| table.id != imported.table);
+                return Ok(Done::Stored { table: imported.table, is_new, notes: notes_on(imported) });
+            }
+            Step::Abandon => {
+                self.table = None;
+                self.node.finish_discards().await;
+                return Ok(Done::Abandoned);
+            }
+        }
+        Ok(Done::Taken)
+    }
+
+    async fn takes_groups(&self, file: &str, label: &str) -> ServiceResult<bool> {
+        // Only the leader answers this, so the node has caught up afterwards.
+        self.node.send(Request::ListDocuments).await?;
+
+        let Reply::Cluster(view) = self.node.send(Request::Cluster).await? else { return Err(unexpected()) };
+        let Listing { texts, fields, .. } = Listing::read(&self.node).await?;
+        let single_texts = Catalogue { texts, fields: Arc::new(fields), ..Catalogue::default() };
+        Ok(view.level >= Level::CATALOGUE && !has_single_rows(&single_texts, file, label))
+    }
+
+    async fn begin(
+        &mut self,
+        TableFile { name, label, text_columns, replaces, is_manager, rows_max }: TableFile,
+    ) -> ServiceResult<()> {
+        let Reply::Cluster(view) = self.node.send(Request::Cluster).await? else { return Err(unexpected()) };
+        let new = NewTable {
+            name,
+            label,
+            text_columns,
+            retention: Retention::Keep,
+            rights: if is_manager { Rights::All } else { Rights::Own(Some(view.node)) },
+            replacing: if replaces { Replacing::Namesakes(None) } else { Replacing::Nothing(None) },
+            fields: Fields::new(),
+            id: None,
+            bytes: None,
+        };
+        let import = Import::begin(self.node.clone(), self.cache.clone(), new).await?;
+        self.table = Some(OpenTable { import, rows: 0, rows_max });
+        Ok(())
+    }
+
+    async fn add(&mut self, group: NewGroup, text_columns: Vec<String>) -> ServiceResult<()> {
+        let table = self.table.as_mut().ok_or_else(unexpected)?;
+        table.rows += group.columns.len();
+        if table.rows > table.rows_max {
+            let message = format!("a table has at most {} rows here", thousands(table.rows_max as u64));
+            return Err(request_error(
+                ErrorCode::TooLarge,
+                message,
+                "split the file, or open it with the program wordraft",
+            ));
+        }
+        table.import.take(group, text_columns).await
+    }
+}
+
+fn notes_on(Imported { is_unchanged, versions, mut notes, .. }: Imported) -> Vec<String> {
+    if is_unchanged {
+        notes.push("the room had these rows already".to_owned());
+    }
+    if !versions.replaced.is_empty() {
+        let at_least = if versions.replaced.len() == limits::DOCUMENTS_MAX { "at least " } else { "" };
+        notes.push(format!(
+            "replaced: {at_least}{} of an earlier version",
+            counted(versions.replaced.len() as u64, "row")
+        ));
+    }
+    notes
+}

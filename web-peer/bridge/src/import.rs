@@ -1,0 +1,55 @@
+//! The steps by which the page has a table stored. It starts a [worker for answers](crate::answers) of its own for them, whose memory is
+//! freed when it ends.
+
+use base::ids::DocumentId;
+use node::state_machine::Origin;
+use serde::{Deserialize, Serialize};
+
+#[derive(Serialize, Deserialize)]
+pub enum Step {
+    /// Asks whether the room can store this table in groups.
+    Check {
+        file: String,
+        label: String,
+    },
+    Begin(TableFile),
+    /// The group comes with this message.
+    Add(Group),
+    /// Commits the table.
+    Finish(Origin),
+    /// Erases what was stored of it.
+    Abandon,
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum Done {
+    Checked(bool),
+    Taken,
+    Abandoned,
+    Stored { table: DocumentId, is_new: bool, notes: Vec<String> },
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct TableFile {
+    pub name: String,
+    /// See [`node::sources::TableNames`].
+    pub label: String,
+    /// The headers of the columns that become its texts.
+    pub text_columns: Vec<String>,
+    /// Whether it is a version of the table with its name and its column.
+    pub replaces: bool,
+    /// Others replace only their own tables.
+    pub is_manager: bool,
+    pub rows_max: usize,
+}
+
+/// Describes an attachment that has the encoded texts of some rows, followed by their encoded columns.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Group {
+    /// The name of their table.
+    pub name: String,
+    /// The headers of the columns that have become texts.
+    pub text_columns: Vec<String>,
+    pub rows: usize,
+    pub text_bytes: u32,
+}

@@ -1,0 +1,87 @@
+//! Reads a table by rows, and passes each group on as soon as it is full.
+
+use super::{BlobFile, PageSink, choice, failure};
+use bridge::files::{Choice, FromFiles};
+use bridge::import::Group;
+use bridge::{Attachment, post_with};
+use js_sys::Uint8Array;
+use std::cell::RefCell;
+use std::io;
+use texts::internal::{RowGroup, read_grouped};
+use texts::{Extraction, Kind, Metadata, Refusal, Remark, Source, TextSink};
+use wasm_bindgen::JsValue;
+use web_sys::Blob;
+
+/// Sends each text at its end, so that the page knows where the groups of an archive's next table begin.
+struct Streaming<'a> {
+    target: &'a JsValue,
+    sink: PageSink<'a>,
+    /// Of the text that has begun.
+    name: &'a RefCell<String>,
+}
+
+pub fn read(
+    target: &JsValue,
+    extraction: &Extraction,
+    name: &str,
+    blob: Blob,
+    sink: PageSink<'_>,
+) -> io::Result<()> {
+    let current = RefCell::default();
+    let choice = sink.choice;
+    let mut streaming = Streaming { target, sink, name: &current };
+    let take = |group| send(target, choice, current.borrow().clone(), group);
+
+    let source = Source::Stream(Box::new(BlobFile::new(blob)));
+    read_grouped(extraction, name, source, &mut streaming, &take).or_else(|why| streaming.refused(name, why))
+}
+
+fn send(
+    target: &JsValue,
+    choice: &Choice,
+    name: String,
+    RowGroup { mut rows, text_columns }: RowGroup,
+) -> io::Result<()> {
+    rows.columns.rename_cells(|header| choice::field_of(choice, header));
+    let group = Group { name, text_columns, rows: rows.columns.len(), text_bytes: rows.texts.len() as u32 };
+
+    let columns = rows.columns.encode();
+    let bytes = Uint8Array::new_with_length(group.text_bytes + columns.len() as u32);
+    bytes.subarray(0, group.text_bytes).copy_from(&rows.texts);
+    bytes.subarray(group.text_bytes, bytes.length()).copy_from(&columns);
+    post_with(target, &FromFiles::Rows(group), Attachment::Bytes(bytes)).map_err(failure)
+}
+
+impl Streaming<'_> {
+    fn flush(&mut self) -> io::Result<()> {
+        self.sink
+            .messages
+            .drain(..)
+            .try_for_each(|(message, text)| post_with(self.target, &message, text).map_err(failure))
+    }
+}
+
+impl TextSink for Streaming<'_> {
+    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+        self.name.replace(name.to_owned());
+        self.sink.begin(name, kind)
+    }
+
+    fn text(&mut self, piece: &[u8]) -> io::Result<()> {
+        self.sink.text(piece)
+    }
+
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.sink.remark(remark)
+    }
+
+    fn end(&mut self, about: Metadata) -> io::Result<()> {
+        self.sink.end(about)?;
+        self.flush()
+    }
+
+    fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
+        self.sink.refused(name, why)?;
+        self.flush()
+    }
+}

@@ -1,0 +1,281 @@
+//! Imports a table in groups of rows. One worker reads the file, another stores the groups, and the page only passes them on.
+//!
+//! Nothing of a table counts before its last step, so an import that is cancelled or interrupted leaves nothing behind.
+
+use super::controller::Controller;
+use super::model::{Action, TableProgress};
+use super::own_answers::ANSWERS_SCRIPT;
+use super::upload::{StoredText, Taken};
+use crate::client::Client;
+use crate::page::browser::address;
+use crate::page::browser::reading::{Files, Found, InputFile, ReadText};
+use base::limits;
+use bridge::Attachment;
+use bridge::answers::{FromAnswers, ToAnswers};
+use bridge::failure::request_error;
+use bridge::files::{Choice, FromFiles, ToFiles};
+use bridge::import::{Done, Group, Step, TableFile};
+use futures_channel::oneshot;
+use futures_util::future::{Either, select};
+use gloo_timers::future::TimeoutFuture;
+use node::api::{ErrorCode, RequestError};
+use node::internal::catalogue::{Fate, Report};
+use node::sources::TableNames;
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::pin::pin;
+use web_sys::MessageChannel;
+use yew::platform::spawn_local;
+
+/// If the node has not dropped an abandoned upload by then, it does so when that has been idle for long enough.
+const ABANDONING_MS: u32 = 20_000;
+
+/// Between two reports of progress, and before the first estimate.
+const REPORT_INTERVAL_MS: f64 = 200.0;
+const ESTIMATED_AFTER_MS: f64 = 700.0;
+
+/// The most sample words of a guessed encoding.
+const FOREIGN_WORDS_MAX: usize = 6;
+
+thread_local! {
+    /// Dropping one cancels its import.
+    static RUNNING: RefCell<Vec<oneshot::Sender<()>>> = const { RefCell::new(Vec::new()) };
+}
+
+pub fn cancel() {
+    RUNNING.take();
+}
+
+pub fn rows_max() -> usize {
+    if crate::site::is_site() { limits::SITE_TABLE_ROWS_MAX } else { limits::TABLE_ROWS_MAX }
+}
+
+/// Why an import has ended early.
+pub(super) enum Ended {
+    Cancelled,
+    Failed(RequestError),
+}
+
+impl From<RequestError> for Ended {
+    fn from(error: RequestError) -> Ended {
+        Ended::Failed(error)
+    }
+}
+
+fn stopped() -> Ended {
+    let hint =
+        "the table may be too large for this browser. Split the file, or reload the page and try again";
+    request_error(ErrorCode::Internal, "the import has stopped", hint).into()
+}
+
+fn not_loaded(why: String) -> Ended {
+    let message = format!("the code that imports tables could not be loaded ({why})");
+    request_error(ErrorCode::NotFound, &message, "check the connection, and add the file again").into()
+}
+
+/// The import of the files that were chosen together.
+pub(super) struct GroupImport {
+    controller: Controller,
+    /// It is taken when the import is dropped.
+    storing: Option<Files>,
+    cancelled: oneshot::Receiver<()>,
+    /// Tables that arrive together are no versions of each other.
+    labels: BTreeSet<String>,
+    progress: TableProgress,
+    started_at: Option<f64>,
+    reported_at: f64,
+}
+
+/// What a file has besides its tables.
+pub(super) struct Rest {
+    pub stored: Vec<Taken>,
+    pub found: Vec<Found>,
+}
+
+impl GroupImport {
+    /// `expected` is the number of rows in all files, as far as it is known.
+    pub async fn start(
+        controller: &Controller,
+        client: &Client,
+        expected: usize,
+    ) -> Result<GroupImport, Ended> {
+        let (running, cancelled) = oneshot::channel();
+        RUNNING.with_borrow_mut(|all| {
+            all.retain(|other| !other.is_canceled());
+            all.push(running);
+        });
+
+        let storing =
+            Files::start_script(ANSWERS_SCRIPT, &controller.build_notice()).await.map_err(not_loaded)?;
+        let channel = MessageChannel::new().map_err(|_| stopped())?;
+        client.attach(channel.port1());
+        storing.send(&ToAnswers::Attach, Attachment::Port(channel.port2()));
+        Ok(GroupImport {
+            controller: controller.clone(),
+            storing: Some(storing),
+            cancelled,
+            labels: BTreeSet::new(),
+            progress: TableProgress { expected, ..TableProgress::default() },
+            started_at: None,
+            reported_at: 0.0,
+        })
+    }
+
+    /// Returns `None` if the room has to store the rows of this file one by one.
+    pub async fn file(&mut self, at: usize, file: &InputFile) -> Result<Option<Rest>, Ended> {
+        let choice = file.choice.as_deref().and_then(|choice| serde_json::from_str::<Choice>(choice).ok());
+        let (Ok(blob), Some(Choice { sheet, column: Some(column), .. })) = (&file.blob, choice) else {
+            return Ok(None);
+        };
+        let label_of = |name: &str| TableNames::new(name, sheet.as_deref(), &column).of(name);
+
+        self.progress.name.clone_from(&file.name);
+        self.report(true);
+        let check = Step::Check { file: file.name.clone(), label: label_of(&file.name) };
+        if !matches!(self.step(check, Attachment::None).await?, Done::Checked(true)) {
+            return Ok(None);
+        }
+
+        let mut reading = Files::start(&self.controller.build_notice()).await.map_err(not_loaded)?;
+        let InputFile { name, encoding, choice, .. } = file.clone();
+        reading.ask(&ToFiles::ReadGroups { name, encoding, choice }, blob);
+
+        let mut rest = Rest { stored: Vec::new(), found: Vec::new() };
+        let mut open: Option<Vec<String>> = None;
+        loop {
+            match unless_cancelled(&mut self.cancelled, reading.hear()).await?.ok_or_else(stopped)? {
+                (FromFiles::Rows(group), content) => {
+                    if open.is_none() {
+                        self.begin(&group, label_of(&group.name)).await?;
+                        open = Some(foreign_words(&group, &content).await);
+                    }
+                    self.add(group, content).await?;
+                }
+                (FromFiles::Text(mut text), content) => match open.take() {
+                    Some(foreign) => {
+                        text.foreign = foreign;
+                        rest.stored.push(self.finish(at, (text, content)).await?);
+                    }
+                    None => rest.found.push(Found::Text((text, content))),
+                },
+                (FromFiles::Refused(why), _) => {
+                    open = None;
+                    self.step(Step::Abandon, Attachment::None).await?;
+                    rest.found.push(Found::Refused(why));
+                }
+                (FromFiles::Done, _) => return Ok(Some(rest)),
+                _ => return Err(stopped()),
+            }
+        }
+    }
+
+    async fn begin(&mut self, first: &Group, label: String) -> Result<(), Ended> {
+        self.started_at.get_or_insert_with(js_sys::Date::now);
+        let file = TableFile {
+            name: first.name.clone(),
+            text_columns: first.text_columns.clone(),
+            replaces: self.labels.insert(label.clone()),
+            label,
+            is_manager: address::is_for_manager(),
+            rows_max: rows_max(),
+        };
+        self.step(Step::Begin(file), Attachment::None).await.map(drop)
+    }
+
+    async fn add(&mut self, group: Group, content: Attachment) -> Result<(), Ended> {
+        let rows = group.rows;
+        self.step(Step::Add(group), content).await?;
+
+        let is_first = self.progress.rows == 0;
+        self.progress.rows += rows;
+        if is_first || js_sys::Date::now() - self.reported_at >= REPORT_INTERVAL_MS {
+            self.report(true);
+        }
+        Ok(())
+    }
+
+    /// The commit cannot be cancelled: it may have happened already.
+    async fn finish(&mut self, file: usize, (mut text, _): ReadText) -> Result<Taken, Ended> {
+        self.report(false);
+        let origin = text.origin;
+        let guess = origin.encoding.clone().filter(|_| origin.is_guess).map(|name| (name, text.foreign));
+        let storing = self.storing.as_mut().ok_or_else(stopped)?;
+        let Done::Stored { table, is_new, notes } =
+            ask(storing, Step::Finish(origin), Attachment::None).await?
+        else {
+            return Err(stopped());
+        };
+
+        text.notes.extend(notes);
+        self.controller.dispatch(Action::Noted(table, text.notes));
+        // A table that was there before must not be deleted if the file is read again in another encoding.
+        let report =
+            Box::new(Report { upload: (!is_new).then_some((table, Fate::Unchanged)), ..Report::default() });
+        Ok(Taken::Stored(StoredText { document: table, file, row: None, guess, report }))
+    }
+
+    async fn step(&mut self, step: Step, attachment: Attachment) -> Result<Done, Ended> {
+        let storing = self.storing.as_mut().ok_or_else(stopped)?;
+        unless_cancelled(&mut self.cancelled, ask(storing, step, attachment)).await?
+    }
+
+    fn report(&mut self, may_cancel: bool) {
+        self.reported_at = js_sys::Date::now();
+        let TableProgress { rows, expected, .. } = self.progress;
+        let elapsed_ms = self.started_at.map(|start| self.reported_at - start);
+        let seconds_left = elapsed_ms
+            .filter(|elapsed| *elapsed >= ESTIMATED_AFTER_MS && (1..expected).contains(&rows))
+            .map(|elapsed| (elapsed / 1000.0 * (expected - rows) as f64 / rows as f64).ceil() as u32);
+        self.controller.dispatch(Action::Importing(Some(TableProgress {
+            seconds_left,
+            may_cancel,
+            ..self.progress.clone()
+        })));
+    }
+}
+
+/// The worker lives on until it has erased the blocks of an unfinished table.
+impl Drop for GroupImport {
+    fn drop(&mut self) {
+        let Some(mut storing) = self.storing.take() else { return };
+        storing.send(&ToAnswers::Import(Step::Abandon), Attachment::None);
+        spawn_local(async move {
+            let abandoned = async {
+                // The reply to a cancelled step may come first.
+                while let Some((FromAnswers::Imported(done), _)) = storing.receive().await
+                    && !matches!(done, Ok(Done::Abandoned))
+                {}
+            };
+            select(pin!(abandoned), TimeoutFuture::new(ABANDONING_MS)).await;
+        });
+    }
+}
+
+async fn ask(storing: &mut Files, step: Step, attachment: Attachment) -> Result<Done, Ended> {
+    storing.send(&ToAnswers::Import(step), attachment);
+    match storing.receive().await {
+        Some((FromAnswers::Imported(done), _)) => Ok(done?),
+        _ => Err(stopped()),
+    }
+}
+
+async fn unless_cancelled<T>(
+    cancelled: &mut oneshot::Receiver<()>,
+    work: impl Future<Output = T>,
+) -> Result<T, Ended> {
+    match select(cancelled, pin!(work)).await {
+        Either::Left(_) => Err(Ended::Cancelled),
+        Either::Right((done, _)) => Ok(done),
+    }
+}
+
+/// Words of a table's first rows that would differ in another encoding.
+async fn foreign_words(group: &Group, content: &Attachment) -> Vec<String> {
+    let texts = content.read(0, group.text_bytes as usize).await.unwrap_or_default();
+    let pieces = texts.utf8_chunks().flat_map(|chunk| {
+        chunk.valid().split(|letter: char| letter.is_ascii() && !letter.is_ascii_alphabetic())
+    });
+    let foreign =
+        pieces.filter(|word| !word.is_ascii() && word.contains(|letter: char| letter.is_ascii_alphabetic()));
+    foreign.take(FOREIGN_WORDS_MAX).map(|word| word.chars().take(40).collect()).collect()
+}
