@@ -19,6 +19,7 @@ pub struct TableVersion {
     pub table: DocumentId,
     /// The manifest that it builds on. `None` for a new table.
     pub earlier: Option<DocumentId>,
+    /// Without groups, the table is deleted.
     pub record: TableRecord,
     /// Its blocks, as indexes into those of the earlier manifest, followed by those of the upload.
     pub blocks: Vec<u32>,

@@ -150,9 +150,7 @@ impl Pairing {
         let new_number = |row: Row| number(row).unwrap_or_else(|| table.number(row));
         let matching = Matching::of((&table, gone), (&table, arrivals.clone()), counted.len(), &new_number);
 
-        for row in arrivals {
-            table.retire(row, None);
-        }
+        table.revive(&arrivals, false);
         for (row, name, value) in matching.inheritance(&table, &table, &mut tally) {
             table.set_typed(row, &name, &value);
         }
@@ -165,7 +163,8 @@ impl Pairing {
     /// If one of several equal rows has come or gone, nothing says which. Their typed fields are then cleared, unless they all have the
     /// same. The values are kept under another name, so that a person can decide.
     fn withdraw_doubtful_fields(&self, table: &mut Table, number: &dyn Fn(Row) -> Option<u32>, tally: &mut Tally) {
-        for equal in self.known.chunk_by(|one, next| one.digest == next.digest).filter(|equal| equal.len() > 1) {
+        let recurs = |equal: &&[Known]| equal.len() > 1 || equal[0].seen > 1;
+        for equal in self.known.chunk_by(|one, next| one.digest == next.digest).filter(recurs) {
             let rows = equal.iter().filter_map(|known| table.find(known.id));
             let rows: Vec<Row> = rows.filter(|row| table.retirement(*row).is_none()).collect();
             let seen = equal[0].seen as usize;
@@ -186,7 +185,9 @@ impl Pairing {
             let typed: Vec<crate::Values> = rows.iter().map(|row| typed_of(table, *row)).collect();
             for (row, own) in rows.iter().zip(&typed).filter(|(row, _)| number(**row).is_some()) {
                 for (name, value) in own.iter().filter(|(name, _)| !name.ends_with(DOUBTFUL)) {
-                    if !value.is_empty() && typed.iter().any(|other| other.get(name) != Some(value)) {
+                    // A row that has come has no typed fields.
+                    let differs = seen > rows.len() || typed.iter().any(|other| other.get(name) != Some(value));
+                    if !value.is_empty() && differs {
                         table.set_typed(*row, name, "");
                         table.set_typed(*row, &format!("{name}{DOUBTFUL}"), value);
                         *tally.left_behind.entry(name.clone()).or_default() += 1;

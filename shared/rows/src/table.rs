@@ -130,8 +130,8 @@ impl Table {
         self.groups[row.group as usize].columns_mut().set_typed(row.position as usize, name, value);
     }
 
-    /// Applies the edits that are not in its blocks yet.
-    pub fn fold(&mut self, edits: &[(DocumentId, RowEdit)]) {
+    /// Applies the edits that are not in its blocks yet. Returns whether an earlier version counts again.
+    pub fn fold(&mut self, edits: &[(DocumentId, RowEdit)]) -> bool {
         let mut deleted = BTreeMap::new();
         for (id, edit) in edits {
             let Some(row) = self.find(*id) else { continue };
@@ -148,14 +148,12 @@ impl Table {
                 self.set_typed(row, name, value);
             }
         }
-        self.pass_back(&deleted);
+        !deleted.is_empty() && self.pass_back(&deleted)
     }
 
     /// A row whose successor is `deleted` takes that one's place. If that was the current version, the row counts again.
-    fn pass_back(&mut self, deleted: &BTreeMap<DocumentId, Option<Retired>>) {
-        if deleted.is_empty() {
-            return;
-        }
+    fn pass_back(&mut self, deleted: &BTreeMap<DocumentId, Option<Retired>>) -> bool {
+        let mut has_revived = false;
         for (row, how) in self.retired().collect::<Vec<_>>() {
             let mut place = Some(how);
             for _ in 0..deleted.len() {
@@ -166,25 +164,63 @@ impl Table {
             // A deletion reaches no further than the row that was named.
             if how != Retired::Deleted && place != Some(Retired::Deleted) {
                 self.retire(row, place);
+                has_revived |= place.is_none();
             }
         }
+        has_revived
     }
 
-    /// Lets an earlier version count in place of the current one. Returns that, if it is in this table.
-    pub fn restore(&mut self, row: Row) -> Option<Row> {
-        let mut current = row;
-        for _ in 0..=self.last_serial {
-            let Some(Retired::Replaced(successor)) = self.retirement(current) else { break };
-            let Some(next) = self.find(successor) else { break };
-            current = next;
+    /// Lets earlier versions count in place of the current ones. Returns those of them that are in this table.
+    pub fn restore(&mut self, rows: &[Row]) -> Vec<Row> {
+        self.revive(rows, true)
+    }
+
+    /// Lets retired rows count again, each as the latest of its versions. Those stay one chain, since the deletion of a row with two
+    /// predecessors would revive both.
+    pub(crate) fn revive(&mut self, rows: &[Row], replaces_current: bool) -> Vec<Row> {
+        let mut predecessors = BTreeMap::new();
+        for (row, _) in self.retired() {
+            predecessors.extend(self.successor(row).map(|successor| (successor, row)));
         }
 
-        let is_replaced = current != row && self.retirement(current).is_none();
-        self.retire(row, None);
-        if is_replaced {
-            self.retire(current, Some(Retired::Replaced(self.id_of(row))));
+        let mut replaced = Vec::new();
+        for &row in rows {
+            let id = self.id_of(row);
+            let latest = self.latest_version(row);
+            let successor = self.successor(row);
+            self.retire(row, None);
+            let Some(successor) = successor else { continue };
+
+            predecessors.remove(&successor);
+            if let Some(predecessor) = predecessors.remove(&id) {
+                self.retire(predecessor, Some(Retired::Replaced(successor)));
+                predecessors.insert(successor, predecessor);
+            }
+
+            let has_left = self.retirement(latest) == Some(Retired::Replaced(self.id));
+            let is_replaced = replaces_current && latest != row && self.retirement(latest).is_none();
+            if has_left || is_replaced {
+                self.retire(latest, Some(Retired::Replaced(id)));
+                predecessors.insert(id, latest);
+            }
+            if is_replaced {
+                replaced.push(latest);
+            }
         }
-        Some(current).filter(|_| is_replaced)
+        replaced
+    }
+
+    /// The row that has replaced this one. It may be in another table.
+    fn successor(&self, row: Row) -> Option<DocumentId> {
+        let Retired::Replaced(successor) = self.retirement(row)? else { return None };
+        Some(successor).filter(|successor| *successor != self.id)
+    }
+
+    /// In this table.
+    fn latest_version(&self, row: Row) -> Row {
+        let versions = std::iter::successors(Some(row), |row| self.find(self.successor(*row)?));
+        // A faulty writer may have made a cycle.
+        versions.take(self.last_serial as usize).last().unwrap_or(row)
     }
 
     /// Gives rows new places in the file. `number` is `None` for one that has none, whose number does not matter.

@@ -48,6 +48,8 @@ pub struct StoredTable {
     /// The text that stands for it.
     pub text: Document,
     pub listed: ListedTable,
+    /// Whether a deletion has let an earlier version count. A job sees that only after [`tidy`].
+    pub has_revived_rows: bool,
     /// The index of each group's first block.
     starts: Vec<u32>,
 }
@@ -74,6 +76,13 @@ pub(crate) fn malformed(error: Malformed) -> RequestError {
 impl Tables {
     pub fn position(&self, table: DocumentId) -> Option<usize> {
         self.stored.iter().position(|stored| stored.text.id == table)
+    }
+
+    /// A change must not take a table that cannot be read for one that does not exist.
+    pub fn check_readable(&self, table: DocumentId) -> ServiceResult<()> {
+        let Some(table) = self.unreadable.iter().find(|text| text.id == table) else { return Ok(()) };
+        let message = format!("parts of the table {} are on no connected member", table.name);
+        Err(request_error(ErrorCode::NotReady, message, "start the members that have them, or delete the table"))
     }
 
     /// See [`RowList::without_text_columns`].

@@ -19,6 +19,10 @@ impl<'a> Planner<'a> {
             return Err(Refusal::InUse(text));
         }
 
+        if version.record.groups.is_empty() {
+            return Ok(self.finish());
+        }
+
         self.report.upload = Some((text, Fate::Added));
         let Some(home) = &version.home else { return Ok(self.finish()) };
         match home {

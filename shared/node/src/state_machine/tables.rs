@@ -46,18 +46,25 @@ impl StateMachine {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let manifest = manifest.into_document(at, by);
-        let is_taken = |id| self.stored_text(id).is_some() || self.state.removed.contains_key(&id);
         let blocks = manifest.blocks.len();
-        let is_valid = (1..=limits::DOCUMENT_CHUNKS_MAX).contains(&blocks)
+        // A new table must not take over the row ids of another one.
+        let is_free = || {
+            !self.is_taken(id) && !self.catalogue.tables().any(|other| rows::is_in_table(other, id))
+        };
+        let is_valid = blocks <= limits::DOCUMENT_CHUNKS_MAX
             && record.block_starts().last() == Some(&(blocks as u32))
             && self.catalogue.table(id).map(|table| table.manifest) == earlier
-            && !is_taken(manifest.id)
-            && (earlier.is_some() || !is_taken(id));
+            && !self.is_taken(manifest.id)
+            && (earlier.is_some() || manifest.id != id && blocks > 0 && is_free());
         if !is_valid {
             return Err(Rejection::NoDocument(id));
         }
         if let Some(job) = self.running_job_of(id) {
             return Err(Rejection::DocumentInUse { document: id, job });
+        }
+        if blocks == 0 {
+            self.end_upload(at, manifest.id, manifest.id, changes);
+            return self.delete_document(at, id, Results::Kept, changes);
         }
 
         let blocks = Vec::new();
@@ -83,9 +90,22 @@ impl StateMachine {
 
         // An upload that was planned again may have blocks which the table does not use.
         changes.push(Change::DocumentAdded(table.manifest));
-        changes.push(Change::UploadRepeated { upload: table.manifest, text: table.manifest });
+        self.end_upload(at, table.manifest, table.manifest, changes);
         self.change_catalogue(at, changes, |catalogue, texts| catalogue.set_table(id, table, folded, texts));
         Ok(())
+    }
+
+    fn is_taken(&self, id: DocumentId) -> bool {
+        self.stored_text(id).is_some() || self.state.removed.contains_key(&id)
+    }
+
+    /// Lets the members erase the blocks that only this upload has. If it was given up, a commit of it may still be on its way, and must
+    /// then be refused.
+    pub(super) fn end_upload(&mut self, at: Time, upload: DocumentId, text: DocumentId, changes: &mut Vec<Change>) {
+        if !self.is_taken(text) {
+            self.insert_tombstone(at, text);
+        }
+        changes.push(Change::UploadRepeated { upload, text });
     }
 
     /// Watchers learn only that its table has changed.

@@ -253,9 +253,7 @@ impl StateMachine {
 
         match uploaded {
             Some(Uploaded::New(text)) => self.add_document(text.into_document(at, by), changes)?,
-            Some(Uploaded::Repeated { upload, text }) => {
-                changes.push(Change::UploadRepeated { upload, text })
-            }
+            Some(Uploaded::Repeated { upload, text }) => self.end_upload(at, upload, text, changes),
             Some(Uploaded::Table(manifest, version)) => self.commit_table((at, by), manifest, version, changes)?,
             None => {}
         }

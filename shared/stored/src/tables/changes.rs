@@ -7,12 +7,12 @@ use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::paths::are_alike;
-use node::api::ErrorCode;
+use node::api::{ErrorCode, RequestError};
 use node::internal::catalogue::{Fields, Rights};
 use node::internal::{ListedTable, TableListing};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
 use questions::internal::{Standing, is_same_field};
-use rows::{Pairing, Retired, Table, Tally, is_in_table};
+use rows::{Pairing, Retired, RowEdit, Table, Tally, is_in_table};
 use std::collections::BTreeSet;
 
 /// What a change does to the rows that count.
@@ -37,6 +37,7 @@ pub(super) async fn change_table<C: Cluster, T>(
             return Ok(result);
         }
         let tables = &*catalogue.tables;
+        tables.check_readable(id)?;
         let Some(at) = tables.position(id) else { return Ok(None) };
         let earlier = &tables.stored[at];
 
@@ -65,7 +66,11 @@ pub(super) async fn change_table<C: Cluster, T>(
             return Ok(result);
         }
     }
-    Err(request_error(ErrorCode::Conflict, "others keep changing the table", "try again"))
+    Err(contended())
+}
+
+fn contended() -> RequestError {
+    request_error(ErrorCode::Conflict, "others keep changing the table", "try again")
 }
 
 fn is_untidy(listing: &TableListing, table: &ListedTable) -> bool {
@@ -105,16 +110,42 @@ pub async fn describe_rows<C: Cluster>(
     table: DocumentId,
     changes: &[(DocumentId, TextFields)],
 ) -> ServiceResult<()> {
-    let describe = |_: &Tables, table: &mut Table| {
+    let describe = |tables: &Tables, table: &mut Table| {
+        // An edit that grows before the commit is applied again as a whole, and would bring back its earlier values. So an edit that is
+        // in the way goes into the blocks first.
+        let edits = tables.position(table.id).map_or(&[][..], |at| &tables.stored[at].listed.edits);
+        if changes.iter().any(|(id, fields)| overrides(fields, edits_of(edits, table.id, *id))) {
+            return Ok(false);
+        }
+
         for (id, fields) in changes {
             let rows = if *id == table.id { table.rows().collect() } else { Vec::from_iter(table.find(*id)) };
             for (name, value) in fields {
                 rows.iter().for_each(|row| table.set_typed(*row, name, value));
             }
         }
-        check_number_of_fields(table)
+        check_number_of_fields(table).map(|()| true)
     };
-    change_table(cluster, cache, (table, Rights::All, Effect::SameRows), describe).await.map(drop)
+
+    for _ in 0..ATTEMPTS_MAX {
+        if change_table(cluster, cache, (table, Rights::All, Effect::SameRows), describe).await? != Some(false) {
+            return Ok(());
+        }
+    }
+    Err(contended())
+}
+
+/// The edits of a row, or all of them if `id` is that of the table. They are sorted by their rows.
+fn edits_of(edits: &[(DocumentId, RowEdit)], table: DocumentId, id: DocumentId) -> &[(DocumentId, RowEdit)] {
+    if id == table {
+        return edits;
+    }
+    edits.binary_search_by_key(&id, |(row, _)| *row).map_or(&[], |at| &edits[at..=at])
+}
+
+fn overrides(fields: &TextFields, edits: &[(DocumentId, RowEdit)]) -> bool {
+    let mut typed = edits.iter().flat_map(|(_, edit)| &edit.fields);
+    typed.any(|(name, value)| fields.iter().any(|(own, new)| is_same_field(own, name) && new != value))
 }
 
 fn check_number_of_fields(table: &Table) -> ServiceResult<()> {
@@ -145,6 +176,7 @@ pub(super) async fn supersede<C: Cluster>(
 
     // The fields go first. If the second commit is lost, both tables count and nothing is missing.
     let inherit = |tables: &Tables, table: &mut Table| {
+        tables.check_readable(old)?;
         let inherited = other(tables, old).map(|mut old| Pairing::supersede(&mut old, table, &mut Tally::default()));
         for (row, name, value) in inherited.unwrap_or_default() {
             if !table.columns(row).typed_fields(row.position as usize).keys().any(|own| is_same_field(own, &name)) {
@@ -156,6 +188,7 @@ pub(super) async fn supersede<C: Cluster>(
     change_table(cluster, cache, (new, rights, Effect::SameRows), inherit).await?;
 
     let retire = |tables: &Tables, table: &mut Table| {
+        tables.check_readable(new)?;
         let mut tally = Tally::default();
         if let Some(new) = other(tables, new) {
             Pairing::supersede(table, &new, &mut tally);
@@ -180,6 +213,9 @@ pub async fn make_current<C: Cluster>(
 ) -> ServiceResult<OtherVersions> {
     let tables = Catalogue::read(cluster, cache).await?.tables;
     let is_chosen = |table: DocumentId| chosen.range(rows::rows_of(table)).next().is_some();
+    for table in tables.unreadable.iter().filter(|table| is_chosen(table.id)) {
+        tables.check_readable(table.id)?;
+    }
 
     let mut tally = Tally::default();
     for stored in tables.stored.iter().filter(|stored| is_chosen(stored.text.id)) {
@@ -217,8 +253,7 @@ async fn restore<C: Cluster>(
 ) -> ServiceResult<Vec<DocumentId>> {
     let restore = |_: &Tables, table: &mut Table| {
         let rows: Vec<_> = earlier.iter().filter_map(|(row, _)| table.find(*row)).collect();
-        let replaced: Vec<_> = rows.into_iter().filter_map(|row| table.restore(row)).collect();
-        Ok(replaced.into_iter().map(|row| table.id_of(row)).collect::<Vec<_>>())
+        Ok(table.restore(&rows).into_iter().map(|row| table.id_of(row)).collect::<Vec<_>>())
     };
     let mut replaced = change_table(cluster, cache, (id, rights, Effect::OtherRows), restore).await?.unwrap_or_default();
 

@@ -15,7 +15,7 @@ use node::internal::catalogue::released::is_named_after_field;
 use node::internal::catalogue::{Edit, Fields, Home, Place, Reading, Rights};
 use node::internal::may_be_one_table;
 use node::sources::TABLE;
-use node::state_machine::{Origin, Retention};
+use node::state_machine::{Document, Origin, Retention};
 use questions::fields::value_of;
 use questions::internal::is_same_field;
 use questions::report::counted;
@@ -71,8 +71,6 @@ pub struct Import<C: Cluster> {
     id: DocumentId,
     /// Whether a table with that id was there at the start.
     is_known: bool,
-    /// Other tables that it replaces.
-    rivals: Vec<DocumentId>,
     writer: Writer<C>,
     pairing: Pairing,
     fitting: Fitting,
@@ -151,6 +149,13 @@ impl NewTable {
         found.into_iter().rev().map(|(.., id)| id).collect()
     }
 
+    /// Fails if a table that it may replace or repeat cannot be read. Otherwise the rows would be added a second time.
+    fn check_readable(&self, tables: &Tables) -> ServiceResult<()> {
+        let replaces = !matches!(self.replacing, Replacing::Nothing(_));
+        let may_be_meant = |table: &&Document| Some(table.id) == self.id || replaces && are_alike(&table.name, &self.name);
+        tables.unreadable.iter().find(may_be_meant).map_or(Ok(()), |table| tables.check_readable(table.id))
+    }
+
     fn place(&self) -> Option<Place> {
         let Replacing::Project { reading, part } = &self.replacing else { return None };
         Some(Place::Project { path: reading.path.clone(), part: part.clone() })
@@ -170,8 +175,14 @@ fn changed_meanwhile() -> RequestError {
 }
 
 impl<C: Cluster> Import<C> {
-    pub async fn begin(cluster: C, cache: Arc<ColumnCache>, new: NewTable) -> ServiceResult<Import<C>> {
+    pub async fn begin(cluster: C, cache: Arc<ColumnCache>, mut new: NewTable) -> ServiceResult<Import<C>> {
+        // What it replaced would expire with it, or its rows would be kept for good.
+        if new.retention != Retention::Keep {
+            new.replacing = Replacing::Nothing(None);
+        }
+
         let mut catalogue = Catalogue::read(&cluster, &cache).await?;
+        new.check_readable(&catalogue.tables)?;
 
         // The table of a file that was missing returns with its typed fields.
         let place = new.place();
@@ -189,7 +200,6 @@ impl<C: Cluster> Import<C> {
         Ok(Import {
             writer: Writer::open(&cluster, &new.name, new.retention, new.rights, new.bytes).await?,
             is_known: known.is_some(),
-            rivals: earlier.into_iter().skip(1).collect(),
             cluster,
             cache,
             new,
@@ -230,12 +240,17 @@ impl<C: Cluster> Import<C> {
 
         let mut outcome = None;
         let mut is_done = false;
+        let mut rivals = Vec::new();
         for _ in 0..ATTEMPTS_MAX {
             let catalogue = Catalogue::read(&self.cluster, &self.cache).await?;
             is_done = self.writer.has_won(&catalogue);
             if is_done {
                 break;
             }
+
+            // Another import may have added a table while the file was being read.
+            catalogue.tables.check_readable(self.id)?;
+            rivals = self.new.earlier_tables(&catalogue.tables);
             let (draft, imported, tally) = self.plan(&catalogue.tables, &columns, origin.clone())?;
             let is_repeated = self.is_known && matches!(self.new.replacing, Replacing::Nothing(_));
             if is_repeated && !imported.is_unchanged {
@@ -255,7 +270,7 @@ impl<C: Cluster> Import<C> {
         }
         let (mut imported, mut tally) = outcome.filter(|_| is_done).ok_or_else(changed_meanwhile)?;
 
-        for rival in std::mem::take(&mut self.rivals) {
+        for rival in rivals.into_iter().filter(|rival| *rival != self.id) {
             supersede(&self.cluster, &self.cache, rival, self.id, self.new.rights, &mut tally).await?;
         }
         for (name, rows) in &tally.left_behind {

@@ -65,11 +65,14 @@ impl Listing {
         let mut sources = Vec::new();
         for listed in listing.tables {
             let Some(at) = stubs.iter().position(|text| text.id == listed.id) else { continue };
-            let stored = StoredTable { text: stubs.swap_remove(at), starts: listed.stored.record.block_starts(), listed };
+            let starts = listed.stored.record.block_starts();
+            let mut stored = StoredTable { text: stubs.swap_remove(at), listed, has_revived_rows: false, starts };
             let own = own_fields(fields.remove(&stored.text.id).as_ref());
             match read_columns(cluster, &stored, cache).await {
                 Ok(columns) => {
-                    sources.push(source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone())));
+                    let mut source = source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone()));
+                    stored.has_revived_rows = source.table.fold(&stored.listed.edits);
+                    sources.push(source);
                     known.extend(columns);
                     tables.stored.push(stored);
                 }
@@ -142,12 +145,11 @@ async fn read_columns<C: Cluster>(
 }
 
 fn source_of(stored: &StoredTable, fields: rows::Values, columns: impl Iterator<Item = Arc<Columns>>) -> SourceTable {
-    let ListedTable { id, stored: table, edits, .. } = &stored.listed;
+    let ListedTable { id, stored: table, .. } = &stored.listed;
     let record = &table.record;
     let groups = record.groups.iter().zip(columns).map(|(record, columns)| Group { record: *record, columns, is_changed: false });
 
-    let mut table =
+    let table =
         Table { id: *id, name: stored.text.name.clone(), fields, groups: groups.collect(), last_serial: record.last_serial };
-    table.fold(edits);
     SourceTable { table, text_columns: record.text_columns.clone(), added_at: stored.text.added_at, path: None }
 }

@@ -46,6 +46,10 @@ pub async fn change_trash<C: Cluster>(
     ids: &mut Vec<DocumentId>,
     restores: bool,
 ) -> ServiceResult<Vec<DocumentId>> {
+    for table in tables.unreadable.iter().filter(|table| ids.iter().any(|id| is_in_table(table.id, *id))) {
+        tables.check_readable(table.id)?;
+    }
+
     let mut changed = Vec::new();
     for source in tables.rows.tables() {
         let id = source.table.id;

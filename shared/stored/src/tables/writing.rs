@@ -147,24 +147,22 @@ impl<C: Cluster> Writer<C> {
             groups => groups?,
         };
 
-        let outcome = if groups.is_empty() {
-            self.cluster.send(Request::DeleteDocumentOnly { document: id }).await
-        } else {
-            let Draft { fields, origin, .. } = &mut draft;
-            let (fields, origin) = (std::mem::take(fields), origin.take());
-            let version = version_of(tables, draft, &groups)?;
-            self.drain_to(0).await?;
-            self.describe(Upload::new(Placement::Table(Box::new(version)), fields)).await?;
+        let fields = std::mem::take(&mut draft.fields);
+        let origin = draft.origin.take();
+        let details = Upload::new(Placement::Table(Box::new(version_of(tables, draft, &groups)?)), fields);
+        self.drain_to(0).await?;
+        self.describe(details.clone()).await?;
 
-            let outcome = self.cluster.send(Request::FinishUpload { upload: self.upload, origin }).await;
-            self.is_committed = outcome.is_ok();
-            outcome
-        };
-
+        let outcome = self.cluster.send(Request::FinishUpload { upload: self.upload, origin }).await;
+        self.is_committed = outcome.is_ok();
         match outcome {
             Ok(Reply::Placed { report, .. }) => Ok(Some(*report)),
             Ok(_) => Ok(Some(Report::default())),
-            Err(error) if error.code == ErrorCode::Conflict => self.wait_for_others(tables, id, error).await.map(|()| None),
+            Err(error) if error.code == ErrorCode::Conflict => {
+                // A finished upload takes no further blocks until it is described again.
+                self.describe(details).await?;
+                self.wait_for_others(tables, id, error).await.map(|()| None)
+            }
             Err(error) => Err(error),
         }
     }
@@ -314,7 +312,7 @@ fn version_of(tables: &Tables, draft: Draft<'_>, groups: &[Placed]) -> ServiceRe
         blocks,
         folded: tables.last_edit,
         home: draft.home,
-        has_other_rows: draft.has_other_rows,
+        has_other_rows: draft.has_other_rows || draft.earlier.is_some_and(|earlier| earlier.has_revived_rows),
         has_lost_rows: draft.has_lost_rows,
     })
 }

@@ -351,8 +351,9 @@ impl Blocks {
             let blocks = holdings::blocks_of(context.machine, manifest);
             self.inventory.release_claims(blocks, manifest);
         }
-        for id in context.state.removed.keys() {
-            self.inventory.release_all_claims(Manifest::Document(*id));
+        // The upload of a table may have had more blocks than its manifest.
+        for id in context.machine.stored_texts(None).chain(context.state.removed.keys().copied()) {
+            self.inventory.release_all_claims(Manifest::Document(id));
         }
         for job in context.state.jobs.values().filter(|job| job.state != JobState::Running) {
             self.inventory.release_all_claims(Manifest::Table(job.id));
