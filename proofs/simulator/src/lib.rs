@@ -21,6 +21,8 @@ mod procedures;
 mod relays;
 mod sabotage;
 mod stores;
+#[cfg_attr(target_family = "wasm", path = "tables/absent.rs")]
+mod tables;
 mod targeted_crash;
 mod transcript;
 mod upgrades;

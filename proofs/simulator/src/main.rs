@@ -27,6 +27,9 @@ struct Arguments {
     /// Let an operator replace, restore, recover, add, remove and restart machines meanwhile
     #[arg(long, conflicts_with = "several_relays")]
     operator: bool,
+    /// Let clients import, edit and count tables, in place of those of the catalogue
+    #[arg(long)]
+    tables: bool,
     /// How many at a time [default: as many as there are processors]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     jobs: Option<u16>,
@@ -80,7 +83,12 @@ fn main() -> ExitCode {
 }
 
 fn mode(arguments: &Arguments) -> Options {
-    Options { several_relays: arguments.several_relays, operator: arguments.operator, ..Options::default() }
+    Options {
+        several_relays: arguments.several_relays,
+        operator: arguments.operator,
+        tables: arguments.tables,
+        ..Options::default()
+    }
 }
 
 fn exit_code(success: bool) -> ExitCode {

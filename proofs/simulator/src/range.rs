@@ -65,7 +65,8 @@ impl Progress {
                 Options { several_relays: true, .. } => " --several-relays",
                 _ => "",
             };
-            println!("seed {seed}: {verdict}\n  cargo xtask sim --seed {seed}{flag}");
+            let tables = if options.tables { " --tables" } else { "" };
+            println!("seed {seed}: {verdict}\n  cargo xtask sim --seed {seed}{flag}{tables}");
         }
         let interval = if std::io::stderr().is_terminal() { PROGRESS_SHOWN } else { PROGRESS_KEPT };
         if self.told.elapsed() >= interval {

@@ -1,6 +1,7 @@
 //! The text workload (upload, count, read, survey, count with others, delete), checked against a reference model that counts each text itself.
 
 use crate::library::Library;
+use crate::tables::TableClients;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use bytes::Bytes;
@@ -43,6 +44,7 @@ pub struct Workload {
     pub in_ranges: u64,
     /// The clients of the catalogue.
     pub library: Option<Library>,
+    pub tables: Option<TableClients>,
 }
 
 #[derive(Clone)]
@@ -79,8 +81,8 @@ pub struct Call {
 }
 
 impl Workload {
-    pub fn new(verify: u8, library: Option<Library>) -> Workload {
-        Workload { verify, library, ..Workload::default() }
+    pub fn new(verify: u8, library: Option<Library>, tables: Option<TableClients>) -> Workload {
+        Workload { verify, library, tables, ..Workload::default() }
     }
 
     /// Starts uploading a new text to `node`.
@@ -241,11 +243,15 @@ impl Workload {
     }
 
     pub fn is_idle(&self) -> bool {
-        self.sessions.is_empty() && self.library.iter().all(Library::is_idle)
+        self.sessions.is_empty()
+            && self.library.iter().all(Library::is_idle)
+            && self.tables.iter().all(TableClients::is_idle)
     }
 
     pub fn has_been_answered(&self) -> bool {
-        self.acknowledged > 0 || self.library.iter().any(|library| library.acknowledged > 0)
+        self.acknowledged > 0
+            || self.library.iter().any(|library| library.acknowledged > 0)
+            || self.tables.iter().any(TableClients::has_been_answered)
     }
 
     pub fn disk_filled(&mut self) {
@@ -257,12 +263,14 @@ impl Workload {
     pub fn lost(&mut self, node: NodeId) {
         self.sessions.retain(|_, session| session.node != node);
         self.library.iter_mut().for_each(|library| library.lost(node));
+        self.tables.iter_mut().for_each(|tables| tables.lost(node));
     }
 
     /// Gives up the texts and jobs that the first state of a restored or recovered cluster lacks.
     pub fn continue_from(&mut self, machine: &StateMachine) {
         let state = machine.state();
         self.library.iter_mut().for_each(|library| library.continue_from(machine));
+        self.tables.iter_mut().for_each(TableClients::restart);
         self.texts.retain(|id, _| state.documents.contains_key(id));
         self.jobs.retain(|id, _| state.jobs.contains_key(id));
     }

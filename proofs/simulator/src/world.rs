@@ -11,6 +11,7 @@ use crate::procedures::{Procedure, Setup};
 use crate::relays::Relays;
 use crate::sabotage::Sabotage;
 use crate::stores::Disks;
+use crate::tables::TableClients;
 use crate::targeted_crash::{RaftState, TargetedCrash};
 use crate::transcript::Transcript;
 use crate::upgrades::Upgrades;
@@ -65,6 +66,8 @@ pub struct Options {
     pub several_relays: bool,
     /// Whether an operator maintains the cluster meanwhile, and chooses its relays.
     pub operator: bool,
+    /// Whether clients of tables take the place of the catalogue's. Not in Wasm.
+    pub tables: bool,
     pub transcript: bool,
     /// Whether to record each process's inputs.
     pub record: bool,
@@ -108,6 +111,8 @@ pub struct Verdict {
     pub procedures: BTreeMap<Procedure, u64>,
     /// Requests of the catalogue's clients that were acknowledged.
     pub catalogue_answers: u64,
+    /// Changes, reads and counts of tables that the model has followed.
+    pub table_checks: u64,
     /// Requests about kept rooms that were acknowledged.
     pub room_answers: u64,
     pub transcript: String,
@@ -130,6 +135,7 @@ impl Verdict {
         self.undecided += other.undecided;
         self.frames_ignored += other.frames_ignored;
         self.catalogue_answers += other.catalogue_answers;
+        self.table_checks += other.table_checks;
         self.room_answers += other.room_answers;
         self.gaps += other.gaps;
         self.failovers += other.failovers;
@@ -165,6 +171,9 @@ impl fmt::Display for Verdict {
             ", {} answers about the catalogue, {} liars named, {} frames ignored, {} histories UNDECIDED, {} with changes that no client watched",
             self.catalogue_answers, self.liars_named, self.frames_ignored, self.undecided, self.gaps
         )?;
+        if self.table_checks > 0 {
+            write!(f, ", {} changes, reads and counts of tables", self.table_checks)?;
+        }
         if self.failovers > 0 {
             write!(
                 f,
@@ -210,11 +219,21 @@ pub fn run(options: Options) -> Verdict {
         failovers: world.failover.iter().count() as u64,
         failover_max: world.failover.unwrap_or_default(),
         catalogue_answers: world.workload.library.map_or(0, |library| library.acknowledged),
+        table_checks: world.workload.tables.map_or(0, |tables| tables.checked()),
         room_answers: world.kept.map_or(0, |kept| kept.acknowledged),
         procedures: world.operator.completed,
         transcript: world.transcript.take(),
         recordings,
     }
+}
+
+/// Runs these clients on a cluster without faults.
+#[cfg(test)]
+pub(crate) fn run_calmly(seed: u64, clients: TableClients) -> Result<(), Violation> {
+    let mut world = World::new(Options { seed, tables: true, ..Options::default() });
+    world.workload.tables = Some(clients);
+    world.troubled = false;
+    world.live()
 }
 
 pub(crate) struct World {
@@ -303,6 +322,7 @@ pub(crate) enum Due {
     Fault,
     Client,
     Library,
+    Tables,
     Turn(Turn),
     Foreign,
     Operator,
@@ -326,8 +346,12 @@ fn has_several_relays(options: Options) -> bool {
 
 /// A broken rule that is not the catalogue's is found sooner without its clients.
 fn library(options: Options) -> Option<Library> {
-    let is_wanted = options.sabotage.is_none_or(Sabotage::needs_library);
+    let is_wanted = options.sabotage.is_none_or(Sabotage::needs_library) && !options.tables;
     is_wanted.then(|| Library::new(options.seed, has_script(options)))
+}
+
+fn tables(options: Options, verify: u8) -> Option<TableClients> {
+    if options.tables { TableClients::of_seed(options.seed, verify) } else { None }
 }
 
 /// A script makes a run ten minutes longer, so few have one. Its counts are not verified, so they have no faulty members.
@@ -392,7 +416,7 @@ impl World {
             operator,
             acknowledging: None,
             failover: None,
-            workload: Workload::new(faulty.verify, library(options)),
+            workload: Workload::new(faulty.verify, library(options), tables(options, faulty.verify)),
             recovery: if has_script(options) { 2 * RECOVERY + SECOND_DAY } else { RECOVERY },
             keys,
             clock_bounds,
@@ -460,6 +484,9 @@ impl World {
         self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Client);
         if self.workload.library.is_some() {
             self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Library);
+        }
+        if self.workload.tables.is_some() {
+            self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Tables);
         }
         self.engine.plan(self.engine.now + self.trouble(), Due::TroubleOver);
         let turns = self.keys.begin(self.engine.now, &mut self.engine.rng);

@@ -4,11 +4,12 @@ use simulator::{Options, run};
 
 #[test]
 fn the_same_seed_gives_the_same_transcript() {
-    for seed in 1..=3 {
+    for seed in 1..=4 {
         let options = Options {
             seed,
             several_relays: seed == 2,
             operator: seed == 3,
+            tables: seed == 4,
             transcript: true,
             ..Options::default()
         };

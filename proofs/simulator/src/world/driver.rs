@@ -41,6 +41,7 @@ impl Scenario for World {
             | Due::Client
             | Due::Turn(_)
             | Due::Library
+            | Due::Tables
             | Due::Foreign
             | Due::Operator
             | Due::GuestsLeave
@@ -90,6 +91,8 @@ impl Scenario for World {
             self.take_turns(turn);
         } else if let Some(library) = self.workload.library.as_mut().filter(|_| Library::has_sent(id)) {
             library.answer(self.engine.now, id, result)?.into_iter().for_each(|call| self.call(call));
+        } else if let Some(tables) = self.workload.tables.as_mut().filter(|tables| tables.has_sent(id)) {
+            tables.answer(id, result)?.into_iter().for_each(|call| self.call(call));
         } else if let Some(call) = self.workload.answer(id, result)? {
             self.call(call);
         }

@@ -131,6 +131,10 @@ impl World {
         if let Some(missing) = self.workload.missing(machine_of(&process.node))? {
             return Ok(Some(missing));
         }
+        let tables = self.workload.tables.as_ref();
+        if let Some(missing) = tables.and_then(|tables| tables.missing(self.engine.members.values())) {
+            return Ok(Some(missing));
+        }
         if let Some(missing) = self.keys.missing(process.node.state())? {
             return Ok(Some(missing));
         }

@@ -1,0 +1,151 @@
+//! Clients of tables. They run the production code of `stored::tables`, and the [`Model`] judges what they read and count.
+//!
+//! Each client is a future. All are polled in a fixed order after every reply and tick, so they need no wakers.
+
+mod clients;
+mod files;
+mod model;
+mod room;
+#[cfg(test)]
+mod tests;
+
+use crate::workload::Call;
+use base::ids::NodeId;
+use base::time::Time;
+use clients::Client;
+use model::Model;
+use node::api::{Reply, RequestError};
+use node::{BlockName, RequestId};
+use room::Room;
+use simulation::checker::Violation;
+use simulation::disk;
+use simulation::member::Member;
+use std::cell::RefCell;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::{Context, Poll, Waker};
+
+/// It fails with the promise that was broken.
+type Task = Pin<Box<dyn Future<Output = Result<(), String>>>>;
+
+pub struct TableClients {
+    room: Room,
+    model: Rc<RefCell<Model>>,
+    tasks: Vec<Task>,
+    /// The members that do each task of a count.
+    verify: u8,
+    /// Whether the last client, which runs after all others, has yet to start.
+    needs_last_read: bool,
+}
+
+impl TableClients {
+    /// `None` only in Wasm.
+    pub fn of_seed(seed: u64, verify: u8) -> Option<TableClients> {
+        let mut clients = TableClients {
+            room: Room::new(seed),
+            model: Rc::default(),
+            tasks: Vec::new(),
+            verify,
+            needs_last_read: true,
+        };
+        clients.restart();
+        Some(clients)
+    }
+
+    fn client(&self) -> Client {
+        Client::new(self.room.clone(), self.model.clone())
+    }
+
+    /// A cluster that was restored or recovered may have any earlier state. The clients find out which.
+    pub fn restart(&mut self) {
+        self.model.borrow_mut().rewind();
+        self.tasks = clients::all(|| self.client(), self.verify);
+        self.needs_last_read = true;
+    }
+
+    pub fn has_sent(&self, id: RequestId) -> bool {
+        room::REQUESTS.contains(&id.0)
+    }
+
+    /// Advances the clients' clock. Once the faults have ended, they only finish what they have begun.
+    pub fn act(
+        &mut self,
+        now: Time,
+        members: Vec<NodeId>,
+        is_troubled: bool,
+    ) -> Result<Vec<Call>, Violation> {
+        self.room.tick(now, members, is_troubled);
+        if self.tasks.is_empty() && std::mem::take(&mut self.needs_last_read) {
+            self.tasks.push(Box::pin(self.client().read_last()));
+        }
+        self.poll()
+    }
+
+    pub fn answer(
+        &mut self,
+        id: RequestId,
+        result: Result<Reply, RequestError>,
+    ) -> Result<Vec<Call>, Violation> {
+        self.room.answer(id, result).map_err(Violation::Workload)?;
+        self.poll()
+    }
+
+    fn poll(&mut self) -> Result<Vec<Call>, Violation> {
+        for (link, upload) in self.room.take_abandoned() {
+            self.tasks.push(Box::pin(async move {
+                stored::tables::discard(link, upload).await;
+                Ok(())
+            }));
+        }
+
+        for mut task in std::mem::take(&mut self.tasks) {
+            match task.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+                Poll::Ready(outcome) => outcome.map_err(Violation::Workload)?,
+                Poll::Pending => self.tasks.push(task),
+            }
+        }
+        Ok(self.room.take_calls())
+    }
+
+    /// The outcomes of the requests to a member that has crashed are unknown.
+    pub fn lost(&mut self, node: NodeId) {
+        self.room.lost(node);
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.room.is_idle()
+    }
+
+    pub fn has_been_answered(&self) -> bool {
+        self.room.has_been_answered()
+    }
+
+    /// The changes that were acknowledged, and the reads and counts that the model has confirmed.
+    pub fn checked(&self) -> u64 {
+        self.model.borrow().checked
+    }
+
+    /// Says whether a client has not finished, or which block still has a deleted row.
+    pub fn missing<'a>(&self, members: impl Iterator<Item = &'a Member>) -> Option<String> {
+        if self.needs_last_read || !self.tasks.is_empty() {
+            let error = self.room.last_error();
+            return Some(format!("the last request about a table (the latest error is \"{error}\")"));
+        }
+
+        let markers = &self.model.borrow().erased;
+        for member in members {
+            // Members keep the blocks of a failed upload for some hours.
+            let is_orphan =
+                |name: &BlockName| matches!(name, BlockName::Content(hash) if self.room.is_orphan(*hash));
+            for name in member.disk.names().filter(|name| !is_orphan(name)) {
+                let block = member.disk.whole(name).map(|bytes| String::from_utf8_lossy(bytes));
+                let block = block.unwrap_or_default();
+                if let Some(marker) = markers.iter().find(|marker| block.contains(*marker)) {
+                    let block = disk::describe(name);
+                    return Some(format!("the erasure of the row {marker} from {block} on {}", member.id));
+                }
+            }
+        }
+        None
+    }
+}
