@@ -39,6 +39,12 @@ pub fn field_of(choice: &Choice, header: &str) -> Option<String> {
     (is_allowed && !is_left_out).then(|| field_name(header))
 }
 
+/// Whether a file is large, and has a name that only tables have.
+pub fn is_long_table(name: &str, file_bytes: f64) -> bool {
+    let extension = name.rsplit_once('.').map(|(_, end)| end.to_ascii_lowercase()).unwrap_or_default();
+    file_bytes > WHOLE_BYTES_MAX && ["csv", "tsv", "jsonl", "ndjson", "xlsx"].contains(&extension.as_str())
+}
+
 pub fn rows_to_preview(file_bytes: f64) -> usize {
     if file_bytes <= WHOLE_BYTES_MAX { base::limits::DOCUMENTS_MAX } else { texts::Preview::ROWS }
 }

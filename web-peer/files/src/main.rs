@@ -11,7 +11,7 @@ use node::sources::{self, TableNames};
 use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
 use std::io::{self, Read};
 use tables::{Format, Sheet};
-use texts::{Evidence, Kind, Metadata, Note, Refusal, TextSink};
+use texts::{Evidence, Extraction, Kind, Metadata, Note, Refusal, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -74,30 +74,38 @@ fn read(
     let chosen = choice::parse(choice);
     let extraction = choice::extraction(&chosen, encoding);
     let mut sink = PageSink::new(name, &chosen);
-    if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
-        let _never_fails = sink.refused(name, why);
-    }
-    if choice.is_none() && sink.is_table == Some(true) {
-        let preview = |rows| extraction.preview(name, BlobFile::new(blob.clone()), rows);
-        let preview =
-            preview(choice::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS));
-        let has_columns = |table: &texts::Table| table.text_column.is_some() || table.columns.len() > 1;
-        let has_choice = |preview: &texts::Preview| {
-            preview
-                .texts
-                .iter()
-                .any(|text| !text.annotations.is_empty() || text.tables.iter().any(has_columns))
-        };
-        if let Some(json) =
-            preview.ok().filter(has_choice).and_then(|preview| serde_json::to_string(&preview).ok())
-        {
-            sink.messages = vec![(FromFiles::Preview(json), Attachment::None)];
+
+    // Extracting the text of a long table would only show that it is one.
+    let is_long_table = choice.is_none() && choice::is_long_table(name, blob.size());
+    let mut preview = if is_long_table { preview_of(&extraction, name, &blob) } else { None };
+    if preview.is_none() {
+        if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
+            let _never_fails = sink.refused(name, why);
         }
+        if choice.is_none() && sink.is_table == Some(true) {
+            preview = preview_of(&extraction, name, &blob);
+        }
+    }
+
+    if let Some(json) = preview {
+        sink.messages = vec![(FromFiles::Preview(json), Attachment::None)];
     }
     for (message, text) in sink.messages {
         post_with(target, &message, text)?;
     }
     post(target, &FromFiles::Done)
+}
+
+/// As JSON, if there is anything to choose.
+fn preview_of(extraction: &Extraction, name: &str, blob: &Blob) -> Option<String> {
+    let preview = |rows| extraction.preview(name, BlobFile::new(blob.clone()), rows);
+    let preview =
+        preview(choice::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS)).ok()?;
+
+    let has_columns = |table: &texts::Table| table.text_column.is_some() || table.columns.len() > 1;
+    let has_choice =
+        preview.texts.iter().any(|text| !text.annotations.is_empty() || text.tables.iter().any(has_columns));
+    serde_json::to_string(&preview).ok().filter(|_| has_choice)
 }
 
 fn post_table(target: &JsValue, file: io::Result<Blob>) -> Result<(), JsValue> {

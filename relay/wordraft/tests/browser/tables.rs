@@ -85,35 +85,35 @@ async fn three_clicks_lead_from_a_survey_to_the_quotes_of_unhappy_customers() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry() {
-    const ANSWERS: usize = 1500;
+async fn a_cancelled_import_leaves_nothing_and_a_finished_one_is_one_entry() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("survey.csv");
-    std::fs::write(&path, survey(ANSWERS)).unwrap();
+    std::fs::write(&path, survey(120_000)).unwrap();
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = open(&browser, &relay).await;
+
+    // The page clicks by itself, since the import could end before a driver's click.
+    let cancel = "new MutationObserver((_, observer) => {
+        if (!(document.querySelector('#table-progress')?.value > 1)) return;
+        observer.disconnect();
+        document.querySelector('#cancel-import').click();
+        window.isCancelled = true;
+    }).observe(document.body, { subtree: true, childList: true, attributes: true })";
+    tab.run(cancel).await;
     tab.drop_files("#drop", &[&path]).await;
+    tab.until("document.querySelector('#use-table')", 4 * TIMEOUT).await;
     tab.click("#use-table").await;
-    tab.until("document.querySelector('#table-progress')?.value > 1", TIMEOUT).await;
-    tab.screenshot("table-progress").await;
-    tab.crash().await;
+    tab.until("window.isCancelled && !document.querySelector('#table-progress')", 2 * TIMEOUT).await;
+    see_stored(&relay, "no row", <[Value]>::is_empty).await;
 
-    let tab = open(&browser, &relay).await;
-    shows(&tab, ".incomplete", "of 1,500 rows").await;
-    tab.has_no_barriers("table-incomplete").await;
-    let warnings = relay.room().get("words").await.unwrap().ok().json()["warnings"].to_string();
-    assert!(warnings.contains("rows may be missing from survey.csv"), "{warnings}");
-
-    tab.choose_files(".incomplete input", &[&path]).await;
+    tab.drop_files("#drop", &[&path]).await;
+    tab.until("document.querySelector('#use-table')", 4 * TIMEOUT).await;
     tab.click("#use-table").await;
     tab.until("document.querySelector('#job[data-state=done]')", 4 * TIMEOUT).await;
-    let is_described = |text: &Value| text["fields"]["Rating"].is_string();
-    see_stored(&relay, "each row once", |texts| texts.len() == ANSWERS && texts.iter().all(is_described))
-        .await;
-    tab.until("!document.querySelector('.incomplete')", TIMEOUT).await;
+    see_stored(&relay, "one table", |texts| texts.len() == 1 && texts[0]["rows"] == 120_000).await;
 
     tab.click("#tables .name").await;
-    shows(&tab, "#rows .asked", "1,500 rows").await;
+    shows(&tab, "#rows .asked", "120,000 rows").await;
     shows(&tab, "#rows tbody .text", "The ferry was late").await;
     tab.has_no_barriers("table-grid").await;
     assert_eq!(
@@ -124,6 +124,33 @@ async fn an_interrupted_import_says_so_and_continues_and_its_table_is_one_entry(
     tab.click("#tables .delete").await;
     tab.click("#tables .undo + button").await;
     see_stored(&relay, "no row", <[Value]>::is_empty).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_row_is_found_described_and_deleted_like_any_text() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("survey.csv");
+    std::fs::write(&path, survey(30)).unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+    tab.drop_files("#drop", &[&path]).await;
+    tab.click("#use-table").await;
+    tab.element("#job[data-state=done]").await;
+
+    tab.type_into(".stored > [type=search]", "row 17").await;
+    tab.until("document.querySelectorAll('#documents .name').length == 1", TIMEOUT).await;
+    tab.type_into("#documents input[data-field=rating]", "0\u{e004}").await;
+    let is_typed = |text: &Value| text["fields"]["Rating"].as_str().is_some_and(|rating| rating.len() == 2);
+    see_stored(&relay, "the typed value", |texts| texts.iter().filter(|text| is_typed(text)).count() == 1)
+        .await;
+
+    tab.click("#documents .name").await;
+    shows(&tab, "#reader h2", "row 17").await;
+    tab.click("#documents [aria-label^=Delete]").await;
+    tab.click("#documents .undo + button").await;
+    see_stored(&relay, "the other rows", |texts| texts.len() == 29 && !texts.iter().any(is_typed)).await;
+    shows(&tab, "#tables", "29 rows").await;
 }
 
 #[tokio::test]

@@ -641,6 +641,32 @@ impl Model {
         }
     }
 
+    fn load(&mut self, documents: Vec<Document>, jobs: Vec<Job>, fields: AllFields, level: Level) {
+        let changed = self.changed.take().unwrap_or_default();
+        let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
+        let (lists, documents): (Vec<_>, _) = documents.partition(|(_, text)| text.word_list().is_some());
+        merge(&mut self.word_lists, lists, &changed.documents);
+        merge(Rc::make_mut(&mut self.documents), documents, &changed.documents);
+        merge(Rc::make_mut(&mut self.fields), fields, &changed.fields);
+        merge(&mut self.jobs, jobs.into_iter().map(|job| (job.id, Rc::new(job))), &changed.jobs);
+
+        self.common = set_of(self.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
+        self.is_loaded = true;
+        self.loaded_level = level;
+        self.note_change();
+    }
+
+    fn set_summary(&mut self, summary: Rc<TableSummary>) {
+        // No event names a deleted row, so its deletion ends here.
+        let is_row = |id: DocumentId| summary.tables.iter().any(|table| is_in_table(table.id, id));
+        let pending = self.deletions.len();
+        self.deletions.retain(|id, state| *state == Deletion::Waiting || !is_row(*id));
+        self.repeats += u32::from(self.deletions.len() < pending && self.asked.is_some());
+
+        self.summary = Some(summary);
+        self.forget_corpus();
+    }
+
     fn note_change(&mut self) {
         self.stored_changed = self.stored_changed.wrapping_add(1);
         self.forget_corpus();
@@ -776,21 +802,7 @@ impl Reducible for Model {
             Action::Batch(actions) => return actions.into_iter().fold(Rc::new(model), Model::reduce),
             Action::Erased => model = Model { end: Some(End::Erased), ..Model::default() },
             Action::Loading => model.changed = Some(Changed::default()),
-            Action::Loaded { documents, jobs, fields, level } => {
-                let changed = model.changed.take().unwrap_or_default();
-                let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
-                let (lists, documents): (Vec<_>, _) =
-                    documents.partition(|(_, text)| text.word_list().is_some());
-                merge(&mut model.word_lists, lists, &changed.documents);
-                merge(Rc::make_mut(&mut model.documents), documents, &changed.documents);
-                merge(Rc::make_mut(&mut model.fields), fields, &changed.fields);
-                let jobs = jobs.into_iter().map(|job| (job.id, Rc::new(job)));
-                merge(&mut model.jobs, jobs, &changed.jobs);
-                model.common = set_of(model.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
-                model.is_loaded = true;
-                model.loaded_level = level;
-                model.note_change();
-            }
+            Action::Loaded { documents, jobs, fields, level } => model.load(documents, jobs, fields, level),
             Action::UploadStarted(upload) => model.uploads.push(upload),
             Action::UploadProgress(key, progress) => {
                 if let Some(upload) = model.uploads.iter_mut().find(|upload| upload.key == key) {
@@ -822,17 +834,7 @@ impl Reducible for Model {
                 }
             }
             Action::Importing(table) => model.importing = table,
-            Action::Summarised(summary) => {
-                // No event names a deleted row.
-                let is_row = |id: DocumentId| summary.tables.iter().any(|table| is_in_table(table.id, id));
-                let done = model
-                    .deletions
-                    .extract_if(.., |id, state| *state == Deletion::Requested && is_row(*id))
-                    .count();
-                model.repeats += u32::from(done > 0 && model.asked.is_some());
-                model.summary = Some(summary);
-                model.forget_corpus();
-            }
+            Action::Summarised(summary) => model.set_summary(summary),
             Action::Open(question) => {
                 model.repeats += u32::from(question == model.asked || question.is_none());
                 model.asked = question;

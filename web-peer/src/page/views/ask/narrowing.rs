@@ -34,12 +34,8 @@ pub fn narrowed(model: &Model, sides: [&str; 2], filter: &str) -> Narrowed {
         // A list of ids cannot be joined with a condition on rows.
         Chosen::Texts(ids) if ids.iter().any(|id| model.table_of(*id).is_some()) => return ignored(),
         Chosen::Texts(ids) => {
-            vec![Value {
-                label: filter.name(&texts).unwrap_or_default(),
-                condition: None,
-                texts: ids.clone(),
-                rows: 0,
-            }]
+            let label = filter.name(&texts).unwrap_or_default();
+            vec![Value { label, texts: ids.clone(), ..Value::default() }]
         }
         Chosen::Written(_) => return ignored(),
         _ => filter

@@ -69,7 +69,7 @@ pub fn WordList(props: &Props) -> Html {
     let found = answer.as_deref().and_then(|answer| answer.as_ref().ok()).filter(|_| model.has_tables());
     let totals = match job {
         Some(job) => Some(html! { <Totals job={job.clone()} texts={model.texts_of(job)} name={model.title_of(job)} /> }),
-        None => found.map(|found| html! { <dl class="totals"><div><dt>{ "Words" }</dt><dd id="words">{ count(found.answer.total) }</dd></div></dl> }),
+        None => found.map(|found| html! { <dl class="totals"><div><dt>{ "Words" }</dt><dd id="total-words">{ count(found.answer.total) }</dd></div></dl> }),
     };
     let id = job.map(|job| job.id);
     let show_count = controller.on_click(move |controller| {

@@ -8,6 +8,7 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::fields::table_title;
 use crate::page::state::model::{ListedTable, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
+use crate::page::state::sentences;
 use crate::page::state::word_rules::use_mode;
 use node::internal::is_table;
 use node::sources::Import;
@@ -70,6 +71,9 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
     };
     let column = table.source.rsplit_once(", column ").map(|(_, column)| format!(", column {column}"));
     let notes = model.notes.iter().filter(|(id, _)| table.rows.contains(id)).flat_map(|(_, notes)| notes);
+    let incomplete =
+        model.cluster.iter().flat_map(|view| &view.incomplete).filter(|part| part.document == last.id);
+    let notes = incomplete.map(sentences::incomplete).chain(notes.cloned());
     html! {
         <>
             <button class="name" translate="no" onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ title }</button>
