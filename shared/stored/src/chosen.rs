@@ -68,7 +68,7 @@ impl Chosen {
             let is_whole = if stored == Stored::Once {
                 // A job counts the rows that the table itself has not retired.
                 let counts = source.table.rows().map(|row| source.table.retirement(row).is_none());
-                counts.eq(chosen.iter().copied())
+                counts.eq(chosen.iter().copied()) && !tables.stored[number].has_revived_rows
             } else {
                 tables.rows.standings()[slots].iter().map(|standing| *standing != Standing::Gone).eq(chosen.iter().copied())
             };

@@ -160,7 +160,7 @@ mod tests {
         for package in ["shared/questions", "relay/server", "bindings/python", "web-peer"] {
             assert!(affected.iter().any(|it| it == package), "{package} is not in {affected:?}");
         }
-        for package in ["shared", "shared/node", "shared/search", "proofs/simulator"] {
+        for package in ["shared", "shared/node", "shared/search", "proofs/simulation"] {
             assert!(!affected.iter().any(|it| it == package), "{package} is in {affected:?}");
         }
     }

@@ -60,6 +60,10 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
 
     let is_affected = |program: &Program| match program.name.as_str() {
         "servers" => affects_cluster,
+        // The simulator links the questions, but asks none.
+        _ if ["proofs/lab", "proofs/simulator"].contains(&program.package.as_str()) => {
+            beyond_texts.affect(&program.package) && !runs_first(program)
+        }
         _ => changes.affect(&program.package) && !runs_first(program),
     };
     native_tests(run, &programs, is_affected);
@@ -70,9 +74,9 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     run.tally.check("Filters", "each in docs/testing.md must match a test", || {
         filters::check_manual(workspace, &programs)
     });
-    if changes.affect("proofs/simulator") {
-        run.tally
-            .check("Simulator", "the saved seeds and 55 others", || simulate(workspace, ["40", "10", "5"]));
+    if beyond_texts.affect("proofs/simulator") {
+        let seeds = ["40", "10", "5", "5"];
+        run.tally.check("Simulator", "the saved seeds and 60 others", || simulate(workspace, seeds));
     }
 
     let has_page = page.is_some_and(|page| run.tally.background("Page", page));
@@ -107,12 +111,13 @@ pub fn simulator(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()
     check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
 }
 
-/// Runs the saved seeds, and so many others with one relay, with several, and with an operator.
+/// Runs the saved seeds, and so many others with one relay, with several, with an operator, and with tables.
 pub fn simulate(
     workspace: &Workspace,
-    [one_relay, several_relays, operator]: [&str; 3],
+    [one_relay, several_relays, operator, tables]: [&str; 4],
 ) -> anyhow::Result<()> {
     simulator(workspace, &["--saved", "--seeds", one_relay])?;
     simulator(workspace, &["--several-relays", "--seeds", several_relays])?;
-    simulator(workspace, &["--operator", "--seeds", operator])
+    simulator(workspace, &["--operator", "--seeds", operator])?;
+    simulator(workspace, &["--tables", "--seeds", tables])
 }

@@ -109,10 +109,12 @@ pub static SUITES: [Suite; 22] = [
             "shared/node",
             "shared/raft",
             "shared/rooms",
+            "shared/rows",
             "shared/session",
             "shared/store",
+            "shared/stored/src/tables",
         ],
-        minutes: 6,
+        minutes: 7,
         install: &[],
         steps: Steps::Other(simulator),
     },
@@ -165,10 +167,12 @@ pub static SUITES: [Suite; 22] = [
         inputs: &[
             "relay/server/src/room_host",
             "relay/wordraft/tests/servers/kept_rooms",
+            "relay/wordraft/tests/servers/row_groups.rs",
             "shared/broker",
             "shared/node/src/data/blocks",
             "shared/rooms",
             "shared/store",
+            "shared/stored/src/tables",
         ],
         minutes: 5,
         install: &[install::network_tools, install::faketime],
@@ -442,8 +446,8 @@ fn simulator(run: &mut Run) -> anyhow::Result<()> {
         "the lab's lessons and Raft's mutations",
         programs.ignored(workspace, Some("simulator")),
     );
-    tally.check("Simulator, 650 seeds", "every safety invariant is checked", || {
-        first_tier::simulate(workspace, ["400", "150", "100"])
+    tally.check("Simulator, 750 seeds", "every safety invariant is checked", || {
+        first_tier::simulate(workspace, ["400", "150", "100", "100"])
     });
     tally.check("Sabotage", "the simulator must detect each injected bug", || {
         first_tier::simulator(workspace, &["--sabotage", "all"])

@@ -273,8 +273,12 @@ impl Client {
             let mut rng = self.room.rng();
             let file = File::ALL[rng.below(3) as usize];
             let promises = self.model.borrow().promises();
-            let (_, seen) = self.read(file).await?;
+            let (catalogue, seen) = self.read(file).await?;
             let Some(table) = seen.table else { continue };
+            if catalogue.tables.stored.iter().any(|stored| stored.text.id == table && stored.has_revived_rows)
+            {
+                continue;
+            }
 
             // Nothing keeps a job from reading a row that has just gone to the trash.
             let by_ids = file != File::Diary && rng.below(2) == 0;
@@ -284,10 +288,6 @@ impl Client {
 
             let link = self.room.connect().await;
             let run = async {
-                // A job sees the version that a deletion has revived only once that is in the blocks.
-                if self.model.borrow().has_revived(file) {
-                    tables::tidy(&link, &self.cache).await?;
-                }
                 let submit = Request::SubmitJob { job: None, documents, options, kind: JobKind::Words };
                 let Reply::Job(job) = link.send(submit).await? else {
                     panic!("a job is answered with itself")

@@ -259,10 +259,6 @@ impl Model {
         &self.histories[&file].states[promises.states[&file]..]
     }
 
-    pub fn has_revived(&self, file: File) -> bool {
-        self.histories[&file].revived > 0
-    }
-
     pub fn has_revived_since(&self, promises: &Promises, file: File) -> bool {
         self.histories[&file].revived > promises.states[&file]
     }

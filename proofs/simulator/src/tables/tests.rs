@@ -10,10 +10,12 @@ use base::time::Duration;
 use node::api::{ErrorCode, Reply, Request};
 use node::internal::catalogue::Rights;
 use node::state_machine::{JobKind, JobOptions, JobState, Retention, TextFields};
+use simulation::checker::Violation;
 use std::cell::RefCell;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
+use stored::chosen::Stored;
 use stored::tables::{self, ColumnCache, Import, NewTable};
 use stored::{Catalogue, Cluster, ServiceResult, request_error};
 use words::Mode;
@@ -22,6 +24,11 @@ use words::Mode;
 const SEED: u64 = 0;
 
 fn tell(story: impl AsyncFnOnce(Link) + 'static) {
+    assert_eq!(outcome_of(story, &[]), Ok(()));
+}
+
+/// Afterwards, no block may have the `erased` rows.
+fn outcome_of(story: impl AsyncFnOnce(Link) + 'static, erased: &[Version]) -> Result<(), Violation> {
     let room = Room::new(SEED);
     let own = room.clone();
     let task: Task = Box::pin(async move {
@@ -34,7 +41,8 @@ fn tell(story: impl AsyncFnOnce(Link) + 'static) {
     });
     let clients =
         TableClients { room, model: Rc::default(), tasks: vec![task], verify: 1, needs_last_read: false };
-    assert_eq!(run_calmly(SEED, clients), Ok(()));
+    clients.model.borrow_mut().erased = erased.iter().map(|row| row.marker()).collect();
+    run_calmly(SEED, clients)
 }
 
 type Pending<T> = Pin<Box<dyn Future<Output = T>>>;
@@ -133,6 +141,24 @@ fn field(name: &str, value: &str) -> TextFields {
 
 async fn set_field(link: &Link, row: DocumentId, name: &str, value: &str) {
     link.send(Request::SetFields { texts: [(row, field(name, value))].into() }).await.unwrap();
+}
+
+#[test]
+fn a_deleted_row_stays_in_the_blocks_until_its_table_is_tidied() {
+    let outcome = |tidies: bool| {
+        let story = async move |link: Link| {
+            let (_, ids) = import(&link, &[row(1, 0), row(2, 0)]).await;
+            delete(&link, ids[0]).await;
+            if tidies {
+                tidy(&link).await;
+            }
+        };
+        outcome_of(story, &[row(1, 0)])
+    };
+    assert_eq!(outcome(true), Ok(()));
+    assert!(
+        matches!(outcome(false), Err(Violation::NoRecovery(missing)) if missing.starts_with("the erasure"))
+    );
 }
 
 #[test]
@@ -236,5 +262,23 @@ fn a_count_that_lacks_a_revived_version_is_not_kept() {
 
         let Ok(Reply::Job(job)) = link.send(Request::GetJob { job: job.id }).await else { panic!("no job") };
         assert!(matches!(job.state, JobState::Deleted(_)), "{:?}", job.state);
+    });
+}
+
+#[test]
+fn a_table_stands_for_a_revived_version_only_once_it_is_tidied() {
+    tell(async |link| {
+        import(&link, &[row(1, 0), row(2, 0)]).await;
+        let (_, ids) = import(&link, &[row(1, 1), row(2, 0)]).await;
+        let whole_tables = async || {
+            let catalogue = catalogue(&link).await;
+            let mut chosen = catalogue.choose("", Stored::Once).unwrap();
+            chosen.take_whole_tables(&catalogue.tables, Stored::Once).len()
+        };
+
+        delete(&link, ids[0]).await;
+        assert_eq!(whole_tables().await, 0);
+        tidy(&link).await;
+        assert_eq!(whole_tables().await, 1);
     });
 }
