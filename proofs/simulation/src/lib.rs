@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "3d02412e09007ac06ff455c8687e6c71a7ec67599ad8cf11f203a8c6b55552a5";
+pub const CORE_DIGEST: &str = "40e855d443e654bdbe203c7889921b4b1c91e19d84ed80623675394e144f115b";

@@ -350,8 +350,9 @@ mod tests {
         };
         state.documents.extend(documents.into_iter().map(|document| (document.id, document)));
         let (whole, mut draft) = (cut(&state, &job, task_bytes_max).unwrap(), Draft::default());
-        let mut pages =
-            job.documents.iter().map(|_| draft.advance(&state, &job, None, task_bytes_max, &mut 1).unwrap());
+        let machine = StateMachine::restore(&state.encode()).unwrap();
+        let page = |_| draft.advance(&machine, &job, None, task_bytes_max, &mut 1).unwrap();
+        let mut pages = job.documents.iter().map(page);
         assert_eq!(pages.find_map(|cut| cut).as_ref(), Some(&whole));
         whole
     }

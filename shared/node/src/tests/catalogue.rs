@@ -16,7 +16,7 @@ use catalogue::released::{REPLACED_BY, has_successor, is_own_field};
 use catalogue::{Answer, Edit, Fate, Origin, Placement, Pupil, Query, Reading, Rights, RoundKey, Upload};
 
 /// The manual's promise for an erasure.
-const MINUTE: Duration = Duration::from_secs(60);
+pub(super) const MINUTE: Duration = Duration::from_secs(60);
 
 fn by_name(fields: &[(&str, &str)]) -> Upload {
     let values = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
@@ -93,7 +93,7 @@ fn trash(cluster: &mut Cluster, at: NodeId) -> Vec<DocumentId> {
 }
 
 /// Whether a member's log, snapshot or blocks have these bytes.
-fn is_on_disk(cluster: &mut Cluster, node: NodeId, marker: &str) -> bool {
+pub(super) fn is_on_disk(cluster: &mut Cluster, node: NodeId, marker: &str) -> bool {
     let mut files: Vec<Bytes> = cluster.blocks_of(node).values().cloned().collect();
     cluster.edit_disk(node, |stored| {
         files.extend(stored.snapshot.iter().map(|snapshot| snapshot.data.clone()));

@@ -36,6 +36,7 @@ mod second_disk;
 mod standstill;
 mod stories;
 mod storm;
+mod tables;
 mod texts;
 mod troubles;
 mod verified;
