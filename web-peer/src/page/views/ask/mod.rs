@@ -387,6 +387,9 @@ fn Answers(props: &AnswersProps) -> Html {
             ];
             // The quotes are those of the keyword's own side.
             let counts = model.clone();
+            // The other rows have no count that could select them.
+            let others =
+                if let [clause] = Chosen::read(&first, &fields).clauses() { clause.negated() } else { None };
             let on_word = on_ask.reform(move |(word, side, job): (String, String, Option<JobId>)| {
                 let is_count = side.is_empty() || job.is_some_and(|job| job.to_string() == side);
                 let texts = job
@@ -394,7 +397,8 @@ fn Answers(props: &AnswersProps) -> Html {
                     .map(|job| (job.id, texts_of(&counts, Some(job))));
                 let counted =
                     texts.map(|(job, texts)| if texts.is_empty() { job.to_string() } else { texts });
-                in_context(&word, &counted.filter(|_| is_count).unwrap_or(side))
+                let texts = counted.filter(|_| is_count).or(others.clone().filter(|_| side.is_empty()));
+                in_context(&word, &texts.unwrap_or(side))
             });
             html! {
                 <>

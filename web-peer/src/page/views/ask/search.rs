@@ -31,9 +31,13 @@ pub struct Props {
 pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<String> {
     let texts_asked = model.asked.as_ref().and_then(|asked| asked.texts().map(str::to_owned));
     let chosen = use_state_eq(|| texts_asked.clone().unwrap_or_else(filter_of_address));
+    // Until they have followed a new question, it must not follow them: a slow render can outlast the pause.
+    let followed = use_mut_ref(|| texts_asked.clone());
+    let has_followed = texts_asked.is_none() || *followed.borrow() == texts_asked;
     use_effect_with((texts_asked, model.asked.is_none().then_some(model.repeats)), {
         let chosen = chosen.setter();
         move |(texts, count)| {
+            followed.replace(texts.clone());
             if texts.is_some() || count.is_some() {
                 chosen.set(texts.clone().unwrap_or_default());
             }
@@ -51,7 +55,7 @@ pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<S
     });
 
     let shown = model.asked.clone().unwrap_or(Question::WordList { texts: String::new() });
-    use_effect_with(shown.among(&chosen), move |changed| {
+    use_effect_with(shown.among(&chosen).filter(|_| has_followed), move |changed| {
         let pause =
             changed.clone().map(|changed| Timeout::new(CHOOSING_PAUSE_MS, move || on_ask.emit(changed)));
         move || drop(pause)
