@@ -37,7 +37,7 @@ const ROUTES_BY_PERMISSION: [&str; 6] = [
     "secret: get /api/v1/rooms, post /api/v1/rooms",
     "view: get /api/v1/rooms/{room}, get cluster, get cluster/events, get cluster/live, get cluster/members, get cluster/safety, get compare, get dispersion, \
      get documents, get documents/{document}, get frequencies, get invitations, get jobs, get jobs/{job}, get jobs/{job}/events, get jobs/{job}/words, \
-     get keywords, get mentions, get stop-words, get trend, get variety, get words",
+     get keywords, get mentions, get rows, get stop-words, get tables, get trend, get variety, get words",
 ];
 
 #[tokio::test]
