@@ -15,6 +15,7 @@ const SIZE_PACKAGES: [&str; 2] = ["size-core", "size-raft-rs"];
 /// The typical size of one counting task.
 const TASK_BYTES: u64 = 8 << 20;
 const TASK_CORPORA: [&str; 3] = ["kjv", "english", "languages"];
+const DATABASES: [&str; 4] = ["chdb==4.6.0", "chdb-core==26.11.1", "duckdb==2.0.1", "pyarrow==27.0.0"];
 const DASK: &str = "distributed==2026.11.0";
 /// Folders under `target`, because /tmp may be in memory.
 const CORPORA: &str = "bench-corpora";
@@ -54,6 +55,7 @@ pub fn bench(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool
         "python" => python(workspace, options)?,
         "scale" => scale(workspace, options)?,
         "site" => site(workspace, options)?,
+        "tables" => tables(workspace, options)?,
         "storage" => {
             check(harness(workspace, "storage").args(options).env("TMPDIR", folder(workspace, DATA)?))?
         }
@@ -87,16 +89,24 @@ fn tabs(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
 
 /// Compares wordraft with ClickHouse, DuckDB and ripgrep, on English in the forms of real corpora.
 fn forms(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
-    const PEERS: [&str; 4] = ["chdb==4.6.0", "chdb-core==26.11.1", "duckdb==2.0.1", "pyarrow==27.0.0"];
     if workspace.which("rg").is_none() {
         apt::install(workspace, &["ripgrep"], "2 megabytes")
             .context("this benchmark needs ripgrep: put `rg` on PATH")?;
     }
     let text = download(workspace, "english", 80_000_000)?;
-    test_tools::from_pypi(workspace, "forms-peers", &PEERS)?;
+    test_tools::from_pypi(workspace, "forms-peers", &DATABASES)?;
     let mut python = workspace.command(workspace.tools().join("forms-peers/bin/python"));
     python.arg("benches/python/forms.py").arg(program(workspace)?).arg(text);
     check(python.arg(workspace.emptied("bench-forms")?).args(options))
+}
+
+/// Compares a relay with ClickHouse and DuckDB, on a table that is stored row by row.
+fn tables(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {
+    let text = download(workspace, "english", 45_000_000)?;
+    test_tools::from_pypi(workspace, "forms-peers", &DATABASES)?;
+    let mut python = workspace.command(workspace.tools().join("forms-peers/bin/python"));
+    python.arg("benches/python/tables.py").arg(program(workspace)?).arg(text);
+    check(python.args(options).env("TMPDIR", folder(workspace, DATA)?))
 }
 
 fn words(workspace: &Workspace, options: &[String]) -> anyhow::Result<()> {

@@ -70,6 +70,7 @@ Outside CI, commands ask before they install a system package. --yes allows it i
                                what more servers and tabs gain, compared with Dask, and simulated up to 256 members
   bench site [--rounds N]      searches in 100 MB on the static site, compared with one native thread
   bench storage [--rounds N]   block and log storage, compared with a simple log and plain files
+  bench tables [--rows N...]   a table that is stored row by row, compared with ClickHouse and DuckDB
   bench corpus [--rounds N] [--megabytes N]
                                five corpus questions, compared with DuckDB, NLTK and SciPy; the answers must match
   bench questions [--rounds N] [--megabytes N] [--texts N]

@@ -9,12 +9,12 @@ use wasm_build::{RELEASE_PROFILE, WASM_TARGET};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Is published because `wordraft-node` needs it, but promises nothing.
-pub const INTERNAL_CRATE: &str = "wordraft-catalogue";
+/// They are published because the libraries need them, but promise nothing.
+pub const INTERNAL_CRATES: [&str; 2] = ["wordraft-catalogue", "wordraft-rows"];
 
 /// All that would go to crates.io.
 pub fn published() -> impl Iterator<Item = &'static str> {
-    CRATES.into_iter().chain([INTERNAL_CRATE])
+    CRATES.into_iter().chain(INTERNAL_CRATES)
 }
 
 /// The libraries that are offered.

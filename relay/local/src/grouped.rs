@@ -45,7 +45,8 @@ impl<'a> Tables<'a> {
         let mut rows = vec![true; list.len()];
         if let Some(selection) = selection {
             let mut is_selected;
-            (is_selected, rows) = select(selection, &texts, &list).map(|(texts, rows)| (texts.into_iter(), rows))?;
+            (is_selected, rows) =
+                select(selection, &texts, &list).map(|(texts, rows)| (texts.into_iter(), rows))?;
             texts.retain(|_| is_selected.next() == Some(true));
         }
         texts.sort_by_cached_key(|text| name_key(&text.name));
@@ -58,7 +59,11 @@ impl<'a> Tables<'a> {
 }
 
 /// Whether each text and each row is selected.
-fn select(selection: &Selection, texts: &[Text<Vec<u8>>], list: &RowList) -> Result<(Vec<bool>, Vec<bool>), Error> {
+fn select(
+    selection: &Selection,
+    texts: &[Text<Vec<u8>>],
+    list: &RowList,
+) -> Result<(Vec<bool>, Vec<bool>), Error> {
     let listed = |(text, own): (usize, &Text<Vec<u8>>)| Text {
         path: own.path.clone(),
         name: own.name.clone(),
@@ -67,7 +72,8 @@ fn select(selection: &Selection, texts: &[Text<Vec<u8>>], list: &RowList) -> Res
     };
     let all: Vec<Text<Position>> = texts.iter().enumerate().map(listed).collect();
 
-    let ends: Vec<String> = possible_names(selection).iter().map(|name| normalised(last_part(name))).collect();
+    let ends: Vec<String> =
+        possible_names(selection).iter().map(|name| normalised(last_part(name))).collect();
     let slots = list.with_ends(&ends.iter().map(String::as_str).collect::<Vec<_>>());
     let row = |slot| {
         let questions::Text { id, name, .. } = list.text(slot);
@@ -115,7 +121,10 @@ impl Corpus for Source<'_> {
         for Text { path, name, fields, value } in &tables.texts {
             let state = begin(None);
             add(&state, &whole(value.clone()))?;
-            results.push((questions::Text { id: path.clone(), name: name.clone(), fields: Arc::new(fields.clone()) }, end(state)?));
+            results.push((
+                questions::Text { id: path.clone(), name: name.clone(), fields: Arc::new(fields.clone()) },
+                end(state)?,
+            ));
         }
         Ok(results)
     }
@@ -141,7 +150,10 @@ impl Corpus for Source<'_> {
         let Source::Tables(tables) = self else { return self.files().field(name) };
         let values: Vec<_> = tables.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
         let has_texts = !values.is_empty() || tables.rows.is_some();
-        if has_texts && values.iter().all(Option::is_none) && !self.rows().is_some_and(|rows| rows.has_field(name)) {
+        if has_texts
+            && values.iter().all(Option::is_none)
+            && !self.rows().is_some_and(|rows| rows.has_field(name))
+        {
             return Err(no_field(name));
         }
         Ok(values)

@@ -74,12 +74,20 @@ pub(crate) struct TextsOfTerm {
 /// The rows in groups, and those of them that the selection may name.
 type Rows<'a> = Option<(&'a RowList, &'a [Text<Position>])>;
 
-pub(crate) fn texts_and_rows_of(selection: &Selection, all: &[Text<Position>], rows: Rows<'_>) -> Result<Vec<TextsOfTerm>, Error> {
+pub(crate) fn texts_and_rows_of(
+    selection: &Selection,
+    all: &[Text<Position>],
+    rows: Rows<'_>,
+) -> Result<Vec<TextsOfTerm>, Error> {
     let terms = selection.terms(&|name| called(name, all, rows).next().is_some());
     terms.iter().map(|term| texts_of(term, all, rows)).collect()
 }
 
-fn called<'a>(name: &str, all: &'a [Text<Position>], rows: Rows<'a>) -> impl Iterator<Item = &'a Text<Position>> {
+fn called<'a>(
+    name: &str,
+    all: &'a [Text<Position>],
+    rows: Rows<'a>,
+) -> impl Iterator<Item = &'a Text<Position>> {
     all.iter().chain(rows.into_iter().flat_map(|(_, named)| named)).filter(move |text| is_called(text, name))
 }
 

@@ -1,7 +1,7 @@
 //! The catalogue's records. The order of their fields and variants is part of the snapshot format.
 
-use crate::{Origin, StoredTable};
 use crate::texts::digest;
+use crate::{Origin, StoredTable};
 use base::ids::{DocumentId, Hash, NodeId};
 use base::time::Time;
 use serde::{Deserialize, Serialize};

@@ -38,7 +38,10 @@ pub struct TableVersion {
 pub enum Home {
     /// By the digest of its absolute path, if that is known.
     File(Option<Hash>),
-    Project { reading: Reading, part: String },
+    Project {
+        reading: Reading,
+        part: String,
+    },
 }
 
 impl Catalogue {

@@ -18,6 +18,7 @@ const FINGERPRINT_DIGITS: usize = 12;
 
 /// The upload that a [commit](crate::state_machine::Command::Commit) ends.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "a command has it in a box")]
 pub enum Uploaded {
     New(NewText),
     /// The stored `text` has the same blocks, so the upload's own id is never used.
@@ -82,7 +83,13 @@ impl TableListing {
                 edits: catalogue.edits_of(id).map(|(row, edit)| (*row, edit.clone())).collect(),
             });
         }
-        TableListing { tables, trashed, last_edit: catalogue.last_edit(), now, trash_period: catalogue.trash_period() }
+        TableListing {
+            tables,
+            trashed,
+            last_edit: catalogue.last_edit(),
+            now,
+            trash_period: catalogue.trash_period(),
+        }
     }
 
     pub fn encode(&self) -> bytes::Bytes {

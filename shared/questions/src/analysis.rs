@@ -99,7 +99,8 @@ impl<Q: Question> Analysed<Q> {
         common: &Common,
     ) -> Result<Answered<Q::Answer>, C::Error> {
         let mut options = options.clone();
-        let view = View::new(corpus, &self.analysis, common, self.question.takes_rows(), &mut options.hidden)?;
+        let view =
+            View::new(corpus, &self.analysis, common, self.question.takes_rows(), &mut options.hidden)?;
         let answer = self.question.ask(&view, &options)?;
 
         let patterns = self.question.patterns(&view.syntax);

@@ -214,7 +214,10 @@ fn find_lines<C: Corpus>(
     request: &ConcordanceRequest,
 ) -> Result<(Concordance, Vec<Text>), C::Error> {
     let search = |request: &ConcordanceRequest| {
-        Ok::<_, Error>(Search { queries: vec![corpus.syntax().portable(phrase)?], aim: Aim::Lines(request.clone()) })
+        Ok::<_, Error>(Search {
+            queries: vec![corpus.syntax().portable(phrase)?],
+            aim: Aim::Lines(request.clone()),
+        })
     };
 
     let mut own = request.clone();
@@ -304,15 +307,22 @@ fn sample_lines<C: Corpus>(
         }
         corpus.budget().reserve(bytes)
     };
-    let scanned = corpus.scan(scan, |_| Mutex::default(), &add, |text| Ok(text.into_inner()))?;
+    let scanned = corpus.scan(scan, |_| Mutex::default(), add, |text| Ok(text.into_inner()))?;
     let (texts, candidates): (Vec<Text>, Vec<Candidates>) = scanned.into_iter().unzip();
 
     let items = Items { texts, rows: corpus.rows() };
-    let mut candidates: BTreeMap<usize, Mutex<Candidates>> =
-        candidates.into_iter().enumerate().map(|(text, it)| (items.index_of_text(text), Mutex::new(it))).collect();
+    let mut candidates: BTreeMap<usize, Mutex<Candidates>> = candidates
+        .into_iter()
+        .enumerate()
+        .map(|(text, it)| (items.index_of_text(text), Mutex::new(it)))
+        .collect();
 
     // Only the rows that are drawn need lines, and their numbers of hits tell which those are.
-    let tally = Task::Tally { patterns: vec![(corpus.syntax().portable(phrase)?, 0)], words: Vec::new(), needs_sizes: false };
+    let tally = Task::Tally {
+        patterns: vec![(corpus.syntax().portable(phrase)?, 0)],
+        words: Vec::new(),
+        needs_sizes: false,
+    };
     for (index, hits) in row_groups::run(corpus, &tally, None)?.hits.into_values().flatten() {
         candidates.entry(index as usize).or_default().get_mut().hits = hits.into();
     }
@@ -336,7 +346,11 @@ fn sample_lines<C: Corpus>(
 }
 
 /// Puts the rows with `drawn` hits into a class, and resets their candidates for a search.
-fn drawn_rows(items: &Items<'_>, candidates: &mut BTreeMap<usize, Mutex<Candidates>>, drawn: &BTreeSet<u64>) -> Vec<u32> {
+fn drawn_rows(
+    items: &Items<'_>,
+    candidates: &mut BTreeMap<usize, Mutex<Candidates>>,
+    drawn: &BTreeSet<u64>,
+) -> Vec<u32> {
     let mut classes = vec![row_groups::NONE; items.len()];
     let mut first = 0;
     for (index, text) in candidates {

@@ -153,7 +153,8 @@ impl Question for Dispersion {
         };
         let figures = Figures::of(corpus, &phrase, texts)?;
         let field = by.as_deref().map(|field| Field::read(corpus, field)).transpose()?;
-        let groups = field.map(|field| field.indexes().into_iter().map(|group| figures.group(group)).collect());
+        let groups =
+            field.map(|field| field.indexes().into_iter().map(|group| figures.group(group)).collect());
         let all = Distribution::over(figures.parts.iter().copied());
         let texts = figures.views(options.view_only, &|warning| corpus.warn(warning));
         let measures = [Dp, DpNorm, JuillandD];
@@ -261,7 +262,10 @@ impl<'a> Figures<'a> {
                 (Item::Text(text), _) => (self.bytes[text], None),
                 (Item::Row(slot), rows) => {
                     let list = &rows.expect("only a list of rows has slots").list;
-                    (list.length(slot).into(), Some((list, list.table_of(slot))).filter(|_| !self.items.are_listed()))
+                    (
+                        list.length(slot).into(),
+                        Some((list, list.table_of(slot))).filter(|_| !self.items.are_listed()),
+                    )
                 }
             };
             let mut at = views.len();
@@ -271,7 +275,11 @@ impl<'a> Figures<'a> {
                     of_tables.insert(table, at);
                     views.push(empty(list.table_text(table)));
                 }
-                None => views.push(empty(Text { id: self.items.id(index), name: self.items.name(index), ..Text::default() })),
+                None => views.push(empty(Text {
+                    id: self.items.id(index),
+                    name: self.items.name(index),
+                    ..Text::default()
+                })),
             }
 
             let view = &mut views[at];

@@ -185,13 +185,19 @@ impl Distinctive {
         let mut of_rows = of_rows.into_iter();
         for (class, (_, indexes)) in (0..).zip(&groups) {
             let texts = ranges::texts_among(&items, indexes, &tables);
-            let own: Vec<Table> = texts.iter().map(|(_, table)| (*table).clone()).chain(of_rows.next()).collect();
-            let best = self.keywords_of(&Table::merge(mode, &own), &all, total, &options.hidden, corpus.budget())?;
+            let own: Vec<Table> =
+                texts.iter().map(|(_, table)| (*table).clone()).chain(of_rows.next()).collect();
+            let best =
+                self.keywords_of(&Table::merge(mode, &own), &all, total, &options.hidden, corpus.budget())?;
             held += best.len() * ROW_BYTES;
             check_memory(corpus, held)?;
 
             let ranges = ranges::of(&best, &texts, indexes.len(), corpus.budget())?;
-            found.extend(best.into_iter().zip(ranges).map(|(keyword, range)| Ranged { class, keyword, range }));
+            found.extend(best.into_iter().zip(ranges).map(|(keyword, range)| Ranged {
+                class,
+                keyword,
+                range,
+            }));
         }
         ranges::add_rows(corpus, &classes, &mut found)?;
 
@@ -206,7 +212,10 @@ impl Distinctive {
                 g2: comparison.measure(Keyness::G2).unwrap_or_default(),
                 log_ratio: comparison.measure(Keyness::LogRatio).unwrap_or_default(),
                 texts: Some(range.texts),
-                due_to: range.due_to.filter(|_| !self.exclusive && indexes.len() > 1).map(|index| items.name(index)),
+                due_to: range
+                    .due_to
+                    .filter(|_| !self.exclusive && indexes.len() > 1)
+                    .map(|index| items.name(index)),
             }
         };
         let keywords: Vec<RangedKeyword> = found.into_iter().map(view).collect();

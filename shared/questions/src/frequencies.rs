@@ -163,7 +163,9 @@ impl Question for Frequencies {
         let mut rows = Vec::new();
         for (term, word) in words.iter().enumerate() {
             let hits = tally.sums(term, &classes, columns.len());
-            let rate = |(hits, column): (&u64, &FrequencyColumn)| (column.total > 0).then(|| per_million(*hits, column.total));
+            let rate = |(hits, column): (&u64, &FrequencyColumn)| {
+                (column.total > 0).then(|| per_million(*hits, column.total))
+            };
             let per_million = hits.iter().zip(&columns).map(rate).collect();
             rows.push(FrequencyRow { word: syntax.row(word).0.into(), hits, per_million });
         }
@@ -327,7 +329,8 @@ impl Matcher {
             tally.words[index as usize] = words.into();
         }
         for (term, rows) in findings.hits {
-            tally.hits[term as usize].extend(rows.into_iter().map(|(index, hits)| (index as usize, hits.into())));
+            tally.hits[term as usize]
+                .extend(rows.into_iter().map(|(index, hits)| (index as usize, hits.into())));
         }
         Ok(tally)
     }

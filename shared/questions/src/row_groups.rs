@@ -5,6 +5,7 @@
 
 mod copies;
 mod counting;
+mod finding;
 mod list;
 mod order;
 mod running;
@@ -127,7 +128,10 @@ impl Rows {
         let mut bytes = 0;
         for group in 0..self.list.groups() {
             let lengths = self.list.columns(group).lengths.iter().zip(self.indexes_of(group));
-            bytes += lengths.filter(|(_, index)| **index != NONE).map(|(length, _)| u64::from(*length)).sum::<u64>();
+            bytes += lengths
+                .filter(|(_, index)| **index != NONE)
+                .map(|(length, _)| u64::from(*length))
+                .sum::<u64>();
         }
         bytes
     }

@@ -79,7 +79,8 @@ impl Selection {
         let mut names = vec![self.as_str().to_owned()];
         for first in (0..pieces.len()).filter(|first| !is_id(&pieces[*first])) {
             for end in first + 1..=pieces.len().min(first + COMMAS_MAX + 1) {
-                names.push(pieces[first..end].iter().map(|piece| piece.trim()).collect::<Vec<_>>().join(", "));
+                names
+                    .push(pieces[first..end].iter().map(|piece| piece.trim()).collect::<Vec<_>>().join(", "));
             }
         }
         names

@@ -157,13 +157,10 @@ impl Layout {
         let is_kept =
             |at: &usize| all.words[*at] > 0 && fields.iter().flatten().all(|field| field.places(*at));
         let named = |field: &Field| -> Vec<Named> {
-            let groups = field
-                .indexes()
-                .into_iter()
-                .filter_map(|(name, mut texts)| {
-                    texts.retain(is_kept);
-                    Some((name?, texts))
-                });
+            let groups = field.indexes().into_iter().filter_map(|(name, mut texts)| {
+                texts.retain(is_kept);
+                Some((name?, texts))
+            });
             groups.filter(|(_, texts): &Named| field.has_periods() || !texts.is_empty()).collect()
         };
         let each_text =
@@ -211,7 +208,11 @@ impl Trend {
         [self.by.as_deref(), self.group.as_deref()]
     }
 
-    pub(crate) fn search<'a, C: Corpus>(&self, corpus: &'a C, needs_sizes: bool) -> Result<Tally<'a>, C::Error> {
+    pub(crate) fn search<'a, C: Corpus>(
+        &self,
+        corpus: &'a C,
+        needs_sizes: bool,
+    ) -> Result<Tally<'a>, C::Error> {
         for field in self.fields() {
             check_field(corpus, field)?;
         }
@@ -266,10 +267,7 @@ impl Trend {
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
-                hits: cells
-                    .values()
-                    .map(|texts| texts.iter().map(|at| hits[*at]).sum())
-                    .collect(),
+                hits: cells.values().map(|texts| texts.iter().map(|at| hits[*at]).sum()).collect(),
                 headline: headline::sentence(&findings[index..]),
             });
         }

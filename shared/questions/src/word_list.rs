@@ -177,12 +177,15 @@ impl Question for WordList {
         take: impl FnOnce(FrequencyList, &mut dyn Iterator<Item = FrequencyList>) -> T,
     ) -> Result<T, C::Error> {
         let selection = self.selection(corpus.mode(), options, None);
-        let (table, kept) = if corpus.rows().is_some() { (vocabulary(corpus)?, None) } else { Kept::count(corpus)? };
+        let (table, kept) =
+            if corpus.rows().is_some() { (vocabulary(corpus)?, None) } else { Kept::count(corpus)? };
 
         let mut spread = Spread::default();
         if kept.is_some() || corpus.rows().is_some() {
             let words = table.totals().total;
-            all::for_each_shown(&table, &selection, &mut |word, hits| spread.push(word, Part { words, hits }));
+            all::for_each_shown(&table, &selection, &mut |word, hits| {
+                spread.push(word, Part { words, hits })
+            });
         }
         match kept {
             Some(kept) => kept.add_to(&mut spread)?,

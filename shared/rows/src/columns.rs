@@ -282,8 +282,12 @@ impl Retired {
 
     fn read(reader: &mut Reader<'_>) -> Result<Retired, Malformed> {
         Ok(match reader.number()? {
-            0 => Retired::Replaced(DocumentId::from_bytes(reader.bytes()?.try_into().map_err(|_| Malformed)?)),
-            kind @ (1 | 2) => Retired::Trashed { since: Time::from_micros(reader.number()?), has_successor: kind == 2 },
+            0 => {
+                Retired::Replaced(DocumentId::from_bytes(reader.bytes()?.try_into().map_err(|_| Malformed)?))
+            }
+            kind @ (1 | 2) => {
+                Retired::Trashed { since: Time::from_micros(reader.number()?), has_successor: kind == 2 }
+            }
             3 => Retired::Deleted,
             _ => return Err(Malformed),
         })

@@ -72,8 +72,11 @@ fn typed_of(table: &Table, row: Row) -> crate::Values {
 
 impl Pairing {
     pub fn new(old: &Table) -> Pairing {
-        let mut rows: Vec<Row> = old.rows().filter(|row| old.retirement(*row) != Some(Retired::Deleted)).collect();
-        rows.sort_by_cached_key(|row| (digest_of(old, *row), old.retirement(*row).is_some(), old.number(*row)));
+        let mut rows: Vec<Row> =
+            old.rows().filter(|row| old.retirement(*row) != Some(Retired::Deleted)).collect();
+        rows.sort_by_cached_key(|row| {
+            (digest_of(old, *row), old.retirement(*row).is_some(), old.number(*row))
+        });
         let known = |row: &Row| Known { digest: digest_of(old, *row), id: old.id_of(*row), seen: 0 };
         Pairing { known: rows.iter().map(known).collect(), lines: Vec::new() }
     }
@@ -81,7 +84,9 @@ impl Pairing {
     /// Takes the file's next group, and returns those of its rows that have to be stored.
     pub fn take(&mut self, group: NewGroup) -> Result<Option<NewGroup>, Malformed> {
         let mut new = Vec::new();
-        for (position, (digest, number)) in (0..).zip(group.columns.digests.iter().zip(&group.columns.numbers)) {
+        for (position, (digest, number)) in
+            (0..).zip(group.columns.digests.iter().zip(&group.columns.numbers))
+        {
             let known = self.claim(*digest);
             self.lines.push((*number, known));
             if known.is_none() {
@@ -118,7 +123,12 @@ impl Pairing {
     }
 
     /// Builds the next version. `table` is the old one as it is now, and `new` are the rows that [`Pairing::take`] has returned.
-    pub fn finish(&self, mut table: Table, new: Vec<(GroupRecord, Arc<Columns>)>, leaving: Leaving) -> Paired {
+    pub fn finish(
+        &self,
+        mut table: Table,
+        new: Vec<(GroupRecord, Arc<Columns>)>,
+        leaving: Leaving,
+    ) -> Paired {
         let counted: Vec<Row> = table.rows().filter(|row| table.retirement(*row).is_none()).collect();
         let old_groups = table.groups.len() as u32;
         for (record, columns) in new {
@@ -129,10 +139,14 @@ impl Pairing {
         let mut appended = table.rows().filter(|row| row.group >= old_groups);
         let mut numbers: Vec<Vec<Option<u32>>> = Vec::new();
         let mut rows = Vec::with_capacity(self.lines.len());
-        numbers.extend(table.groups.iter().take(old_groups as usize).map(|group| vec![None; group.columns.len()]));
+        numbers.extend(
+            table.groups.iter().take(old_groups as usize).map(|group| vec![None; group.columns.len()]),
+        );
         for (number, known) in &self.lines {
             let row = known.map_or_else(|| appended.next(), |id| table.find(id));
-            let Some(row) = row.filter(|row| table.retirement(*row) != Some(Retired::Deleted)) else { continue };
+            let Some(row) = row.filter(|row| table.retirement(*row) != Some(Retired::Deleted)) else {
+                continue;
+            };
             if known.is_some() {
                 numbers[row.group as usize][row.position as usize] = Some(*number);
             }
@@ -162,7 +176,12 @@ impl Pairing {
 
     /// If one of several equal rows has come or gone, nothing says which. Their typed fields are then cleared, unless they all have the
     /// same. The values are kept under another name, so that a person can decide.
-    fn withdraw_doubtful_fields(&self, table: &mut Table, number: &dyn Fn(Row) -> Option<u32>, tally: &mut Tally) {
+    fn withdraw_doubtful_fields(
+        &self,
+        table: &mut Table,
+        number: &dyn Fn(Row) -> Option<u32>,
+        tally: &mut Tally,
+    ) {
         let recurs = |equal: &&[Known]| equal.len() > 1 || equal[0].seen > 1;
         for equal in self.known.chunk_by(|one, next| one.digest == next.digest).filter(recurs) {
             let rows = equal.iter().filter_map(|known| table.find(known.id));
@@ -186,7 +205,8 @@ impl Pairing {
             for (row, own) in rows.iter().zip(&typed).filter(|(row, _)| number(**row).is_some()) {
                 for (name, value) in own.iter().filter(|(name, _)| !name.ends_with(DOUBTFUL)) {
                     // A row that has come has no typed fields.
-                    let differs = seen > rows.len() || typed.iter().any(|other| other.get(name) != Some(value));
+                    let differs =
+                        seen > rows.len() || typed.iter().any(|other| other.get(name) != Some(value));
                     if !value.is_empty() && differs {
                         table.set_typed(*row, name, "");
                         table.set_typed(*row, &format!("{name}{DOUBTFUL}"), value);
@@ -200,13 +220,16 @@ impl Pairing {
     /// Lets the rows of `new` replace those of another table. Equal ones stay in both, and count once as copies. Returns the typed fields
     /// that the new rows inherit.
     pub fn supersede(old: &mut Table, new: &Table, tally: &mut Tally) -> Vec<(Row, String, String)> {
-        let current = |table: &Table| table.rows().filter(|row| table.retirement(*row).is_none()).collect::<Vec<_>>();
+        let current =
+            |table: &Table| table.rows().filter(|row| table.retirement(*row).is_none()).collect::<Vec<_>>();
         let counted = current(old);
-        let mut matching = Matching::of((old, counted.clone()), (new, current(new)), counted.len(), &|row| new.number(row));
+        let mut matching =
+            Matching::of((old, counted.clone()), (new, current(new)), counted.len(), &|row| new.number(row));
 
         let inherited = matching.inheritance(old, new, tally);
         matching.pairs.retain(|pair| {
-            digest_of(old, pair.old) != digest_of(new, pair.new) || old.name_of(pair.old) != new.name_of(pair.new)
+            digest_of(old, pair.old) != digest_of(new, pair.new)
+                || old.name_of(pair.old) != new.name_of(pair.new)
         });
         let successors = matching.successors(new);
         matching.retire(old, successors, Leaving::AsVersions, tally);
@@ -245,13 +268,15 @@ impl Matching {
     ) -> Matching {
         let mut matching = Matching { pairs: Vec::new(), gone, arrivals, is_convincing: true };
         let headers = |table: &Table, rows: &[Row]| -> BTreeSet<String> {
-            let groups = rows.chunk_by(|one, next| one.group == next.group).map(|rows| table.columns(rows[0]));
+            let groups =
+                rows.chunk_by(|one, next| one.group == next.group).map(|rows| table.columns(rows[0]));
             groups.flat_map(|columns| &columns.cells).map(|(header, _)| header.clone()).collect()
         };
         let shared = &headers(old, &matching.gone) & &headers(new, &matching.arrivals);
         let whole_row = |table: &Table, row: Row| {
             let cells = table.columns(row).cells.iter().filter(|(header, _)| shared.contains(header));
-            let values = cells.filter_map(|(header, column)| Some(hash_of((header, column.get(row.position as usize)?))));
+            let values = cells
+                .filter_map(|(header, column)| Some(hash_of((header, column.get(row.position as usize)?))));
             Some(hash_of((digest_of(table, row).text, values.fold(0, u64::wrapping_add))))
         };
         let name = |table: &Table, row: Row| table.own_name(row).map(hash_of);
@@ -263,8 +288,10 @@ impl Matching {
 
         // A number alone proves nothing, since every table has a row 2.
         if matching.gone.len() < counted || counted == 1 {
-            let number = |table: &Table, row: Row| table.own_name(row).is_none().then(|| table.number(row).into());
-            let arrival = |table: &Table, row: Row| table.own_name(row).is_none().then(|| new_number(row).into());
+            let number =
+                |table: &Table, row: Row| table.own_name(row).is_none().then(|| table.number(row).into());
+            let arrival =
+                |table: &Table, row: Row| table.own_name(row).is_none().then(|| new_number(row).into());
             matching.pair_by([old, new], [&number, &arrival], false);
         }
         matching.is_convincing = 2 * matching.gone.len() <= counted;
@@ -290,7 +317,11 @@ impl Matching {
             let from = new.partition_point(|(key, _)| *key < equal[0].0);
             let others = &new[from..new.partition_point(|(key, _)| *key <= equal[0].0)];
             let is_certain = identifies && equal.len() == others.len();
-            self.pairs.extend(equal.iter().zip(others).map(|(old, new)| Pair { old: old.1, new: new.1, is_certain }));
+            self.pairs.extend(equal.iter().zip(others).map(|(old, new)| Pair {
+                old: old.1,
+                new: new.1,
+                is_certain,
+            }));
         }
 
         let taken = |side: fn(&Pair) -> Row| {
@@ -310,7 +341,9 @@ impl Matching {
         for pair in self.pairs.iter().filter(|pair| !old.columns(pair.old).typed.is_empty()) {
             for (name, value) in typed_of(old, pair.old) {
                 let is_given = new.columns(pair.new).has_cells(&name)
-                    || new.fields.keys().any(|given| is_same_name(given, &name) && old.fields.get(given) != new.fields.get(given));
+                    || new.fields.keys().any(|given| {
+                        is_same_name(given, &name) && old.fields.get(given) != new.fields.get(given)
+                    });
                 if is_given {
                     continue;
                 }

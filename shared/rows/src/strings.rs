@@ -54,7 +54,10 @@ impl Strings {
         let mut ends = Vec::with_capacity(lengths.len());
         let mut end = 0usize;
         for length in lengths {
-            end = end.checked_add(length as usize).filter(|end| text.is_char_boundary(*end)).ok_or(Malformed)?;
+            end = end
+                .checked_add(length as usize)
+                .filter(|end| text.is_char_boundary(*end))
+                .ok_or(Malformed)?;
             ends.push(end);
         }
         Ok(Strings { text: text.to_owned(), ends })

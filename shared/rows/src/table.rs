@@ -236,7 +236,8 @@ impl Table {
                 continue;
             }
 
-            let numbers = wanted.iter().enumerate().map(|(at, wanted)| wanted.unwrap_or(stored.number(at))).collect();
+            let numbers =
+                wanted.iter().enumerate().map(|(at, wanted)| wanted.unwrap_or(stored.number(at))).collect();
             stored.columns_mut().numbers = numbers;
             stored.record.shift = 0;
         }

@@ -36,7 +36,8 @@ impl<'a> Texts<'a> {
         }
         starts.push(start);
 
-        let is_valid = start == reader.0.len() && hyphenated.iter().all(|row| (*row as usize) < offsets.len());
+        let is_valid =
+            start == reader.0.len() && hyphenated.iter().all(|row| (*row as usize) < offsets.len());
         if is_valid { Ok(Texts { offsets, hyphenated, starts, body: reader.0 }) } else { Err(Malformed) }
     }
 

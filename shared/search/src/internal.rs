@@ -30,7 +30,11 @@ pub fn last_key<'a>(lines: &'a Concordance, request: &ConcordanceRequest) -> Opt
 }
 
 /// Gives the texts other indexes, and keeps the lines of the requested page.
-pub fn renumbered(lines: Concordance, index: &dyn Fn(usize) -> usize, request: &ConcordanceRequest) -> Concordance {
+pub fn renumbered(
+    lines: Concordance,
+    index: &dyn Fn(usize) -> usize,
+    request: &ConcordanceRequest,
+) -> Concordance {
     let mut page = Concordance { hits: lines.hits, ..Concordance::default() };
     for (key, line) in lines.lines {
         let key = SortKey { text: index(key.text), ..key };

@@ -40,7 +40,8 @@ impl Archive {
         let tables = catalogue.tables.clone();
         let kept = (0..tables.stored.len()).filter(|table| tables.stored[*table].text.expires_at.is_none());
         let slots = kept.flat_map(|table| tables.rows.slots_of_table(table));
-        let slots: Vec<usize> = slots.filter(|slot| tables.rows.standings()[*slot] == Standing::Current).collect();
+        let slots: Vec<usize> =
+            slots.filter(|slot| tables.rows.standings()[*slot] == Standing::Current).collect();
         if texts.len() + slots.len() > TEXTS_MAX {
             let message = format!("an archive has at most {TEXTS_MAX} texts");
             return Err(request_error(ErrorCode::TooLarge, message, "use `wordraft backup`"));
@@ -103,7 +104,8 @@ impl Archive {
             blocks.try_for_each(|block| out.write_all(&block.map_err(io::Error::other)?))
         };
         // An entry cannot be taken back once it has begun.
-        let is_missing = |read: ServiceResult<Bytes>| read.is_err_and(|error| error.code == ErrorCode::NotFound);
+        let is_missing =
+            |read: ServiceResult<Bytes>| read.is_err_and(|error| error.code == ErrorCode::NotFound);
         let is_lost = |text: &Document| match tables.rows.find(text.id) {
             Some(slot) => is_missing(read_row(slot)),
             None => text.blocks.iter().any(|block| is_missing(read_block(*block))),

@@ -48,7 +48,12 @@ impl Catalogue {
             return self;
         }
         let Catalogue { version, texts, fields, tables } = &*self;
-        Arc::new(Catalogue { version: *version, texts: texts.clone(), fields: fields.clone(), tables: tables.for_viewers() })
+        Arc::new(Catalogue {
+            version: *version,
+            texts: texts.clone(),
+            fields: fields.clone(),
+            tables: tables.for_viewers(),
+        })
     }
 
     pub fn choose(&self, which: &str, stored: Stored) -> ServiceResult<Chosen> {
@@ -71,7 +76,15 @@ impl Catalogue {
 
     pub fn selected(&self, Chosen { texts, rows, unreadable, warnings }: Chosen, mode: Mode) -> Selected {
         let (fields, tables) = (self.fields.clone(), self.tables.clone());
-        Selected { documents: texts, fields, tables, rows, unreadable, warnings, ..Selected::of(Vec::new(), mode) }
+        Selected {
+            documents: texts,
+            fields,
+            tables,
+            rows,
+            unreadable,
+            warnings,
+            ..Selected::of(Vec::new(), mode)
+        }
     }
 
     /// Finds a list of lemmas or frequencies by its id or name.
@@ -138,14 +151,19 @@ impl Selected {
     /// The groups that have selected rows.
     pub fn groups(&self) -> impl Iterator<Item = usize> {
         let list = &self.tables.rows;
-        (0..list.groups()).filter(|group| self.rows.get(list.slots_of(*group)).is_some_and(|rows| rows.contains(&true)))
+        (0..list.groups())
+            .filter(|group| self.rows.get(list.slots_of(*group)).is_some_and(|rows| rows.contains(&true)))
     }
 
     /// Fails if a table that may be meant cannot be read.
     pub fn check_tables(&self) -> ServiceResult<()> {
         let Some(table) = self.unreadable.first() else { return Ok(()) };
         let message = format!("parts of the table {} are on no connected member", table.name);
-        Err(request_error(ErrorCode::NotFound, message, "start the members that have them, or select other texts by name"))
+        Err(request_error(
+            ErrorCode::NotFound,
+            message,
+            "start the members that have them, or select other texts by name",
+        ))
     }
 
     /// What a cursor of their word list names in place of a job.

@@ -70,7 +70,10 @@ impl Chosen {
                 let counts = source.table.rows().map(|row| source.table.retirement(row).is_none());
                 counts.eq(chosen.iter().copied()) && !tables.stored[number].has_revived_rows
             } else {
-                tables.rows.standings()[slots].iter().map(|standing| *standing != Standing::Gone).eq(chosen.iter().copied())
+                tables.rows.standings()[slots]
+                    .iter()
+                    .map(|standing| *standing != Standing::Gone)
+                    .eq(chosen.iter().copied())
             };
             if is_whole && chosen.contains(&true) {
                 chosen.fill(false);
@@ -81,7 +84,12 @@ impl Chosen {
     }
 }
 
-pub fn choose_within(catalogue: &Catalogue, which: &str, stored: Stored, checkpoint: Checkpoint<'_>) -> ServiceResult<Chosen> {
+pub fn choose_within(
+    catalogue: &Catalogue,
+    which: &str,
+    stored: Stored,
+    checkpoint: Checkpoint<'_>,
+) -> ServiceResult<Chosen> {
     let Catalogue { texts: all, tables, .. } = catalogue;
     let which = which.trim();
     if which.is_empty() && stored == Stored::AsChosen {
@@ -110,7 +118,8 @@ pub fn choose_within(catalogue: &Catalogue, which: &str, stored: Stored, checkpo
         }
     }
     texts.sort_by_cached_key(|text| (name_key(&text.name), text.id));
-    let unreadable = tables.unreadable.iter().filter(|table| choice.unreadable.contains(&table.id)).cloned().collect();
+    let unreadable =
+        tables.unreadable.iter().filter(|table| choice.unreadable.contains(&table.id)).cloned().collect();
     Ok(Chosen { texts: texts.into_iter().cloned().collect(), rows: choice.rows, unreadable, warnings })
 }
 
@@ -172,10 +181,14 @@ pub fn rows_that_copy(texts: &[&Document], catalogue: &Catalogue) -> Vec<Slot> {
     if tables.rows.is_empty() {
         return Vec::new();
     }
-    let is_row = |text: &&Document| catalogue.fields.get(&text.id).is_some_and(|fields| is_of_table(&text.name, fields));
-    let single_rows: Vec<&Document> = texts.iter().copied().filter(is_row).filter(|text| text.blocks.len() == 1).collect();
+    let is_row = |text: &&Document| {
+        catalogue.fields.get(&text.id).is_some_and(|fields| is_of_table(&text.name, fields))
+    };
+    let single_rows: Vec<&Document> =
+        texts.iter().copied().filter(is_row).filter(|text| text.blocks.len() == 1).collect();
     let names = Names::of(single_rows.iter().copied());
-    let mut slots = tables.rows.with_ends(&single_rows.iter().map(|text| last_part(&text.name)).collect::<Vec<_>>());
+    let mut slots =
+        tables.rows.with_ends(&single_rows.iter().map(|text| last_part(&text.name)).collect::<Vec<_>>());
 
     slots.retain(|slot| {
         let view = catalogue.row_view(*slot);
@@ -208,18 +221,26 @@ fn named_rows(tables: &Tables, which: &str) -> Vec<Document> {
     if tables.rows.is_empty() {
         return Vec::new();
     }
-    let ends: Vec<String> = possible_names(&which.into()).iter().map(|name| normalised(last_part(name))).collect();
+    let ends: Vec<String> =
+        possible_names(&which.into()).iter().map(|name| normalised(last_part(name))).collect();
     let ends: Vec<&str> = ends.iter().map(String::as_str).collect();
     tables.rows.with_ends(&ends).into_iter().map(|slot| tables.document(slot)).collect()
 }
 
 impl Choice {
-    fn of(catalogue: &Catalogue, which: &str, stored: Stored, checkpoint: Checkpoint<'_>) -> ServiceResult<Choice> {
+    fn of(
+        catalogue: &Catalogue,
+        which: &str,
+        stored: Stored,
+        checkpoint: Checkpoint<'_>,
+    ) -> ServiceResult<Choice> {
         let Catalogue { texts: all, tables, .. } = catalogue;
         let rows = named_rows(tables, which);
         let names = Names::of(all.iter().chain(&rows));
         let table_names = Names::of(tables.stored.iter().map(|table| &table.text).chain(&tables.unreadable));
-        let is_text = |name: &str| names.is_known(name) || table_names.is_known(name) || name.parse::<DocumentId>().is_ok();
+        let is_text = |name: &str| {
+            names.is_known(name) || table_names.is_known(name) || name.parse::<DocumentId>().is_ok()
+        };
 
         let mut choice = Choice { rows: vec![false; tables.rows.len()], ..Choice::default() };
         for term in Selection::from(which).terms(&is_text) {
@@ -245,7 +266,8 @@ impl Choice {
 
             let mut rows = all_rows(tables);
             if term.is_all() {
-                named = all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
+                named =
+                    all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
             } else {
                 let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
                 named = matching(catalogue, &conditions, &mut rows, checkpoint)?;
@@ -301,7 +323,8 @@ fn matching<'a>(
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
     let tables = &catalogue.tables;
-    let labels: Vec<TextFields> = tables.stored.iter().map(|table| [(TABLE.to_owned(), table.label().to_owned())].into()).collect();
+    let labels: Vec<TextFields> =
+        tables.stored.iter().map(|table| [(TABLE.to_owned(), table.label().to_owned())].into()).collect();
     let of_texts: Vec<&TextFields> = catalogue.fields.values().chain(&labels).collect();
     let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
     let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
@@ -311,9 +334,14 @@ fn matching<'a>(
         // A field that no text has is probably misspelt.
         let name = all.field_of(condition);
         if !all.has(name) {
-            return Err(no_field(&catalogue.fields, &catalogue.tables, &format!("no text has the field \"{name}\"")));
+            return Err(no_field(
+                &catalogue.fields,
+                &catalogue.tables,
+                &format!("no text has the field \"{name}\""),
+            ));
         }
-        let mut own: Vec<_> = matching.iter().map(|text| catalogue.fields.get(&text.id).unwrap_or(&nothing)).collect();
+        let mut own: Vec<_> =
+            matching.iter().map(|text| catalogue.fields.get(&text.id).unwrap_or(&nothing)).collect();
 
         // Rows that are stored in groups have their table's label without a column for it.
         let is_of_tables = name == TABLE;
@@ -321,7 +349,8 @@ fn matching<'a>(
             own.extend(&labels);
         }
         let tested = if is_of_tables { &mut [] } else { &mut *rows };
-        let mut met = all.test(condition, &own, tested).map_err(|error| CorpusError::from(error).0)?.into_iter();
+        let mut met =
+            all.test(condition, &own, tested).map_err(|error| CorpusError::from(error).0)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
         for (table, _) in met.enumerate().filter(|(_, is_met)| !is_met) {
             rows[tables.rows.slots_of_table(table)].fill(false);
@@ -337,7 +366,9 @@ fn keep_permanent(texts: &mut Vec<&Document>, rows: &mut [bool], tables: &Tables
     let (kept, temporary): (Vec<usize>, Vec<usize>) =
         (0..tables.stored.len()).partition(|table| is_kept(&&tables.stored[*table].text));
 
-    if texts.iter().any(is_kept) || kept.into_iter().any(|table| rows[tables.rows.slots_of_table(table)].contains(&true)) {
+    if texts.iter().any(is_kept)
+        || kept.into_iter().any(|table| rows[tables.rows.slots_of_table(table)].contains(&true))
+    {
         texts.retain(is_kept);
         temporary.into_iter().for_each(|table| rows[tables.rows.slots_of_table(table)].fill(false));
     }
@@ -345,7 +376,11 @@ fn keep_permanent(texts: &mut Vec<&Document>, rows: &mut [bool], tables: &Tables
 
 /// An error whose hint lists the existing fields.
 pub fn no_field(fields: &AllFields, tables: &Tables, message: &str) -> RequestError {
-    let names = fields.values().flat_map(BTreeMap::keys).chain(tables.rows.field_names()).filter(|name| is_own_field(name));
+    let names = fields
+        .values()
+        .flat_map(BTreeMap::keys)
+        .chain(tables.rows.field_names())
+        .filter(|name| is_own_field(name));
     let known: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     let hint = match known.is_empty() {
         true => "no text has any: `wordraft documents describe` and PATCH documents set them".to_owned(),
@@ -382,7 +417,8 @@ mod tests {
         which: &str,
         stored: Stored,
     ) -> ServiceResult<Vec<Document>> {
-        let catalogue = Catalogue { texts: all.to_vec(), fields: fields.clone().into(), ..Catalogue::default() };
+        let catalogue =
+            Catalogue { texts: all.to_vec(), fields: fields.clone().into(), ..Catalogue::default() };
         Ok(catalogue.choose(which, stored)?.texts)
     }
 

@@ -24,7 +24,11 @@ pub trait Cluster: Clone {
 }
 
 pub(crate) fn unexpected_reply() -> RequestError {
-    request_error(ErrorCode::Internal, "the node sent an unexpected reply", "this is a bug in wordraft: please report it")
+    request_error(
+        ErrorCode::Internal,
+        "the node sent an unexpected reply",
+        "this is a bug in wordraft: please report it",
+    )
 }
 
 /// Reads some blocks, and passes each to `take` in order.

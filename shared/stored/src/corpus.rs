@@ -254,7 +254,10 @@ where
     fn field(&self, name: &str) -> Result<Vec<Option<String>>> {
         let values: Vec<_> = self.texts.iter().map(|text| value_of(&text.fields, name).cloned()).collect();
         let has_texts = !values.is_empty() || self.rows.is_some();
-        if has_texts && values.iter().all(Option::is_none) && !self.rows.as_ref().is_some_and(|rows| rows.has_field(name)) {
+        if has_texts
+            && values.iter().all(Option::is_none)
+            && !self.rows.as_ref().is_some_and(|rows| rows.has_field(name))
+        {
             let message = format!("none of these texts has the field \"{name}\"");
             return Err(no_field(&self.selected.fields, &self.selected.tables, &message).into());
         }
@@ -266,7 +269,14 @@ where
     }
 
     fn bytes(&self) -> Option<u64> {
-        Some(self.selected.documents.iter().map(|text| text.bytes).chain(self.rows.as_ref().map(Rows::bytes)).sum())
+        Some(
+            self.selected
+                .documents
+                .iter()
+                .map(|text| text.bytes)
+                .chain(self.rows.as_ref().map(Rows::bytes))
+                .sum(),
+        )
     }
 
     fn finished_count(&self) -> Result<Option<F::Count>> {
@@ -283,13 +293,15 @@ where
 
     fn read_groups(&self, groups: &[usize], read: GroupReader<'_>) -> Result<()> {
         let tables = &self.selected.tables;
-        let blocks = self.source.read(groups.iter().flat_map(|group| tables.text_blocks(*group)).copied().collect());
+        let blocks =
+            self.source.read(groups.iter().flat_map(|group| tables.text_blocks(*group)).copied().collect());
         let reading = Mutex::new((groups.iter(), blocks));
         let has_failed = AtomicBool::new(false);
         let next = || -> ServiceResult<Option<(usize, Bytes)>> {
             let (groups, blocks) = &mut *reading.lock();
             let Some(group) = groups.next().filter(|_| !has_failed.load(Relaxed)) else { return Ok(None) };
-            let pieces = blocks.by_ref().take(tables.text_blocks(*group).len()).collect::<ServiceResult<_>>()?;
+            let pieces =
+                blocks.by_ref().take(tables.text_blocks(*group).len()).collect::<ServiceResult<_>>()?;
             Ok(Some((*group, joined(pieces))))
         };
 

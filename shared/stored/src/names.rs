@@ -24,7 +24,9 @@ fn composed(name: &str) -> Cow<'_, str> {
 impl<'a> Names<'a> {
     pub fn of(texts: impl IntoIterator<Item = &'a Document>) -> Names<'a> {
         let mut names: BTreeMap<Cow<str>, Vec<&Document>> = BTreeMap::new();
-        texts.into_iter().for_each(|text| names.entry(composed(last_part(&text.name))).or_default().push(text));
+        texts
+            .into_iter()
+            .for_each(|text| names.entry(composed(last_part(&text.name))).or_default().push(text));
         Names(names)
     }
 

@@ -79,7 +79,9 @@ pub fn sides(
     }
     let (mut named, mut rows): (BTreeSet<DocumentId>, Vec<bool>) = match &a.counted {
         Counted::Job(job) => (job.documents.iter().copied().collect(), rows_of_job(catalogue, job)),
-        Counted::Texts(texts) => (texts.iter().map(|text| text.id).collect(), vec![false; catalogue.tables.rows.len()]),
+        Counted::Texts(texts) => {
+            (texts.iter().map(|text| text.id).collect(), vec![false; catalogue.tables.rows.len()])
+        }
         Counted::Rows(texts) => (texts.documents.iter().map(|text| text.id).collect(), texts.rows.clone()),
     };
     named.extend(catalogue.sources().copies_of(&named).into_keys());
@@ -118,7 +120,11 @@ fn first_name(catalogue: &Catalogue, chosen: &Chosen) -> Option<String> {
 fn counted(catalogue: &Catalogue, chosen: Chosen) -> ServiceResult<Counted> {
     let selected = catalogue.selected(chosen, Mode::default());
     selected.check_tables()?;
-    Ok(if selected.has_rows() { Counted::Rows(Box::new(selected)) } else { Counted::Texts(selected.documents) })
+    Ok(if selected.has_rows() {
+        Counted::Rows(Box::new(selected))
+    } else {
+        Counted::Texts(selected.documents)
+    })
 }
 
 impl Selected {
@@ -145,7 +151,10 @@ fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: 
     if let Some(job) = id.and_then(|id| jobs.iter().find(|job| job.id == id)) {
         result_of(job)?;
         let first = job.documents.first().and_then(|id| catalogue.any_text(*id));
-        let name = and_more(first.as_ref().map_or("a text that was deleted", |text| &text.name), job.documents.len());
+        let name = and_more(
+            first.as_ref().map_or("a text that was deleted", |text| &text.name),
+            job.documents.len(),
+        );
         return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
     }
     let texts = choose_within(catalogue, named, Stored::Once, checkpoint)?;

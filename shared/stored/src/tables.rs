@@ -82,7 +82,11 @@ impl Tables {
     pub fn check_readable(&self, table: DocumentId) -> ServiceResult<()> {
         let Some(table) = self.unreadable.iter().find(|text| text.id == table) else { return Ok(()) };
         let message = format!("parts of the table {} are on no connected member", table.name);
-        Err(request_error(ErrorCode::NotReady, message, "start the members that have them, or delete the table"))
+        Err(request_error(
+            ErrorCode::NotReady,
+            message,
+            "start the members that have them, or delete the table",
+        ))
     }
 
     /// See [`RowList::without_text_columns`].
@@ -136,7 +140,11 @@ impl Tables {
         let mut latest = None;
         let mut next = Some(slot);
         for _ in 0..self.rows.len() {
-            let Some(slot) = next.filter(|slot| self.rows.standings()[*slot as usize] == Standing::EarlierVersion) else { break };
+            let Some(slot) =
+                next.filter(|slot| self.rows.standings()[*slot as usize] == Standing::EarlierVersion)
+            else {
+                break;
+            };
             let (table, row) = self.rows.row(slot);
             let Some(Retired::Replaced(successor)) = table.retirement(row) else { break };
             latest = Some(successor);

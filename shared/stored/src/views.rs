@@ -85,17 +85,31 @@ impl Catalogue {
         let mut chosen = self.choose(which, stored)?;
         let is_paged = extent.offset.is_some() || extent.limit.is_some();
 
-        let mut tables: Vec<DocumentView> = chosen.unreadable.iter().map(|text| DocumentView { rows: Some(0), ..document(text) }).collect();
+        let mut tables: Vec<DocumentView> =
+            chosen.unreadable.iter().map(|text| DocumentView { rows: Some(0), ..document(text) }).collect();
         if extent.tables || !is_paged && chosen.len() > limits::DOCUMENTS_MAX {
-            tables.extend(chosen.take_whole_tables(&self.tables, stored).into_iter().map(|table| self.table_view(table)));
+            tables.extend(
+                chosen
+                    .take_whole_tables(&self.tables, stored)
+                    .into_iter()
+                    .map(|table| self.table_view(table)),
+            );
         }
 
         let total = tables.len() + chosen.len();
         let first = extent.offset.unwrap_or(0).min(total);
         let length = extent.limit.unwrap_or(usize::MAX).min(total - first);
         if length > limits::DOCUMENTS_MAX + tables.len() {
-            let message = format!("these are {} texts, and a list has at most {}", thousands(total as u64), thousands(limits::DOCUMENTS_MAX as u64));
-            return Err(request_error(ErrorCode::TooLarge, message, "select fewer or whole tables, or list them with offset and limit"));
+            let message = format!(
+                "these are {} texts, and a list has at most {}",
+                thousands(total as u64),
+                thousands(limits::DOCUMENTS_MAX as u64)
+            );
+            return Err(request_error(
+                ErrorCode::TooLarge,
+                message,
+                "select fewer or whole tables, or list them with offset and limit",
+            ));
         }
 
         let replaced = self.sources().replaced();
@@ -103,7 +117,10 @@ impl Catalogue {
             Item::Row(slot) => self.row_view(slot),
             Item::Text(text) => {
                 let text = &chosen.texts[text];
-                DocumentView { replaced_by: replaced.get(&text.id).copied(), ..described(text, self.fields.get(&text.id)) }
+                DocumentView {
+                    replaced_by: replaced.get(&text.id).copied(),
+                    ..described(text, self.fields.get(&text.id))
+                }
             }
         };
         let skipped = first.saturating_sub(tables.len());
@@ -111,7 +128,9 @@ impl Catalogue {
         let rest = length - documents.len();
         match self.tables.in_order(&chosen.rows, &chosen.texts) {
             Some(rows) => documents.extend(rows.items().skip(skipped).take(rest).map(view)),
-            None => documents.extend((0..chosen.texts.len()).skip(skipped).take(rest).map(Item::Text).map(view)),
+            None => {
+                documents.extend((0..chosen.texts.len()).skip(skipped).take(rest).map(Item::Text).map(view))
+            }
         }
         Ok(DocumentList { documents, total: is_paged.then_some(total as u64), warnings: chosen.warnings })
     }

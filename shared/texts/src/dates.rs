@@ -228,8 +228,8 @@ impl DateTally {
         }
 
         // Words for a missing date, such as `unknown`, may be the majority.
-        self.values +=
-            times * usize::from(value.bytes().any(|byte| byte.is_ascii_digit()) || value.len() > "unknown".len());
+        self.values += times
+            * usize::from(value.bytes().any(|byte| byte.is_ascii_digit()) || value.len() > "unknown".len());
         let Some(written) = written else { return };
         self.versions += times * usize::from(written.is_version());
         let dates: [_; 3] = std::array::from_fn(|order| written.interval(DateOrder::ALL[order].1));

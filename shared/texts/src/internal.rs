@@ -31,19 +31,32 @@ pub fn read_grouped(
 }
 
 /// The same with events. Each group is an [`Event::Rows`].
-pub fn grouped_events(extraction: &Extraction, name: &str, source: Source, receive: &mut dyn FnMut(Event) -> bool) {
+pub fn grouped_events(
+    extraction: &Extraction,
+    name: &str,
+    source: Source,
+    receive: &mut dyn FnMut(Event) -> bool,
+) {
     with_events(receive, |texts, take| read_grouped(extraction, name, source, texts, take));
 }
 
 /// The same for a stream that is borrowed.
-pub fn grouped_stream_events(extraction: &Extraction, name: &str, file: &mut dyn io::Read, receive: &mut dyn FnMut(Event) -> bool) {
+pub fn grouped_stream_events(
+    extraction: &Extraction,
+    name: &str,
+    file: &mut dyn io::Read,
+    receive: &mut dyn FnMut(Event) -> bool,
+) {
     with_events(receive, |texts, take| {
         let request = Request { take_group: Some(take), ..extraction.request() };
         crate::extract(&request, texts, |reader| reader.input(name, file))
     });
 }
 
-fn with_events(receive: &mut dyn FnMut(Event) -> bool, read: impl FnOnce(&mut dyn TextSink, TakeGroup<'_>) -> Result<(), Refusal>) {
+fn with_events(
+    receive: &mut dyn FnMut(Event) -> bool,
+    read: impl FnOnce(&mut dyn TextSink, TakeGroup<'_>) -> Result<(), Refusal>,
+) {
     let receive = RefCell::new(receive);
     let take = |group| match receive.borrow_mut()(Event::Rows(Box::new(group))) {
         true => Ok(()),

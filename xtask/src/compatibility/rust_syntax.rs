@@ -33,7 +33,10 @@ pub fn definition(documentation: &Value, id: &Value) -> Option<Definition> {
 fn foreign(path: &str) -> Option<String> {
     let parts: Vec<&str> = path.split("::").collect();
     // A message of the protocol may carry such a type, which stays free to change.
-    if crate::packages::INTERNAL_CRATE.strip_prefix("wordraft-") == parts.first().copied() {
+    if crate::packages::INTERNAL_CRATES
+        .iter()
+        .any(|name| name.strip_prefix("wordraft-") == parts.first().copied())
+    {
         return None;
     }
 

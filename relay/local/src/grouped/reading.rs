@@ -42,7 +42,9 @@ impl Files {
 pub fn read(files: &Files) -> Result<Read, Error> {
     let extraction = files.extraction().unwrap_or_default();
     let inputs = &files.inputs;
-    let per_input = for_each_input(inputs, files.threads, |number, size, _| entries(files, &extraction, &inputs[number], size))?;
+    let per_input = for_each_input(inputs, files.threads, |number, size, _| {
+        entries(files, &extraction, &inputs[number], size)
+    })?;
 
     let mut read = Read::default();
     let mut all_refused = Vec::new();
@@ -57,7 +59,9 @@ pub fn read(files: &Files) -> Result<Read, Error> {
             }
 
             // Rows of the same name stay in the order of their files.
-            let id = DocumentId::from_bytes(std::array::from_fn(|at| *(read.tables.len() as u32).to_be_bytes().get(at).unwrap_or(&0)));
+            let id = DocumentId::from_bytes(std::array::from_fn(|at| {
+                *(read.tables.len() as u32).to_be_bytes().get(at).unwrap_or(&0)
+            }));
             let mut table = Table { fields, ..Table::new(id, name) };
             for RowGroup { rows, .. } in groups {
                 // A cell says more about its row than the name of a folder does.
@@ -65,7 +69,12 @@ pub fn read(files: &Files) -> Result<Read, Error> {
                 table.push(GroupRecord::default(), rows.columns.into());
                 read.groups.push(rows.texts.into());
             }
-            read.tables.push(SourceTable { table, text_columns: Vec::new(), added_at: Time::ZERO, path: Some(path) });
+            read.tables.push(SourceTable {
+                table,
+                text_columns: Vec::new(),
+                added_at: Time::ZERO,
+                path: Some(path),
+            });
         }
         all_refused.extend(refused);
     }
@@ -73,7 +82,12 @@ pub fn read(files: &Files) -> Result<Read, Error> {
     Ok(read)
 }
 
-fn entries(files: &Files, extraction: &Extraction, input: &Input, size: Option<u64>) -> Result<(Vec<Entry>, Vec<Refused>), Error> {
+fn entries(
+    files: &Files,
+    extraction: &Extraction,
+    input: &Input,
+    size: Option<u64>,
+) -> Result<(Vec<Entry>, Vec<Refused>), Error> {
     let mut entries = Vec::new();
     let mut refused = Vec::new();
     let mut open = Entry::default();
@@ -99,7 +113,9 @@ fn entries(files: &Files, extraction: &Extraction, input: &Input, size: Option<u
                 entries.push(std::mem::take(&mut open));
             }
             Event::Read(ReadEvent::Refused { name, why }) => refused.push(Refused::new(&name, &why)),
-            Event::Read(ReadEvent::Failed(Refusal::Io(error))) => outcome = Err(Error::input(input.name(), &error)),
+            Event::Read(ReadEvent::Failed(Refusal::Io(error))) => {
+                outcome = Err(Error::input(input.name(), &error))
+            }
             Event::Read(ReadEvent::Failed(why)) => refused.push(Refused::new(input.name(), &why)),
             _ => {}
         }

@@ -2,9 +2,8 @@
 
 use crate::service::{StoredFile, StoredText};
 use api::{
-    AddedDocument, AddedFile, DeletedView, Figures, JobView, KeyChange, KeyEventView, KeyRow,
-    MissingChunks, ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted,
-    WorkerView,
+    AddedDocument, AddedFile, DeletedView, Figures, JobView, KeyChange, KeyEventView, KeyRow, MissingChunks,
+    ProgressView, RefusedFile, RoundState, Stage, StateView, Ttl, ValueView, WhyDeleted, WorkerView,
 };
 use base::limits;
 use node::api::{IncompleteView, KeyView};
@@ -34,7 +33,8 @@ pub fn added_file(file: &StoredFile, catalogue: &Catalogue) -> Option<AddedFile>
         unchanged: *is_unchanged,
     };
     let mut documents: Vec<AddedDocument> = file.texts.iter().map(added).collect();
-    let are_listed = file.tables.iter().map(|(_, table)| table.rows.len()).sum::<usize>() <= limits::DOCUMENTS_MAX;
+    let are_listed =
+        file.tables.iter().map(|(_, table)| table.rows.len()).sum::<usize>() <= limits::DOCUMENTS_MAX;
     for (position, table) in file.tables.iter().rev() {
         documents.splice(position..position, added_rows(table, catalogue, are_listed));
     }

@@ -123,7 +123,9 @@ impl<Q: Question> Asking<Q> {
     fn select(&self, cluster: &Blocking) -> ApiResult<Selected> {
         let Ask { common, cursor, .. } = &self.ask;
         let select = |which: &str, mode| cluster.select(which, mode, self.access.may_read());
-        let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? else { return Ok(select(self.which(), common.mode)?) };
+        let Some(job) = cursor.as_deref().map_or(Ok(None), Q::job)? else {
+            return Ok(select(self.which(), common.mode)?);
+        };
 
         let unknown = match cluster.wait(cluster.node.select_counted(job))? {
             Err(error) if error.code == ErrorCode::NotFound => error,
@@ -227,7 +229,8 @@ impl<Q: Question> Asking<Q> {
         cluster.load_lemmas(&mut self.ask)?;
 
         let left_out = texts.warnings.clone();
-        let mut answer = StoredCorpus::new(cluster, texts).with_key(self.key).answer(|corpus| self.ask.answer(corpus))?;
+        let mut answer =
+            StoredCorpus::new(cluster, texts).with_key(self.key).answer(|corpus| self.ask.answer(corpus))?;
         answer.warn(left_out);
         answer.fingerprint = self.fingerprint.take();
         Ok(answer)

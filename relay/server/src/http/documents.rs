@@ -403,7 +403,11 @@ pub async fn rename(
 
 fn missing_chunks(cluster: &ClusterView, document: DocumentId) -> Option<MissingChunks> {
     // A row has the state of its table.
-    cluster.incomplete.iter().find(|text| rows::rows_of(text.document).contains(&document)).map(view::missing_chunks)
+    cluster
+        .incomplete
+        .iter()
+        .find(|text| rows::rows_of(text.document).contains(&document))
+        .map(view::missing_chunks)
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]

@@ -69,7 +69,11 @@ impl File {
             encoding: self.encoding.as_ref().and_then(|name| Encoding::for_label(name.as_bytes())),
             column: self.column.clone().map(|(name, by_row)| TextColumn { name, by_row }),
         };
-        Task { extraction: Extraction::new(options, self.sheet.clone()), preview: self.preview, in_groups: self.in_groups }
+        Task {
+            extraction: Extraction::new(options, self.sheet.clone()),
+            preview: self.preview,
+            in_groups: self.in_groups,
+        }
     }
 }
 

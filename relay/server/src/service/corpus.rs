@@ -112,7 +112,8 @@ impl Blocking {
         let job = self.wait(OptionFuture::from(which.trim().parse().ok().map(|id| self.node.job(id))))?;
         let catalogue = self.wait(self.node.catalogue_for(may_read))??;
         let mode = self.wait(self.node.mode_in_use(mode))??;
-        let selected = catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())?;
+        let selected =
+            catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())?;
         selected.check_tables().map(|()| selected)
     }
 }
@@ -179,8 +180,10 @@ impl Source for Blocking {
     fn surveys_rows(&self) -> bool {
         let Ok(Ok(cluster)) = self.wait(self.node.cluster()) else { return false };
         let servers = || cluster.members.iter().filter(|member| member.online && member.kind == Kind::Server);
-        let own = servers().find(|member| member.node == cluster.node).and_then(|member| member.machine.as_ref());
-        servers().any(|member| member.node != cluster.node && (own.is_none() || member.machine.as_ref() != own))
+        let own =
+            servers().find(|member| member.node == cluster.node).and_then(|member| member.machine.as_ref());
+        servers()
+            .any(|member| member.node != cluster.node && (own.is_none() || member.machine.as_ref() != own))
     }
 
     fn survey_rows(&self, tables: &Tables, order: &Order, take: Take<'_>) -> Result<bool> {

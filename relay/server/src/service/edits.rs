@@ -39,19 +39,25 @@ impl NodeHandle {
         &self,
         after: Option<(base::time::Time, DocumentId)>,
     ) -> ServiceResult<TrashPage> {
-        let mut page = unpack!(self.read_catalogue(Query::Trash { after }).await?, Answer::Trash(page) => page)?;
+        let mut page =
+            unpack!(self.read_catalogue(Query::Trash { after }).await?, Answer::Trash(page) => page)?;
         let catalogue = self.catalogue().await?;
         long_work::run(|| tables::trashed_rows(&catalogue.tables, after, &mut page));
         Ok(page)
     }
 
     /// See [`tables::change_trash`].
-    pub(crate) async fn change_trashed_rows(&self, ids: &mut Vec<DocumentId>, restores: bool) -> ServiceResult<Vec<DocumentId>> {
+    pub(crate) async fn change_trashed_rows(
+        &self,
+        ids: &mut Vec<DocumentId>,
+        restores: bool,
+    ) -> ServiceResult<Vec<DocumentId>> {
         if ids.is_empty() {
             return Ok(Vec::new());
         }
         let catalogue = self.catalogue().await?;
-        long_work::run_async(tables::change_trash(self, &self.columns(), &catalogue.tables, ids, restores)).await
+        long_work::run_async(tables::change_trash(self, &self.columns(), &catalogue.tables, ids, restores))
+            .await
     }
 
     /// Lets texts replace their namesakes, or restores earlier versions.
@@ -67,12 +73,14 @@ impl NodeHandle {
                 .text(*id)
                 .is_some_and(|text| is_of_table(&text.name, listed.fields.get(id).unwrap_or(&no_fields)))
         };
-        let (chosen, in_tables): (BTreeSet<_>, BTreeSet<_>) = chosen.into_iter().partition(|id| listed.text(*id).is_some());
+        let (chosen, in_tables): (BTreeSet<_>, BTreeSet<_>) =
+            chosen.into_iter().partition(|id| listed.text(*id).is_some());
         let (rows, texts): (Vec<DocumentId>, Vec<DocumentId>) = chosen.into_iter().partition(is_row);
 
         let mut versions = OtherVersions::default();
         if !in_tables.is_empty() {
-            versions = long_work::run_async(tables::make_current(self, &self.columns(), &in_tables, rights)).await?;
+            versions =
+                long_work::run_async(tables::make_current(self, &self.columns(), &in_tables, rights)).await?;
         }
         if !rows.is_empty() {
             versions.append(self.replace_rows(&rows.into_iter().collect(), rights).await?);

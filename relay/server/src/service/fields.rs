@@ -96,7 +96,12 @@ const EDITED_ROWS_MAX: usize = 200;
 /// The node cannot check this for a row, since it does not know its cells.
 fn check_room(mut known: TextFields, changes: &TextFields) -> ServiceResult<()> {
     known.retain(|name, _| value_of(changes, name).is_none());
-    known.extend(changes.iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| (name.clone(), value.clone())));
+    known.extend(
+        changes
+            .iter()
+            .filter(|(_, value)| !value.is_empty())
+            .map(|(name, value)| (name.clone(), value.clone())),
+    );
     if known.len() > FIELDS_MAX {
         return check_fields(&known).map_err(|message| refusal(ErrorCode::BadRequest, message));
     }
@@ -172,12 +177,23 @@ mod tests {
     use super::*;
     use stored::samples::{document, files};
 
+    fn resolve_among(
+        texts: &[Document],
+        fields: &AllFields,
+        changes: Vec<(String, TextFields)>,
+    ) -> ServiceResult<AllFields> {
+        resolve(
+            &Catalogue { texts: texts.to_vec(), fields: fields.clone().into(), ..Catalogue::default() },
+            changes,
+        )
+    }
+
     #[test]
     fn texts_are_described_by_name_or_id_and_none_if_one_is_unknown() {
         let texts = [document(1, "novel", "a"), document(2, "novel", "b"), document(3, "essay", "c")];
         let field =
             |name: &str, key: &str| (name.to_owned(), TextFields::from([(key.to_owned(), "x".to_owned())]));
-        let resolved = resolve(
+        let resolved = resolve_among(
             &texts,
             &AllFields::new(),
             vec![field("novel", "a"), field(&texts[1].id.to_string(), "b")],
@@ -185,14 +201,14 @@ mod tests {
         .unwrap();
         let fields: Vec<usize> = resolved.values().map(TextFields::len).collect();
         assert_eq!(fields, [1, 2]);
-        let unknown = resolve(
+        let unknown = resolve_among(
             &texts,
             &AllFields::new(),
             vec![field("novel", "a"), field("play", "b"), field("poem", "b")],
         );
         assert_eq!(unknown.unwrap_err().message, "2 texts were not found: \"play\", \"poem\"");
         assert_eq!(
-            resolve(&texts, &AllFields::new(), vec![field("novel", "a=b")]).unwrap_err().code,
+            resolve_among(&texts, &AllFields::new(), vec![field("novel", "a=b")]).unwrap_err().code,
             ErrorCode::BadRequest
         );
     }
@@ -205,7 +221,7 @@ mod tests {
                 let fields = TextFields::from([("group".to_owned(), (*group).to_owned())]);
                 ((*name).to_owned(), fields)
             };
-            let described = resolve(&texts, &AllFields::new(), rows.iter().map(row).collect())?;
+            let described = resolve_among(&texts, &AllFields::new(), rows.iter().map(row).collect())?;
             let group = |(id, fields): (DocumentId, TextFields)| (id.as_bytes()[0], fields["group"].clone());
             ServiceResult::Ok(described.into_iter().map(group).collect::<Vec<_>>())
         };

@@ -232,7 +232,8 @@ impl NodeHandle {
     ) -> Result<Preview, E> {
         let _reader = self.take_reader()?;
         let (pieces, source) = mpsc::channel(PIECES_WAITING);
-        let mut events = intake::extract(name, source, Task { extraction, preview: Some(rows), in_groups: false });
+        let mut events =
+            intake::extract(name, source, Task { extraction, preview: Some(rows), in_groups: false });
         tokio::select! {
             event = events.recv() => match event {
                 Some(Event::Preview(preview)) => Ok(preview),
@@ -286,7 +287,9 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                 Event::Begin { name } => self.take::<E>(document_name(name)).await?,
                 Event::Refused { name, why } => self.taken.refused.push((name, why)),
                 Event::Failed(why) => return Err(why.into()),
-                Event::Text(_) | Event::End(_) | Event::Preview(_) | Event::Rows(_) => return Err(unexpected_reply().into()),
+                Event::Text(_) | Event::End(_) | Event::Preview(_) | Event::Rows(_) => {
+                    return Err(unexpected_reply().into());
+                }
             }
         }
         Ok(self.drain().await?)
@@ -348,24 +351,38 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
                     return Ok(());
                 }
                 Some(Event::Failed(why)) => return Err(why.into()),
-                Some(Event::Begin { .. } | Event::Preview(_) | Event::Rows(_)) | None => return Err(unexpected_reply().into()),
+                Some(Event::Begin { .. } | Event::Preview(_) | Event::Rows(_)) | None => {
+                    return Err(unexpected_reply().into());
+                }
             }
         }
+        self.stream(part, number, begun).await
+    }
+
+    /// Stores the text that has `begun` while the rest of it is being read.
+    async fn stream<E: From<RequestError> + From<Unreadable>>(
+        &mut self,
+        part: Part,
+        number: usize,
+        begun: Vec<Bytes>,
+    ) -> Result<(), E> {
         self.drain().await?;
         let (about, events, peeked) = (OnceLock::new(), &mut self.events, &mut self.peeked);
         let rest = futures_util::stream::poll_fn(|context| {
-            peeked.take().map_or_else(|| events.poll_recv(context), |event| Poll::Ready(Some(event))).map(|next| match next {
-                Some(Event::Text(piece)) => Some(Ok(piece)),
-                Some(Event::End(of)) => {
-                    let _only_one = about.set(of);
-                    None
-                }
-                Some(Event::Refused { name, why }) => Some(Err(End::Refused(name, why))),
-                Some(Event::Failed(why)) => Some(Err(End::Failed(why))),
-                Some(Event::Begin { .. } | Event::Preview(_) | Event::Rows(_)) | None => {
-                    Some(Err(End::Request(unexpected_reply())))
-                }
-            })
+            peeked.take().map_or_else(|| events.poll_recv(context), |event| Poll::Ready(Some(event))).map(
+                |next| match next {
+                    Some(Event::Text(piece)) => Some(Ok(piece)),
+                    Some(Event::End(of)) => {
+                        let _only_one = about.set(of);
+                        None
+                    }
+                    Some(Event::Refused { name, why }) => Some(Err(End::Refused(name, why))),
+                    Some(Event::Failed(why)) => Some(Err(End::Failed(why))),
+                    Some(Event::Begin { .. } | Event::Preview(_) | Event::Rows(_)) | None => {
+                        Some(Err(End::Request(unexpected_reply())))
+                    }
+                },
+            )
         });
         let text = futures_util::stream::iter(begun.into_iter().map(Ok)).chain(rest);
         let (file, has_column) = (self.file, self.tables.is_some());
@@ -390,7 +407,12 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         Ok(())
     }
 
-    async fn take_table<E: From<RequestError> + From<Unreadable>>(&mut self, part: Part, number: usize, first: Rows) -> Result<(), E> {
+    async fn take_table<E: From<RequestError> + From<Unreadable>>(
+        &mut self,
+        part: Part,
+        number: usize,
+        first: Rows,
+    ) -> Result<(), E> {
         self.drain().await?;
         let Some(groups) = &mut self.groups else { return Err(unexpected_reply().into()) };
         let table = groups.table(self.file, &part, (self.id)(number), &first);

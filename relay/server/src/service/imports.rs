@@ -30,7 +30,10 @@ impl Groups {
             Target::File { source } => Replacing::SameFile(in_file(*source)),
             Target::Project(reading) => {
                 let namesakes = "\n".repeat(part.namesakes);
-                Replacing::Project { reading: reading.clone(), part: format!("{}{namesakes}", reading.part_of(&part.name)) }
+                Replacing::Project {
+                    reading: reading.clone(),
+                    part: format!("{}{namesakes}", reading.part_of(&part.name)),
+                }
             }
         };
 
@@ -53,26 +56,40 @@ impl Groups {
 
 impl NodeHandle {
     /// `None` unless a file is read by rows, and those can be stored in groups.
-    pub(super) async fn groups_for(&self, file: &NewFile, extraction: &Extraction) -> ServiceResult<Option<Groups>> {
-        let Some(column) = extraction.options.column.as_ref().filter(|column| column.by_row) else { return Ok(None) };
+    pub(super) async fn groups_for(
+        &self,
+        file: &NewFile,
+        extraction: &Extraction,
+    ) -> ServiceResult<Option<Groups>> {
+        let Some(column) = extraction.options.column.as_ref().filter(|column| column.by_row) else {
+            return Ok(None);
+        };
         let names = TableNames::new(&file.name, extraction.sheet.as_deref(), &column.name);
 
         // A new cluster has reached its level once it has answered this.
         let catalogue = self.catalogue().await?;
-        if self.cluster().await?.level < Level::CATALOGUE || has_single_rows(&catalogue, &file.name, names.first()) {
+        if self.cluster().await?.level < Level::CATALOGUE
+            || has_single_rows(&catalogue, &file.name, names.first())
+        {
             return Ok(None);
         }
         Ok(Some(Groups(names)))
     }
 
     /// Stores the table that begins with the `first` rows.
-    pub(super) async fn import(&self, table: NewTable, first: Rows, events: &mut mpsc::Receiver<Event>) -> Result<Imported, End> {
+    pub(super) async fn import(
+        &self,
+        table: NewTable,
+        first: Rows,
+        events: &mut mpsc::Receiver<Event>,
+    ) -> Result<Imported, End> {
         let mut import = Import::begin(self.clone(), self.columns(), table).await?;
         let mut next = Some(Event::Rows(first));
         loop {
             match next {
                 Some(Event::Rows(Rows { texts, columns, text_columns })) => {
-                    let group = NewGroup::decode(texts.into(), &columns).map_err(|error| defect(error.to_string()))?;
+                    let group = NewGroup::decode(texts.into(), &columns)
+                        .map_err(|error| defect(error.to_string()))?;
                     import.take(group, text_columns).await?;
                 }
                 Some(Event::Text(_)) => {}

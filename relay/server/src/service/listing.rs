@@ -73,7 +73,11 @@ impl CatalogueCache {
     }
 
     pub fn selection(&self, key: JobId) -> Option<(String, Mode)> {
-        self.selections.lock().iter().find(|(known, ..)| *known == key).map(|(_, which, mode)| (which.clone(), *mode))
+        self.selections
+            .lock()
+            .iter()
+            .find(|(known, ..)| *known == key)
+            .map(|(_, which, mode)| (which.clone(), *mode))
     }
 }
 

@@ -30,7 +30,6 @@ pub use corpus::{Blocking, StoredCount};
 pub use files::{NewFile, StoredFile, StoredText};
 pub use keys::{CacheChange, KeyChanges, KeyConflict, KeyPage, KeyPut};
 pub(crate) use listing::CatalogueCache;
-pub(crate) use tables::keep_tables_tidy;
 pub use local::{stop_list, stop_lists};
 pub use placing::{Placing, Target};
 pub use questions::fields::value_of;
@@ -41,13 +40,14 @@ pub use questions::{
 };
 pub use report::report;
 pub(crate) use rounds::HandIn;
-pub(crate) use sides::Pair;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};
+pub(crate) use sides::Pair;
 pub use stored::chosen::Stored;
 pub use stored::names::some_of;
 pub(crate) use stored::request_error;
 pub use stored::{CorpusError, Selected, ServiceResult, StoredCorpus, deleted_result, result_of};
 pub use table::StoredTable;
+pub(crate) use tables::keep_tables_tidy;
 
 use node::api::{ErrorCode, RequestError};
 

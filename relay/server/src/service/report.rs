@@ -58,14 +58,19 @@ async fn documents(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Doc
 async fn documents_and_rows(node: &NodeHandle, job: &Job) -> ServiceResult<Vec<Option<Document>>> {
     let catalogue = node.catalogue().await?;
     let tables = &catalogue.tables;
-    let mut documents: Vec<Option<Document>> = job.documents.iter().map(|id| catalogue.any_text(*id)).collect();
+    let mut documents: Vec<Option<Document>> =
+        job.documents.iter().map(|id| catalogue.any_text(*id)).collect();
     let rows = job.documents.iter().enumerate().filter(|_| job.reports_lengths());
-    let mut rows: Vec<(Slot, usize)> = rows.filter_map(|(at, id)| Some((tables.rows.find(*id)?, at))).collect();
+    let mut rows: Vec<(Slot, usize)> =
+        rows.filter_map(|(at, id)| Some((tables.rows.find(*id)?, at))).collect();
     rows.sort_unstable();
 
-    let groups: Vec<_> = rows.chunk_by(|one, next| tables.rows.group_of(one.0) == tables.rows.group_of(next.0)).collect();
+    let groups: Vec<_> =
+        rows.chunk_by(|one, next| tables.rows.group_of(one.0) == tables.rows.group_of(next.0)).collect();
     for rows in groups {
-        let Some(encoded) = if_found(tables.read_group(node, tables.rows.group_of(rows[0].0)).await)? else { continue };
+        let Some(encoded) = if_found(tables.read_group(node, tables.rows.group_of(rows[0].0)).await)? else {
+            continue;
+        };
         let Ok(texts) = Texts::decode(&encoded) else { continue };
         for (slot, at) in rows {
             let mut chunker = Chunker::new();

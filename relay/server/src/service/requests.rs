@@ -56,7 +56,9 @@ impl NodeHandle {
     /// A text, a table or a row. The block of a row cannot be read.
     pub(crate) async fn any_text(&self, id: DocumentId) -> ServiceResult<Document> {
         match self.document(id).await {
-            Err(error) if error.code == ErrorCode::NotFound => self.catalogue().await?.any_text(id).ok_or(error),
+            Err(error) if error.code == ErrorCode::NotFound => {
+                self.catalogue().await?.any_text(id).ok_or(error)
+            }
             found => found,
         }
     }
@@ -99,7 +101,10 @@ impl NodeHandle {
             deleted => return deleted,
         };
         let mut jobs = self.jobs().await?;
-        jobs.retain(|job| job.state == JobState::Running && job.documents.iter().any(|id| rows::rows_of(document).contains(id)));
+        jobs.retain(|job| {
+            job.state == JobState::Running
+                && job.documents.iter().any(|id| rows::rows_of(document).contains(id))
+        });
         if !jobs.iter().all(Job::is_common) {
             return Err(conflict);
         }

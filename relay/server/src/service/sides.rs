@@ -24,7 +24,13 @@ pub(crate) enum Pair {
 impl NodeHandle {
     /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
     /// made now, if the client `may_count`.
-    pub(crate) async fn pair(&self, [a, b]: [&str; 2], mode: Mode, may_read: bool, may_count: bool) -> ServiceResult<Pair> {
+    pub(crate) async fn pair(
+        &self,
+        [a, b]: [&str; 2],
+        mode: Mode,
+        may_read: bool,
+        may_count: bool,
+    ) -> ServiceResult<Pair> {
         let [a, b] = [a, b].map(str::to_owned);
         let select = move |cluster: Blocking| {
             let (catalogue, jobs) =
@@ -76,9 +82,9 @@ impl NodeHandle {
         let texts = match counted {
             Counted::Job(job) => return Ok(job),
             Counted::Texts(texts) => texts,
-            Counted::Rows(texts) => {
-                texts.for_job().ok_or_else(|| refusal("these rows are too many for one count", "select fewer, or whole tables"))?
-            }
+            Counted::Rows(texts) => texts.for_job().ok_or_else(|| {
+                refusal("these rows are too many for one count", "select fewer, or whole tables")
+            })?,
         };
         let documents: Vec<DocumentId> = texts.iter().map(|text| text.id).collect();
         let set = documents.iter().copied().collect();

@@ -73,7 +73,12 @@ pub(super) fn survey(
 }
 
 /// The same for row groups, which an order names in one wave.
-pub(super) fn survey_rows(cluster: &Blocking, tables: &Tables, order: &Order, take: Take<'_>) -> ServiceResult<bool> {
+pub(super) fn survey_rows(
+    cluster: &Blocking,
+    tables: &Tables,
+    order: &Order,
+    take: Take<'_>,
+) -> ServiceResult<bool> {
     let mut runs = Vec::new();
     for group in &order.texts {
         let (table, number) = tables.rows.place_of(*group);
@@ -83,7 +88,11 @@ pub(super) fn survey_rows(cluster: &Blocking, tables: &Tables, order: &Order, ta
         if chunks.len() > 1 {
             return Ok(false);
         }
-        runs.push(TextRun::new(*group as u32, stored.listed.stored.manifest, chunks.start as u32..chunks.end as u32));
+        runs.push(TextRun::new(
+            *group as u32,
+            stored.listed.stored.manifest,
+            chunks.start as u32..chunks.end as u32,
+        ));
     }
     if order.probe.len() > limits::CALL_BYTES_MAX / 2 {
         return Ok(false);
@@ -91,7 +100,9 @@ pub(super) fn survey_rows(cluster: &Blocking, tables: &Tables, order: &Order, ta
 
     cluster.reserve(order.findings_bytes as usize * runs.len())?;
     let survey = Survey::new(order.mode, order.probe.clone().into(), false, ROWS_TASK_BYTES);
-    let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&runs)))?? else { return Ok(false) };
+    let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&runs)))?? else {
+        return Ok(false);
+    };
     let _only_one_wave = take(&findings.iter().map(|bytes| &bytes[..]).collect::<Vec<_>>());
     Ok(true)
 }

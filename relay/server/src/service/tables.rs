@@ -34,7 +34,8 @@ impl Drop for Task {
 }
 
 impl Cluster for NodeHandle {
-    type Sent = Either<futures_util::future::Ready<ServiceResult<Reply>>, BoxFuture<'static, ServiceResult<Reply>>>;
+    type Sent =
+        Either<futures_util::future::Ready<ServiceResult<Reply>>, BoxFuture<'static, ServiceResult<Reply>>>;
 
     fn send(&self, request: Request) -> Self::Sent {
         let node = self.clone();
@@ -45,7 +46,10 @@ impl Cluster for NodeHandle {
                 let _permit = node.upload_bytes.acquire_many(size).await;
                 node.request(request).await
             }));
-            return Either::Right(async move { (&mut task.0).await.unwrap_or_else(|error| Err(defect(error.to_string()))) }.boxed());
+            return Either::Right(
+                async move { (&mut task.0).await.unwrap_or_else(|error| Err(defect(error.to_string()))) }
+                    .boxed(),
+            );
         }
 
         // The first poll sends it.
@@ -103,13 +107,23 @@ pub async fn keep_tables_tidy(node: NodeHandle) {
 
 /// Waits for an event that may concern a table.
 async fn next_change(events: &mut Receiver<Event>) {
-    while events.recv().await.is_ok_and(|event| !matches!(event, Event::DocumentAdded(text) if is_table(&text))) {}
+    while events
+        .recv()
+        .await
+        .is_ok_and(|event| !matches!(event, Event::DocumentAdded(text) if is_table(&text)))
+    {}
 }
 
 impl NodeHandle {
     async fn tidy_tables(&self) -> ServiceResult<Outlook> {
         // Listing the texts of a large room is expensive.
-        if self.inspect(|node| node::internal::catalogue_of(node::internal::machine_of(node)).tables().next().is_some()).await == Some(false) {
+        if self
+            .inspect(|node| {
+                node::internal::catalogue_of(node::internal::machine_of(node)).tables().next().is_some()
+            })
+            .await
+            == Some(false)
+        {
             return Ok(Outlook::Tidy);
         }
 

@@ -16,10 +16,10 @@ use api::{
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
-use questions::internal::{RoomFields, guesses_alternatives};
 use node::internal::rows::rows_of;
+use questions::internal::{RoomFields, guesses_alternatives};
 use server::service::{some_of, sort_key};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 /// List, add, read, rename and delete stored texts
@@ -217,7 +217,8 @@ async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Resu
         };
         let kept = expires_at.map_or_else(|| "for good".to_owned(), |at| format!("for {}", time::until(at)));
         let kept = if document.replaced_by.is_some() { "as an earlier version".to_owned() } else { kept };
-        let name = document.rows.map_or_else(|| name.clone(), |rows| format!("{name} ({})", counted(rows, "row")));
+        let name =
+            document.rows.map_or_else(|| name.clone(), |rows| format!("{name} ({})", counted(rows, "row")));
         let fields: Vec<_> = document.fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
         [
             left("id", id),
@@ -262,7 +263,7 @@ async fn add(
     .await;
 
     // A script learns which texts were stored, even if a later one failed.
-    output.json_if_wanted(serde_json::json!({"documents": documents}))?;
+    output.json_if_wanted(BTreeMap::from([("documents", &documents)]))?;
     end
 }
 
@@ -410,8 +411,12 @@ async fn remove(
     // One request deletes a table of which nothing is to stay.
     let tables = client.fetch::<DocumentList>(Request::get("documents?tables=true")).await;
     let doomed: BTreeSet<DocumentId> = documents.iter().copied().collect();
-    let mut whole: Vec<DocumentId> =
-        tables.iter().flat_map(|list| &list.documents).filter(|text| text.rows.is_some()).map(|table| table.id).collect();
+    let mut whole: Vec<DocumentId> = tables
+        .iter()
+        .flat_map(|list| &list.documents)
+        .filter(|text| text.rows.is_some())
+        .map(|table| table.id)
+        .collect();
     whole.retain(|table| {
         let mut rows = all.iter().filter(|text| rows_of(*table).contains(&text.id)).peekable();
         rows.peek().is_some() && rows.all(|row| doomed.contains(&row.id))

@@ -54,7 +54,7 @@ impl Output {
     }
 
     /// For commands that have no other output: writes the value at once with `--json`, and otherwise nothing.
-    pub fn json_if_wanted(&mut self, value: serde_json::Value) -> Result<(), Failure> {
+    pub fn json_if_wanted(&mut self, value: impl serde::Serialize) -> Result<(), Failure> {
         if self.json { self.json(&value).and_then(|()| self.flush()) } else { Ok(()) }
     }
 

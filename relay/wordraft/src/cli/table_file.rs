@@ -108,7 +108,9 @@ impl TableFile {
         if self.form == Format::Workbook {
             // Only their number is needed. An earlier relay has no pages.
             let list = |path: &str| client.fetch::<Value>(Request::get(path).query(&[("documents", which)]));
-            if let Some(total) = list("documents?copies=false&limit=0").await.ok().and_then(|list| list["total"].as_u64()) {
+            if let Some(total) =
+                list("documents?copies=false&limit=0").await.ok().and_then(|list| list["total"].as_u64())
+            {
                 self.note(label, &total);
                 return Ok(());
             }

@@ -48,8 +48,17 @@ pub async fn all(
         let taken = match added {
             Ok(Ok(added)) => {
                 refused.extend(added.refused.iter().cloned());
-                let texts = if added.documents.is_empty() { std::slice::from_ref(&added.first) } else { &added.documents };
-                remarks.extend(texts.iter().filter(|text| text.document.encoding_guessed || !text.notes.is_empty()).cloned());
+                let texts = if added.documents.is_empty() {
+                    std::slice::from_ref(&added.first)
+                } else {
+                    &added.documents
+                };
+                remarks.extend(
+                    texts
+                        .iter()
+                        .filter(|text| text.document.encoding_guessed || !text.notes.is_empty())
+                        .cloned(),
+                );
                 stored(added)
             }
             Ok(Err(file)) => {

@@ -54,6 +54,7 @@ mod relay_secrets;
 mod relay_settings;
 mod released_api;
 mod results;
+mod row_groups;
 mod shared_limits;
 mod slow_line;
 mod socket;

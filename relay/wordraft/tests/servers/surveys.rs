@@ -15,7 +15,7 @@ fn text(seed: u64, bytes: usize) -> String {
 }
 
 /// Removes what tells a stored text from a file.
-fn essence(answer: &mut Value) {
+pub fn essence(answer: &mut Value) {
     match answer {
         Value::Object(fields) => {
             fields.retain(|name, _| {
@@ -29,7 +29,7 @@ fn essence(answer: &mut Value) {
     }
 }
 
-async fn forwarded_bytes(relay: &TestRelay) -> u64 {
+pub async fn forwarded_bytes(relay: &TestRelay) -> u64 {
     let metrics = relay.http().get("metrics").await.unwrap().ok().text();
     let bytes = metrics.lines().find_map(|line| line.strip_prefix("wordraft_relay_forwarded_bytes_total "));
     bytes.unwrap().parse().unwrap()

@@ -9,7 +9,10 @@ impl<'a> Planner<'a> {
         let text = version.table;
         let known = self.text(text);
         let manifest = self.catalogue.table(text).map(|table| table.manifest);
-        if manifest != version.earlier || known.is_some() != manifest.is_some() || self.catalogue.why_trashed(text).is_some() {
+        if manifest != version.earlier
+            || known.is_some() != manifest.is_some()
+            || self.catalogue.why_trashed(text).is_some()
+        {
             return Err(Refusal::TableChanged);
         }
         if known.is_some_and(|known| !self.rights.cover(&known)) {
@@ -40,7 +43,8 @@ impl<'a> Planner<'a> {
         }
 
         let earlier = known.map(|known| self.catalogue.fields_of(&known)).unwrap_or_default();
-        let heir = Inheritance { keeps_read: false, unknown_is_correction: false }.apply(&new.fields, &earlier);
+        let heir =
+            Inheritance { keeps_read: false, unknown_is_correction: false }.apply(&new.fields, &earlier);
         if heir.fields != earlier {
             self.steps.push(Step::Describe { text, fields: heir.fields });
         }

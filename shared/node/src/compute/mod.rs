@@ -62,9 +62,10 @@ impl Function {
     /// The task key of a counting task; `None` for a reduce task.
     pub fn key(&self) -> Option<Hash> {
         match self {
-            Function::Count { key, .. } | Function::CountOf { key, .. } | Function::CountPack { key, .. } | Function::CountRows { key, .. } => {
-                Some(*key)
-            }
+            Function::Count { key, .. }
+            | Function::CountOf { key, .. }
+            | Function::CountPack { key, .. }
+            | Function::CountRows { key, .. } => Some(*key),
             Function::Reduce { .. } | Function::ReduceOf { .. } => None,
         }
     }
@@ -73,7 +74,8 @@ impl Function {
         match self {
             Function::Count { mode, .. }
             | Function::CountOf { mode, .. }
-            | Function::CountPack { mode, .. } | Function::CountRows { mode, .. } => *mode,
+            | Function::CountPack { mode, .. }
+            | Function::CountRows { mode, .. } => *mode,
             Function::Reduce { options, .. } | Function::ReduceOf { options, .. } => options.mode,
         }
     }
@@ -204,16 +206,18 @@ pub fn run(
         let mut stopwatch = Stopwatch { clock, micros: 0 };
         let counted = match function {
             Function::CountPack { .. } => count_pack(Plan(kind), mode, inputs, blocks, &mut stopwatch),
-            Function::CountRows { groups, .. } => rows::count(Plan(kind), mode, groups, inputs, blocks, &mut stopwatch),
+            Function::CountRows { groups, .. } => {
+                rows::count(Plan(kind), mode, groups, inputs, blocks, &mut stopwatch)
+            }
             _ => count_blocks(Plan(kind), mode, inputs, blocks, &mut stopwatch),
         }?;
         store_partial(key, counted, blocks, stopwatch)
     };
     match function {
         Function::Count { mode, key } => count(JobKind::Words, *mode, *key),
-        Function::CountOf { kind, mode, key } | Function::CountPack { kind, mode, key } | Function::CountRows { kind, mode, key, .. } => {
-            count(*kind, *mode, *key)
-        }
+        Function::CountOf { kind, mode, key }
+        | Function::CountPack { kind, mode, key }
+        | Function::CountRows { kind, mode, key, .. } => count(*kind, *mode, *key),
         Function::Reduce { options, documents, range } => {
             reduce::reduce(JobKind::Words, *options, documents, range, inputs, blocks)
         }

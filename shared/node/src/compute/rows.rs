@@ -50,9 +50,12 @@ pub(super) fn count(
         }
 
         let retired = retired_offsets(&read(group.column_blocks)?).map_err(malformed)?;
-        let counts = |offset: &u32| [&retired, &group.offsets].iter().all(|list| list.binary_search(offset).is_err());
+        let counts =
+            |offset: &u32| [&retired, &group.offsets].iter().all(|list| list.binary_search(offset).is_err());
         let mut counted = (0..texts.len()).filter(|position| counts(&texts.offsets[*position]));
-        stopwatch.time(|| counted.try_for_each(|position| pack.add(texts.row(position)).map(drop))).map_err(impossible)?;
+        stopwatch
+            .time(|| counted.try_for_each(|position| pack.add(texts.row(position)).map(drop)))
+            .map_err(impossible)?;
     }
     close_pack(plan, mode, pack, documents, stopwatch)
 }

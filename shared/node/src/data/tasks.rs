@@ -205,7 +205,14 @@ impl Cut {
             let blocks = document.blocks[run.clone()].to_vec();
             let key = task_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
             let places = run.map(|index| (document.id, index as u32)).collect();
-            self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: false, rows: Vec::new(), key });
+            self.slices.push(Slice {
+                bytes: bytes_of(&blocks),
+                blocks,
+                places,
+                is_pack: false,
+                rows: Vec::new(),
+                key,
+            });
         }
     }
 
@@ -213,7 +220,14 @@ impl Cut {
         let blocks: Vec<BlockRef> = texts.iter().map(|text| text.block).collect();
         let key = pack_key(job.kind, job.options.mode, blocks.iter().map(|block| &block.hash));
         let places = texts.iter().map(|text| (text.id, 0)).collect();
-        self.slices.push(Slice { bytes: bytes_of(&blocks), blocks, places, is_pack: true, rows: Vec::new(), key });
+        self.slices.push(Slice {
+            bytes: bytes_of(&blocks),
+            blocks,
+            places,
+            is_pack: true,
+            rows: Vec::new(),
+            key,
+        });
         self.groups.push(1);
         self.positions.extend(texts.iter().map(|text| text.position));
     }

@@ -28,7 +28,10 @@ impl Work<'_, '_> {
     /// Whether no released command or key can serve the request.
     pub(super) fn needs_catalogue(&self) -> bool {
         match &self.pending.wish {
-            Wish::Upload(_, upload) => matches!(upload.placement, Placement::Project { .. } | Placement::Table(_) | Placement::Nowhere),
+            Wish::Upload(_, upload) => matches!(
+                upload.placement,
+                Placement::Project { .. } | Placement::Table(_) | Placement::Nowhere
+            ),
             Wish::Edit(edit) => !matches!(
                 edit,
                 Edit::MakeCurrent(_) | Edit::Separate(_) | Edit::OpenRound { .. } | Edit::SetRound { .. }

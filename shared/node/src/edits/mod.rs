@@ -12,7 +12,9 @@ use crate::state_machine::{Lent, Outcome, Rejection, StateMachine};
 use crate::{errors, permissions, requests};
 use base::ids::DocumentId;
 use base::time::Time;
-use catalogue::{Catalogue, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, TableVersion, Upload};
+use catalogue::{
+    Catalogue, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, TableVersion, Upload,
+};
 use earlier::Released;
 use std::collections::{BTreeMap, VecDeque};
 

@@ -48,7 +48,8 @@ pub(crate) fn diagnose(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Troubl
 
 /// Lost texts come before those that only wait for a member.
 fn incomplete(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
-    let known = view_inputs.incomplete.iter().filter_map(|text| Some((text, env.machine.owner_of(text.document)?)));
+    let known =
+        view_inputs.incomplete.iter().filter_map(|text| Some((text, env.machine.owner_of(text.document)?)));
     let (lost, away): (Vec<_>, Vec<_>) = known.partition(|(text, _)| text.lost > 0);
     let named = |texts: &[(&IncompleteText, &Document)]| {
         texts.iter().map(|(_, document)| document.name.clone()).collect::<Vec<_>>()

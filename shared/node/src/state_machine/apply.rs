@@ -361,7 +361,9 @@ impl StateMachine {
         self.text_or_table(id).ok_or(Rejection::NoDocument(id))?;
         self.sums.check_room()?;
         let Some(known) = self.state.documents.get(&id) else {
-            return self.edit_row(id, &|edit| edit.name = Some(name.clone()), changes).map(|()| Outcome::Done);
+            return self
+                .edit_row(id, &|edit| edit.name = Some(name.clone()), changes)
+                .map(|()| Outcome::Done);
         };
         self.insert_document(Document { name, ..known.clone() });
         changes.push(Change::DocumentRenamed(id));

@@ -196,7 +196,12 @@ impl StateMachine {
     }
 
     /// A client has deleted one of these texts. Results that were counted from it reveal its words, so they are deleted, too.
-    pub(super) fn delete_results_of(&mut self, at: Time, ids: RangeInclusive<DocumentId>, changes: &mut Vec<Change>) {
+    pub(super) fn delete_results_of(
+        &mut self,
+        at: Time,
+        ids: RangeInclusive<DocumentId>,
+        changes: &mut Vec<Change>,
+    ) {
         if self.state.programs.level() < Level::RETENTION {
             return;
         }

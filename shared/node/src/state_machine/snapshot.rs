@@ -94,7 +94,7 @@ impl Encoder {
                     && self.sources.advance(sources, bytes, until)
                     && self.files.advance(files, bytes, until)
                     && self.rounds.advance(rounds, bytes, until)
- && self.row_edits.advance(row_edits, bytes, until));
+                    && self.row_edits.advance(row_edits, bytes, until));
         state.keys.encoder.0 = (!is_complete).then_some(keys);
         self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
         is_complete

@@ -27,7 +27,8 @@ impl StateMachine {
 
     /// The text whose blocks these are: itself, or the table of which it is the manifest.
     pub(crate) fn owner_of(&self, manifest: DocumentId) -> Option<&Document> {
-        let is_owner = |id: &DocumentId| self.catalogue.table(*id).is_some_and(|table| table.manifest == manifest);
+        let is_owner =
+            |id: &DocumentId| self.catalogue.table(*id).is_some_and(|table| table.manifest == manifest);
         let texts = &self.state.documents;
         texts.get(&manifest).or_else(|| texts.get(&self.catalogue.tables().find(is_owner)?))
     }
@@ -48,9 +49,8 @@ impl StateMachine {
         let manifest = manifest.into_document(at, by);
         let blocks = manifest.blocks.len();
         // A new table must not take over the row ids of another one.
-        let is_free = || {
-            !self.is_taken(id) && !self.catalogue.tables().any(|other| rows::is_in_table(other, id))
-        };
+        let is_free =
+            || !self.is_taken(id) && !self.catalogue.tables().any(|other| rows::is_in_table(other, id));
         let is_valid = blocks <= limits::DOCUMENT_CHUNKS_MAX
             && record.block_starts().last() == Some(&(blocks as u32))
             && self.catalogue.table(id).map(|table| table.manifest) == earlier
@@ -101,7 +101,13 @@ impl StateMachine {
 
     /// Lets the members erase the blocks that only this upload has. If it was given up, a commit of it may still be on its way, and must
     /// then be refused.
-    pub(super) fn end_upload(&mut self, at: Time, upload: DocumentId, text: DocumentId, changes: &mut Vec<Change>) {
+    pub(super) fn end_upload(
+        &mut self,
+        at: Time,
+        upload: DocumentId,
+        text: DocumentId,
+        changes: &mut Vec<Change>,
+    ) {
         if !self.is_taken(text) {
             self.insert_tombstone(at, text);
         }

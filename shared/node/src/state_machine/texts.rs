@@ -254,7 +254,9 @@ impl StateMachine {
         match uploaded {
             Some(Uploaded::New(text)) => self.add_document(text.into_document(at, by), changes)?,
             Some(Uploaded::Repeated { upload, text }) => self.end_upload(at, upload, text, changes),
-            Some(Uploaded::Table(manifest, version)) => self.commit_table((at, by), manifest, version, changes)?,
+            Some(Uploaded::Table(manifest, version)) => {
+                self.commit_table((at, by), manifest, version, changes)?
+            }
             None => {}
         }
         if commit.steps.iter().any(|step| matches!(step, Step::FilesMoved(_))) {
@@ -291,7 +293,8 @@ impl StateMachine {
 
         let mut rows = Vec::new();
         for (id, set) in texts.iter().filter(|(id, _)| !self.state.documents.contains_key(id)) {
-            let mut typed = self.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
+            let mut typed =
+                self.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
             merge_fields(&mut typed, set);
             typed.retain(|name, _| catalogue::released::is_own_field(name));
             check_fields(&typed).map_err(Rejection::Invalid)?;

@@ -51,7 +51,8 @@ impl<'a> Layout<'a> {
         }
 
         let mut layout = Layout { rows, units, texts: None };
-        layout.texts = others.map(|others| layout.units.iter().map(|unit| layout.text(*unit, others)).collect());
+        layout.texts =
+            others.map(|others| layout.units.iter().map(|unit| layout.text(*unit, others)).collect());
         layout
     }
 
@@ -140,9 +141,11 @@ impl<C: Corpus> Corpus for Flat<'_, C> {
         end: impl Fn(S) -> Result<T, Error> + Sync,
     ) -> Result<Vec<(Text, T)>, C::Error> {
         // The indexes of the corpus are not those of the question, so its scan can neither start late nor stop early.
-        let whole_scan = Scan { query: scan.query.clone(), span: scan.span, start: (0, 0), stop: AtomicBool::new(false) };
+        let whole_scan =
+            Scan { query: scan.query.clone(), span: scan.span, start: (0, 0), stop: AtomicBool::new(false) };
         let units = self.layout.iter().flat_map(|layout| &layout.units).enumerate();
-        let numbers: Vec<usize> = units.filter(|(_, unit)| matches!(unit, Unit::Item(Item::Text(_)))).map(|it| it.0).collect();
+        let numbers: Vec<usize> =
+            units.filter(|(_, unit)| matches!(unit, Unit::Item(Item::Text(_)))).map(|it| it.0).collect();
         let own_scan = if self.layout.is_some() { &whole_scan } else { scan };
         let renumbered = |text: usize| numbers.get(text).copied().unwrap_or(text);
         let scanned = self.corpus.scan(own_scan, |text| begin(text.map(renumbered)), &add, &end)?;
@@ -170,7 +173,9 @@ impl<C: Corpus> Corpus for Flat<'_, C> {
         }
 
         let results = layout.units.iter().zip(results);
-        Ok(results.filter_map(|(unit, result)| Some((layout.text(*unit, &others), result.into_inner()?))).collect())
+        Ok(results
+            .filter_map(|(unit, result)| Some((layout.text(*unit, &others), result.into_inner()?)))
+            .collect())
     }
 
     fn survey(&self, order: &Order, take: Take<'_>) -> Result<bool, C::Error> {

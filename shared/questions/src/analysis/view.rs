@@ -57,8 +57,11 @@ impl<'a, C: Corpus> View<'a, C> {
         view.syntax.sampling = common.sample.map(|size| Sampling::new(size, common.seed.unwrap_or(1).into()));
 
         if let Some(rules) = Rules::of(analysis, corpus.mode(), corpus.budget())? {
-            let mut groups =
-                Groups::new(rules, view.vocabulary.insert(vocabulary(&view.corpus.grouped())?), corpus.budget())?;
+            let mut groups = Groups::new(
+                rules,
+                view.vocabulary.insert(vocabulary(&view.corpus.grouped())?),
+                corpus.budget(),
+            )?;
             groups.hide(hidden, corpus.budget())?;
             view.warnings.get_mut().extend(groups.misfit());
             view.syntax.groups = Some(Arc::new(groups));

@@ -196,7 +196,8 @@ pub fn add_rows<C: Corpus>(corpus: &C, classes: &[u32], found: &mut [Ranged]) ->
             None => words.push((word.to_vec(), number)),
         }
         let Comparison { here, there, words_here, words_there } = keyword.comparison;
-        let [here, there] = [(here, words_here), (there, words_there)].map(|(hits, words)| Part { words, hits });
+        let [here, there] =
+            [(here, words_here), (there, words_there)].map(|(hits, words)| Part { words, hits });
         keywords.push(ClassKeyword { class: *class, here, there });
     }
 

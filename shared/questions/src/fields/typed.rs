@@ -117,7 +117,8 @@ impl Field {
         let of_rows = rows.and_then(|rows| rows.list.column(name)).unwrap_or_default();
         let columns = [&of_texts, &*of_rows];
 
-        let mut field = Field { codes: Vec::new(), values: Vec::new(), dates: None, period: None, periods: Vec::new() };
+        let mut field =
+            Field { codes: Vec::new(), values: Vec::new(), dates: None, period: None, periods: Vec::new() };
         let mut known = columns.map(|column| vec![None; column.values.len() + 1]);
         let mut add = |item: Item| {
             let (side, at) = match item {
@@ -163,7 +164,8 @@ impl Field {
         let dates: Vec<_> = values.iter().map(|value| read(value.written.as_ref()?)).collect();
 
         let unread = values.iter().zip(&dates).filter(|(_, date)| date.is_none());
-        let unread: Vec<_> = unread.filter_map(|(value, _)| Some((value.written.as_ref()?, value.texts as u64))).collect();
+        let unread: Vec<_> =
+            unread.filter_map(|(value, _)| Some((value.written.as_ref()?, value.texts as u64))).collect();
         if let Some((example, _)) = unread.first() {
             let number = counted(unread.iter().map(|(_, texts)| texts).sum(), "value");
             let fault = format!("{number} of {name} could not be placed in time, such as “{example}”");
@@ -228,11 +230,14 @@ impl Field {
             Some(period) => date.map(|date| period.label(date)),
             None => self.values[code].written.clone(),
         };
-        let mut dated: BTreeMap<_, _> = self.periods.iter().map(|date| (*date, (name(0, Some(*date)), Vec::new()))).collect();
+        let mut dated: BTreeMap<_, _> =
+            self.periods.iter().map(|date| (*date, (name(0, Some(*date)), Vec::new()))).collect();
         let mut others = Vec::new();
         for code in 0..self.values.len() {
             match self.dates.as_ref().and_then(|dates| dates[code]) {
-                Some(date) => dated.entry(date).or_insert_with(|| (name(code, Some(date)), Vec::new())).1.push(code),
+                Some(date) => {
+                    dated.entry(date).or_insert_with(|| (name(code, Some(date)), Vec::new())).1.push(code)
+                }
                 None => others.push(code),
             }
         }
@@ -252,13 +257,17 @@ fn all_periods(period: Period, dates: &[Option<Interval>]) -> Vec<Interval> {
 
 /// Finds a mistyped year, or one of two digits in the wrong century. It lies beyond a long gap, and is rare or in the future.
 fn stray(name: &str, values: &[Value], dates: &[Option<Interval>]) -> Option<String> {
-    let dated = dates.iter().zip(values).filter_map(|(date, value)| Some(((*date)?, value.written.as_ref()?, value.texts)));
+    let dated = dates
+        .iter()
+        .zip(values)
+        .filter_map(|(date, value)| Some(((*date)?, value.written.as_ref()?, value.texts)));
     let mut dated: Vec<_> = dated.collect();
     dated.sort_unstable();
 
     let gap = |at: &usize| dated[*at].0.start - dated[at - 1].0.start;
     let at = (1..dated.len()).max_by_key(gap).filter(|at| gap(at) > STRAY_GAP_SECONDS)?;
-    let [before, after] = [&dated[..at], &dated[at..]].map(|side| side.iter().map(|(.., texts)| texts).sum::<usize>());
+    let [before, after] =
+        [&dated[..at], &dated[at..]].map(|side| side.iter().map(|(.., texts)| texts).sum::<usize>());
     let is_rare = STRAY_RATIO * before.min(after) <= before + after;
     let is_future = Period::Year.label(dated[at].0).as_str() >= FUTURE_YEAR;
 

@@ -56,7 +56,9 @@ pub fn find(list: &RowList) -> Vec<Copy> {
         let [one, other] = pair.map(|table| &tables[table as usize]);
         let smaller = sizes[pair[0] as usize].min(sizes[pair[1] as usize]);
         let mostly_agree = shared.get(&pair).is_some_and(|shared| 2 * shared > smaller);
-        pair[0] != pair[1] && have_same_columns(one, other) && (mostly_agree || are_alike(&one.table.name, &other.table.name))
+        pair[0] != pair[1]
+            && have_same_columns(one, other)
+            && (mostly_agree || are_alike(&one.table.name, &other.table.name))
     };
 
     let mut copies = Vec::new();
@@ -86,10 +88,12 @@ fn has_typed_fields(list: &RowList, slot: Slot) -> bool {
 /// The current rows of the tables that may have copies.
 fn keyed_rows(list: &RowList) -> Vec<Keyed> {
     let tables = list.tables();
-    let has_names = |source: &SourceTable| source.table.groups.iter().any(|group| !group.columns.names.codes.is_empty());
+    let has_names =
+        |source: &SourceTable| source.table.groups.iter().any(|group| !group.columns.names.codes.is_empty());
     let may_have_copies = |number: usize| {
         let own = &tables[number];
-        let mut others = tables.iter().enumerate().filter(|(other, _)| *other != number).map(|(_, other)| other);
+        let mut others =
+            tables.iter().enumerate().filter(|(other, _)| *other != number).map(|(_, other)| other);
         others.any(|other| {
             have_same_columns(own, other)
                 && (are_alike(&own.table.name, &other.table.name) || has_names(own) && has_names(other))
@@ -97,7 +101,9 @@ fn keyed_rows(list: &RowList) -> Vec<Keyed> {
     };
 
     let mut rows = Vec::new();
-    for number in (0..tables.len()).filter(|number| tables[*number].path.is_none() && may_have_copies(*number)) {
+    for number in
+        (0..tables.len()).filter(|number| tables[*number].path.is_none() && may_have_copies(*number))
+    {
         let table = &tables[number].table;
         let all = table.rows().zip(list.slots_of_table(number));
         for (row, slot) in all.filter(|(_, slot)| list.standings()[*slot] == Standing::Current) {

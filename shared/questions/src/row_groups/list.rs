@@ -93,9 +93,9 @@ impl RowList {
         }
 
         // The deletion of a row in another table has not reached this one's blocks.
-        let is_there = self.locate(successor).is_some_and(|(table, row)| {
-            self.tables[table].table.retirement(row) != Some(Retired::Deleted)
-        });
+        let is_there = self
+            .locate(successor)
+            .is_some_and(|(table, row)| self.tables[table].table.retirement(row) != Some(Retired::Deleted));
         if is_there { Standing::EarlierVersion } else { Standing::Current }
     }
 
@@ -113,7 +113,8 @@ impl RowList {
             for (_, column) in cells.extract_if(.., |(header, _)| is_text(header)) {
                 for row in 0..names.codes.len() {
                     // A name is a cell that was cut short, or numbered if it recurs.
-                    if names.get(row).zip(column.get(row)).is_some_and(|(name, cell)| begin_alike(name, cell)) {
+                    if names.get(row).zip(column.get(row)).is_some_and(|(name, cell)| begin_alike(name, cell))
+                    {
                         names.set(row, None);
                     }
                 }
@@ -164,7 +165,8 @@ impl RowList {
         for place in &self.groups {
             let table = &self.tables[place.table].table;
             let group = &table.groups[place.group];
-            let offsets = group.columns.offsets.iter().zip(place.first..).filter(|(_, slot)| is_selected(*slot));
+            let offsets =
+                group.columns.offsets.iter().zip(place.first..).filter(|(_, slot)| is_selected(*slot));
             for serial in offsets.map(|(offset, _)| group.record.first + offset) {
                 match runs.last_mut() {
                     Some((id, run)) if run.end == serial && *id == table.id => run.end += 1,
@@ -189,17 +191,30 @@ impl RowList {
             let table = &self.tables[place.table].table;
             let group = &table.groups[place.group];
             let file = of(&[&table.name]);
-            let of_table = table.fields.iter().fold(0u64, |sum, (name, value)| sum.wrapping_add(of(&[name, value])));
-            let digests = |name: &str, column: &Column| column.values.iter().map(|value| of(&[name, value])).collect::<Vec<u64>>();
-            let typed: Vec<_> = group.columns.typed.iter().map(|(name, column)| (column, digests(name, column))).collect();
+            let of_table =
+                table.fields.iter().fold(0u64, |sum, (name, value)| sum.wrapping_add(of(&[name, value])));
+            let digests = |name: &str, column: &Column| {
+                column.values.iter().map(|value| of(&[name, value])).collect::<Vec<u64>>()
+            };
+            let typed: Vec<_> =
+                group.columns.typed.iter().map(|(name, column)| (column, digests(name, column))).collect();
 
-            for (row, _) in selected[self.slots_of(number)].iter().enumerate().filter(|(_, is_selected)| **is_selected) {
+            for (row, _) in
+                selected[self.slots_of(number)].iter().enumerate().filter(|(_, is_selected)| **is_selected)
+            {
                 let Digest { text, cells } = group.columns.digests[row];
-                let name = group.columns.names.get(row).map_or(file.wrapping_add(group.number(row).into()), |name| of(&[name]));
-                let typed = typed.iter().filter_map(|(column, digests)| Some(digests[column.code(row).checked_sub(1)? as usize]));
+                let name = group
+                    .columns
+                    .names
+                    .get(row)
+                    .map_or(file.wrapping_add(group.number(row).into()), |name| of(&[name]));
+                let typed = typed
+                    .iter()
+                    .filter_map(|(column, digests)| Some(digests[column.code(row).checked_sub(1)? as usize]));
                 let fields = typed.fold(cells.wrapping_add(of_table), u64::wrapping_add);
                 // The products tie a row's fields and name to its text.
-                sum = sum.wrapping_add((text | 1).wrapping_mul(name.rotate_left(17) ^ fields).wrapping_add(text));
+                sum = sum
+                    .wrapping_add((text | 1).wrapping_mul(name.rotate_left(17) ^ fields).wrapping_add(text));
             }
         }
         sum
@@ -321,10 +336,16 @@ impl RowList {
             }
             let is_wanted = |position: &usize| match group.columns.names.get(*position) {
                 Some(name) if name.is_ascii() => ends.binary_search(&last_part(name)).is_ok(),
-                Some(name) => [last_part(name), &normalised(last_part(name))].iter().any(|end| ends.binary_search(end).is_ok()),
-                None => numbers.is_some_and(|numbers| numbers.binary_search(&group.number(*position)).is_ok()),
+                Some(name) => [last_part(name), &normalised(last_part(name))]
+                    .iter()
+                    .any(|end| ends.binary_search(end).is_ok()),
+                None => {
+                    numbers.is_some_and(|numbers| numbers.binary_search(&group.number(*position)).is_ok())
+                }
             };
-            found.extend((0..group.columns.len()).filter(is_wanted).map(|position| (place.first + position) as Slot));
+            found.extend(
+                (0..group.columns.len()).filter(is_wanted).map(|position| (place.first + position) as Slot),
+            );
         }
         found.retain(|slot| self.standings[*slot as usize] != Standing::Gone);
         found
@@ -368,7 +389,8 @@ impl RowList {
     /// The names of all fields, some of them several times.
     pub fn field_names(&self) -> impl Iterator<Item = &String> {
         let of_groups = (0..self.groups()).map(|group| self.columns(group));
-        let of_groups = of_groups.flat_map(|columns| columns.cells.iter().chain(&columns.typed)).map(|(name, _)| name);
+        let of_groups =
+            of_groups.flat_map(|columns| columns.cells.iter().chain(&columns.typed)).map(|(name, _)| name);
         of_groups.chain(self.tables.iter().flat_map(|source| source.table.fields.keys()))
     }
 

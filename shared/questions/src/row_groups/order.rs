@@ -34,7 +34,8 @@ pub fn merge(one: Vec<u32>, other: Vec<u32>, key: &dyn Fn(u32) -> Key) -> Vec<u3
 
 pub fn by_name(list: &RowList) -> Vec<Slot> {
     let prefix = |table: usize| name_key(&format!("{}, row", list.tables()[table].table.name));
-    let mut groups: Vec<(Vec<u8>, usize)> = (0..list.groups()).map(|group| (prefix(list.place_of(group).0), group)).collect();
+    let mut groups: Vec<(Vec<u8>, usize)> =
+        (0..list.groups()).map(|group| (prefix(list.place_of(group).0), group)).collect();
     groups.sort();
 
     let mut numbered = Vec::new();

@@ -27,6 +27,9 @@ const TABLES_BYTES: u64 = 512 << 10;
 /// Runs on each thread, and takes the groups that it gets: their numbers, and their encoded texts.
 pub type GroupReader<'a> = &'a (dyn Fn(&mut dyn Iterator<Item = (usize, Bytes)>) -> Result<(), Error> + Sync);
 
+/// Takes the index and the text of a row, on any thread.
+type RowReader<'a> = &'a (dyn Fn(usize, &[u8]) -> Result<(), Error> + Sync);
+
 #[derive(Serialize, Deserialize)]
 pub struct RowProbe {
     task: Task,
@@ -44,7 +47,7 @@ impl RowProbe {
             let texts = holder.chunk(index, 0)?.ok_or_else(survey::invalid)?;
             worker.add(texts.as_ref(), picks, holder.budget())?;
         }
-        Ok(worker.finish())
+        Ok(worker.finish()?)
     }
 }
 
@@ -87,7 +90,7 @@ pub fn run<C: Corpus>(corpus: &C, task: &Task, classes: Option<&[u32]>) -> Resul
             own_bytes += more;
             check_memory(corpus, held.fetch_add(more, Relaxed) + more)?;
         }
-        let findings = worker.finish();
+        let findings = worker.finish()?;
         all.lock().join(task, findings);
         Ok(())
     })?;
@@ -119,7 +122,11 @@ fn survey<C: Corpus>(
     let mut surveyed = 0;
     for wave in groups.chunks(SURVEYED_GROUPS) {
         let picks = wave.iter().map(|group| (*group, rows.picks(*group, classes).collect())).collect();
-        let mut order = Probe::Rows(RowProbe { task: task.clone(), picks }).order(corpus.mode(), wave.to_vec(), findings_bytes);
+        let mut order = Probe::Rows(RowProbe { task: task.clone(), picks }).order(
+            corpus.mode(),
+            wave.to_vec(),
+            findings_bytes,
+        );
         order.reads_rows = true;
         if order.probe.len() > PROBE_BYTES_MAX {
             break;
@@ -152,7 +159,9 @@ fn by_class(mode: Mode, mut tables: Vec<ClassTable>) -> Vec<ClassTable> {
     let mut rest = tables.into_iter().peekable();
     while let Some(mut first) = rest.next() {
         let mut all = vec![first.table];
-        all.extend(std::iter::from_fn(|| rest.next_if(|next| next.class == first.class)).map(|next| next.table));
+        all.extend(
+            std::iter::from_fn(|| rest.next_if(|next| next.class == first.class)).map(|next| next.table),
+        );
         first.table = merge(mode, all);
         merged.push(first);
     }
@@ -160,7 +169,11 @@ fn by_class(mode: Mode, mut tables: Vec<ClassTable>) -> Vec<ClassTable> {
 }
 
 /// The word list of the rows in each of this many classes.
-pub fn count_by_class<C: Corpus>(corpus: &C, classes: Option<&[u32]>, number: usize) -> Result<Vec<Table>, C::Error> {
+pub fn count_by_class<C: Corpus>(
+    corpus: &C,
+    classes: Option<&[u32]>,
+    number: usize,
+) -> Result<Vec<Table>, C::Error> {
     let mut tables = vec![Table::empty(corpus.mode()); number];
     for counted in by_class(corpus.mode(), run(corpus, &Task::Count, classes)?.tables) {
         tables[counted.class as usize] = counted.table;
@@ -175,11 +188,11 @@ pub fn count<C: Corpus>(corpus: &C) -> Result<Table, C::Error> {
     rows.list.count_once(key, || Ok(count_by_class(corpus, None, 1)?.remove(0)))
 }
 
-/// Calls `each` with the index and the text of each row that `classes` does not leave out, on any thread.
+/// Reads each row that `classes` does not leave out.
 pub fn read_each<C: Corpus>(
     corpus: &C,
     classes: Option<&[u32]>,
-    each: &(dyn Fn(usize, &[u8]) -> Result<(), Error> + Sync),
+    each: RowReader<'_>,
 ) -> Result<(), C::Error> {
     let Some(rows) = corpus.rows() else { return Ok(()) };
     read_some(corpus, &groups_of(rows, classes), classes, each)
@@ -190,7 +203,7 @@ pub fn read_some<C: Corpus>(
     corpus: &C,
     groups: &[usize],
     classes: Option<&[u32]>,
-    each: &(dyn Fn(usize, &[u8]) -> Result<(), Error> + Sync),
+    each: RowReader<'_>,
 ) -> Result<(), C::Error> {
     let Some(rows) = corpus.rows() else { return Ok(()) };
     corpus.read_groups(groups, &|groups| {

@@ -2,18 +2,19 @@
 
 use super::Pick;
 use super::counting::{ClassCounts, ClassTable};
+use super::finding::{Stretch, WordFinder};
 use crate::distinctive::is_due_to;
 use crate::survey::{Aim, Found, Search};
 use crate::syntax::PortableQuery;
 use crate::{Budget, Error};
 use measures::{Comparison, DispersionAccumulator, Part};
-use rows::{ROW_END, Texts};
+use rows::Texts;
 use search::internal::{add_lines, add_position, into_text, whole};
 use search::{Query, Segment, Span, for_each_hit};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
-use words::{Mode, Tokenizer, WordCounts, WordMap};
+use words::Mode;
 
 /// A word, and the number of a term or keyword that it counts for. A word may be listed several times.
 pub type Wanted = (Vec<u8>, u32);
@@ -22,13 +23,23 @@ pub type Wanted = (Vec<u8>, u32);
 pub enum Task {
     Search(Search),
     /// The hits of some terms in each row, as searches find them.
-    Tally { patterns: Vec<(PortableQuery, u32)>, words: Vec<Wanted>, needs_sizes: bool },
+    Tally {
+        patterns: Vec<(PortableQuery, u32)>,
+        words: Vec<Wanted>,
+        needs_sizes: bool,
+    },
     /// A word list for each class.
     Count,
     /// The range and dispersion of words. Each has its figures in the whole corpus.
-    Spread { words: Vec<Wanted>, all: Vec<Part> },
+    Spread {
+        words: Vec<Wanted>,
+        all: Vec<Part>,
+    },
     /// The rows of its class that have each keyword.
-    Ranges { words: Vec<Wanted>, keywords: Vec<ClassKeyword> },
+    Ranges {
+        words: Vec<Wanted>,
+        keywords: Vec<ClassKeyword>,
+    },
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -65,7 +76,9 @@ impl Findings {
     pub fn of(task: &Task) -> Findings {
         let mut findings = Findings::default();
         match task {
-            Task::Spread { all, .. } => findings.spread = all.iter().copied().map(DispersionAccumulator::of).collect(),
+            Task::Spread { all, .. } => {
+                findings.spread = all.iter().copied().map(DispersionAccumulator::of).collect()
+            }
             Task::Ranges { keywords, .. } => findings.ranges = vec![RowRange::default(); keywords.len()],
             Task::Search(_) | Task::Tally { .. } | Task::Count => {}
         }
@@ -131,20 +144,27 @@ impl<'a> Worker<'a> {
     pub fn add(&mut self, encoded: &[u8], picks: &[Pick], budget: &dyn Budget) -> Result<(), Error> {
         budget.checkpoint()?;
         let texts = decode(encoded, picks)?;
-        let Findings { texts: with_words, spread, ranges, .. } = &mut self.findings;
+        let Findings { texts: with_words, spread, ranges, sizes, hits, .. } = &mut self.findings;
 
         match self.task {
-            Task::Count => self.counts.add(&texts, picks),
-            Task::Spread { .. } => self.words.count(&texts, picks, &mut self.stretch, &mut |_, words, hits| {
+            Task::Count => self.counts.add(&texts, picks)?,
+            Task::Spread { .. } => self.words.count(&texts, picks, &mut |_, words, hits| {
                 *with_words += u64::from(words > 0);
                 for (word, hits) in hits {
                     spread[*word as usize].add(Part { words: words.into(), hits: (*hits).into() });
                 }
             }),
-            Task::Ranges { keywords, .. } => self.words.count(&texts, picks, &mut self.stretch, &mut |pick, words, hits| {
-                for (number, hits) in hits.iter().filter(|(number, _)| keywords[*number as usize].class == pick.class) {
+            Task::Ranges { keywords, .. } => self.words.count(&texts, picks, &mut |pick, words, hits| {
+                for (number, hits) in
+                    hits.iter().filter(|(number, _)| keywords[*number as usize].class == pick.class)
+                {
                     let ClassKeyword { here, there, .. } = keywords[*number as usize];
-                    let all = Comparison { here: here.hits, there: there.hits, words_here: here.words, words_there: there.words };
+                    let all = Comparison {
+                        here: here.hits,
+                        there: there.hits,
+                        words_here: here.words,
+                        words_there: there.words,
+                    };
                     let range = &mut ranges[*number as usize];
                     range.rows += 1;
                     if is_due_to(&all, Part { words: words.into(), hits: (*hits).into() }) {
@@ -152,31 +172,30 @@ impl<'a> Worker<'a> {
                     }
                 }
             }),
-            Task::Search(_) | Task::Tally { .. } => {
-                // Where a phrase could reach into the next row, each is searched alone.
-                let together = if self.mode.has_records() { picks.len().max(1) } else { 1 };
-                for picks in picks.chunks(together) {
-                    self.stretch.fill(&texts, picks);
-                    self.search(picks, budget)?;
-                }
+            Task::Tally { words, needs_sizes, .. } if *needs_sizes || !words.is_empty() => {
+                self.words.search(&texts, picks, &mut |pick, words, found| {
+                    sizes.extend(Some((pick.index, words)).filter(|_| words > 0));
+                    for (term, times) in found {
+                        hits.entry(*term).or_default().push((pick.index, *times));
+                    }
+                });
+            }
+            Task::Search(_) | Task::Tally { .. } => {}
+        }
+
+        // Where a phrase could reach into the next row, each is searched alone.
+        let together = if self.mode.has_records() { picks.len().max(1) } else { 1 };
+        for picks in picks.chunks(together) {
+            if !self.queries.is_empty() {
+                self.stretch.fill(&texts, picks, b"");
+                self.search(picks, budget)?;
             }
         }
         Ok(())
     }
 
     fn search(&mut self, picks: &[Pick], budget: &dyn Budget) -> Result<(), Error> {
-        let Findings { found, sizes, hits, .. } = &mut self.findings;
-        if let Task::Tally { words, needs_sizes, .. } = self.task
-            && (*needs_sizes || !words.is_empty())
-        {
-            self.words.search(&self.stretch, picks, &mut |pick, words, found| {
-                sizes.extend(Some((pick.index, words)).filter(|_| words > 0));
-                for (term, times) in found {
-                    hits.entry(*term).or_default().push((pick.index, *times));
-                }
-            });
-        }
-
+        let Findings { found, hits, .. } = &mut self.findings;
         let segment = whole(std::mem::take(&mut self.stretch.text));
         let locate = |at: u64| {
             let row = self.stretch.starts.partition_point(|start| *start as u64 <= at) - 1;
@@ -190,10 +209,14 @@ impl<'a> Worker<'a> {
                 Task::Search(search) => add_to(found, &search.aim, query, &segment, &locate),
                 Task::Tally { patterns, .. } => {
                     let rows = hits.entry(patterns[number].1).or_default();
-                    for_each_position(query, &segment, &mut |at| match (locate(at).0 as u32, rows.last_mut()) {
-                        (index, Some((last, times))) if *last == index => *times += 1,
-                        (index, _) => rows.push((index, 1)),
-                    });
+                    for_each_position(
+                        query,
+                        &segment,
+                        &mut |at| match (locate(at).0 as u32, rows.last_mut()) {
+                            (index, Some((last, times))) if *last == index => *times += 1,
+                            (index, _) => rows.push((index, 1)),
+                        },
+                    );
                 }
                 Task::Count | Task::Spread { .. } | Task::Ranges { .. } => {}
             }
@@ -207,9 +230,9 @@ impl<'a> Worker<'a> {
         self.findings.bytes() + self.counts.bytes()
     }
 
-    pub fn finish(mut self) -> Findings {
-        self.findings.tables = self.counts.finish();
-        self.findings
+    pub fn finish(mut self) -> Result<Findings, Error> {
+        self.findings.tables = self.counts.finish()?;
+        Ok(self.findings)
     }
 }
 
@@ -219,7 +242,13 @@ pub fn decode<'a>(encoded: &'a [u8], picks: &[Pick]) -> Result<Texts<'a>, Error>
     texts.ok_or_else(|| crate::ErrorKind::Invalid.error(rows::Malformed.to_string(), "add its file again"))
 }
 
-fn add_to(found: &mut Found, aim: &Aim, query: &Query, segment: &Segment, locate: &dyn Fn(u64) -> (usize, u64)) {
+fn add_to(
+    found: &mut Found,
+    aim: &Aim,
+    query: &Query,
+    segment: &Segment,
+    locate: &dyn Fn(u64) -> (usize, u64),
+) {
     match aim {
         Aim::Lines(request) => add_lines(&mut found.lines, query, segment, request, locate),
         Aim::Collocates(span) => found.collocates.search(query, segment, *span),
@@ -236,122 +265,4 @@ fn for_each_position(query: &Query, segment: &Segment, each: &mut dyn FnMut(u64)
         each(hit.position());
         ControlFlow::Continue(())
     });
-}
-
-/// Some rows as one text.
-#[derive(Default)]
-struct Stretch {
-    text: Vec<u8>,
-    /// Of each row.
-    starts: Vec<usize>,
-}
-
-impl Stretch {
-    fn fill(&mut self, texts: &Texts<'_>, picks: &[Pick]) {
-        self.text.clear();
-        self.starts.clear();
-        for pick in picks {
-            self.starts.push(self.text.len());
-            self.text.extend_from_slice(texts.row(pick.position as usize));
-            self.text.extend_from_slice(ROW_END);
-        }
-    }
-}
-
-/// Takes a row, its number of words, and the hits of each term that it has.
-type TakeRow<'a> = &'a mut dyn FnMut(Pick, u32, &[(u32, u32)]);
-
-/// Looks for some words in each row.
-struct WordFinder {
-    mode: Mode,
-    tokenizer: Tokenizer,
-    /// The number of each word's list in `terms`, from 1.
-    numbers: WordMap,
-    terms: Vec<Vec<u32>>,
-    row: RowHits,
-}
-
-#[derive(Default)]
-struct RowHits {
-    words: u32,
-    /// Terms, each with its hits.
-    hits: Vec<(u32, u32)>,
-    /// By term: its place in `hits`, if that entry is of this term. So nothing is cleared between rows.
-    places: Vec<u32>,
-}
-
-impl RowHits {
-    #[inline]
-    fn add(&mut self, terms: &[u32], times: u32) {
-        for term in terms {
-            let place = &mut self.places[*term as usize];
-            match self.hits.get_mut(*place as usize) {
-                Some((known, hits)) if known == term => *hits += times,
-                _ => {
-                    *place = self.hits.len() as u32;
-                    self.hits.push((*term, times));
-                }
-            }
-        }
-    }
-
-    fn end(&mut self, pick: Pick, take: TakeRow<'_>) {
-        take(pick, std::mem::take(&mut self.words), &self.hits);
-        self.hits.clear();
-    }
-}
-
-impl WordFinder {
-    fn new(mode: Mode, wanted: &[Wanted]) -> WordFinder {
-        let mut numbers = WordMap::default();
-        let mut terms = vec![Vec::new()];
-        for (word, term) in wanted.iter().filter(|(word, _)| !word.is_empty()) {
-            if numbers.count(word) == 0 {
-                numbers.add(word, terms.len() as u64);
-                terms.push(Vec::new());
-            }
-            terms[numbers.count(word) as usize].push(*term);
-        }
-
-        let places = vec![0; wanted.iter().map(|(_, term)| *term as usize + 1).max().unwrap_or(0)];
-        WordFinder { mode, tokenizer: Tokenizer::new(mode), numbers, terms, row: RowHits { places, ..RowHits::default() } }
-    }
-
-    /// Reads the rows as a search does.
-    fn search(&mut self, stretch: &Stretch, picks: &[Pick], take: TakeRow<'_>) {
-        let WordFinder { tokenizer, numbers, terms, row, .. } = self;
-        let end_of = |at: usize| stretch.starts.get(at + 1).copied().unwrap_or(usize::MAX);
-        let has_terms = terms.len() > 1;
-        let mut current = 0;
-        let mut end = end_of(0);
-
-        tokenizer.for_each_token(&stretch.text, |word, at| {
-            while at.start >= end {
-                row.end(picks[current], take);
-                current += 1;
-                end = end_of(current);
-            }
-            row.words += 1;
-            if has_terms && let number @ 1.. = numbers.count(word) {
-                row.add(&terms[number as usize], 1);
-            }
-        });
-        picks[current..].iter().for_each(|pick| row.end(*pick, take));
-    }
-
-    /// Reads them as a count does, which rejoins hyphenated words.
-    fn count(&mut self, texts: &Texts<'_>, picks: &[Pick], stretch: &mut Stretch, take: TakeRow<'_>) {
-        let is_hyphenated = |pick: &Pick| texts.hyphenated.binary_search(&pick.position).is_ok();
-        let (hyphenated, plain): (Vec<Pick>, Vec<Pick>) = picks.iter().copied().partition(is_hyphenated);
-        stretch.fill(texts, &plain);
-        self.search(stretch, &plain, take);
-
-        for pick in hyphenated {
-            WordCounts::of_text(self.mode, texts.row(pick.position as usize)).for_each(|word, times| {
-                self.row.words += times as u32;
-                self.row.add(&self.terms[self.numbers.count(word) as usize], times as u32);
-            });
-            self.row.end(pick, take);
-        }
-    }
 }

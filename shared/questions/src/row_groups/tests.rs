@@ -33,7 +33,12 @@ impl Holder for OneGroup {
         Ok(Some(self.0.clone()))
     }
 
-    fn extracts(&mut self, _: usize, _: Option<&[Vec<u8>]>, _: bool) -> Result<Option<Vec<words::Extract>>, Error> {
+    fn extracts(
+        &mut self,
+        _: usize,
+        _: Option<&[Vec<u8>]>,
+        _: bool,
+    ) -> Result<Option<Vec<words::Extract>>, Error> {
         Ok(None)
     }
 }
@@ -92,7 +97,8 @@ impl Corpus for Memory {
                 return Ok(false);
             }
             let runs = [Run::new(*group, 0..1, true)];
-            let findings = survey::answer(self.mode, &order.probe, &runs, &mut OneGroup(self.groups[*group].clone()))?;
+            let findings =
+                survey::answer(self.mode, &order.probe, &runs, &mut OneGroup(self.groups[*group].clone()))?;
             assert!(take(&[&findings]).is_continue());
         }
         Ok(order.reads_rows)
@@ -100,7 +106,8 @@ impl Corpus for Memory {
 
     /// As two threads would that take turns.
     fn read_groups(&self, groups: &[usize], read: GroupReader<'_>) -> Result<(), Error> {
-        let share = |first| groups.iter().skip(first).step_by(2).map(|group| (*group, self.groups[*group].clone()));
+        let share =
+            |first| groups.iter().skip(first).step_by(2).map(|group| (*group, self.groups[*group].clone()));
         read(&mut share(1)).and_then(|()| read(&mut share(0)))
     }
 }
@@ -110,13 +117,30 @@ fn pick<'a>(rng: &mut Rng, choices: &[&'a str]) -> &'a str {
 }
 
 fn text(rng: &mut Rng, stars: &str) -> String {
-    let words = ["the", "the", "sea", "Ship", "ships", "storm", "l'eau", "море", "harbour", "har-\nbour", "!", "a\nb", "sea-"];
+    let words = [
+        "the",
+        "the",
+        "sea",
+        "Ship",
+        "ships",
+        "storm",
+        "l'eau",
+        "море",
+        "harbour",
+        "har-\nbour",
+        "!",
+        "a\nb",
+        "sea-",
+        "the",
+        "zqxjkvwq",
+    ];
     let words: Vec<&str> = (0..=rng.below(9)).map(|_| pick(rng, &words)).collect();
     words.join(" ") + if stars == "1" && rng.below(2) == 0 { " late late" } else { "" }
 }
 
 fn table(rng: &mut Rng, number: u8, groups: &mut Vec<Bytes>) -> (SourceTable, Vec<String>) {
-    let mut table = Table::new(DocumentId::from_bytes([number; 10]), pick(rng, &["b.csv", "d.csv"]).to_owned());
+    let mut table =
+        Table::new(DocumentId::from_bytes([number; 10]), pick(rng, &["b.csv", "d.csv"]).to_owned());
     let mut builder = Builder::new(str::to_owned);
     builder.group_bytes = 1 + rng.below(300) as usize;
     let columns = ["date", "stars"].map(|header| builder.column(header));
@@ -125,11 +149,23 @@ fn table(rng: &mut Rng, number: u8, groups: &mut Vec<Bytes>) -> (SourceTable, Ve
     let mut contents = Vec::new();
     let mut full = Vec::new();
     for row in 0..=rng.below(60) as u32 {
-        let cells = [pick(rng, &["2021-01-05", "2021-01-31", "2021-04-01", "1921-04-01", "soon", ""]), pick(rng, &["1", "2", "2.0", ""])];
+        let cells = [
+            pick(rng, &["2021-01-05", "2021-01-31", "2021-04-01", "1921-04-01", "soon", ""]),
+            pick(rng, &["1", "2", "2.0", ""]),
+        ];
         let name = format!("{}{}", pick(rng, &["a", "C", "é"]), rng.below(20));
         contents.push(text(rng, cells[1]));
-        let cells = columns.into_iter().zip(cells).filter(|(_, cell)| !cell.is_empty()).map(|(column, written)| Cell { column, written });
-        full.extend(builder.push(contents[row as usize].as_bytes(), row + 2, Some(&*name).filter(|_| rng.below(10) < named), cells));
+        let cells = columns
+            .into_iter()
+            .zip(cells)
+            .filter(|(_, cell)| !cell.is_empty())
+            .map(|(column, written)| Cell { column, written });
+        full.extend(builder.push(
+            contents[row as usize].as_bytes(),
+            row + 2,
+            Some(&*name).filter(|_| rng.below(10) < named),
+            cells,
+        ));
     }
     for group in full.into_iter().chain(builder.finish()) {
         table.push(GroupRecord::default(), group.columns.into());
@@ -149,21 +185,27 @@ fn table(rng: &mut Rng, number: u8, groups: &mut Vec<Bytes>) -> (SourceTable, Ve
 /// The same texts: in groups, and one by one.
 fn corpora(rng: &mut Rng, mode: Mode) -> [Memory; 2] {
     let mut groups = Vec::new();
-    let (tables, contents): (Vec<_>, Vec<_>) = (1..=1 + rng.below(3) as u8).map(|number| table(rng, number, &mut groups)).unzip();
+    let (tables, contents): (Vec<_>, Vec<_>) =
+        (1..=1 + rng.below(3) as u8).map(|number| table(rng, number, &mut groups)).unzip();
     let list = Arc::new(RowList::new(tables));
 
     let mut others = Vec::new();
     for number in 0..rng.below(4) as u8 {
         let name = pick(rng, &["a.txt", "b.csv, row 9", "c.txt", "z.txt"]).to_owned();
         let fields = Arc::new([("stars".to_owned(), "1".to_owned())].into());
-        others.push((Text { id: DocumentId::from_bytes([100 + number; 10]).to_string(), name, fields }, text(rng, "1")));
+        others.push((
+            Text { id: DocumentId::from_bytes([100 + number; 10]).to_string(), name, fields },
+            text(rng, "1"),
+        ));
     }
     let by_name = |(text, _): &(Text, String)| (name_key(&text.name), text.id.parse::<DocumentId>().ok());
     others.sort_by_key(by_name);
 
-    let selected: Vec<bool> = list.standings().iter().map(|it| *it == Standing::Current && rng.below(5) > 0).collect();
+    let selected: Vec<bool> =
+        list.standings().iter().map(|it| *it == Standing::Current && rng.below(5) > 0).collect();
     let rows = (0..).zip(contents.concat()).filter(|(slot, _)| selected[*slot as usize]);
-    let mut singles: Vec<_> = rows.map(|(slot, content)| (list.text(slot), content)).chain(others.clone()).collect();
+    let mut singles: Vec<_> =
+        rows.map(|(slot, content)| (list.text(slot), content)).chain(others.clone()).collect();
     singles.sort_by_key(by_name);
 
     let names: Vec<_> = others.iter().map(|(text, _)| (text.name.as_str(), text.id.parse().ok())).collect();
@@ -200,7 +242,9 @@ fn answer<Q: Question>(corpus: &Memory, parameters: &Value) -> Result<Vec<Value>
 
 #[test]
 fn row_groups_answer_as_single_texts_do() {
-    use crate::{collocates, concordance, dispersion, distinctive, frequencies, mentions, trend, variety, word_list};
+    use crate::{
+        collocates, concordance, dispersion, distinctive, frequencies, mentions, trend, variety, word_list,
+    };
     let mut answered = 0;
     for seed in 0..120 {
         let rng = &mut Rng::from_u64(seed);
@@ -213,7 +257,7 @@ fn row_groups_answer_as_single_texts_do() {
             "words": [phrase, pick(rng, &["late", "a,b,sea,storm,the,море,bour,ship,sea"])].join(","),
             "sort": pick(rng, &["text", "left", "right"]),
             "min": 1,
-            "by": ([json!("stars"), json!("date:month"), json!("date"), Value::Null])[rng.below(4) as usize],
+            "by": Some(pick(rng, &["stars", "date:month", "date", ""])).filter(|by| !by.is_empty()),
             "group": (rng.below(3) == 0).then_some("stars"),
             "forms": (rng.below(4) == 0).then_some("english"),
             "sample": (rng.below(4) == 0).then_some(5),
@@ -242,13 +286,20 @@ fn row_groups_answer_as_single_texts_do() {
 #[test]
 fn a_condition_selects_the_same_rows_as_single_texts() {
     for seed in 0..50 {
-        let list = &corpora(&mut Rng::from_u64(seed), Mode::Words)[0].rows.as_ref().map(|rows| rows.list.clone()).unwrap_or_default();
+        let list = &corpora(&mut Rng::from_u64(seed), Mode::Words)[0]
+            .rows
+            .as_ref()
+            .map(|rows| rows.list.clone())
+            .unwrap_or_default();
         let slots: Vec<Slot> = list.order().to_vec();
         let fields: Vec<_> = slots.iter().map(|slot| list.text(*slot).fields).collect();
         let fields: Vec<_> = fields.iter().map(|fields| &**fields).collect();
 
-        for written in ["stars=2", "STARS!=1|3", "stars>1", "date>=2021-02", "date:month=2021-01-09", "date=soon"] {
-            let condition = Selection::from(written).terms(&|_| false).remove(0).conditions.unwrap().remove(0);
+        for written in
+            ["stars=2", "STARS!=1|3", "stars>1", "date>=2021-02", "date:month=2021-01-09", "date=soon"]
+        {
+            let condition =
+                Selection::from(written).terms(&|_| false).remove(0).conditions.unwrap().remove(0);
             let mut rows: Vec<bool> = list.standings().iter().map(|it| *it != Standing::Gone).collect();
             let tested = RoomFields { texts: &[], rows: Some(list) }.test(&condition, &[], &mut rows);
             let met = tested.map(|_| slots.iter().map(|slot| rows[*slot as usize]).collect::<Vec<_>>());

@@ -88,7 +88,8 @@ impl Condition {
     /// Says for each of some texts whether it meets the condition. Fails if that depends on a guess about dates.
     pub fn test(&self, texts: &[&Fields], all: &[&Fields]) -> Result<Vec<bool>, Error> {
         let name = self.field(all).name;
-        let values: Vec<Value<'_>> = texts.iter().map(|fields| (value_of(fields, name).map(String::as_str), 1)).collect();
+        let values: Vec<Value<'_>> =
+            texts.iter().map(|fields| (value_of(fields, name).map(String::as_str), 1)).collect();
         self.test_values(&values, RoomFields { texts: all, rows: None })
     }
 
@@ -122,10 +123,17 @@ impl Condition {
 
     /// Whether its alternatives could just as well be one value, because other values of the field have a bar.
     pub(crate) fn guesses_alternatives(&self, all: RoomFields<'_>) -> bool {
-        self.sign == "=" && self.has_alternatives(all) && all.has_value(self.field_in(all).name, &|value| value.contains(OR))
+        self.sign == "="
+            && self.has_alternatives(all)
+            && all.has_value(self.field_in(all).name, &|value| value.contains(OR))
     }
 
-    fn test_value(&self, field: FieldName<'_>, values: &[Value<'_>], all: RoomFields<'_>) -> Result<Vec<bool>, Error> {
+    fn test_value(
+        &self,
+        field: FieldName<'_>,
+        values: &[Value<'_>],
+        all: RoomFields<'_>,
+    ) -> Result<Vec<bool>, Error> {
         let FieldName { name, order, period } = field;
         let given = || values.iter().filter_map(|(value, times)| Some(((*value)?, *times)));
         let outcome = |dates: Option<(Spelling, Interval)>| -> Vec<bool> {
@@ -158,12 +166,13 @@ impl Condition {
         }
 
         // The bound is spelt like the field, unless the field says nothing about the order, as ISO dates do.
-        let mut spelling = order.map_or_else(|| spelling_of(&own, &|| all.with_values(name, |values| tally_dates(values))), Spelling::from);
-        let has_order = |(value, _): (&str, usize)| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
-        if order.is_none()
-            && spelling == DateTally::default().spelling()
-            && !given().any(has_order)
-        {
+        let mut spelling = order.map_or_else(
+            || spelling_of(&own, &|| all.with_values(name, |values| tally_dates(values))),
+            Spelling::from,
+        );
+        let has_order =
+            |(value, _): (&str, usize)| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
+        if order.is_none() && spelling == DateTally::default().spelling() && !given().any(has_order) {
             spelling = bound.spelling();
         }
         let with = |spelling: Spelling| {
@@ -248,9 +257,21 @@ mod tests {
         let texts: Vec<Fields> = ["a|b", "a"].map(|value| [("tags".into(), value.into())].into()).into();
         let texts: Vec<&Fields> = texts.iter().collect();
         assert_eq!(Condition::read("tags=A|b").unwrap().test(&texts, &texts).unwrap(), [true, false]);
-        assert!(!Condition::read("tags=a|b").unwrap().guesses_alternatives(RoomFields { texts: &texts, rows: None }));
-        assert!(Condition::read("tags=a|c").unwrap().guesses_alternatives(RoomFields { texts: &texts, rows: None }));
-        assert!(!Condition::read("tags=a|c").unwrap().guesses_alternatives(RoomFields { texts: &texts[1..], rows: None }));
+        assert!(
+            !Condition::read("tags=a|b")
+                .unwrap()
+                .guesses_alternatives(RoomFields { texts: &texts, rows: None })
+        );
+        assert!(
+            Condition::read("tags=a|c")
+                .unwrap()
+                .guesses_alternatives(RoomFields { texts: &texts, rows: None })
+        );
+        assert!(
+            !Condition::read("tags=a|c")
+                .unwrap()
+                .guesses_alternatives(RoomFields { texts: &texts[1..], rows: None })
+        );
     }
 
     #[test]

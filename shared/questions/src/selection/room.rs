@@ -22,7 +22,11 @@ impl RoomFields<'_> {
             || self.rows.and_then(|rows| rows.column(name)).is_some_and(|column| column.has_values())
     }
 
-    pub(super) fn with_values<T>(self, name: &str, read: impl FnOnce(&mut dyn Iterator<Item = (&str, usize)>) -> T) -> T {
+    pub(super) fn with_values<T>(
+        self,
+        name: &str,
+        read: impl FnOnce(&mut dyn Iterator<Item = (&str, usize)>) -> T,
+    ) -> T {
         let of_texts = self.texts.iter().filter_map(|fields| Some((value_of(fields, name)?.as_str(), 1)));
         let of_rows = self.rows.and_then(|rows| rows.column(name)).unwrap_or_default();
         read(&mut of_texts.chain(of_rows.frequencies()))
@@ -38,7 +42,12 @@ impl RoomFields<'_> {
     }
 
     /// Says for each of some `texts` whether it meets a condition, and unselects the `rows` that do not. That has an entry for each slot.
-    pub fn test(self, condition: &Condition, texts: &[&Fields], rows: &mut [bool]) -> Result<Vec<bool>, Error> {
+    pub fn test(
+        self,
+        condition: &Condition,
+        texts: &[&Fields],
+        rows: &mut [bool],
+    ) -> Result<Vec<bool>, Error> {
         let name = self.field_of(condition);
         let column = self.rows.and_then(|rows| rows.column(name)).unwrap_or_default();
         let mut times = vec![0; column.values.len() + 1];
@@ -48,7 +57,8 @@ impl RoomFields<'_> {
 
         let codes: Vec<usize> = (0..times.len()).filter(|code| times[*code] > 0).collect();
         let of_texts = texts.iter().map(|fields| (value_of(fields, name).map(String::as_str), 1));
-        let of_rows = codes.iter().map(|code| (code.checked_sub(1).map(|at| column.values.get(at)), times[*code]));
+        let of_rows =
+            codes.iter().map(|code| (code.checked_sub(1).map(|at| column.values.get(at)), times[*code]));
         let mut met = condition.test_values(&of_texts.chain(of_rows).collect::<Vec<Value<'_>>>(), self)?;
 
         let mut is_met = vec![false; times.len()];

@@ -16,7 +16,7 @@ const SEED: u64 = 1;
 
 /// More texts are shuffled only once, and then dealt out in [`Pieces`].
 const SHUFFLED_TEXTS_MAX: usize = 10_000;
-const PIECES: usize = 4096;
+const PIECES: usize = 2048;
 
 /// With fewer steps, a rise says no more than a peak, and a run of steps no more than one.
 const TREND_STEPS_MIN: usize = 3;
@@ -102,7 +102,8 @@ fn scores(texts: &[Part]) -> Vec<f64> {
     // One burst would be the peak of every permutation, and hide what the other texts agree on.
     let mut ranked: Vec<f64> = texts.iter().map(score).collect();
     let outliers = texts.iter().filter(|text| text.hits > 0).count().div_ceil(OUTLIER_RATIO);
-    let (_, &mut ceiling, _) = ranked.select_nth_unstable_by(outliers.min(texts.len() - 1), |one, other| other.total_cmp(one));
+    let (_, &mut ceiling, _) =
+        ranked.select_nth_unstable_by(outliers.min(texts.len() - 1), |one, other| other.total_cmp(one));
 
     let mut scores = ranked;
     scores.iter_mut().zip(texts).for_each(|(capped, text)| *capped = score(text).min(ceiling));

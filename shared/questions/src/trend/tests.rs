@@ -18,7 +18,9 @@ fn trend(texts: &[(u64, u64)], parties: Option<usize>) -> TrendTable {
         hits: vec![texts.iter().map(|(_, hits)| *hits).enumerate().collect()],
     };
     let fields = [Some(Field::plain(years)), parties.map(Field::plain)];
-    question.table(&Syntax::plain(Mode::Words), &all, &fields, Layout::new(&all, &fields), &Unlimited).unwrap()
+    question
+        .table(&Syntax::plain(Mode::Words), &all, &fields, Layout::new(&all, &fields), &Unlimited)
+        .unwrap()
 }
 
 /// Texts of very different lengths, whose rates differ up to a hundredfold by chance.
@@ -89,7 +91,11 @@ fn a_broad_peak_is_named_as_a_period() {
 fn many_texts_are_tested_as_strictly_as_few() {
     let mut rng = Rng::from_u64(1);
     let mut is_claimed = |extra: u64| {
-        let mut month = |month: u64| (0..1000).map(|_| Part { words: 1, hits: u64::from(rng.below(1000) < 50 + extra * month) }).collect();
+        let mut month = |month: u64| {
+            (0..1000)
+                .map(|_| Part { words: 1, hits: u64::from(rng.below(1000) < 50 + extra * month) })
+                .collect()
+        };
         let samples: Vec<_> = (0..12).map(|at| Sample { name: "", texts: month(at) }).collect();
         permutation::test(&samples, true, &Unlimited).unwrap().is_some()
     };

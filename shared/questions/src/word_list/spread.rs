@@ -30,7 +30,12 @@ impl Spread {
     }
 
     /// Adds all texts and rows. `forms` is as for [`Spread::add_forms`].
-    pub fn add_all<C: Corpus>(&mut self, corpus: &C, mode: Mode, forms: Option<&WordMap>) -> Result<(), C::Error> {
+    pub fn add_all<C: Corpus>(
+        &mut self,
+        corpus: &C,
+        mode: Mode,
+        forms: Option<&WordMap>,
+    ) -> Result<(), C::Error> {
         let has_only_rows = corpus.rows().is_some_and(|rows| rows.other_texts() == 0);
         let is_added = has_only_rows || self.look_up(corpus, mode, forms)?;
         let own = std::mem::take(&mut self.rows);

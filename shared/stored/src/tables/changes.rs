@@ -74,7 +74,8 @@ fn contended() -> RequestError {
 }
 
 fn is_untidy(listing: &TableListing, table: &ListedTable) -> bool {
-    let has_old_trash = table.stored.record.trashed_since.is_some_and(|since| since + listing.trash_period <= listing.now);
+    let has_old_trash =
+        table.stored.record.trashed_since.is_some_and(|since| since + listing.trash_period <= listing.now);
     has_old_trash || !table.edits.is_empty()
 }
 
@@ -86,7 +87,8 @@ pub fn needs_tidying(listing: &TableListing) -> bool {
 /// Writes those blocks again.
 pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult<()> {
     let listing = Listing::read(cluster).await?.tables;
-    let untidy: Vec<DocumentId> = listing.tables.iter().filter(|table| is_untidy(&listing, table)).map(|table| table.id).collect();
+    let untidy: Vec<DocumentId> =
+        listing.tables.iter().filter(|table| is_untidy(&listing, table)).map(|table| table.id).collect();
 
     let mut outcome = Ok(());
     for id in untidy {
@@ -98,7 +100,10 @@ pub async fn tidy<C: Cluster>(cluster: &C, cache: &ColumnCache) -> ServiceResult
             Ok(())
         };
         // One table that cannot be written must not hold up the others.
-        outcome = change_table(cluster, cache, (id, Rights::All, Effect::SameRows), expire).await.map(drop).and(outcome);
+        outcome = change_table(cluster, cache, (id, Rights::All, Effect::SameRows), expire)
+            .await
+            .map(drop)
+            .and(outcome);
     }
     outcome
 }
@@ -128,7 +133,9 @@ pub async fn describe_rows<C: Cluster>(
     };
 
     for _ in 0..ATTEMPTS_MAX {
-        if change_table(cluster, cache, (table, Rights::All, Effect::SameRows), describe).await? != Some(false) {
+        if change_table(cluster, cache, (table, Rights::All, Effect::SameRows), describe).await?
+            != Some(false)
+        {
             return Ok(());
         }
     }
@@ -153,11 +160,18 @@ fn check_number_of_fields(table: &Table) -> ServiceResult<()> {
         let columns = &group.columns;
         let may_have_too_many = columns.cells.len() + columns.typed.len() + table.fields.len() > FIELDS_MAX;
         let has_too_many = |row: usize| {
-            let is_typed = columns.typed.iter().any(|(_, column)| column.get(row).is_some_and(|value| !value.is_empty()));
+            let is_typed = columns
+                .typed
+                .iter()
+                .any(|(_, column)| column.get(row).is_some_and(|value| !value.is_empty()));
             is_typed && columns.fields(row, &table.fields).len() > FIELDS_MAX
         };
         if may_have_too_many && (0..columns.len()).any(has_too_many) {
-            return Err(request_error(ErrorCode::BadRequest, format!("a text has at most {FIELDS_MAX} fields"), "leave some out"));
+            return Err(request_error(
+                ErrorCode::BadRequest,
+                format!("a text has at most {FIELDS_MAX} fields"),
+                "leave some out",
+            ));
         }
     }
     Ok(())
@@ -172,14 +186,22 @@ pub(super) async fn supersede<C: Cluster>(
     rights: Rights,
     tally: &mut Tally,
 ) -> ServiceResult<()> {
-    let other = |tables: &Tables, id: DocumentId| tables.position(id).map(|at| tables.rows.tables()[at].table.clone());
+    let other = |tables: &Tables, id: DocumentId| {
+        tables.position(id).map(|at| tables.rows.tables()[at].table.clone())
+    };
 
     // The fields go first. If the second commit is lost, both tables count and nothing is missing.
     let inherit = |tables: &Tables, table: &mut Table| {
         tables.check_readable(old)?;
-        let inherited = other(tables, old).map(|mut old| Pairing::supersede(&mut old, table, &mut Tally::default()));
+        let inherited =
+            other(tables, old).map(|mut old| Pairing::supersede(&mut old, table, &mut Tally::default()));
         for (row, name, value) in inherited.unwrap_or_default() {
-            if !table.columns(row).typed_fields(row.position as usize).keys().any(|own| is_same_field(own, &name)) {
+            if !table
+                .columns(row)
+                .typed_fields(row.position as usize)
+                .keys()
+                .any(|own| is_same_field(own, &name))
+            {
                 table.set_typed(row, &name, &value);
             }
         }
@@ -195,7 +217,8 @@ pub(super) async fn supersede<C: Cluster>(
         }
         Ok(tally)
     };
-    let more = change_table(cluster, cache, (old, rights, Effect::OtherRows), retire).await?.unwrap_or_default();
+    let more =
+        change_table(cluster, cache, (old, rights, Effect::OtherRows), retire).await?.unwrap_or_default();
     tally.replaced.extend(more.replaced);
     tally.kept.extend(more.kept);
     for (name, rows) in more.left_behind {
@@ -221,7 +244,8 @@ pub async fn make_current<C: Cluster>(
     for stored in tables.stored.iter().filter(|stored| is_chosen(stored.text.id)) {
         let id = stored.text.id;
         let slots = chosen.range(rows::rows_of(id)).filter_map(|row| Some((*row, tables.rows.find(*row)?)));
-        let earlier = slots.filter(|(_, slot)| tables.rows.standings()[*slot as usize] == Standing::EarlierVersion);
+        let earlier =
+            slots.filter(|(_, slot)| tables.rows.standings()[*slot as usize] == Standing::EarlierVersion);
         let earlier: Vec<_> = earlier.map(|(row, slot)| (row, tables.successor(slot))).collect();
         if !earlier.is_empty() {
             tally.replaced.extend(restore(cluster, cache, (id, rights), &earlier, &tables).await?);
@@ -235,7 +259,8 @@ pub async fn make_current<C: Cluster>(
                 && have_same_columns(other, stored.label(), &stored.listed.stored.record.text_columns)
                 && rights.cover_member(other.text.by.as_ref().map(|by| by.id))
         };
-        let rivals: Vec<DocumentId> = tables.stored.iter().filter(is_rival).map(|other| other.text.id).collect();
+        let rivals: Vec<DocumentId> =
+            tables.stored.iter().filter(is_rival).map(|other| other.text.id).collect();
         for rival in rivals {
             supersede(cluster, cache, rival, id, rights, &mut tally).await?;
         }
@@ -255,11 +280,15 @@ async fn restore<C: Cluster>(
         let rows: Vec<_> = earlier.iter().filter_map(|(row, _)| table.find(*row)).collect();
         Ok(table.restore(&rows).into_iter().map(|row| table.id_of(row)).collect::<Vec<_>>())
     };
-    let mut replaced = change_table(cluster, cache, (id, rights, Effect::OtherRows), restore).await?.unwrap_or_default();
+    let mut replaced =
+        change_table(cluster, cache, (id, rights, Effect::OtherRows), restore).await?.unwrap_or_default();
 
-    let others: Vec<DocumentId> = tables.stored.iter().map(|other| other.text.id).filter(|other| *other != id).collect();
+    let others: Vec<DocumentId> =
+        tables.stored.iter().map(|other| other.text.id).filter(|other| *other != id).collect();
     for other in others {
-        let own = earlier.iter().filter_map(|(row, current)| Some((*row, current.filter(|current| is_in_table(other, *current))?)));
+        let own = earlier.iter().filter_map(|(row, current)| {
+            Some((*row, current.filter(|current| is_in_table(other, *current))?))
+        });
         let own: Vec<(DocumentId, DocumentId)> = own.collect();
         if own.is_empty() {
             continue;

@@ -46,11 +46,16 @@ impl Fitting {
             columns.cells.retain(|(header, _)| self.headers.contains(header));
         }
 
-        let unfit = self.unfit.iter().map(|(name, why)| format!("the column \"{name}\" was left out of the fields: {why}"));
+        let unfit = self
+            .unfit
+            .iter()
+            .map(|(name, why)| format!("the column \"{name}\" was left out of the fields: {why}"));
         let mut notes: Vec<String> = unfit.collect();
         if !too_many.is_empty() {
             let names = some_of(too_many.iter().map(String::as_str));
-            notes.push(format!("a text has at most {FIELDS_MAX} fields; these columns were left out: {names}"));
+            notes.push(format!(
+                "a text has at most {FIELDS_MAX} fields; these columns were left out: {names}"
+            ));
         }
         notes
     }

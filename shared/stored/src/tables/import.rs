@@ -50,7 +50,10 @@ pub enum Replacing {
     Namesakes(Option<Hash>),
     /// The same, unless their fields contradict the given ones.
     SameFile(Hash),
-    Project { reading: Reading, part: String },
+    Project {
+        reading: Reading,
+        part: String,
+    },
 }
 
 #[derive(Debug)]
@@ -85,12 +88,17 @@ pub fn has_single_rows(catalogue: &Catalogue, file: &str, label: &str) -> bool {
     catalogue.texts.iter().any(|text| {
         let fields = catalogue.fields.get(&text.id);
         match fields.and_then(|fields| fields.get(TABLE)) {
-            Some(table) => may_be_one_table(table, label) || table.strip_prefix(label).is_some_and(|rest| rest.starts_with(" (")),
+            Some(table) => {
+                may_be_one_table(table, label)
+                    || table.strip_prefix(label).is_some_and(|rest| rest.starts_with(" ("))
+            }
             None => match text.name.rsplit_once(", row ") {
                 Some((own, _)) => are_alike(own, file),
                 // Release 0.3.0 recorded nothing else of a row that is named after a cell.
-                None => text.origin.as_ref().is_some_and(|origin| origin.reader < FIRST_LABELLING_READER)
-                    && fields.is_some_and(|fields| is_named_after_field(&text.name, fields)),
+                None => {
+                    text.origin.as_ref().is_some_and(|origin| origin.reader < FIRST_LABELLING_READER)
+                        && fields.is_some_and(|fields| is_named_after_field(&text.name, fields))
+                }
             },
         }
     })
@@ -105,8 +113,10 @@ pub(super) fn sheet_of(label: &str) -> Option<&str> {
 
 pub(super) fn have_same_columns(table: &StoredTable, label: &str, text_columns: &[String]) -> bool {
     let own = &table.listed.stored.record.text_columns;
-    let have_same_headers = own.len() == text_columns.len() && own.iter().zip(text_columns).all(|(one, other)| is_same_field(one, other));
-    sheet_of(table.label()) == sheet_of(label) && (have_same_headers && !own.is_empty() || may_be_one_table(table.label(), label))
+    let have_same_headers = own.len() == text_columns.len()
+        && own.iter().zip(text_columns).all(|(one, other)| is_same_field(one, other));
+    sheet_of(table.label()) == sheet_of(label)
+        && (have_same_headers && !own.is_empty() || may_be_one_table(table.label(), label))
 }
 
 impl NewTable {
@@ -117,7 +127,8 @@ impl NewTable {
             Replacing::Namesakes(file) => (*file, false),
             Replacing::SameFile(file) => (Some(*file), true),
             Replacing::Project { .. } => {
-                let at_place = tables.stored.iter().filter(|table| Some(&table.listed.place) == self.place().as_ref());
+                let at_place =
+                    tables.stored.iter().filter(|table| Some(&table.listed.place) == self.place().as_ref());
                 return at_place.map(|table| table.text.id).take(1).collect();
             }
         };
@@ -152,7 +163,8 @@ impl NewTable {
     /// Fails if a table that it may replace or repeat cannot be read. Otherwise the rows would be added a second time.
     fn check_readable(&self, tables: &Tables) -> ServiceResult<()> {
         let replaces = !matches!(self.replacing, Replacing::Nothing(_));
-        let may_be_meant = |table: &&Document| Some(table.id) == self.id || replaces && are_alike(&table.name, &self.name);
+        let may_be_meant =
+            |table: &&Document| Some(table.id) == self.id || replaces && are_alike(&table.name, &self.name);
         tables.unreadable.iter().find(may_be_meant).map_or(Ok(()), |table| tables.check_readable(table.id))
     }
 
@@ -171,7 +183,11 @@ impl NewTable {
 }
 
 fn changed_meanwhile() -> RequestError {
-    request_error(ErrorCode::Conflict, "the table was changed or deleted while its file was being read", "add the file again")
+    request_error(
+        ErrorCode::Conflict,
+        "the table was changed or deleted while its file was being read",
+        "add the file again",
+    )
 }
 
 impl<C: Cluster> Import<C> {
@@ -186,10 +202,13 @@ impl<C: Cluster> Import<C> {
 
         // The table of a file that was missing returns with its typed fields.
         let place = new.place();
-        let trashed = catalogue.tables.trashed.iter().find(|(_, own)| Some(own) == place.as_ref()).map(|(id, _)| *id);
+        let trashed =
+            catalogue.tables.trashed.iter().find(|(_, own)| Some(own) == place.as_ref()).map(|(id, _)| *id);
         let mut earlier = new.earlier_tables(&catalogue.tables);
         if let Some(id) = trashed.filter(|_| earlier.is_empty()) {
-            cluster.send(Request::Edit { edit: Box::new(Edit::Recover(vec![id])), rights: new.rights }).await?;
+            cluster
+                .send(Request::Edit { edit: Box::new(Edit::Recover(vec![id])), rights: new.rights })
+                .await?;
             catalogue = Catalogue::read(&cluster, &cache).await?;
             earlier = vec![id];
         }
@@ -254,12 +273,20 @@ impl<C: Cluster> Import<C> {
             let (draft, imported, tally) = self.plan(&catalogue.tables, &columns, origin.clone())?;
             let is_repeated = self.is_known && matches!(self.new.replacing, Replacing::Nothing(_));
             if is_repeated && !imported.is_unchanged {
-                return Err(request_error(ErrorCode::Reused, "the key was used for another table", "use a new key"));
+                return Err(request_error(
+                    ErrorCode::Reused,
+                    "the key was used for another table",
+                    "use a new key",
+                ));
             }
 
             let appended = std::mem::take(&mut self.texts);
             let draft = Draft { appended: &appended, ..draft };
-            let report = if is_repeated { Some(Default::default()) } else { self.writer.commit(&catalogue.tables, draft).await? };
+            let report = if is_repeated {
+                Some(Default::default())
+            } else {
+                self.writer.commit(&catalogue.tables, draft).await?
+            };
             self.texts = appended;
             outcome = Some((imported, tally));
             if let Some(report) = report {
@@ -285,20 +312,32 @@ impl<C: Cluster> Import<C> {
         Ok(imported)
     }
 
-    fn plan<'a>(&self, tables: &'a Tables, columns: &[Arc<Columns>], origin: Origin) -> ServiceResult<(Draft<'a>, Imported, Tally)> {
+    fn plan<'a>(
+        &self,
+        tables: &'a Tables,
+        columns: &[Arc<Columns>],
+        origin: Origin,
+    ) -> ServiceResult<(Draft<'a>, Imported, Tally)> {
         let at = tables.position(self.id);
         if at.is_some() != self.is_known {
             return Err(changed_meanwhile());
         }
-        let old = at.map_or_else(|| Table::new(self.id, String::new()), |at| tables.rows.tables()[at].table.clone());
-        let counted = |table: &Table| table.groups.iter().map(|it| it.columns.len() - it.columns.retired.len()).sum::<usize>();
+        let old = at
+            .map_or_else(|| Table::new(self.id, String::new()), |at| tables.rows.tables()[at].table.clone());
+        let counted = |table: &Table| {
+            table.groups.iter().map(|it| it.columns.len() - it.columns.retired.len()).sum::<usize>()
+        };
         let before = counted(&old);
 
-        let leaving = if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
+        let leaving =
+            if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
         let groups = columns.iter().map(|columns| (GroupRecord::default(), columns.clone())).collect();
         let Paired { table, rows, tally } = self.pairing.finish(old, groups, leaving);
 
-        let is_unchanged = columns.is_empty() && tally.replaced.is_empty() && tally.trashed == 0 && counted(&table) == before;
+        let is_unchanged = columns.is_empty()
+            && tally.replaced.is_empty()
+            && tally.trashed == 0
+            && counted(&table) == before;
         let listed = rows.iter().filter(|_| rows.len() <= limits::DOCUMENTS_MAX);
         let imported = Imported {
             table: self.id,

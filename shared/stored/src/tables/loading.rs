@@ -40,7 +40,9 @@ pub struct Listing {
 
 impl Listing {
     pub fn of(reply: Reply) -> ServiceResult<Listing> {
-        let Reply::Texts { version, documents, fields, tables } = reply else { return Err(unexpected_reply()) };
+        let Reply::Texts { version, documents, fields, tables } = reply else {
+            return Err(unexpected_reply());
+        };
         let tables = TableListing::decode(&tables).ok_or_else(unexpected_reply)?;
         Ok(Listing { version, texts: documents, fields, tables })
     }
@@ -66,11 +68,13 @@ impl Listing {
         for listed in listing.tables {
             let Some(at) = stubs.iter().position(|text| text.id == listed.id) else { continue };
             let starts = listed.stored.record.block_starts();
-            let mut stored = StoredTable { text: stubs.swap_remove(at), listed, has_revived_rows: false, starts };
+            let mut stored =
+                StoredTable { text: stubs.swap_remove(at), listed, has_revived_rows: false, starts };
             let own = own_fields(fields.remove(&stored.text.id).as_ref());
             match read_columns(cluster, &stored, cache).await {
                 Ok(columns) => {
-                    let mut source = source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone()));
+                    let mut source =
+                        source_of(&stored, own, columns.iter().map(|(_, columns)| columns.clone()));
                     stored.has_revived_rows = source.table.fold(&stored.listed.edits);
                     sources.push(source);
                     known.extend(columns);
@@ -144,12 +148,30 @@ async fn read_columns<C: Cluster>(
     Ok(groups)
 }
 
-fn source_of(stored: &StoredTable, fields: rows::Values, columns: impl Iterator<Item = Arc<Columns>>) -> SourceTable {
+fn source_of(
+    stored: &StoredTable,
+    fields: rows::Values,
+    columns: impl Iterator<Item = Arc<Columns>>,
+) -> SourceTable {
     let ListedTable { id, stored: table, .. } = &stored.listed;
     let record = &table.record;
-    let groups = record.groups.iter().zip(columns).map(|(record, columns)| Group { record: *record, columns, is_changed: false });
+    let groups = record.groups.iter().zip(columns).map(|(record, columns)| Group {
+        record: *record,
+        columns,
+        is_changed: false,
+    });
 
-    let table =
-        Table { id: *id, name: stored.text.name.clone(), fields, groups: groups.collect(), last_serial: record.last_serial };
-    SourceTable { table, text_columns: record.text_columns.clone(), added_at: stored.text.added_at, path: None }
+    let table = Table {
+        id: *id,
+        name: stored.text.name.clone(),
+        fields,
+        groups: groups.collect(),
+        last_serial: record.last_serial,
+    };
+    SourceTable {
+        table,
+        text_columns: record.text_columns.clone(),
+        added_at: stored.text.added_at,
+        path: None,
+    }
 }

@@ -53,7 +53,8 @@ pub async fn change_trash<C: Cluster>(
     let mut changed = Vec::new();
     for source in tables.rows.tables() {
         let id = source.table.id;
-        let is_trashed = |table: &Table, row: Row| matches!(table.retirement(row), Some(Retired::Trashed { .. }));
+        let is_trashed =
+            |table: &Table, row: Row| matches!(table.retirement(row), Some(Retired::Trashed { .. }));
         let is_own = |row: &mut DocumentId| {
             is_in_table(id, *row) && source.table.find(*row).is_some_and(|row| is_trashed(&source.table, row))
         };

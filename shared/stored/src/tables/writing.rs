@@ -9,7 +9,9 @@ use bytes::Bytes;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::internal::catalogue::{Fields, Home, Placement, Report, Rights, TableVersion, Upload};
 use node::state_machine::{JobState, Origin, Retention};
-use rows::{Columns, GROUP_BYTES, Group, GroupRecord, Retired, Table, TableRecord, Texts, TextsWriter, rows_of};
+use rows::{
+    Columns, GROUP_BYTES, Group, GroupRecord, Retired, Table, TableRecord, Texts, TextsWriter, rows_of,
+};
 use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
@@ -59,7 +61,8 @@ struct Placed {
 /// Ends an upload, and erases those of its blocks that no text has.
 pub async fn discard<C: Cluster>(cluster: C, upload: UploadId) {
     let details = Box::new(Upload::new(Placement::Nowhere, Fields::new()));
-    let is_described = cluster.send(Request::DescribeUpload { upload, details, rights: Rights::Own(None) }).await.is_ok();
+    let is_described =
+        cluster.send(Request::DescribeUpload { upload, details, rights: Rights::Own(None) }).await.is_ok();
     if !is_described || cluster.send(Request::FinishUpload { upload, origin: None }).await.is_err() {
         // The blocks are then collected with those of other failed uploads.
         let _best_effort = cluster.send(Request::AbortUpload { upload }).await;
@@ -81,17 +84,36 @@ fn given_up(error: RequestError) -> RequestError {
 }
 
 pub(super) fn too_large() -> RequestError {
-    request_error(ErrorCode::TooLarge, "this table is too large for one room", "split the file, or leave out some columns")
+    request_error(
+        ErrorCode::TooLarge,
+        "this table is too large for one room",
+        "split the file, or leave out some columns",
+    )
 }
 
 impl<C: Cluster> Writer<C> {
     /// `bytes` is the size of the file, if it is known.
-    pub async fn open(cluster: &C, name: &str, retention: Retention, rights: Rights, bytes: Option<u64>) -> ServiceResult<Self> {
+    pub async fn open(
+        cluster: &C,
+        name: &str,
+        retention: Retention,
+        rights: Rights,
+        bytes: Option<u64>,
+    ) -> ServiceResult<Self> {
         let manifest = cluster.new_id();
         let open = Request::OpenUpload { name: name.to_owned(), retention, document: Some(manifest) };
-        let Reply::UploadOpened { upload } = cluster.send(open).await? else { return Err(unexpected_reply()) };
-        let writer =
-            Writer { cluster: cluster.clone(), upload, manifest, rights, position: 0, window: VecDeque::new(), is_committed: false };
+        let Reply::UploadOpened { upload } = cluster.send(open).await? else {
+            return Err(unexpected_reply());
+        };
+        let writer = Writer {
+            cluster: cluster.clone(),
+            upload,
+            manifest,
+            rights,
+            position: 0,
+            window: VecDeque::new(),
+            is_committed: false,
+        };
 
         // If the voters run out of space, it matters whose upload this is.
         if retention == Retention::Keep {
@@ -103,7 +125,11 @@ impl<C: Cluster> Writer<C> {
     }
 
     fn describe(&self, details: Upload) -> impl Future<Output = ServiceResult<Reply>> + use<C> {
-        let sent = self.cluster.send(Request::DescribeUpload { upload: self.upload, details: Box::new(details), rights: self.rights });
+        let sent = self.cluster.send(Request::DescribeUpload {
+            upload: self.upload,
+            details: Box::new(details),
+            rights: self.rights,
+        });
         async { sent.await.map_err(given_up) }
     }
 
@@ -123,7 +149,12 @@ impl<C: Cluster> Writer<C> {
             self.drain_to(limits::UPLOAD_WINDOW_CHUNKS - 1).await?;
 
             let bytes = rest.split_to(rest.len().min(limits::CHUNK_BYTES));
-            let chunk = Request::UploadChunk { upload: self.upload, position: self.position, hash: Hash::of(&bytes), bytes };
+            let chunk = Request::UploadChunk {
+                upload: self.upload,
+                position: self.position,
+                hash: Hash::of(&bytes),
+                bytes,
+            };
             self.window.push_back(self.cluster.send(chunk));
             self.position += 1;
         }
@@ -169,14 +200,23 @@ impl<C: Cluster> Writer<C> {
 
     /// Whether its commit was applied although the reply said otherwise, as after a change of leader.
     pub fn has_won(&mut self, catalogue: &Catalogue) -> bool {
-        self.is_committed |= catalogue.tables.stored.iter().any(|table| table.listed.stored.manifest == self.manifest);
+        self.is_committed |=
+            catalogue.tables.stored.iter().any(|table| table.listed.stored.manifest == self.manifest);
         self.is_committed
     }
 
     /// Waits for the jobs that count the table. Fails if neither they nor another version explain the conflict.
-    async fn wait_for_others(&mut self, tables: &Tables, table: DocumentId, conflict: RequestError) -> ServiceResult<()> {
-        let Reply::Jobs(mut jobs) = self.cluster.send(Request::ListJobs).await? else { return Err(unexpected_reply()) };
-        let was_counted = |job: &node::state_machine::Job| job.documents.iter().any(|id| rows_of(table).contains(id));
+    async fn wait_for_others(
+        &mut self,
+        tables: &Tables,
+        table: DocumentId,
+        conflict: RequestError,
+    ) -> ServiceResult<()> {
+        let Reply::Jobs(mut jobs) = self.cluster.send(Request::ListJobs).await? else {
+            return Err(unexpected_reply());
+        };
+        let was_counted =
+            |job: &node::state_machine::Job| job.documents.iter().any(|id| rows_of(table).contains(id));
         jobs.retain(was_counted);
         for job in jobs.iter().filter(|job| job.state == JobState::Running) {
             // If the upload expires meanwhile, the next attempt says so.
@@ -204,14 +244,20 @@ impl<C: Cluster> Writer<C> {
             for run in runs_to_merge(&old) {
                 let first = run.start;
                 if run.len() == 1 && !has_deleted_rows(&old[first]) {
-                    let [texts, columns] = [earlier.text_chunks(first), earlier.column_chunks(first)].map(narrowed);
+                    let [texts, columns] =
+                        [earlier.text_chunks(first), earlier.column_chunks(first)].map(narrowed);
                     placed.push(Placed { group: old[first].clone(), texts, columns });
-                } else if let Some((group, texts)) = rewrite(self.cluster.clone(), earlier, &old, run).await? {
+                } else if let Some((group, texts)) = rewrite(self.cluster.clone(), earlier, &old, run).await?
+                {
                     placed.push(Placed { group, texts: shifted(&self.put(texts).await?), columns: 0..0 });
                 }
             }
         }
-        placed.extend(new.into_iter().zip(draft.appended).map(|(group, texts)| Placed { group, texts: shifted(texts), columns: 0..0 }));
+        placed.extend(new.into_iter().zip(draft.appended).map(|(group, texts)| Placed {
+            group,
+            texts: shifted(texts),
+            columns: 0..0,
+        }));
 
         for Placed { group, columns, .. } in placed.iter_mut().filter(|placed| placed.group.is_changed) {
             // A value that was overwritten stays in its dictionary until the rows are selected.
@@ -232,7 +278,9 @@ fn has_deleted_rows(group: &Group) -> bool {
 
 /// Divides the groups into runs, each of which becomes one group.
 fn runs_to_merge(groups: &[Group]) -> Vec<Range<usize>> {
-    let size = |group: &Group| group.columns.lengths.iter().map(|length| *length as usize).sum::<usize>() + group.columns.bytes();
+    let size = |group: &Group| {
+        group.columns.lengths.iter().map(|length| *length as usize).sum::<usize>() + group.columns.bytes()
+    };
     let sizes: Vec<usize> = groups.iter().map(size).collect();
     let is_small = |group: usize| sizes[group] < GROUP_BYTES / 4;
     let merges = (0..groups.len()).filter(|group| is_small(*group)).count() >= SMALL_GROUPS_MAX;
@@ -240,7 +288,13 @@ fn runs_to_merge(groups: &[Group]) -> Vec<Range<usize>> {
     let mut runs: Vec<Range<usize>> = Vec::new();
     for group in 0..groups.len() {
         match runs.last_mut() {
-            Some(run) if merges && is_small(group) && sizes[run.start..=group].iter().sum::<usize>() < GROUP_BYTES / 2 => run.end += 1,
+            Some(run)
+                if merges
+                    && is_small(group)
+                    && sizes[run.start..=group].iter().sum::<usize>() < GROUP_BYTES / 2 =>
+            {
+                run.end += 1
+            }
             _ => runs.push(group..group + 1),
         }
     }
@@ -259,8 +313,9 @@ async fn rewrite<C: Cluster>(
     let mut writer = TextsWriter::default();
     for number in run {
         let group = &groups[number];
-        let kept: Vec<u32> =
-            (0..group.columns.len() as u32).filter(|row| group.columns.retirement(*row as usize) != Some(Retired::Deleted)).collect();
+        let kept: Vec<u32> = (0..group.columns.len() as u32)
+            .filter(|row| group.columns.retirement(*row as usize) != Some(Retired::Deleted))
+            .collect();
         if kept.is_empty() {
             continue;
         }
@@ -278,16 +333,27 @@ async fn rewrite<C: Cluster>(
         let numbers = kept.iter().map(|row| group.number(*row as usize)).collect();
         columns.append(&Columns { numbers, ..group.columns.select(&kept) }, distance);
     }
-    Ok((!columns.is_empty()).then(|| (Group { record, columns: Arc::new(columns), is_changed: true }, writer.take())))
+    Ok((!columns.is_empty())
+        .then(|| (Group { record, columns: Arc::new(columns), is_changed: true }, writer.take())))
 }
 
 fn version_of(tables: &Tables, draft: Draft<'_>, groups: &[Placed]) -> ServiceResult<TableVersion> {
-    let mut record =
-        TableRecord { groups: Vec::new(), last_serial: draft.table.last_serial, rows: 0, bytes: 0, trashed_since: None, ..draft.record };
+    let mut record = TableRecord {
+        groups: Vec::new(),
+        last_serial: draft.table.last_serial,
+        rows: 0,
+        bytes: 0,
+        trashed_since: None,
+        ..draft.record
+    };
     let mut blocks = Vec::new();
     let mut all_rows = 0;
     for Placed { group, texts, columns } in groups {
-        record.groups.push(GroupRecord { text_blocks: texts.len() as u32, column_blocks: columns.len() as u32, ..group.record });
+        record.groups.push(GroupRecord {
+            text_blocks: texts.len() as u32,
+            column_blocks: columns.len() as u32,
+            ..group.record
+        });
         blocks.extend(texts.clone().chain(columns.clone()));
 
         let Columns { lengths, retired, .. } = &*group.columns;

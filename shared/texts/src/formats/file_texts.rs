@@ -2,7 +2,7 @@
 
 use crate::lines::Lines;
 use crate::preview::{Annotations, Tables};
-use crate::records::{Groups, self, Findings, Name, OneText, Output, Records, Rows};
+use crate::records::{self, Findings, Groups, Name, OneText, Output, Records, Rows};
 use crate::structure::Structure;
 use crate::unpack::{Budget, LargeFilePermit};
 use crate::writer::{self, TextWriter};
@@ -281,7 +281,8 @@ impl<'a, 'b> FileTexts<'a, 'b> {
             groups.finish(findings.notes)?;
         } else if *by_row {
             // A room stores these rows one by one. Without one, only memory limits them.
-            let rows_max = if request.memory_max.is_some() { limits::TABLE_ROWS_MAX } else { limits::TABLE_TEXTS_MAX };
+            let rows_max =
+                if request.memory_max.is_some() { limits::TABLE_ROWS_MAX } else { limits::TABLE_TEXTS_MAX };
             let mut rows = Rows::new(to, rows_max);
             let read = run(&mut rows);
             rows.finish(read.map(|findings| findings.notes))?;

@@ -71,7 +71,11 @@ impl<'a> Groups<'a> {
     }
 
     fn lay_out(&mut self, record: &Record<'_>) {
-        let mut layout = Layout { headers: record.names.to_vec(), selected: record.selected.to_vec(), ..Layout::default() };
+        let mut layout = Layout {
+            headers: record.names.to_vec(),
+            selected: record.selected.to_vec(),
+            ..Layout::default()
+        };
         let headers: Vec<String> = record.names.iter().map(|name| field_value(name)).collect();
         for (at, header) in headers.iter().enumerate().filter(|(at, _)| !record.names[*at].is_empty()) {
             if !record.selected.contains(&at) {
@@ -137,10 +141,15 @@ impl Output for Groups<'_> {
         let parents: Vec<Cell<'_>> = parents_of(record)
             .map(|(parent, written)| Cell { column: self.builder.column(&field_value(parent)), written })
             .collect();
-        let cells = self.layout.fields.iter().filter_map(|&(at, column)| Some(Cell { column, written: filled(record, at)? }));
+        let cells = self
+            .layout
+            .fields
+            .iter()
+            .filter_map(|&(at, column)| Some(Cell { column, written: filled(record, at)? }));
 
         self.taken += 1;
-        let full = self.builder.push(text.as_bytes(), record.number as u32, name.as_deref(), cells.chain(parents));
+        let full =
+            self.builder.push(text.as_bytes(), record.number as u32, name.as_deref(), cells.chain(parents));
         full.map_or(Ok(()), |group| self.pass_on(group))
     }
 }

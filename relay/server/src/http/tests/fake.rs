@@ -6,8 +6,8 @@ use base::rng::Rng;
 use base::time::Time;
 use catalogue::Query;
 use node::api::{ClusterView, ErrorCode, Event, QuorumView, Reply, Request, RequestError, TroubleCode};
-use node::program::Level;
 use node::internal::TableListing;
+use node::program::Level;
 use node::state_machine::{
     Author, BlockRef, Document, Job, JobKind, JobOptions, JobResult, JobState, Retention, TableRange,
     TextFields, WorkerShare,
@@ -111,7 +111,12 @@ impl FakeCluster {
             Request::GetTextsVersion => Ok(Reply::TextsVersion(self.rng.below(u64::MAX))),
             Request::ListTexts => {
                 let documents = self.documents.values().cloned().collect();
-                Ok(Reply::Texts { version: 0, documents, fields: self.fields.clone(), tables: TableListing::default().encode() })
+                Ok(Reply::Texts {
+                    version: 0,
+                    documents,
+                    fields: self.fields.clone(),
+                    tables: TableListing::default().encode(),
+                })
             }
             Request::Edit { .. } => Ok(Reply::Edited(Box::default())),
             Request::ReadCatalogue { query } => Ok(Reply::Catalogue(match query {

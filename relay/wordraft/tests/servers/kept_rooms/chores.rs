@@ -31,6 +31,33 @@ async fn deleting_makes_space_in_a_full_room_that_has_slept() {
     assert_eq!(add_second().await, 201);
 }
 
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_deleted_row_and_a_cleared_cell_are_in_no_file_of_three_relays() {
+    let relays: [Machine; 3] = start().await;
+    let [room, _] = create(&relays[0], "class").await;
+    let mut table = "id,email,text\n".to_owned();
+    for row in 0..30_000 {
+        table += &match row {
+            7 => format!("{MARKER},{MARKER},a {MARKER}\n"),
+            20_000 => format!("cleared,{MARKER}@example.org,an answer\n"),
+            _ => format!("row{row},,{row:>99}\n"),
+        };
+    }
+    let add = format!("rooms/{room}/documents?name=survey.csv&column=text&rows=true");
+    operator(&relays[0]).post(&add, table).await.unwrap().ok();
+
+    let link = relays[0].link().replace("lobby", &room);
+    run(&link, &["documents", "describe", MARKER, "--field", &format!("code={MARKER}")]).await;
+    assert!(run(&link, &["count", "--documents", MARKER]).await.to_string().contains(MARKER));
+    assert!(relays.iter().all(|relay| !files_with(relay.data(), MARKER).is_empty()));
+
+    run(&link, &["documents", "describe", "cleared", "--field", "email="]).await;
+    run(&link, &["documents", "rm", MARKER]).await;
+    see_no_file_with(&relays, MARKER).await;
+    assert_eq!(run(&link, &["words"]).await["texts"], 29_999);
+}
+
 async fn see_no_file_with<'a>(relays: impl IntoIterator<Item = &'a Machine>, part: &str) {
     for relay in relays {
         until("the erasure", ERASURE_TIME, async || {

@@ -180,7 +180,9 @@ impl Run {
         };
         match (output, self.slice(task)) {
             (TaskOutput::Counted { input_bytes, .. }, Some(slice))
-                if slice.is_pack || *input_bytes != slice.bytes && slice.rows.is_empty() || *input_bytes > slice.bytes =>
+                if slice.is_pack
+                    || *input_bytes != slice.bytes && slice.rows.is_empty()
+                    || *input_bytes > slice.bytes =>
             {
                 Some(Err("the answer is about other bytes"))
             }
@@ -202,7 +204,9 @@ impl Run {
 
     /// The text bytes of each group, as reducers see them. They do not know those of the base.
     pub fn group_bytes(&self) -> Vec<u64> {
-        let size = |(slice, state): (&Slice, &TaskState)| if slice.rows.is_empty() { slice.bytes } else { state.input_bytes };
+        let size = |(slice, state): (&Slice, &TaskState)| {
+            if slice.rows.is_empty() { slice.bytes } else { state.input_bytes }
+        };
         let mut sizes = self.cut.slices.iter().zip(&self.states).map(size);
         let mut bytes_of = |tasks: u32| sizes.by_ref().take(tasks as usize).sum();
         self.cut

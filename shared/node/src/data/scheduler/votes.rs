@@ -316,7 +316,9 @@ impl Scheduler {
         {
             run.states[task as usize].documents = std::mem::take(documents);
         }
-        if let Some(Report::Output(TaskOutput::Counted { input_bytes, .. } | TaskOutput::CountedPack { input_bytes, .. })) = &agreed
+        if let Some(Report::Output(
+            TaskOutput::Counted { input_bytes, .. } | TaskOutput::CountedPack { input_bytes, .. },
+        )) = &agreed
             && let Some(run) = self.runs.get_mut(&id)
         {
             run.states[task as usize].input_bytes = *input_bytes;

@@ -49,7 +49,8 @@ impl Wanted {
     pub fn cut(&self, machine: &StateMachine, job: &Job, task_bytes_max: u64, cut: &mut Cut) {
         for wanted in &self.0 {
             let Some((stored, manifest)) = machine.table(wanted.id) else { continue };
-            let task_bytes = (manifest.bytes / TASKS_OF_A_DOCUMENT).max(limits::CHUNK_BYTES as u64).min(task_bytes_max);
+            let task_bytes =
+                (manifest.bytes / TASKS_OF_A_DOCUMENT).max(limits::CHUNK_BYTES as u64).min(task_bytes_max);
             let cutting = Cutting { job, record: &stored.record, manifest, task_bytes };
 
             for position in &wanted.positions {
@@ -87,13 +88,22 @@ impl Cutting<'_> {
     /// `offsets` has a list for each group: the rows of a pack, or else those to leave out.
     fn slices(&self, is_pack: bool, offsets: &[Vec<u32>]) -> Vec<Slice> {
         let mut slices: Vec<Slice> = Vec::new();
-        for ((group, start), offsets) in self.record.groups.iter().zip(self.record.block_starts()).zip(offsets) {
+        for ((group, start), offsets) in
+            self.record.groups.iter().zip(self.record.block_starts()).zip(offsets)
+        {
             if is_pack && offsets.is_empty() {
                 continue;
             }
             if slices.last().is_none_or(|slice| slice.bytes >= self.task_bytes) {
                 let key = task_key(self.job.kind, self.job.options.mode, []);
-                slices.push(Slice { blocks: Vec::new(), places: Vec::new(), is_pack, rows: Vec::new(), bytes: 0, key });
+                slices.push(Slice {
+                    blocks: Vec::new(),
+                    places: Vec::new(),
+                    is_pack,
+                    rows: Vec::new(),
+                    bytes: 0,
+                    key,
+                });
             }
 
             let Some(slice) = slices.last_mut() else { continue };
@@ -102,7 +112,11 @@ impl Cutting<'_> {
                 slice.blocks.push(self.manifest.blocks[index as usize]);
                 slice.places.push((self.manifest.id, index));
             }
-            slice.rows.push(CountedRows { text_blocks: group.text_blocks, column_blocks, offsets: offsets.clone() });
+            slice.rows.push(CountedRows {
+                text_blocks: group.text_blocks,
+                column_blocks,
+                offsets: offsets.clone(),
+            });
             slice.bytes = bytes_of(&slice.blocks);
         }
 

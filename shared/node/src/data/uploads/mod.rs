@@ -192,7 +192,8 @@ impl Uploads {
     fn describe(&mut self, upload_id: UploadId, details: Details) -> Answer {
         let upload = self.uploads.get_mut(&upload_id).ok_or_else(|| refusals::no_upload(upload_id))?;
         // A table's version that was refused is made again, which can take further blocks.
-        upload.is_finished &= upload.finishing.is_some() || !matches!(details.upload.placement, Placement::Table(_));
+        upload.is_finished &=
+            upload.finishing.is_some() || !matches!(details.upload.placement, Placement::Table(_));
         upload.details = Some(details);
         Ok(Some(Reply::Done))
     }
