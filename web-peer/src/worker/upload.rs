@@ -61,7 +61,7 @@ impl Work {
         let UploadOptions { name, retention, origin, details } = options;
         let upload = match self.ask(Request::OpenUpload { name, retention, document: None }).await? {
             Reply::UploadOpened { upload } => upload,
-            other => return Err(unexpected(&other)),
+            _ => return Err(unexpected()),
         };
         // The node knows better what this tab may do.
         if let Some(details) = details {
@@ -80,7 +80,7 @@ impl Work {
         match self.ask(Request::FinishUpload { upload, origin }).await? {
             Reply::Placed { document, report, .. } => Ok(Uploaded { document: document.id, report }),
             Reply::Document(document) => Ok(Uploaded { document: document.id, report: Box::default() }),
-            other => Err(unexpected(&other)),
+            _ => Err(unexpected()),
         }
     }
 
@@ -188,7 +188,8 @@ fn too_long() -> RequestError {
     request_error(ErrorCode::TooLarge, "the text has too many chunks", "split the text")
 }
 
-fn unexpected(reply: &Reply) -> RequestError {
-    let message = format!("the node sent an unexpected reply to an upload: {reply:.40?}");
-    request_error(ErrorCode::Internal, &message, "this is a bug in wordraft: please report it")
+/// It does not show the reply, since the code that formats every kind of reply would be in the first load.
+fn unexpected() -> RequestError {
+    let message = "the node sent an unexpected reply to an upload";
+    request_error(ErrorCode::Internal, message, "this is a bug in wordraft: please report it")
 }

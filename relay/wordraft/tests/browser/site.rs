@@ -466,3 +466,32 @@ async fn a_text_beyond_the_quota_is_refused_and_the_others_stay() {
     shows(&tab, ".side h2", "30 texts").await;
     see_total(&tab, 7696).await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_tab_erases_a_deleted_row_within_a_minute() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("survey.csv");
+    let table =
+        "code,answer\nfirst,A calm and pleasant crossing\nmarkercell,The markertext ferry never came\n";
+    fs::write(&path, table).unwrap();
+    let host = Host::start().await;
+    let browser = Browser::start().await;
+    let tab = open(&browser, &host.link()).await;
+    tab.choose_files("#file", &[&path]).await;
+    tab.click("#use-table").await;
+    tab.element("#job[data-state=done]").await;
+
+    let files = browser.profile().join("Default/File System");
+    let has_marker =
+        || Command::new("grep").args(["-rqaE", "marker(cell|text)"]).arg(&files).status().unwrap().success();
+    assert!(has_marker());
+
+    tab.type_into(".stored > [type=search]", "markercell").await;
+    tab.click("#documents .name").await;
+    tab.click("#documents [aria-label^=Delete]").await;
+    tab.click("#documents .undo + button").await;
+    shows(&tab, "#tables", "1 row").await;
+    let is_erased = async || if has_marker() { Err("a file has it".to_owned()) } else { Ok(()) };
+    testkit::until("that the row is erased", Duration::from_secs(60), is_erased).await;
+}

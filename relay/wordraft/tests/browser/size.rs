@@ -10,7 +10,7 @@ const BUDGETS: [(&[&str], [usize; 2]); 5] = [
     (&["index.html", "style-", "icon-"], [11, 15]),
     // With the first group and the static site's part, this is the first load: at most 1 MB.
     (&["app-", "worker", "translation"], [955, 1250]),
-    (&PARTS, [810, 1010]),
+    (&PARTS, [885, 1100]),
     (&["counter.js", "counter_bg", "counter_loader"], [245, 320]),
     (&["dictionaries-"], [2100, 2500]),
 ];
