@@ -208,7 +208,7 @@ impl GroupImport {
 
         text.notes.extend(notes);
         self.controller.dispatch(Action::Noted(table, text.notes));
-        // A table that was there before must not be deleted if the file is read again in another encoding.
+        // A table that was stored earlier must not be deleted if the file is read again in another encoding.
         let report =
             Box::new(Report { upload: (!is_new).then_some((table, Fate::Unchanged)), ..Report::default() });
         Ok(Taken::Stored(StoredText { document: table, file, row: None, guess, report }))
