@@ -141,6 +141,25 @@ pub fn stored_texts(machine: &StateMachine) -> impl Iterator<Item = &Document> {
     machine.stored_texts(None).filter_map(|id| machine.stored_text(id))
 }
 
+/// The table whose blocks this hidden text lists, or else the text itself.
+pub fn shown_text<'a>(machine: &'a StateMachine, text: &'a Document) -> &'a Document {
+    let catalogue = machine.catalogue();
+    let table =
+        catalogue.tables().find(|id| catalogue.table(*id).is_some_and(|table| table.manifest == text.id));
+    table.and_then(|id| machine.stored_text(id)).unwrap_or(text)
+}
+
+/// The number of texts outside the trash. A table stands for its rows.
+pub fn count_texts(machine: &StateMachine) -> u64 {
+    let catalogue = machine.catalogue();
+    let texts_in = |id: &DocumentId| {
+        let Some(table) = catalogue.table(*id) else { return 1 };
+        let deleted = catalogue.edits_of(*id).filter(|(_, edit)| edit.is_deleted).count();
+        u64::from(table.record.rows).saturating_sub(deleted as u64)
+    };
+    machine.state().documents.keys().map(texts_in).sum()
+}
+
 pub fn catalogue_of(machine: &StateMachine) -> &Catalogue {
     machine.catalogue()
 }

@@ -22,8 +22,9 @@ pub struct TableRecord {
     pub groups: Vec<GroupRecord>,
     /// Serials are never used again.
     pub last_serial: u32,
-    /// The rows that count, and their size. Edits that are not in the blocks yet are not considered.
+    /// With their earlier versions. Edits that are not in the blocks yet are not considered.
     pub rows: u32,
+    /// The size of the rows that count.
     pub bytes: u64,
     /// The number of versions that were imported.
     pub imports: u32,

@@ -3,6 +3,7 @@
 //! A version is planned from the table as it was read, and its commit names that. If another one came first, it is planned again.
 
 mod changes;
+mod events;
 mod fitting;
 mod import;
 mod loading;

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{ErrorCode, RequestError};
 use node::block::BlockRef;
-use node::internal::{live_blocks, stored_texts};
+use node::internal::{count_texts, live_blocks, shown_text, stored_texts};
 use node::state_machine::{JobState, State, StateMachine};
 use raft::Index;
 use rooms::{Purpose, Status};
@@ -239,7 +239,7 @@ impl Collector {
 fn unreadable(machine: &StateMachine, hash: Hash, error: &RequestError) -> Stop {
     let has_it = |blocks: &[BlockRef]| blocks.iter().any(|block| block.hash == hash);
     let text = stored_texts(machine).find(|document| has_it(&document.blocks));
-    let what = match text {
+    let what = match text.map(|text| shown_text(machine, text)) {
         Some(text) if machine.state().documents.contains_key(&text.id) => {
             format!("the text \"{}\"", text.name)
         }
@@ -263,14 +263,14 @@ impl Snapshot {
 }
 
 pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine) -> Manifest {
-    let State { documents, jobs, keys, .. } = machine.state();
+    let State { jobs, keys, .. } = machine.state();
     let results = jobs.values().filter(|job| matches!(job.state, JobState::Done(_))).count();
     Manifest {
         cluster,
         index,
         digest: format!("{:016x}", machine.digest()),
         keys: keys.len() as u64,
-        texts: documents.len() as u64,
+        texts: count_texts(machine),
         results: results as u64,
         program: env!("CARGO_PKG_VERSION").to_owned(),
         missing: Missing::default(),

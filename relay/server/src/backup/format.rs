@@ -70,7 +70,7 @@ impl Missing {
             node::internal::stored_texts(machine).filter(|document| !document.blocks.iter().all(&is_present));
         let is_incomplete = |job: &&Job| matches!(&job.state, JobState::Done(result) if !result.table.iter().all(&is_present));
         Missing {
-            texts: texts.map(|document| document.name.clone()).collect(),
+            texts: texts.map(|document| node::internal::shown_text(machine, document).name.clone()).collect(),
             results: jobs.values().filter(is_incomplete).map(|job| job.id).collect(),
         }
     }

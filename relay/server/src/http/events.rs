@@ -6,6 +6,7 @@ use super::error::ApiResult;
 use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
 use super::first_release::Sender;
 use super::query::NoParameters;
+use super::row_events::RowEvents;
 use super::{Shared, cluster};
 use crate::api::view;
 use crate::driver::NodeHandle;
@@ -23,6 +24,7 @@ use node::wire::host::RELAYS_HEADER;
 use relay::broker::RelayState;
 use rooms::Judgement;
 use serde::Serialize;
+use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::hash::{BuildHasher as _, RandomState};
 use std::mem::{Discriminant, discriminant};
@@ -137,7 +139,10 @@ pub async fn of_cluster(
     let first = access.node.cluster().await?;
     let mut check = interval(RELAY_CHECK_INTERVAL);
     check.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut watch = ClusterWatch { access, state, sender, events, check, relays: Vec::new(), rooms: None };
+    let rows = RowEvents::new(access.node.clone(), access.may_read()).await;
+    let unsent = VecDeque::new();
+    let mut watch =
+        ClusterWatch { access, state, sender, events, rows, unsent, check, relays: Vec::new(), rooms: None };
     let first = stream::iter([Ok(watch.cluster_event(first).await)]);
     Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
 }
@@ -150,6 +155,8 @@ struct ClusterWatch {
     state: Shared,
     sender: Sender,
     events: Receiver<Event>,
+    rows: RowEvents,
+    unsent: VecDeque<Event>,
     check: Interval,
     /// The relays in the latest `cluster` event, with their states and numbers of members.
     relays: Vec<(RelayId, Discriminant<RelayState>, usize)>,
@@ -160,13 +167,19 @@ struct ClusterWatch {
 impl ClusterWatch {
     async fn next(mut self) -> Option<(SseItem, ClusterWatch)> {
         loop {
+            while let Some(event) = self.unsent.pop_front() {
+                if let Some(item) = to_sse(event, &self.sender) {
+                    return Some((Ok(item), self));
+                }
+            }
+
             let view = tokio::select! {
                 event = next_event(&self.access.node, &mut self.events) => match event {
                     Ok(Event::Cluster(view)) => Some(*view),
-                    Ok(event) => match to_sse(event, &self.sender) {
-                        Some(item) => return Some((Ok(item), self)),
-                        None => None,
-                    },
+                    Ok(event) => {
+                        self.unsent = self.rows.translate(event).await.into();
+                        None
+                    }
                     // A fresh view of the cluster replaces the missed events.
                     Err(RecvError::Lagged(_)) => self.access.node.cluster().await.ok(),
                     Err(RecvError::Closed) => return None,

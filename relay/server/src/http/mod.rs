@@ -43,6 +43,7 @@ mod relays;
 mod room_problems;
 mod rooms;
 mod rounds;
+mod row_events;
 mod safety;
 mod schemas;
 mod stop_words;

@@ -173,6 +173,35 @@ async fn a_new_version_keeps_unchanged_rows_and_an_earlier_one_can_be_restored()
 }
 
 #[tokio::test]
+async fn each_row_has_its_own_events() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    let first = column(&add(&room, "", "id,text\na,late ferry\nb,kind crew\n").await, "id");
+    let mut stream = room.request(Method::GET, "cluster/events").send().await.unwrap();
+    let mut received = String::new();
+    let mut expect = async |event: &str, id: &Value| {
+        let is_wanted =
+            |it: &str| it.starts_with(&format!("event: {event}\n")) && it.contains(&id.to_string());
+        while !received.split("\n\n").any(is_wanted) {
+            let chunk = tokio::time::timeout(Duration::from_secs(60), stream.chunk()).await;
+            received += std::str::from_utf8(&chunk.expect(event).unwrap().unwrap()).unwrap();
+        }
+        received.matches("event: document\n").count()
+    };
+
+    let second =
+        column(&add(&room, "&replace=name", "id,text\na,late ferry\nb,kind crew\nc,new\n").await, "id");
+    expect("document", &second[2]).await;
+    patch(&room, "documents", json!({ "texts": [{ "text": "a", "fields": { "code": "delay" } }] })).await;
+    expect("fields", &first[0]).await;
+    room.delete(&format!("documents/{}", first[1].as_str().unwrap())).await.unwrap().ok();
+    expect("removed", &first[1]).await;
+
+    wordraft(&["documents", "rm", "*", "--relay", &relay.link()], b"").await.output();
+    assert_eq!(expect("removed", &second[2]).await, 1, "neither the table nor an unchanged row is announced");
+}
+
+#[tokio::test]
 async fn a_repeated_request_stores_a_table_once() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();

@@ -11,6 +11,9 @@ use rows::Digest;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+/// Fewer rows can agree by chance, as the first answers of two surveys do.
+const AGREEING_ROWS_MIN: usize = 4;
+
 /// One of a set of equal rows. The sets are listed one after another, each with the preferred row first.
 #[derive(Clone, Copy, Debug)]
 pub struct Copy {
@@ -55,7 +58,8 @@ pub fn find(list: &RowList) -> Vec<Copy> {
     let are_one_table = |pair: [u32; 2]| {
         let [one, other] = pair.map(|table| &tables[table as usize]);
         let smaller = sizes[pair[0] as usize].min(sizes[pair[1] as usize]);
-        let mostly_agree = shared.get(&pair).is_some_and(|shared| 2 * shared > smaller);
+        let mostly_agree =
+            shared.get(&pair).is_some_and(|shared| *shared >= AGREEING_ROWS_MIN && 2 * shared > smaller);
         pair[0] != pair[1]
             && have_same_columns(one, other)
             && (mostly_agree || are_alike(&one.table.name, &other.table.name))

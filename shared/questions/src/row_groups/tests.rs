@@ -251,10 +251,11 @@ fn row_groups_answer_as_single_texts_do() {
         let mode = pick(rng, &["words", "words", "unicode", "whitespace", "words,case"]).parse().unwrap();
         let [grouped, single] = &corpora(rng, mode);
         let phrase = pick(rng, &["sea", "the sea", "ship*", "harbour", "sea NEAR/2 storm", "* storm"]);
+        let words = [phrase, pick(rng, &["late", "a,b,sea,storm,the,море,bour,ship,sea"])].join(",");
         let mut parameters = json!({
             "phrase": phrase,
             "word": phrase,
-            "words": [phrase, pick(rng, &["late", "a,b,sea,storm,the,море,bour,ship,sea"])].join(","),
+            "words": words,
             "sort": pick(rng, &["text", "left", "right"]),
             "min": 1,
             "by": Some(pick(rng, &["stars", "date:month", "date", ""])).filter(|by| !by.is_empty()),
