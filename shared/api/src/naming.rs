@@ -57,6 +57,13 @@ impl NameIndex {
         found.into_iter().filter(|_| is_one).map(|(_, at)| *at).collect()
     }
 
+    /// For an index of cells: whether any may name this text. It sifts texts that are too many for an index of their own.
+    #[doc(hidden)]
+    pub fn may_name(&self, text: &str) -> bool {
+        let name = self.key(text);
+        [&name, stem(&name)].into_iter().any(|form| self.names.contains_key(last_part(form)))
+    }
+
     /// How many texts these cells name. Ratings from 1 to 5 name only five.
     pub fn count<'a>(&self, cells: impl Iterator<Item = &'a str>) -> usize {
         cells.filter_map(|cell| self.find(cell).first().copied()).collect::<BTreeSet<_>>().len()

@@ -223,6 +223,9 @@ impl Items<'_> {
         let mut ids = Vec::new();
         let mut named: Vec<std::ops::Range<usize>> = Vec::new();
         for index in indexes {
+            if self.texts.is_empty() && named.len() == rows.list.tables().len() {
+                break;
+            }
             match rows.item(*index) {
                 Item::Text(text) => ids.push(self.texts[text].id.clone()),
                 Item::Row(slot) if named.iter().any(|slots| slots.contains(&(slot as usize))) => {}

@@ -154,8 +154,10 @@ struct Layout {
 
 impl Layout {
     fn new(all: &Tally<'_>, fields: &[Option<Field>; 2]) -> Layout {
-        let is_kept =
-            |at: &usize| all.words[*at] > 0 && fields.iter().flatten().all(|field| field.places(*at));
+        let is_placed = |at: usize| fields.iter().flatten().all(|field| field.places(at));
+        let kept: Vec<bool> =
+            all.words.iter().enumerate().map(|(at, words)| *words > 0 && is_placed(at)).collect();
+        let is_kept = |at: &usize| kept[*at];
         let named = |field: &Field| -> Vec<Named> {
             let groups = field.indexes().into_iter().filter_map(|(name, mut texts)| {
                 texts.retain(is_kept);
@@ -185,22 +187,32 @@ impl Layout {
 }
 
 /// The figures of one row in each text of these steps or groups. The chapters of a novel are not independent, so they count as one.
-fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, hits: &[u64]) -> Vec<Sample<'a>> {
+fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, figures: &[Part]) -> Vec<Sample<'a>> {
     let whole = |at: &usize| match all.items.item(*at) {
         Item::Text(text) => parts::locate(&all.items.texts[text].id).map(|(text, _)| text),
         Item::Row(_) => None,
     };
-    let figures = |parts: &[usize]| Part {
-        words: parts.iter().map(|at| all.words[*at]).sum(),
-        hits: parts.iter().map(|at| hits[*at]).sum(),
-    };
+    let has_parts = all.items.texts.iter().any(|text| parts::locate(&text.id).is_some());
 
     let mut samples = Vec::new();
     for (name, texts) in compared.iter().filter(|(_, texts)| !texts.is_empty()) {
-        let wholes = texts.chunk_by(|one, next| whole(one).is_some() && whole(one) == whole(next));
-        samples.push(Sample { name, texts: wholes.map(figures).collect() });
+        let texts = if has_parts {
+            let wholes = texts.chunk_by(|one, next| whole(one).is_some() && whole(one) == whole(next));
+            wholes.map(|parts| sum_of(parts, figures)).collect()
+        } else {
+            texts.iter().map(|at| figures[*at]).collect()
+        };
+        samples.push(Sample { name, texts });
     }
     samples
+}
+
+fn sum_of(texts: &[usize], figures: &[Part]) -> Part {
+    let own = texts.iter().map(|at| figures[*at]);
+    own.fold(Part { words: 0, hits: 0 }, |sum, text| Part {
+        words: sum.words + text.words,
+        hits: sum.hits + text.hits,
+    })
 }
 
 impl Trend {
@@ -257,26 +269,41 @@ impl Trend {
             is_ordered: ordered && groups.len() < 2,
         };
 
+        // The texts of a cell are scattered, so their figures are added up in the order of the texts.
+        let cell_of = all.items.classes(cells.values());
+        let by_cell = |figures: &mut dyn Iterator<Item = (usize, u64)>| {
+            let mut sums = vec![0; cells.len()];
+            for (at, figure) in figures {
+                if let Some(sum) = sums.get_mut(cell_of[at] as usize) {
+                    *sum += figure;
+                }
+            }
+            sums
+        };
+
         let mut rows = Vec::new();
         let mut findings = Vec::new();
         for (index, given) in split(&self.words, syntax.regex).into_iter().enumerate() {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
-            let mut hits = vec![0; all.items.len()];
-            all.hits[index].iter().for_each(|(at, own)| hits[*at] = *own);
-            findings.push((word, axis.find(samples([&steps, &groups][compared], all, &hits), budget)?));
+            let mut figures: Vec<Part> = all.words.iter().map(|&words| Part { words, hits: 0 }).collect();
+            all.hits[index].iter().for_each(|(at, hits)| figures[*at].hits = *hits);
+            findings.push((word, axis.find(samples([&steps, &groups][compared], all, &figures), budget)?));
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
-                hits: cells.values().map(|texts| texts.iter().map(|at| hits[*at]).sum()).collect(),
+                hits: by_cell(
+                    &mut figures.iter().map(|text| text.hits).enumerate().filter(|(_, hits)| *hits > 0),
+                ),
                 headline: headline::sentence(&findings[index..]),
             });
         }
 
-        let points = cells.into_iter().map(|((step, group), texts)| TrendPoint {
+        let totals = by_cell(&mut all.words.iter().copied().enumerate());
+        let points = cells.into_iter().zip(totals).map(|(((step, group), texts), total)| TrendPoint {
             step,
             group,
             documents: all.items.ids(&texts),
-            total: texts.iter().map(|at| all.words[*at]).sum(),
+            total,
         });
         let [steps, groups] = [steps, groups].map(|named| named.into_iter().map(|(name, _)| name).collect());
         Ok(TrendTable {

@@ -48,8 +48,8 @@ impl Digest {
 pub enum Retired {
     /// An earlier version of this row, or of this table if it has no successor.
     Replaced(DocumentId),
-    /// A project has moved it to the trash.
-    Trashed { since: Time, has_successor: bool },
+    /// A project has moved it to the trash. Without a successor, it has left the file.
+    Trashed { since: Time, successor: Option<DocumentId> },
     /// It is left out when its group is written again.
     Deleted,
 }
@@ -127,6 +127,15 @@ impl Columns {
             self.typed.len() - 1
         });
         self.typed[at].1.set(row, Some(value));
+    }
+
+    /// Adds cells as if the file had had them. It must have none with this header.
+    pub fn add_cells(&mut self, header: &str, column: Column) {
+        for (row, digest) in self.digests.iter_mut().enumerate() {
+            let own = column.get(row).map_or(0, |value| Digest::of_cell(header, value));
+            digest.cells = digest.cells.wrapping_add(own);
+        }
+        self.cells.push((header.to_owned(), column));
     }
 
     /// Gives the cells other headers, and drops those that get none. The digests then have no trace of these either.
@@ -265,6 +274,10 @@ fn read_named(reader: &mut Reader<'_>, rows: usize) -> Result<Vec<(String, Colum
     Ok(columns)
 }
 
+fn read_id(reader: &mut Reader<'_>) -> Result<DocumentId, Malformed> {
+    Ok(DocumentId::from_bytes(reader.bytes()?.try_into().map_err(|_| Malformed)?))
+}
+
 impl Retired {
     fn write(self, out: &mut Writer) {
         match self {
@@ -272,9 +285,12 @@ impl Retired {
                 out.number(0);
                 out.bytes(successor.as_bytes());
             }
-            Retired::Trashed { since, has_successor } => {
-                out.number(1 + u64::from(has_successor));
+            Retired::Trashed { since, successor } => {
+                out.number(1 + u64::from(successor.is_some()));
                 out.number(since.as_micros());
+                if let Some(successor) = successor {
+                    out.bytes(successor.as_bytes());
+                }
             }
             Retired::Deleted => out.number(3),
         }
@@ -282,12 +298,12 @@ impl Retired {
 
     fn read(reader: &mut Reader<'_>) -> Result<Retired, Malformed> {
         Ok(match reader.number()? {
-            0 => {
-                Retired::Replaced(DocumentId::from_bytes(reader.bytes()?.try_into().map_err(|_| Malformed)?))
-            }
-            kind @ (1 | 2) => {
-                Retired::Trashed { since: Time::from_micros(reader.number()?), has_successor: kind == 2 }
-            }
+            0 => Retired::Replaced(read_id(reader)?),
+            1 => Retired::Trashed { since: Time::from_micros(reader.number()?), successor: None },
+            2 => Retired::Trashed {
+                since: Time::from_micros(reader.number()?),
+                successor: Some(read_id(reader)?),
+            },
             3 => Retired::Deleted,
             _ => return Err(Malformed),
         })

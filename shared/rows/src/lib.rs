@@ -26,7 +26,7 @@ pub use columns::{Columns, Digest, Retired, retired_offsets};
 pub use pairing::{Leaving, Paired, Pairing, Tally};
 pub use records::{GroupRecord, RowEdit, TableRecord, Values, is_in_table, row_id, rows_of, serial_of};
 pub use strings::{Dictionary, Strings};
-pub use table::{Group, Row, Table};
+pub use table::{Group, Row, Table, numbered_name};
 pub use texts::{ROW_END, Texts, TextsWriter};
 
 /// A group is full with this much text, or with this much in its columns. With its index, the text then fits into one block.

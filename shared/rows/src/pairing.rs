@@ -1,13 +1,14 @@
 //! Makes a table's next version from the rows of a file.
 //!
 //! A row whose text and cells are unchanged keeps its id, its typed fields and its place in the blocks. The others are appended. Such a row
-//! inherits typed fields only if it is certainly the same one: by its name, or by its text and all cells that both versions have.
+//! inherits typed fields only if it is certainly the same one: by its name and id, or by its text and all cells that both versions have.
 
 use crate::columns::is_same_name;
 use crate::{Columns, Digest, GroupRecord, Malformed, NewGroup, Retired, Row, Table, Texts, TextsWriter};
 use base::ids::DocumentId;
 use base::time::Time;
 use foldhash::fast::FixedState;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, Hash};
 use std::sync::Arc;
@@ -240,6 +241,24 @@ impl Pairing {
 /// Ends the name of a typed field that may belong to an equal row.
 const DOUBTFUL: &str = " (uncertain)";
 
+/// The header of the cells that tell rows with one name apart.
+const ID: &str = "id";
+
+/// `Great` for `Great (2)`.
+fn without_number(name: &str) -> Option<&str> {
+    let (first, number) = name.strip_suffix(')')?.rsplit_once(" (")?;
+    number.parse::<u32>().ok().map(|_| first)
+}
+
+/// The names that several rows of a version have had. The second of those rows has the number 2.
+fn recurring_names(tables: [&Table; 2]) -> BTreeSet<&str> {
+    let groups = tables.into_iter().flat_map(|table| &table.groups);
+    groups
+        .flat_map(|group| group.columns.names.values.iter())
+        .filter_map(|name| name.strip_suffix(" (2)"))
+        .collect()
+}
+
 /// The old rows that have changed or gone, and the new ones that have taken their places.
 struct Matching {
     pairs: Vec<Pair>,
@@ -282,9 +301,29 @@ impl Matching {
         let name = |table: &Table, row: Row| table.own_name(row).map(hash_of);
         let text = |table: &Table, row: Row| Some(digest_of(table, row).text);
 
+        // The number after a name that recurs is only a place in the file.
+        let recurring = OnceCell::new();
+        let recurs = |name: &str| recurring.get_or_init(|| recurring_names([old, new])).contains(name);
+        let id_header = shared.iter().find(|header| is_same_name(header, ID));
+        let identity = |table: &Table, row: Row| {
+            let name = table.own_name(row)?;
+            let cells = table.columns(row).cells.iter().find(|(header, _)| Some(header) == id_header);
+            let id = cells.and_then(|(_, ids)| ids.get(row.position as usize));
+            match without_number(name).filter(|first| recurs(first)).or(Some(name).filter(|_| recurs(name))) {
+                Some(name) => id.filter(|id| *id != name).map(|id| hash_of((name, Some(id)))),
+                None => Some(hash_of((name, id))),
+            }
+        };
+        let name_and_text = |table: &Table, row: Row| {
+            let name = table.own_name(row).filter(|name| !recurs(without_number(name).unwrap_or(name)))?;
+            Some(hash_of((name, text(table, row))))
+        };
+
         matching.pair_by([old, new], [&whole_row; 2], true);
-        matching.pair_by([old, new], [&name; 2], true);
+        matching.pair_by([old, new], [&identity; 2], true);
+        matching.pair_by([old, new], [&name_and_text; 2], true);
         matching.pair_by([old, new], [&text; 2], false);
+        matching.pair_by([old, new], [&name; 2], false);
 
         // A number alone proves nothing, since every table has a row 2.
         if matching.gone.len() < counted || counted == 1 {
@@ -366,7 +405,7 @@ impl Matching {
         for (row, successor) in replaced.chain(self.gone.iter().map(|row| (*row, None))) {
             match leaving {
                 Leaving::ToTrash(since) => {
-                    old.retire(row, Some(Retired::Trashed { since, has_successor: successor.is_some() }));
+                    old.retire(row, Some(Retired::Trashed { since, successor }));
                     tally.trashed += 1;
                 }
                 Leaving::AsVersions if successor.is_some() || self.is_convincing => {

@@ -1,5 +1,6 @@
 //! A table in memory, without its texts.
 
+use crate::columns::is_same_name;
 use crate::{Columns, GroupRecord, Retired, RowEdit, Values, is_in_table, row_id, serial_of};
 use base::ids::DocumentId;
 use std::collections::BTreeMap;
@@ -103,7 +104,7 @@ impl Table {
     }
 
     pub fn name_of(&self, row: Row) -> String {
-        self.own_name(row).map_or_else(|| format!("{}, row {}", self.name, self.number(row)), str::to_owned)
+        self.own_name(row).map_or_else(|| numbered_name(&self.name, self.number(row)), str::to_owned)
     }
 
     pub fn fields_of(&self, row: Row) -> Values {
@@ -128,6 +129,39 @@ impl Table {
 
     pub fn set_typed(&mut self, row: Row, name: &str, value: &str) {
         self.groups[row.group as usize].columns_mut().set_typed(row.position as usize, name, value);
+    }
+
+    /// Lets the table's own value of a field apply to all rows.
+    pub fn forget_typed(&mut self, name: &str) {
+        for group in &mut self.groups {
+            if group.columns.typed.iter().any(|(known, _)| is_same_name(known, name)) {
+                group.columns_mut().typed.retain(|(known, _)| !is_same_name(known, name));
+            }
+        }
+    }
+
+    /// Takes rows out of the trash. One that was overwritten becomes the earliest version of what has taken its place.
+    pub fn recover(&mut self, rows: &[Row]) {
+        let mut predecessors = self.predecessors();
+        for &row in rows {
+            let Some(Retired::Trashed { successor, .. }) = self.retirement(row) else { continue };
+            if successor.is_none() {
+                self.retire(row, None);
+                continue;
+            }
+
+            let overwriter = |row: &Row| match self.retirement(*row) {
+                Some(Retired::Trashed { successor, .. }) => self.find(successor?),
+                _ => None,
+            };
+            let latest = self.end_of(row, overwriter);
+            let is_listed = matches!(self.retirement(latest), None | Some(Retired::Replaced(_)));
+            let earliest = self.end_of(latest, |row| predecessors.get(&self.id_of(*row)).copied());
+
+            let successor = if is_listed { self.id_of(earliest) } else { self.id };
+            self.retire(row, Some(Retired::Replaced(successor)));
+            predecessors.insert(successor, row);
+        }
     }
 
     /// Applies the edits that are not in its blocks yet. Returns whether an earlier version counts again.
@@ -178,11 +212,7 @@ impl Table {
     /// Lets retired rows count again, each as the latest of its versions. Those stay one chain, since the deletion of a row with two
     /// predecessors would revive both.
     pub(crate) fn revive(&mut self, rows: &[Row], replaces_current: bool) -> Vec<Row> {
-        let mut predecessors = BTreeMap::new();
-        for (row, _) in self.retired() {
-            predecessors.extend(self.successor(row).map(|successor| (successor, row)));
-        }
-
+        let mut predecessors = self.predecessors();
         let mut replaced = Vec::new();
         for &row in rows {
             let id = self.id_of(row);
@@ -216,11 +246,20 @@ impl Table {
         Some(successor).filter(|successor| *successor != self.id)
     }
 
+    /// The earlier versions, by their successors.
+    fn predecessors(&self) -> BTreeMap<DocumentId, Row> {
+        self.retired().filter_map(|(row, _)| Some((self.successor(row)?, row))).collect()
+    }
+
     /// In this table.
     fn latest_version(&self, row: Row) -> Row {
-        let versions = std::iter::successors(Some(row), |row| self.find(self.successor(*row)?));
+        self.end_of(row, |row| self.find(self.successor(*row)?))
+    }
+
+    /// Follows a chain of versions.
+    fn end_of(&self, row: Row, next: impl Fn(&Row) -> Option<Row>) -> Row {
         // A faulty writer may have made a cycle.
-        versions.take(self.last_serial as usize).last().unwrap_or(row)
+        std::iter::successors(Some(row), next).take(self.last_serial as usize).last().unwrap_or(row)
     }
 
     /// Gives rows new places in the file. `number` is `None` for one that has none, whose number does not matter.
@@ -242,4 +281,9 @@ impl Table {
             stored.record.shift = 0;
         }
     }
+}
+
+/// The name of a row that has none of its own.
+pub fn numbered_name(table: &str, number: u32) -> String {
+    format!("{table}, row {number}")
 }

@@ -371,9 +371,9 @@ fn files() -> impl Strategy<Value = Vec<String>> {
 fn columns() -> impl Strategy<Value = Columns> {
     let retired = prop_oneof![
         any::<[u8; 10]>().prop_map(|id| Retired::Replaced(DocumentId::from_bytes(id))),
-        any::<(u64, bool)>().prop_map(|(micros, has_successor)| Retired::Trashed {
+        any::<(u64, Option<[u8; 10]>)>().prop_map(|(micros, successor)| Retired::Trashed {
             since: Time::from_micros(micros),
-            has_successor
+            successor: successor.map(DocumentId::from_bytes),
         }),
         Just(Retired::Deleted),
     ];
@@ -521,4 +521,43 @@ proptest! {
             prop_assert_eq!(counted, Vec::from_iter(versions.last()));
         }
     }
+}
+
+#[test]
+fn a_title_that_recurs_passes_on_fields_only_together_with_its_id() {
+    // Names have no spaces in these files.
+    let numbered = |stored: &mut Stored, serial: u32| {
+        let row = stored.row(serial);
+        stored.table.groups[row.group as usize]
+            .columns_mut()
+            .names
+            .set(row.position as usize, Some("Great (2)"));
+    };
+    for (second, has_code) in [
+        ("pond name=Great id=2", true),
+        ("breakfast name=Great id=5", false),
+        ("breakfast name=Great", false),
+    ] {
+        let id = if second.contains("id=") { ["id=1", "id=2"] } else { ["", ""] };
+        let first = format!("room name=Great {}", id[0]);
+        let mut stored = Stored::of(&[first.clone(), format!("pool name=Great {}", id[1])]);
+        numbered(&mut stored, 2);
+        stored.set(2, "code", "pool");
+
+        stored.import(&[first.as_str(), second]);
+        assert_eq!(stored.table.fields_of(stored.row(3)).contains_key("code"), has_code, "{second}");
+    }
+}
+
+#[test]
+fn rows_that_were_overwritten_return_from_the_trash_as_one_chain_of_versions() {
+    let mut stored = Stored::of(&["first name=a"]);
+    stored.import_with(&["second name=a"], TO_TRASH);
+    stored.import_with(&["third name=a"], TO_TRASH);
+    stored.table.recover(&[stored.row(1), stored.row(2)]);
+    assert_eq!(stored.counted(), ["3 third"]);
+
+    assert_eq!(stored.restore(1), [3]);
+    stored.delete(&[1]);
+    assert_eq!(stored.counted(), ["3 third"]);
 }

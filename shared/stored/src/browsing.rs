@@ -9,7 +9,7 @@ use base::limits;
 use node::api::ErrorCode;
 use node::sources::is_own_field;
 use questions::fields::{ValueKey, number_of, value_of};
-use questions::internal::{Item, RowList, is_same_field};
+use questions::internal::{Item, RowList, Slot, is_same_field};
 use questions::report::thousands;
 use rows::Column;
 use std::cmp::Reverse;
@@ -41,7 +41,8 @@ pub struct Summarising<'a> {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Browsing<'a> {
     pub which: &'a str,
-    /// Unless it is empty, only the rows of tables that have this in their name, or as the value of a field.
+    /// Unless it is empty, only the rows of tables that have this in their name, or as the value of a field. The id of a row finds
+    /// that row and its earlier versions.
     pub search: &'a str,
     /// The field that orders the rows. Without one, their names do.
     pub sort: &'a str,
@@ -129,7 +130,10 @@ impl Catalogue {
         let mut chosen = self.choose(page.which, Stored::Once)?;
         if !page.search.is_empty() {
             chosen.texts.clear();
-            keep_found(&self.tables.rows, &page.search.to_lowercase(), &mut chosen.rows);
+            match page.search.parse().ok().and_then(|id| self.tables.rows.find(id)) {
+                Some(row) => self.keep_versions(row, &mut chosen.rows),
+                None => keep_found(&self.tables.rows, &page.search.to_lowercase(), &mut chosen.rows),
+            }
         }
         let mut items: Vec<Item> = match self.tables.in_order(&chosen.rows, &chosen.texts) {
             Some(rows) => rows.items().collect(),
@@ -152,6 +156,15 @@ impl Catalogue {
         };
         let documents = items[first..].iter().skip(page.offset).take(page.limit).map(view).collect();
         Ok(DocumentList { documents, total: Some(items.len() as u64), warnings: chosen.warnings })
+    }
+
+    /// Selects only this row and its earlier versions, or nothing if it is not selected.
+    fn keep_versions(&self, row: Slot, selected: &mut [bool]) {
+        let is_selected = selected[row as usize];
+        let id = self.tables.rows.id(row);
+        for (slot, is_kept) in (0..).zip(selected) {
+            *is_kept = is_selected && (slot == row || self.tables.successor(slot) == Some(id));
+        }
     }
 
     /// Rows without a value come last, in both directions.

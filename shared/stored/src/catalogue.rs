@@ -9,10 +9,13 @@ use base::limits;
 use bytes::Bytes;
 use node::api::ErrorCode;
 use node::authorship;
-use node::sources::Sources;
+use node::internal::column_of;
+use node::sources::{Sources, TABLE};
 use node::state_machine::{BlockRef, Document, Job, JobKind};
+use questions::internal::is_same_field;
 use search::collation::name_key;
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
 use words::Mode;
 
 /// All texts of a room, sorted by id, and their fields.
@@ -24,9 +27,16 @@ pub struct Catalogue {
     pub texts: Vec<Document>,
     pub fields: Arc<AllFields>,
     pub tables: Arc<Tables>,
+    /// `None` if they see the same.
+    pub(crate) for_viewers: OnceLock<Option<Arc<Catalogue>>>,
 }
 
 impl Catalogue {
+    /// Of a room without tables.
+    pub fn of_texts(texts: Vec<Document>, fields: AllFields) -> Catalogue {
+        Catalogue { texts, fields: Arc::new(fields), ..Catalogue::default() }
+    }
+
     pub fn sources(&self) -> Sources<'_> {
         Sources::new(&self.texts, &self.fields)
     }
@@ -44,15 +54,35 @@ impl Catalogue {
 
     /// What a view-only link may see: no cell that is also stored as a text.
     pub fn for_viewers(self: Arc<Self>) -> Arc<Catalogue> {
-        if self.tables.stored.len() < 2 {
-            return self;
+        let hidden = self.for_viewers.get_or_init(|| self.without_text_columns().map(Arc::new)).clone();
+        hidden.unwrap_or(self)
+    }
+
+    /// `None` if there is nothing to hide.
+    fn without_text_columns(&self) -> Option<Catalogue> {
+        let single_rows = || self.fields.values().filter(|fields| fields.contains_key(TABLE));
+        let mut headers: BTreeSet<&str> =
+            single_rows().filter_map(|fields| column_of(&fields[TABLE])).collect();
+        headers.extend(
+            self.tables.rows.tables().iter().flat_map(|table| &table.text_columns).map(String::as_str),
+        );
+        let is_text = |name: &str| headers.iter().any(|header| is_same_field(header, name));
+
+        let mut names = single_rows().flat_map(|fields| fields.keys()).chain(self.tables.rows.field_names());
+        if !names.any(|name| is_text(name)) {
+            return None;
         }
-        let Catalogue { version, texts, fields, tables } = &*self;
-        Arc::new(Catalogue {
-            version: *version,
-            texts: texts.clone(),
-            fields: fields.clone(),
-            tables: tables.for_viewers(),
+
+        let mut fields = AllFields::clone(&self.fields);
+        for own in fields.values_mut().filter(|fields| fields.contains_key(TABLE)) {
+            own.retain(|name, _| !is_text(name));
+        }
+        Some(Catalogue {
+            version: self.version,
+            texts: self.texts.clone(),
+            fields: Arc::new(fields),
+            tables: Arc::new(self.tables.without_text_columns(&is_text)),
+            for_viewers: OnceLock::from(None),
         })
     }
 

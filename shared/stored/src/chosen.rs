@@ -150,9 +150,16 @@ fn keep_each_once(
         }
     }
     let mut copies = copies.len() + list.drop_copies(rows, &is_named);
-    for slot in rows_that_copy(texts, catalogue).into_iter().filter(|slot| !is_named(*slot)) {
-        copies += usize::from(std::mem::take(&mut rows[slot as usize]));
+    let mut singles = BTreeSet::new();
+    for (single, slot) in copies_of_rows(texts, catalogue) {
+        if named.contains(&single) {
+            copies += usize::from(!is_named(slot) && std::mem::take(&mut rows[slot as usize]));
+        } else if rows[slot as usize] || list.standings()[slot as usize] == Standing::EarlierVersion {
+            singles.insert(single);
+        }
     }
+    texts.retain(|text| !singles.contains(&text.id));
+    copies += singles.len();
 
     let mut warnings = Vec::new();
     for (first, import) in sources.imports() {
@@ -175,8 +182,8 @@ fn keep_each_once(
     warnings
 }
 
-/// The rows that equal one of these texts, as after a room's download was added to that room.
-pub fn rows_that_copy(texts: &[&Document], catalogue: &Catalogue) -> Vec<Slot> {
+/// Those of the texts that equal a row, each with that row, as after a room's download was added to that room.
+fn copies_of_rows(texts: &[&Document], catalogue: &Catalogue) -> Vec<(DocumentId, Slot)> {
     let tables = &catalogue.tables;
     if tables.rows.is_empty() {
         return Vec::new();
@@ -187,13 +194,14 @@ pub fn rows_that_copy(texts: &[&Document], catalogue: &Catalogue) -> Vec<Slot> {
     let single_rows: Vec<&Document> =
         texts.iter().copied().filter(is_row).filter(|text| text.blocks.len() == 1).collect();
     let names = Names::of(single_rows.iter().copied());
-    let mut slots =
+    let slots =
         tables.rows.with_ends(&single_rows.iter().map(|text| last_part(&text.name)).collect::<Vec<_>>());
 
-    slots.retain(|slot| {
-        let view = catalogue.row_view(*slot);
-        let (table, row) = tables.rows.row(*slot);
-        let is_equal = |text: &Document| {
+    let mut copies = Vec::new();
+    for slot in slots {
+        let view = catalogue.row_view(slot);
+        let (table, row) = tables.rows.row(slot);
+        let is_equal = |text: &&Document| {
             let agrees = |(name, value): (&String, &String)| match name.as_str() {
                 TABLE => view.table.as_ref().is_some_and(|own| may_be_one_table(own, value)),
                 _ => value_of(&view.fields, name).is_none_or(|own| own == value),
@@ -202,9 +210,9 @@ pub fn rows_that_copy(texts: &[&Document], catalogue: &Catalogue) -> Vec<Slot> {
                 && are_alike(&text.name, &view.name)
                 && catalogue.fields[&text.id].iter().all(agrees)
         };
-        names.with_end(&view.name).any(is_equal)
-    });
-    slots
+        copies.extend(names.with_end(&view.name).filter(is_equal).map(|text| (text.id, slot)));
+    }
+    copies
 }
 
 #[derive(Default)]
@@ -417,8 +425,7 @@ mod tests {
         which: &str,
         stored: Stored,
     ) -> ServiceResult<Vec<Document>> {
-        let catalogue =
-            Catalogue { texts: all.to_vec(), fields: fields.clone().into(), ..Catalogue::default() };
+        let catalogue = Catalogue::of_texts(all.to_vec(), fields.clone());
         Ok(catalogue.choose(which, stored)?.texts)
     }
 

@@ -27,7 +27,7 @@ use node::internal::catalogue::Place;
 use node::state_machine::{BlockRef, Document};
 use questions::internal::{RowList, Rows, Slot, Standing};
 use rows::{Malformed, Retired, Texts};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 #[derive(Debug, Default)]
 pub struct Tables {
@@ -41,7 +41,6 @@ pub struct Tables {
     last_edit: u64,
     now: Time,
     trash_period: Duration,
-    for_viewers: OnceLock<Arc<Tables>>,
 }
 
 #[derive(Clone, Debug)]
@@ -91,14 +90,13 @@ impl Tables {
     }
 
     /// See [`RowList::without_text_columns`].
-    pub(crate) fn for_viewers(&self) -> Arc<Tables> {
-        let hide = || Tables {
+    pub(crate) fn without_text_columns(&self, is_text: &dyn Fn(&str) -> bool) -> Tables {
+        Tables {
             stored: self.stored.clone(),
-            rows: Arc::new(self.rows.without_text_columns()),
+            rows: Arc::new(self.rows.without_text_columns(is_text)),
             unreadable: self.unreadable.clone(),
             ..Tables::default()
-        };
-        self.for_viewers.get_or_init(|| Arc::new(hide())).clone()
+        }
     }
 
     /// The `selected` rows among other texts, which are sorted by name. `None` if there are no such rows.

@@ -15,6 +15,11 @@ const ANNOTATIONS_MAX: usize = 30;
 const EXAMPLES: usize = 3;
 /// The likeliest column is chosen by this many distinct values of each.
 const VALUES_SEEN: usize = 300;
+
+/// The type of a column follows from its first values, and from a sample of the others. The step is prime, so that it meets no period.
+const VALUES_TYPED: usize = 10_000;
+const SAMPLE_STEP: usize = 37;
+
 /// A cell is shown with this many characters, and a text with twice as many.
 const CELL_CHARACTERS: usize = 300;
 /// The memory for all rows.
@@ -163,12 +168,15 @@ struct Seen {
 impl Seen {
     /// Returns whether the value is new. Answers differ from each other and have several words, unlike categories, ids and addresses.
     fn add(&mut self, value: &str) -> bool {
-        self.types.add(value);
+        if self.values.len() == VALUES_SEEN {
+            return false;
+        }
+
         let hash = value
             .bytes()
             .take(1000)
             .fold(0u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01B3));
-        let is_new = self.values.len() < VALUES_SEEN && self.values.insert(hash);
+        let is_new = self.values.insert(hash);
         if is_new && !value.starts_with("http") {
             let letters: usize =
                 value.chars().take(2000).filter(|it| it.is_alphabetic()).map(char::len_utf8).sum();
@@ -263,6 +271,9 @@ impl Output for Tables {
         for (at, cell) in columns.iter().zip(record.cells).filter(|(_, cell)| !cell.trim().is_empty()) {
             let Some(column) = table.columns.get_mut(*at) else { continue };
             column.filled += 1;
+            if column.filled <= VALUES_TYPED || column.filled % SAMPLE_STEP == 0 {
+                seen[*at].types.add(cell.trim());
+            }
             if seen[*at].add(cell.trim()) && column.examples.len() < EXAMPLES {
                 column.examples.push(excerpt(cell, CELL_CHARACTERS));
             }

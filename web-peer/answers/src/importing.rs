@@ -1,6 +1,7 @@
 //! Stores the groups of rows that the page passes on from the worker for files.
 
 use super::link::{NodeLink, unexpected};
+use super::row_tasks;
 use base::limits;
 use bridge::Attachment;
 use bridge::import::{Done, Step, TableFile};
@@ -9,13 +10,13 @@ use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
-use node::internal::catalogue::{Fields, Rights};
+use node::internal::catalogue::Fields;
 use node::internal::rows::NewGroup;
 use node::program::Level;
 use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use std::sync::Arc;
-use stored::tables::{ColumnCache, Import, Imported, Listing, NewTable, Replacing, has_single_rows};
+use stored::tables::{ColumnCache, Import, Imported, NewTable, Replacing, has_single_rows};
 use stored::{Catalogue, Cluster as _, ServiceResult, request_error};
 
 struct Importer {
@@ -74,6 +75,7 @@ impl Importer {
                 self.node.finish_discards().await;
                 return Ok(Done::Abandoned);
             }
+            Step::Task(task) => return row_tasks::run(&self.node, &self.cache, &task).await.map(Done::Rows),
         }
         Ok(Done::Taken)
     }
@@ -83,22 +85,20 @@ impl Importer {
         self.node.send(Request::ListDocuments).await?;
 
         let Reply::Cluster(view) = self.node.send(Request::Cluster).await? else { return Err(unexpected()) };
-        let Listing { texts, fields, .. } = Listing::read(&self.node).await?;
-        let single_texts = Catalogue { texts, fields: Arc::new(fields), ..Catalogue::default() };
-        Ok(view.level >= Level::CATALOGUE && !has_single_rows(&single_texts, file, label))
+        let catalogue = Catalogue::read(&self.node, &self.cache).await?;
+        Ok(view.level >= Level::CATALOGUE && !has_single_rows(&catalogue, file, label))
     }
 
     async fn begin(
         &mut self,
         TableFile { name, label, text_columns, replaces, is_manager, rows_max }: TableFile,
     ) -> ServiceResult<()> {
-        let Reply::Cluster(view) = self.node.send(Request::Cluster).await? else { return Err(unexpected()) };
         let new = NewTable {
             name,
             label,
             text_columns,
             retention: Retention::Keep,
-            rights: if is_manager { Rights::All } else { Rights::Own(Some(view.node)) },
+            rights: self.node.rights(is_manager).await?,
             replacing: if replaces { Replacing::Namesakes(None) } else { Replacing::Nothing(None) },
             fields: Fields::new(),
             id: None,

@@ -255,6 +255,9 @@ fn unreadable(machine: &StateMachine, hash: Hash, error: &RequestError) -> Stop 
 
 impl Snapshot {
     async fn take(node: &NodeHandle) -> ServiceResult<Snapshot> {
+        // If this fails, the state still says that those rows are deleted, and a restore erases them.
+        let _best_effort = node.erase_deleted_rows().await;
+
         let (index, bytes) = node.take_state().await?;
         let machine = StateMachine::restore(&bytes)
             .map_err(|error| defect(format!("the state cannot be read back: {error}")))?;

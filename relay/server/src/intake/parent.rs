@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use rustix::process::Signal;
 use std::convert::Infallible;
 use std::io;
+use std::os::fd::AsFd as _;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,6 +21,8 @@ const LOG: &str = "relay::intake";
 
 /// Starting a process takes longer than reading a small document, so idle readers wait this long for another.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(2);
+
+const PIPE_BYTES: usize = 1 << 20;
 
 static IS_ENABLED: AtomicBool = AtomicBool::new(false);
 static IDLE: Mutex<Vec<(Instant, Reader)>> = Mutex::new(Vec::new());
@@ -119,6 +122,10 @@ impl Reader {
         let mut process = command.spawn()?;
         let pipes = process.stdin.take().zip(process.stdout.take());
         let (input, output) = pipes.ok_or(io::ErrorKind::BrokenPipe)?;
+
+        // With the usual size, the two processes would wake each other 30 times for each megabyte. A system may refuse.
+        let _best_effort =
+            [input.as_fd(), output.as_fd()].map(|pipe| rustix::pipe::fcntl_setpipe_size(pipe, PIPE_BYTES));
         Ok(Reader { process, input, output: BufReader::new(output) })
     }
 

@@ -79,8 +79,12 @@ impl File {
 
 /// A message after its length.
 pub fn encode(message: &impl Serialize) -> Vec<u8> {
-    let body = codec::encode(VERSION, message);
-    [&(body.len() as u32).to_le_bytes(), &body[..]].concat()
+    let length = 1 + codec::encoded_bytes(message);
+    let mut framed = Vec::with_capacity(size_of::<u32>() + length);
+    framed.extend_from_slice(&(length as u32).to_le_bytes());
+    framed.push(VERSION);
+    codec::append(&mut framed, message);
+    framed
 }
 
 /// A buffer for the message whose length was read.

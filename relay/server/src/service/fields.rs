@@ -182,10 +182,7 @@ mod tests {
         fields: &AllFields,
         changes: Vec<(String, TextFields)>,
     ) -> ServiceResult<AllFields> {
-        resolve(
-            &Catalogue { texts: texts.to_vec(), fields: fields.clone().into(), ..Catalogue::default() },
-            changes,
-        )
+        resolve(&Catalogue::of_texts(texts.to_vec(), fields.clone()), changes)
     }
 
     #[test]

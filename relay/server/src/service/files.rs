@@ -417,7 +417,8 @@ impl<I: Fn(usize) -> Option<DocumentId>> Storing<'_, I> {
         let Some(groups) = &mut self.groups else { return Err(unexpected_reply().into()) };
         let table = groups.table(self.file, &part, (self.id)(number), &first);
 
-        match long_work::run_async(self.node.import(table, first, &mut self.events)).await {
+        let pattern = self.file.placing.name_fields.as_ref();
+        match long_work::run_async(self.node.import(table, pattern, first, &mut self.events)).await {
             Ok(table) => {
                 self.taken.trashed += table.trashed;
                 self.taken.versions.iter_mut().for_each(|versions| versions.append(table.versions.clone()));

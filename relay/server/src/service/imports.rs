@@ -7,10 +7,13 @@ use crate::driver::NodeHandle;
 use crate::intake::{Event, Extraction, Rows};
 use base::ids::DocumentId;
 use base::limits;
-use catalogue::Fields;
+use catalogue::{Fields, Origin};
+use local::NamePattern;
 use node::program::Level;
 use node::sources::TableNames;
-use rows::NewGroup;
+use node::state_machine::TextFields;
+use questions::internal::is_same_field;
+use rows::{Column, Columns, NewGroup};
 use stored::tables::{Import, Imported, NewTable, Replacing, has_single_rows};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -38,7 +41,11 @@ impl Groups {
         };
 
         let mut fields = placing.upload(part, Fields::new()).fields;
-        fields.retain(|_, field| !field.value.is_empty());
+        if let Some(pattern) = &placing.name_fields {
+            fields.retain(|name, field| {
+                field.origin == Origin::Typed || pattern.names().all(|other| other != name)
+            });
+        }
         NewTable {
             name: part.name.clone(),
             // To these labels, a name that recurs is the start of the next table.
@@ -76,20 +83,25 @@ impl NodeHandle {
         Ok(Some(Groups(names)))
     }
 
-    /// Stores the table that begins with the `first` rows.
+    /// Stores the table that begins with the `first` rows. The `pattern` reads fields from their names.
     pub(super) async fn import(
         &self,
         table: NewTable,
+        pattern: Option<&NamePattern>,
         first: Rows,
         events: &mut mpsc::Receiver<Event>,
     ) -> Result<Imported, End> {
+        let name = table.name.clone();
         let mut import = Import::begin(self.clone(), self.columns(), table).await?;
         let mut next = Some(Event::Rows(first));
         loop {
             match next {
                 Some(Event::Rows(Rows { texts, columns, text_columns })) => {
-                    let group = NewGroup::decode(texts.into(), &columns)
+                    let mut group = NewGroup::decode(texts.into(), &columns)
                         .map_err(|error| defect(error.to_string()))?;
+                    if let Some(pattern) = pattern {
+                        add_name_fields(&mut group.columns, &name, pattern);
+                    }
                     import.take(group, text_columns).await?;
                 }
                 Some(Event::Text(_)) => {}
@@ -109,6 +121,23 @@ impl NodeHandle {
                     Err(_) => import.keep_alive().await?,
                 }
             };
+        }
+    }
+}
+
+/// They take the place of the cells with the same headers.
+fn add_name_fields(columns: &mut Columns, table: &str, pattern: &NamePattern) {
+    let fields_of = |row: usize| match columns.names.get(row) {
+        Some(name) => pattern.fields(name),
+        None => pattern.fields(&rows::numbered_name(table, columns.numbers[row])),
+    };
+    let rows: Vec<TextFields> = (0..columns.len()).map(|row| fields_of(row).unwrap_or_default()).collect();
+
+    for name in pattern.names() {
+        let column = Column::of(rows.iter().map(|fields| fields.get(name).map(String::as_str)));
+        if column.has_values() {
+            columns.rename_cells(|header| Some(header.to_owned()).filter(|_| !is_same_field(header, name)));
+            columns.add_cells(name, column);
         }
     }
 }

@@ -115,6 +115,11 @@ async fn next_change(events: &mut Receiver<Event>) {
 }
 
 impl NodeHandle {
+    /// Takes deleted rows out of the blocks now. Otherwise that happens within seconds.
+    pub(crate) async fn erase_deleted_rows(&self) -> ServiceResult<()> {
+        self.tidy_tables().await.map(drop)
+    }
+
     async fn tidy_tables(&self) -> ServiceResult<Outlook> {
         // Listing the texts of a large room is expensive.
         if self

@@ -58,6 +58,25 @@ async fn a_table_that_is_exported_again_counts_once() {
 }
 
 #[tokio::test]
+async fn given_fields_tell_tables_apart_and_override_or_leave_out_their_columns() {
+    let room = Room::start().await;
+    let rows: String = (1..=4).map(|id| format!("x-{id},Ann,Good\n")).collect();
+    let table = format!("id,author,text\n{rows}");
+    let add = async |name: &str, more: &[&str]| room.add(name, &table, &[&ROWS[..], more].concat()).await;
+    add("wave-1.csv", &["--field=year=2023"]).await;
+    add("wave-2.csv", &["--field=year=2024"]).await;
+    assert_eq!(room.by_year("good").await[0], json!([4, 4]));
+
+    room.run(&["documents", "describe", "year=2024", "--field=year=2023"]).await.output();
+    add("wave-2.csv", &["--replace", "--field=year=2025"]).await;
+    assert_eq!(room.by_year("good").await[0], json!([4, 4]));
+
+    add("wave-3.csv", &["--field=author=", "--fields={kind}-{number}"]).await;
+    let listed = room.run(&["documents", "ls", "number=2"]).await.json();
+    assert_eq!(listed["documents"][0]["fields"], json!({ "id": "x-2", "kind": "x", "number": "2" }));
+}
+
+#[tokio::test]
 async fn a_version_replaces_another_only_on_request_and_can_be_restored() {
     let room = Room::start().await;
     let draft = room.add("essay.txt", "fog", &["--field=year=2024"]).await;

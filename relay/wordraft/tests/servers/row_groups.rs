@@ -202,6 +202,24 @@ async fn each_row_has_its_own_events() {
 }
 
 #[tokio::test]
+async fn neither_a_whole_column_nor_a_download_keeps_a_table_from_being_replaced() {
+    let relay = TestRelay::start(1).await;
+    let room = relay.room();
+    let table = "id,text\na,late ferry\nb,kind crew\n";
+    room.post("documents?name=survey.csv&column=text&keep=false", table).await.unwrap().ok();
+    add(&room, "", table).await;
+
+    let download = room.request(Method::GET, "download").send().await.unwrap().bytes().await.unwrap();
+    patch(&room, "documents", json!({ "texts": [{ "text": "b", "fields": { "code": "staff" } }] })).await;
+    room.post("documents?name=room.zip", download).await.unwrap().ok();
+    assert_eq!(get(&room, "words?documents=code=staff").await["total"], 2);
+
+    add(&room, "&replace=name", "id,text\na,late ferry\nb,very kind crew\n").await;
+    assert_eq!(get(&room, "words?documents=code=staff").await["total"], 3);
+    assert_eq!(get(&room, "words?documents=id=a|b").await["total"], 5);
+}
+
+#[tokio::test]
 async fn a_repeated_request_stores_a_table_once() {
     let relay = TestRelay::start(1).await;
     let room = relay.room();

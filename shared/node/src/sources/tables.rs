@@ -45,6 +45,11 @@ impl TableNames {
 
 const COLUMN: &str = ", column ";
 
+/// The column in a value of [`TABLE`], in lower case.
+pub fn column_of(table: &str) -> Option<&str> {
+    table.rsplit_once(COLUMN).map(|(_, column)| column)
+}
+
 /// Whether two values of [`TABLE`] may mean the same. A column can also be chosen by its number.
 pub fn may_be_one_table(one: &str, other: &str) -> bool {
     let (Some((file, column)), Some((other_file, other_column))) =

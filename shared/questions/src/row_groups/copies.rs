@@ -1,13 +1,13 @@
 //! Finds the rows that are in several tables, as after a second export, so that they count once.
 //!
-//! Equal answers in two surveys are no copies. Rows must therefore agree in their names, texts and cells, and their tables must be of the
+//! Equal answers in two surveys are no copies. Rows must therefore agree in their names, texts and fields, and their tables must be of the
 //! same column, and either have the same file name or agree in most rows.
 
 use super::{RowList, Slot, SourceTable, Standing};
-use crate::fields::is_same_field;
+use crate::fields::{is_same_field, value_of};
 use base::ids::Hash;
 use base::paths::{are_alike, last_part};
-use rows::Digest;
+use rows::{Digest, Values};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -61,6 +61,7 @@ pub fn find(list: &RowList) -> Vec<Copy> {
         let mostly_agree =
             shared.get(&pair).is_some_and(|shared| *shared >= AGREEING_ROWS_MIN && 2 * shared > smaller);
         pair[0] != pair[1]
+            && !contradict(&one.table.fields, &other.table.fields)
             && have_same_columns(one, other)
             && (mostly_agree || are_alike(&one.table.name, &other.table.name))
     };
@@ -71,7 +72,10 @@ pub fn find(list: &RowList) -> Vec<Copy> {
         while !rest.is_empty() {
             let mut equal = vec![rest.remove(0)];
             rest.retain(|row| {
-                let is_copy = equal.iter().all(|newer| are_one_table([newer.table, row.table]));
+                let is_copy = equal.iter().all(|newer| {
+                    are_one_table([newer.table, row.table])
+                        && !differ_in_typed_fields(list, [newer.slot, row.slot])
+                });
                 equal.extend(Some(*row).filter(|_| is_copy));
                 !is_copy
             });
@@ -82,6 +86,19 @@ pub fn find(list: &RowList) -> Vec<Copy> {
         }
     }
     copies
+}
+
+/// Whether a field says that they come from different sources. A group may only be the folder of a file.
+fn contradict(one: &Values, other: &Values) -> bool {
+    one.iter().any(|(name, own)| name != "group" && value_of(other, name).is_some_and(|theirs| theirs != own))
+}
+
+fn differ_in_typed_fields(list: &RowList, slots: [Slot; 2]) -> bool {
+    if !slots.iter().any(|slot| has_typed_fields(list, *slot)) {
+        return false;
+    }
+    let [one, other] = slots.map(|slot| list.row(slot)).map(|(table, row)| table.fields_of(row));
+    contradict(&one, &other)
 }
 
 fn has_typed_fields(list: &RowList, slot: Slot) -> bool {

@@ -14,7 +14,7 @@ use words::{Mode, SINGLE_THREAD, Table, WordCounts};
 const BATCH_BYTES: usize = if cfg!(test) { 100 } else { 512 << 10 };
 
 /// Of one thread. Closing the counters sorts their words, so more is faster.
-const OPEN_BYTES_MAX: usize = if cfg!(test) { 1000 } else { 40 << 20 };
+const OPEN_BYTES_MAX: usize = if cfg!(test) { 1000 } else { 32 << 20 };
 
 /// A class has at most this many tables before they are merged.
 const TABLES_MAX: usize = 8;

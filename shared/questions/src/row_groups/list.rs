@@ -99,11 +99,8 @@ impl RowList {
         if is_there { Standing::EarlierVersion } else { Standing::Current }
     }
 
-    /// The same rows without the cells that are texts of another table, which a view-only link must not read.
-    pub fn without_text_columns(&self) -> RowList {
-        let headers: Vec<&String> = self.tables.iter().flat_map(|table| &table.text_columns).collect();
-        let is_text = |header: &str| headers.iter().any(|known| is_same_field(known, header));
-
+    /// The same rows without the cells that are also stored as texts, which a view-only link must not read.
+    pub fn without_text_columns(&self, is_text: &dyn Fn(&str) -> bool) -> RowList {
         let mut tables = self.tables.clone();
         for group in tables.iter_mut().flat_map(|source| &mut source.table.groups) {
             if !group.columns.cells.iter().any(|(header, _)| is_text(header)) {

@@ -4,11 +4,14 @@ use crate::names::some_of;
 use node::sources::is_own_field;
 use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
 use questions::fields::normalised;
+use questions::internal::is_same_field;
 use rows::{Columns, Strings};
 use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub struct Fitting {
+    /// The headers of the columns that are not wanted.
+    unwanted: Vec<String>,
     /// In the order in which they first occur.
     headers: Vec<String>,
     /// Each with the reason.
@@ -16,8 +19,16 @@ pub struct Fitting {
 }
 
 impl Fitting {
+    pub fn without(unwanted: Vec<String>) -> Fitting {
+        Fitting { unwanted, ..Fitting::default() }
+    }
+
     /// Normalises the cells of a new group, and drops the columns that are known not to fit.
     pub fn check(&mut self, columns: &mut Columns) {
+        let is_wanted =
+            |header: &&str| !self.unwanted.iter().any(|name| is_same_field(name, &normalised(header)));
+        columns.rename_cells(|header| Some(header).filter(is_wanted).map(str::to_owned));
+
         for (header, column) in &mut columns.cells {
             *header = normalised(header);
             if !column.values.iter().all(str::is_ascii) {

@@ -15,7 +15,7 @@ use node::internal::catalogue::released::is_named_after_field;
 use node::internal::catalogue::{Edit, Fields, Home, Place, Reading, Rights};
 use node::internal::may_be_one_table;
 use node::sources::TABLE;
-use node::state_machine::{Document, Origin, Retention};
+use node::state_machine::{Document, Origin, Retention, TextFields};
 use questions::fields::value_of;
 use questions::internal::is_same_field;
 use questions::report::counted;
@@ -34,7 +34,7 @@ pub struct NewTable {
     pub retention: Retention,
     pub rights: Rights,
     pub replacing: Replacing,
-    /// Those of all its rows.
+    /// Those of all its rows. An empty value leaves out the column of that name.
     pub fields: Fields,
     /// The id that a new table gets. If a table has it, this is a repetition of the request that has stored that.
     pub id: Option<DocumentId>,
@@ -83,23 +83,33 @@ pub struct Import<C: Cluster> {
     column_bytes: usize,
 }
 
-/// Whether an earlier release has stored rows of this table one by one. Only rows that are stored alike can replace those.
+/// Whether an earlier release has stored this table row by row. Only rows that are stored alike can replace those.
 pub fn has_single_rows(catalogue: &Catalogue, file: &str, label: &str) -> bool {
-    catalogue.texts.iter().any(|text| {
-        let fields = catalogue.fields.get(&text.id);
-        match fields.and_then(|fields| fields.get(TABLE)) {
-            Some(table) => {
-                may_be_one_table(table, label)
-                    || table.strip_prefix(label).is_some_and(|rest| rest.starts_with(" ("))
+    let is_this = |table: &str| {
+        may_be_one_table(table, label) || table.strip_prefix(label).is_some_and(|rest| rest.starts_with(" ("))
+    };
+    // Beside its groups, single rows come from a download, and are only copies.
+    if catalogue.tables.stored.iter().any(|table| table.text.expires_at.is_none() && is_this(table.label())) {
+        return false;
+    }
+
+    let no_fields = TextFields::new();
+    catalogue.texts.iter().filter(|text| text.expires_at.is_none()).any(|text| {
+        let fields = catalogue.fields.get(&text.id).unwrap_or(&no_fields);
+        match (fields.get(TABLE), text.name.rsplit_once(", row ")) {
+            (Some(table), Some(_)) => is_this(table),
+            (None, Some((own, _))) => are_alike(own, file),
+            // A whole column has the label too. A row's name is a cell, or the start of a long one.
+            (Some(table), None) => {
+                let begins_cell =
+                    |(name, cell): (&String, &String)| name != TABLE && cell.starts_with(&text.name);
+                is_this(table) && (is_named_after_field(&text.name, fields) || fields.iter().any(begins_cell))
             }
-            None => match text.name.rsplit_once(", row ") {
-                Some((own, _)) => are_alike(own, file),
-                // Release 0.3.0 recorded nothing else of a row that is named after a cell.
-                None => {
-                    text.origin.as_ref().is_some_and(|origin| origin.reader < FIRST_LABELLING_READER)
-                        && fields.is_some_and(|fields| is_named_after_field(&text.name, fields))
-                }
-            },
+            // Release 0.3.0 recorded nothing else of a row that is named after a cell.
+            (None, None) => {
+                text.origin.as_ref().is_some_and(|origin| origin.reader < FIRST_LABELLING_READER)
+                    && is_named_after_field(&text.name, fields)
+            }
         }
     })
 }
@@ -197,6 +207,9 @@ impl<C: Cluster> Import<C> {
             new.replacing = Replacing::Nothing(None);
         }
 
+        let left_out =
+            new.fields.extract_if(.., |_, field| field.value.is_empty()).map(|(name, _)| name).collect();
+
         let mut catalogue = Catalogue::read(&cluster, &cache).await?;
         new.check_readable(&catalogue.tables)?;
 
@@ -224,7 +237,7 @@ impl<C: Cluster> Import<C> {
             new,
             id,
             pairing,
-            fitting: Fitting::default(),
+            fitting: Fitting::without(left_out),
             columns: Vec::new(),
             texts: Vec::new(),
             column_bytes: 0,
@@ -332,7 +345,14 @@ impl<C: Cluster> Import<C> {
         let leaving =
             if self.new.place().is_some() { Leaving::ToTrash(tables.now) } else { Leaving::AsVersions };
         let groups = columns.iter().map(|columns| (GroupRecord::default(), columns.clone())).collect();
-        let Paired { table, rows, tally } = self.pairing.finish(old, groups, leaving);
+        let Paired { mut table, rows, tally } = self.pairing.finish(old, groups, leaving);
+
+        // A new value for the whole table is a later statement than what was typed for its rows.
+        for (name, given) in &self.new.fields {
+            if value_of(&table.fields, name) != Some(&given.value) {
+                table.forget_typed(name);
+            }
+        }
 
         let is_unchanged = columns.is_empty()
             && tally.replaced.is_empty()

@@ -89,7 +89,13 @@ impl Listing {
 
         *cache.0.lock() = known;
         tables.rows = Arc::new(RowList::new(sources));
-        Ok(Catalogue { version, texts, fields: Arc::new(fields), tables: Arc::new(tables) })
+        Ok(Catalogue {
+            version,
+            texts,
+            fields: Arc::new(fields),
+            tables: Arc::new(tables),
+            ..Catalogue::default()
+        })
     }
 }
 

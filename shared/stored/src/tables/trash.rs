@@ -13,8 +13,8 @@ pub fn trashed_rows(tables: &Tables, after: Option<(Time, DocumentId)>, page: &m
     let mut rows: Vec<((Time, DocumentId), &Table, Row, bool)> = Vec::new();
     for table in tables.rows.tables().iter().map(|source| &source.table) {
         for (row, how) in table.retired() {
-            if let Retired::Trashed { since, has_successor } = how {
-                rows.push(((since, table.id_of(row)), table, row, has_successor));
+            if let Retired::Trashed { since, successor } = how {
+                rows.push(((since, table.id_of(row)), table, row, successor.is_some()));
             }
         }
     }
@@ -64,10 +64,12 @@ pub async fn change_trash<C: Cluster>(
         }
 
         let change = |_: &Tables, table: &mut Table| {
-            for row in own.iter().filter_map(|row| table.find(*row)).collect::<Vec<_>>() {
-                let Some(Retired::Trashed { has_successor, .. }) = table.retirement(row) else { continue };
-                let restored = has_successor.then_some(Retired::Replaced(id));
-                table.retire(row, if restores { restored } else { Some(Retired::Deleted) });
+            let mut rows: Vec<Row> = own.iter().filter_map(|row| table.find(*row)).collect();
+            rows.retain(|row| is_trashed(table, *row));
+            if restores {
+                table.recover(&rows);
+            } else {
+                rows.iter().for_each(|row| table.retire(*row, Some(Retired::Deleted)));
             }
             Ok(())
         };
