@@ -16,7 +16,7 @@ use node::program::Level;
 use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use std::sync::Arc;
-use stored::tables::{ColumnCache, Import, Imported, NewTable, Replacing, has_single_rows};
+use stored::tables::{ColumnCache, Import, Imported, Listing, NewTable, Replacing, has_single_rows};
 use stored::{Catalogue, Cluster as _, ServiceResult, request_error};
 
 struct Importer {

@@ -7,6 +7,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
+use node::internal::catalogue::Rights;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -73,6 +74,12 @@ impl NodeLink {
 
     pub fn ask(&self, request: Request) -> impl Future<Output = ServiceResult<Reply>> + use<> {
         self.ask_all(vec![request]).map(|mut replies| replies.pop().ok_or_else(unexpected)?)
+    }
+
+    /// Which texts this tab may change.
+    pub async fn rights(&self, is_manager: bool) -> ServiceResult<Rights> {
+        let Reply::Cluster(view) = self.send(Request::Cluster).await? else { return Err(unexpected()) };
+        Ok(if is_manager { Rights::All } else { Rights::Own(Some(view.node)) })
     }
 
     /// Waits until the node has dropped the uploads that were abandoned so far.

@@ -11,6 +11,7 @@ mod importing;
 mod link;
 mod room;
 mod routes;
+mod row_tasks;
 mod tidying;
 
 use bridge::answers::{FromAnswers, ToAnswers};

@@ -22,6 +22,8 @@ pub enum ToFiles {
     WriteSheet(OwnedSheet, Vec<[String; 2]>),
     /// Like `Read`, but the rows of a table arrive as [`FromFiles::Rows`], followed by an empty text.
     ReadGroups { name: String, encoding: Option<String>, choice: Option<String> },
+    /// Asks for [`FromFiles::Progress`] from now on. A tab of an earlier release, which may load this worker, does not know that message.
+    ReportProgress,
 }
 
 /// A [`Sheet`] that can be kept for a later click, and sent to this worker.
@@ -70,6 +72,8 @@ pub enum FromFiles {
     Preview(String),
     /// The group is attached.
     Rows(Group),
+    /// So many bytes of a long table have been read for its preview.
+    Progress(u64),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,8 +1,8 @@
 //! The steps by which the page has a table stored. It starts a [worker for answers](crate::answers) of its own for them, whose memory is
-//! freed when it ends.
+//! freed when it ends. Such a worker also does the [`RowTask`]s.
 
 use base::ids::DocumentId;
-use node::state_machine::Origin;
+use node::state_machine::{Origin, TextFields};
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
@@ -19,6 +19,8 @@ pub enum Step {
     Finish(Origin),
     /// Erases what was stored of it.
     Abandon,
+    /// A [`RowTask`]. It travels as JSON, so that the page's first download needs no code for it.
+    Task(String),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -26,7 +28,24 @@ pub enum Done {
     Checked(bool),
     Taken,
     Abandoned,
-    Stored { table: DocumentId, is_new: bool, notes: Vec<String> },
+    Stored {
+        table: DocumentId,
+        is_new: bool,
+        notes: Vec<String>,
+    },
+    /// The rows that a [`RowTask`] has found, as a JSON list of `api::DocumentView`.
+    Rows(String),
+}
+
+/// Work on stored rows that needs the columns of their tables.
+#[derive(Serialize, Deserialize)]
+pub enum RowTask {
+    /// Finds the rows that these cells of a sheet may name, with their earlier versions.
+    Find(Vec<String>),
+    /// Sets fields. An empty value removes one.
+    Describe(Vec<(DocumentId, TextFields)>),
+    /// Lets an earlier version count instead of the current one.
+    Restore { row: DocumentId, is_manager: bool },
 }
 
 #[derive(Serialize, Deserialize)]

@@ -35,10 +35,15 @@ fn main() {
         let _torn_down = post(&target, &FromFiles::Crashed);
     });
     let target = scope.clone();
-    let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
+    let mut reports_progress = false;
+    let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         let _torn_down = match from_value(&event.data()) {
             Ok((ToFiles::Read { name, encoding, choice }, Attachment::Blob(blob))) => {
-                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob)
+                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob, reports_progress)
+            }
+            Ok((ToFiles::ReportProgress, _)) => {
+                reports_progress = true;
+                Ok(())
             }
             Ok((ToFiles::ReadGroups { name, encoding, choice }, Attachment::Blob(blob))) => {
                 let chosen = choice::parse(choice.as_deref());
@@ -70,6 +75,7 @@ fn read(
     encoding: Option<&str>,
     choice: Option<&str>,
     blob: Blob,
+    reports_progress: bool,
 ) -> Result<(), JsValue> {
     let chosen = choice::parse(choice);
     let extraction = choice::extraction(&chosen, encoding);
@@ -77,13 +83,14 @@ fn read(
 
     // Extracting the text of a long table would only show that it is one.
     let is_long_table = choice.is_none() && choice::is_long_table(name, blob.size());
-    let mut preview = if is_long_table { preview_of(&extraction, name, &blob) } else { None };
+    let watcher = reports_progress.then_some(target);
+    let mut preview = if is_long_table { preview_of(&extraction, name, &blob, watcher) } else { None };
     if preview.is_none() {
         if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
             let _never_fails = sink.refused(name, why);
         }
         if choice.is_none() && sink.is_table == Some(true) {
-            preview = preview_of(&extraction, name, &blob);
+            preview = preview_of(&extraction, name, &blob, None);
         }
     }
 
@@ -97,8 +104,9 @@ fn read(
 }
 
 /// As JSON, if there is anything to choose.
-fn preview_of(extraction: &Extraction, name: &str, blob: &Blob) -> Option<String> {
-    let preview = |rows| extraction.preview(name, BlobFile::new(blob.clone()), rows);
+fn preview_of(extraction: &Extraction, name: &str, blob: &Blob, watcher: Option<&JsValue>) -> Option<String> {
+    let file = || BlobFile { watcher: watcher.cloned(), ..BlobFile::new(blob.clone()) };
+    let preview = |rows| extraction.preview(name, file(), rows);
     let preview =
         preview(choice::rows_to_preview(blob.size())).or_else(|_| preview(texts::Preview::ROWS)).ok()?;
 
@@ -300,14 +308,20 @@ struct BlobFile {
     slice: Vec<u8>,
     /// Bytes consumed from the current slice.
     taken: usize,
+    /// Gets a [`FromFiles::Progress`] for each slice.
+    watcher: Option<JsValue>,
 }
 
 impl BlobFile {
     fn new(blob: Blob) -> BlobFile {
-        BlobFile { blob, reader: FileReaderSync::new(), at: 0.0, slice: Vec::new(), taken: 0 }
+        BlobFile { blob, reader: FileReaderSync::new(), at: 0.0, slice: Vec::new(), taken: 0, watcher: None }
     }
 
     fn next_slice(&mut self) -> Result<(), JsValue> {
+        if let Some(watcher) = &self.watcher {
+            post(watcher, &FromFiles::Progress(self.at as u64))?;
+        }
+
         let end = (self.at + SLICE_BYTES).min(self.blob.size());
         let slice = self.blob.slice_with_f64_and_f64(self.at, end)?;
         self.slice = Uint8Array::new(&self.reader.as_ref()?.read_as_array_buffer(&slice)?.into()).to_vec();

@@ -495,3 +495,15 @@ async fn a_tab_erases_a_deleted_row_within_a_minute() {
     let is_erased = async || if has_marker() { Err("a file has it".to_owned()) } else { Ok(()) };
     testkit::until("that the row is erased", Duration::from_secs(60), is_erased).await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_tab_restores_rows_and_sets_their_fields_from_a_sheet() {
+    let host = Host::start().await;
+
+    let browser = Browser::start().await;
+    crate::tables::describe_rows_by_a_sheet(&open(&browser, &host.link()).await).await;
+
+    let browser = Browser::start().await;
+    crate::tables::restore_a_row(&open(&browser, &host.link()).await).await;
+}

@@ -188,6 +188,116 @@ async fn a_sheet_in_another_order_sets_the_fields_of_its_texts_and_can_be_undone
     see_stored(&relay, "no field", |texts| texts.iter().all(|text| text["fields"]["year"].is_null())).await;
 }
 
+async fn import(tab: &Tab, path: &Path, content: &str) {
+    std::fs::write(path, content).unwrap();
+    tab.choose_files("#file", &[path]).await;
+    tab.click("#use-table").await;
+}
+
+/// A search in the list finds exactly the row with this name.
+async fn see_found(tab: &Tab, name: &str) {
+    let names = "[...document.querySelectorAll('#documents .name')].map((name) => name.title).join()";
+    tab.until(&format!("{names} == '{name}'"), TIMEOUT).await;
+}
+
+/// It uses only the page, so it also runs on the static site.
+pub async fn describe_rows_by_a_sheet(tab: &Tab) {
+    let folder = tempfile::tempdir().unwrap();
+    import(tab, &folder.path().join("survey.csv"), &survey(300)).await;
+    shows(tab, "#tables", "300 rows").await;
+
+    // The header is row 1.
+    let rows: String = (12..=302).rev().map(|at| format!("code{at},\"Survey.csv, row {at}\",9\n")).collect();
+    let sheet = folder.path().join("codes.csv");
+    std::fs::write(&sheet, format!("code,text,rating\n{rows}")).unwrap();
+    tab.choose_files("#file", &[&sheet]).await;
+    shows(tab, "#table-title", "the fields of 290 texts").await;
+    shows(tab, "#table", "1 row names no text").await;
+    shows(tab, "#table", "10 texts have no row").await;
+    tab.screenshot("rows-sheet").await;
+
+    tab.click("#use-table").await;
+    tab.element("#undo-fields").await;
+    tab.type_into(".stored > [type=search]", "row 217").await;
+    see_found(tab, "survey.csv, row 217").await;
+    let value =
+        |field: &str| format!("document.querySelector('#documents input[data-field={field}]')?.value");
+    tab.until(&format!("{} == 'code217' && {} == '9'", value("code"), value("rating")), TIMEOUT).await;
+
+    tab.click("#undo-fields").await;
+    tab.until(&format!("!{} && {} == '1'", value("code"), value("rating")), TIMEOUT).await;
+}
+
+/// Like [`describe_rows_by_a_sheet`], it also runs on the static site.
+pub async fn restore_a_row(tab: &Tab) {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("trips.csv");
+    let table = |word: &str| {
+        format!("id,answer\nfirst,A calm and pleasant crossing\nsecond,The ferry was {word} today\n")
+    };
+    import(tab, &path, &table("late")).await;
+    shows(tab, "#tables", "2 rows").await;
+    // Its ids name the stored rows, but it is no sheet of fields.
+    import(tab, &path, &table("punctual")).await;
+    shows(tab, "#tables", "replaced: 1 row").await;
+
+    tab.type_into(".stored > [type=search]", "second").await;
+    see_found(tab, "second").await;
+    tab.click("#documents .name").await;
+    shows(tab, "#reader article", "punctual").await;
+    tab.element("#documents .restore").await;
+    tab.screenshot("row-versions").await;
+
+    tab.click("#documents .restore").await;
+    tab.until("!document.querySelector('#reader, #documents .open')", TIMEOUT).await;
+    tab.click("#documents .name").await;
+    shows(tab, "#reader article", "late").await;
+    tab.click("#documents .version .link").await;
+    shows(tab, "#reader article", "punctual").await;
+    shows(tab, "#tables", "2 rows").await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_sheet_sets_the_fields_of_rows_and_can_be_undone() {
+    let relay = TestRelay::start(1).await;
+    let browser = Browser::start().await;
+    describe_rows_by_a_sheet(&open(&browser, &relay).await).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn the_earlier_version_of_a_row_is_read_and_restored() {
+    let relay = TestRelay::start(1).await;
+    let browser = Browser::start().await;
+    restore_a_row(&open(&browser, &relay).await).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn reading_a_long_table_can_be_cancelled() {
+    let folder = tempfile::tempdir().unwrap();
+    let long = folder.path().join("long.csv");
+    let short = folder.path().join("short.csv");
+    std::fs::write(&long, survey(400_000)).unwrap();
+    std::fs::write(&short, survey(30)).unwrap();
+    let relay = TestRelay::start(1).await;
+    let browser = Browser::start().await;
+    let tab = open(&browser, &relay).await;
+
+    // The page clicks by itself, since the reading could end before a driver's click.
+    let cancel = "new MutationObserver((_, observer) => {
+        if (!document.querySelector('#cancel-reading')) return;
+        observer.disconnect();
+        document.querySelector('#cancel-reading').click();
+    }).observe(document.body, { subtree: true, childList: true })";
+    tab.run(cancel).await;
+    tab.choose_files("#file", &[&long, &short]).await;
+
+    tab.click("#use-table").await;
+    see_stored(&relay, "only the short table", |texts| texts.len() == 30).await;
+}
+
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
 async fn lemmas_or_all_sheets_can_be_chosen() {

@@ -3,7 +3,7 @@
 use super::{relays, saving};
 use bridge::failure::{message_of, text_of};
 use bridge::files::{FromFiles, RefusedFile, TextOfFile, ToFiles};
-use bridge::{Attachment, BUILDING, READY, from_value, post_with};
+use bridge::{Attachment, BUILDING, READY, UploadProgress, from_value, post_with};
 use futures_channel::mpsc::{UnboundedReceiver, unbounded};
 use futures_util::StreamExt as _;
 use node::state_machine::Origin;
@@ -57,6 +57,8 @@ pub enum Found {
 #[derive(Default)]
 pub struct Reading {
     files: Option<Files>,
+    /// Called while a long table is read for its preview.
+    pub on_progress: Option<Box<dyn Fn(UploadProgress)>>,
 }
 
 impl Reading {
@@ -83,7 +85,7 @@ impl Reading {
                 Err(why) => return vec![not_loaded(&file.name, &why)],
             },
         };
-        match read(&mut files, file, &blob).await {
+        match read(&mut files, file, &blob, self.on_progress.as_deref()).await {
             Some(texts) => {
                 self.files = Some(files);
                 texts
@@ -258,7 +260,15 @@ impl Files {
 }
 
 /// `None`: the reader has failed.
-async fn read(files: &mut Files, file: &InputFile, blob: &Blob) -> Option<Vec<Found>> {
+async fn read(
+    files: &mut Files,
+    file: &InputFile,
+    blob: &Blob,
+    on_progress: Option<&dyn Fn(UploadProgress)>,
+) -> Option<Vec<Found>> {
+    if on_progress.is_some() {
+        files.send(&ToFiles::ReportProgress, Attachment::None);
+    }
     let InputFile { name, encoding, choice, .. } = file.clone();
     if !files.ask(&ToFiles::Read { name, encoding, choice }, blob) {
         return None;
@@ -269,6 +279,9 @@ async fn read(files: &mut Files, file: &InputFile, blob: &Blob) -> Option<Vec<Fo
             (FromFiles::Text(text), content) => texts.push(Found::Text((text, content))),
             (FromFiles::Refused(refused), _) => texts.push(Found::Refused(refused)),
             (FromFiles::Preview(json), _) => texts.push(Found::Table(json)),
+            (FromFiles::Progress(read), _) => {
+                on_progress?(UploadProgress { bytes: blob.size() as u64, bytes_stored: read })
+            }
             (FromFiles::Done, _) => return Some(texts),
             _ => return None,
         }

@@ -12,7 +12,7 @@ use crate::page::browser::reading::{Files, Found, InputFile, ReadText};
 use base::limits;
 use bridge::Attachment;
 use bridge::answers::{FromAnswers, ToAnswers};
-use bridge::failure::request_error;
+use bridge::failure::{request_error, text_of};
 use bridge::files::{Choice, FromFiles, ToFiles};
 use bridge::import::{Done, Group, Step, TableFile};
 use futures_channel::oneshot;
@@ -105,11 +105,7 @@ impl GroupImport {
             all.push(running);
         });
 
-        let storing =
-            Files::start_script(ANSWERS_SCRIPT, &controller.build_notice()).await.map_err(not_loaded)?;
-        let channel = MessageChannel::new().map_err(|_| stopped())?;
-        client.attach(channel.port1());
-        storing.send(&ToAnswers::Attach, Attachment::Port(channel.port2()));
+        let storing = start_worker(controller, client).await.map_err(not_loaded)?;
         Ok(GroupImport {
             controller: controller.clone(),
             storing: Some(storing),
@@ -249,6 +245,15 @@ impl Drop for GroupImport {
             select(pin!(abandoned), TimeoutFuture::new(ABANDONING_MS)).await;
         });
     }
+}
+
+/// A worker that takes [`Step`]s, and reaches the tab's node. The error says why it could not be loaded.
+pub(super) async fn start_worker(controller: &Controller, client: &Client) -> Result<Files, String> {
+    let worker = Files::start_script(ANSWERS_SCRIPT, &controller.build_notice()).await?;
+    let channel = MessageChannel::new().map_err(|thrown| text_of(&thrown))?;
+    client.attach(channel.port1());
+    worker.send(&ToAnswers::Attach, Attachment::Port(channel.port2()));
+    Ok(worker)
 }
 
 async fn ask(storing: &mut Files, step: Step, attachment: Attachment) -> Result<Done, Ended> {

@@ -20,6 +20,7 @@ pub mod preloading;
 pub mod question;
 pub mod request;
 pub mod room;
+mod row_tasks;
 pub mod rows;
 pub mod script;
 pub mod selection;

@@ -30,7 +30,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use words::Mode;
-use yew::{Properties, Reducible, UseReducerHandle};
+use yew::{Callback, Properties, Reducible, UseReducerHandle};
 
 /// The number of timeline entries kept.
 const HAPPENINGS_MAX: usize = 200;
@@ -180,8 +180,10 @@ pub enum Deletion {
 pub struct Upload {
     pub key: u32,
     pub name: String,
-    /// `None` while the file is being read.
+    /// While a file is being read, only a long table has any.
     pub progress: Option<UploadProgress>,
+    /// Set while the file is being read. It skips that file.
+    pub cancel_reading: Option<Callback<()>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

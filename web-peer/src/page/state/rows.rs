@@ -111,5 +111,6 @@ pub fn use_row(model: &Model, given: Option<String>) -> Option<Option<DocumentVi
 /// A listed row as a text of its table.
 pub fn document_of(model: &Model, row: &DocumentView) -> Option<Rc<Document>> {
     let table = model.table_of(row.id)?;
-    Some(Rc::new(Document { id: row.id, name: row.name.clone(), bytes: row.bytes, ..Document::clone(table) }))
+    let DocumentView { id, bytes, added_at, .. } = *row;
+    Some(Rc::new(Document { id, name: row.name.clone(), bytes, added_at, ..Document::clone(table) }))
 }

@@ -4,13 +4,16 @@ use super::controller::{Controller, counting};
 use super::loading;
 use super::model::{Action, EncodingQuestion, PendingTable, Problem, Upload};
 use crate::client::Client;
-use crate::page::browser::reading::{Found, InputFile, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text};
+use crate::page::browser::reading::{
+    Found, InputFile, Plain, ReadText, Reading, SMALL_FILE_BYTES, as_plain_text,
+};
 use crate::page::browser::{address, person};
 use api::OtherVersions;
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use bridge::files::RefusedFile;
 use bridge::{UploadOptions, UploadProgress, Uploaded};
+use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
@@ -23,6 +26,7 @@ use node::state_machine::{JobKind, Retention, TextFields};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use words::Mode;
+use yew::Callback;
 
 const UPLOADS_AT_ONCE: usize = 4;
 
@@ -189,10 +193,7 @@ impl Controller {
         let read =
             stream::unfold((Reading::default(), plain, 0), |(mut reading, mut plain, at)| async move {
                 let file = files.get(at)?;
-                let key = self.next_key();
-                self.dispatch(Action::UploadStarted(Upload { key, name: file.name.clone(), progress: None }));
-                let texts = reading.read(file, plain.next().await?, &self.build_notice()).await;
-                self.dispatch(Action::UploadEnded(key));
+                let texts = self.read(&mut reading, file, plain.next()).await?;
                 let details = details_of(files, at, fields.get(at), &texts);
                 let texts = texts.into_iter().zip(details).map(move |(text, details)| (at, text, details));
                 Some((stream::iter(texts), (reading, plain, at + 1)))
@@ -218,6 +219,31 @@ impl Controller {
         stored.buffered(at_once).inspect_ok(advance).try_collect().await
     }
 
+    /// Reads a file, and shows its progress. If the user cancels that, the file has no texts.
+    async fn read(
+        &self,
+        reading: &mut Reading,
+        file: &InputFile,
+        plain: impl Future<Output = Option<Plain>>,
+    ) -> Option<Vec<Found>> {
+        let key = self.next_key();
+        let (handle, registration) = AbortHandle::new_pair();
+        let cancel_reading = Some(Callback::from(move |()| handle.abort()));
+        self.dispatch(Action::UploadStarted(Upload {
+            key,
+            name: file.name.clone(),
+            progress: None,
+            cancel_reading,
+        }));
+
+        let controller = self.clone();
+        reading.on_progress = Some(Box::new(move |to| controller.dispatch(Action::UploadProgress(key, to))));
+        let texts =
+            Abortable::new(reading.read(file, plain.await?, &self.build_notice()), registration).await;
+        self.dispatch(Action::UploadEnded(key));
+        Some(texts.unwrap_or_default())
+    }
+
     /// Uploads a text, and shows its progress.
     async fn store(
         &self,
@@ -228,7 +254,12 @@ impl Controller {
     ) -> Result<Taken, RequestError> {
         let key = self.next_key();
         let progress = Some(UploadProgress { bytes: text.1.size(), bytes_stored: 0 });
-        self.dispatch(Action::UploadStarted(Upload { key, name: text.0.name.clone(), progress }));
+        self.dispatch(Action::UploadStarted(Upload {
+            key,
+            name: text.0.name.clone(),
+            progress,
+            cancel_reading: None,
+        }));
 
         let controller = self.clone();
         let on_progress = move |to| controller.dispatch(Action::UploadProgress(key, to));

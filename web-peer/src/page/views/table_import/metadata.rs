@@ -1,16 +1,18 @@
 //! Offers a table whose cells name the room's texts as their fields.
 
+use super::candidates::{Candidates, sheets};
 use super::{Dialog, beginning_with, sample};
 use crate::page::browser::address;
 use crate::page::browser::format::{plural, shorten};
-use crate::page::state::controller::use_controller;
-use crate::page::state::fields::name_index;
-use crate::page::state::model::{Model, may_change};
+use crate::page::state::controller::{Controller, use_controller};
+use crate::page::state::fields::AllFields;
+use crate::page::state::model::Model;
 use crate::page::widgets::delay;
 use crate::page::widgets::markup::{value_of, warning};
 use base::ids::DocumentId;
 use bridge::files::field_name;
-use node::state_machine::{Document, FIELD_VALUE_BYTES_MAX, FIELDS_MAX, TextFields, check_fields};
+use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX, TextFields, check_fields};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use texts::{PreviewedText, Table};
 use yew::prelude::*;
@@ -30,28 +32,22 @@ pub struct Matched {
     unknown: Vec<String>,
     /// How many texts have no row.
     missing: usize,
+    /// The present fields of the texts that are rows of tables.
+    row_fields: Rc<AllFields>,
 }
 
 impl Matched {
     /// Takes the column that names the most texts, if that is more than chance: half of the rows, or half of the texts.
-    pub fn find(text: &PreviewedText, model: &Model) -> Option<Matched> {
-        let permission = address::permission();
-        let stored: Vec<Rc<Document>> =
-            model.single_texts().filter(|text| may_change(model, text, permission)).cloned().collect();
-        let index = name_index(&stored);
-        let tables =
-            text.tables.iter().filter(|table| table.columns.len() > 1 && table.rows.len() == table.records);
-        let columns = tables.flat_map(|table| (0..table.columns.len()).map(move |at| (table, at)));
-        let (matches, table, column) = columns
-            .rev()
-            .map(|(table, at)| (index.matches(&table.rows, at), table, at))
-            .max_by_key(|it| it.0)?;
-        if matches == 0 || matches * 2 < table.records.min(stored.len()) {
+    pub fn find(text: &PreviewedText, stored: &Candidates) -> Option<Matched> {
+        let columns = sheets(text).flat_map(|table| (0..table.columns.len()).map(move |at| (table, at)));
+        let (matches, table, column) =
+            columns.rev().map(|(table, at)| (stored.matches(table, at), table, at)).max_by_key(|it| it.0)?;
+        if matches == 0 || matches * 2 < table.records.min(stored.total) {
             return None;
         }
         let mut table = table.clone();
         // Pasted rows often come without their header.
-        if !index.find(&table.columns[column].name).is_empty() {
+        if !stored.find(&table.columns[column].name).is_empty() {
             let numbers = table.columns.iter_mut().zip(1..);
             table.rows.insert(
                 0,
@@ -62,16 +58,21 @@ impl Matched {
                     .collect(),
             );
         }
-        let unknown = table.rows.extract_if(.., |row| index.find(&row[column]).is_empty());
+        let unknown = table.rows.extract_if(.., |row| stored.find(&row[column]).is_empty());
         let unknown =
             unknown.map(|mut row| row.swap_remove(column)).filter(|name| !name.is_empty()).collect();
-        let texts: Vec<Vec<DocumentId>> = table
-            .rows
-            .iter()
-            .map(|row| index.find(&row[column]).iter().map(|at| stored[*at].id).collect())
-            .collect();
-        let missing = stored.len() - texts.iter().flatten().collect::<std::collections::BTreeSet<_>>().len();
-        Some(Matched { table, column, texts, unknown, missing })
+        let texts: Vec<Vec<DocumentId>> = table.rows.iter().map(|row| stored.find(&row[column])).collect();
+        let named: BTreeSet<_> =
+            texts.iter().flatten().filter(|id| !stored.earlier_rows.contains(id)).collect();
+        let missing = stored.total - named.len();
+        Some(Matched {
+            table,
+            column,
+            texts,
+            unknown,
+            missing,
+            row_fields: Rc::new(stored.row_fields.clone()),
+        })
     }
 
     /// Changes if another column or sheet names the texts.
@@ -107,15 +108,29 @@ impl Matched {
 }
 
 /// The changes that restore what `changes` replace.
-fn inverse(changes: &[(DocumentId, TextFields)], model: &Model) -> Vec<(DocumentId, TextFields)> {
+fn inverse(
+    changes: &[(DocumentId, TextFields)],
+    model: &Model,
+    row_fields: &AllFields,
+) -> Vec<(DocumentId, TextFields)> {
     let before = |id: &DocumentId, name: &String| {
-        let known = model
-            .fields
-            .get(id)
-            .and_then(|fields| fields.iter().find(|(known, _)| known.to_lowercase() == name.to_lowercase()));
+        let known =
+            model.fields.get(id).or(row_fields.get(id)).and_then(|fields| {
+                fields.iter().find(|(known, _)| known.to_lowercase() == name.to_lowercase())
+            });
         known.map_or((name.clone(), String::new()), |(name, value)| (name.clone(), value.clone()))
     };
     changes.iter().map(|(id, fields)| (*id, fields.keys().map(|name| before(id, name)).collect())).collect()
+}
+
+async fn write(
+    controller: &Controller,
+    changes: Vec<(DocumentId, TextFields)>,
+    row_fields: &AllFields,
+) -> Result<(), String> {
+    let (rows, singles) = changes.into_iter().partition(|(id, _)| row_fields.contains_key(id));
+    controller.describe(singles).await?;
+    controller.describe_rows(rows).await
 }
 
 enum Stage {
@@ -157,10 +172,16 @@ pub fn Metadata(Props { model, name, matched, on_close, on_texts }: &Props) -> H
     let texts = plural(matched.texts.len() as u64, "text", "texts");
     if let Stage::Done(before, result) = &*stage {
         let before = before.clone();
+        let row_fields = matched.row_fields.clone();
         let close = on_close.clone();
         let undo = controller.on_click(move |controller| {
             let before = before.to_vec();
-            controller.spawn(async move |controller| controller.set_fields(before).await);
+            let row_fields = row_fields.clone();
+            controller.spawn(async move |controller| {
+                if let Err(why) = write(&controller, before, &row_fields).await {
+                    controller.report(why);
+                }
+            });
             close.emit(());
         });
         return html! {
@@ -184,10 +205,11 @@ pub fn Metadata(Props { model, name, matched, on_close, on_texts }: &Props) -> H
             if let Err(reason) = changes.iter().try_for_each(|(_, fields)| check_fields(fields)) {
                 return stage.set(Stage::Asking(Some(reason)));
             }
-            let before = Rc::new(inverse(&changes, &model));
+            let row_fields = matched.row_fields.clone();
+            let before = Rc::new(inverse(&changes, &model, &row_fields));
             stage.set(Stage::Writing);
             controller.spawn(async move |controller| {
-                stage.set(Stage::Done(before, controller.describe(changes).await))
+                stage.set(Stage::Done(before, write(&controller, changes, &row_fields).await))
             });
         })
     };

@@ -1,6 +1,7 @@
 //! Shows what was understood of a table before anything is stored: either its rows are texts, or they describe the room's texts.
 
 mod annotations;
+mod candidates;
 mod columns;
 mod metadata;
 
@@ -11,6 +12,7 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::{Action, ListedTable, Model, ModelProps, PendingTable};
 use crate::page::state::table_import::Interrupted;
 use crate::page::state::word_rules::use_mode;
+use crate::page::widgets::markup::progress_bar;
 use bridge::files::Choice;
 use std::rc::Rc;
 use texts::{Preview, PreviewedText, Table};
@@ -40,15 +42,24 @@ pub fn Tables(props: &ModelProps) -> Html {
 fn Pending(ModelProps { model }: &ModelProps) -> Html {
     let controller = use_controller();
     let table = use_memo((), |()| model.tables.first().cloned().map(|table| (previewed(&table), table)));
+    let text = (*table).as_ref().map(|(text, _)| text);
+    // The next version of a table names that table's rows too.
+    let is_version =
+        model.tables.first().is_some_and(|pending| model.tables().iter().any(|it| is_of_file(it, pending)));
+    let rows = candidates::use_named_rows(model, text.filter(|_| !is_version));
     // Not for each text of an upload.
-    let matched = use_memo(model.uploads.is_empty().then_some(model.documents.len()), |_| {
-        metadata::Matched::find(&(*table).as_ref()?.0, model)
+    let texts = model.uploads.is_empty().then_some(model.documents.len());
+    let matched = use_memo((texts, rows.is_some()), |_| {
+        metadata::Matched::find(text?, &candidates::Candidates::new(model, rows.as_ref()?))
     });
     // The rows of an interrupted import name texts of the room too.
     let is_text = use_state(|| model.tables.first().and_then(|table| interrupted(model, table)).is_some());
     let Some((text, table)) = &*table else { return Html::default() };
     let key = table.key;
     let on_close = Callback::from(move |()| controller.dispatch(Action::Answered(key)));
+    if rows.is_none() {
+        return looking_up(&table.file.name, &on_close);
+    }
     match (*matched).clone().filter(|_| !*is_text).map(|matched| (matched.key(), matched)) {
         Some((identity, matched)) => html! {
             <metadata::Metadata key={identity} model={model.clone()} name={table.file.name.clone()} {matched} {on_close} on_texts={move |()| is_text.set(true)} />
@@ -62,6 +73,18 @@ fn Pending(ModelProps { model }: &ModelProps) -> Html {
     }
 }
 
+/// Shown until it is known whether a file names rows of the room's tables.
+fn looking_up(file: &str, on_close: &Callback<()>) -> Html {
+    html! {
+        <div class="uploads">
+            <div class="import">
+                { progress_bar("lookup-progress", html! { <span>{ "Reading " }<bdi>{ file }</bdi></span> }, None) }
+                <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
+            </div>
+        </div>
+    }
+}
+
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub model: UseReducerHandle<Model>,
@@ -72,8 +95,11 @@ pub struct Props {
 
 /// The unfinished import of a file with this name.
 fn interrupted(model: &Model, pending: &PendingTable) -> Option<Rc<ListedTable>> {
-    let is_of_file = |table: &Rc<ListedTable>| table.source.starts_with(&format!("{}, ", pending.file.name));
-    model.tables().into_iter().filter(|table| table.import.is_some()).find(is_of_file)
+    model.tables().into_iter().find(|table| table.import.is_some() && is_of_file(table, pending))
+}
+
+fn is_of_file(table: &ListedTable, pending: &PendingTable) -> bool {
+    table.source.starts_with(&format!("{}, ", pending.file.name))
 }
 
 /// The files for which one answer is enough.

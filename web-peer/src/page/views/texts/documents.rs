@@ -83,10 +83,12 @@ pub fn Documents(props: &ModelProps) -> Html {
         let notes = incomplete
             .map(sentences::incomplete)
             .chain(model.notes.get(&text.id).cloned().unwrap_or_default());
+        // The versions of a table's row are fetched when it is opened.
+        let may_have_versions = versioned.contains(&text.id) || row_fields.contains_key(&text.id);
         html! {
             <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
                 columns={columns.clone()} fields={own_fields(model.fields.get(&text.id).or(row_fields.get(&text.id)))}
-                may_change={may_change(model, text, permission)} model={latest.clone()} versions={versioned.contains(&text.id).then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
+                may_change={may_change(model, text, permission)} model={latest.clone()} versions={may_have_versions.then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
         }
     };
@@ -162,7 +164,8 @@ impl List {
             let has_value =
                 |text: &Rc<Document>| fields_of(text).any(|(_, value)| value.to_lowercase() == wanted);
             texts.retain(|text| text.name.to_lowercase().contains(wanted) || has_value(text));
-            texts.extend(found_rows.filter_map(|row| document_of(model, row)));
+            let current = found_rows.filter(|row| row.replaced_by.is_none());
+            texts.extend(current.filter_map(|row| document_of(model, row)));
         }
 
         let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_own_field(name));
@@ -207,7 +210,7 @@ struct RowProps {
     /// While the reader is open: whether it shows this text.
     is_read: Option<bool>,
     model: Latest,
-    /// Set if it has earlier versions.
+    /// Set if it may have earlier versions.
     versions: Option<UseReducerHandle<Model>>,
     /// While texts are being selected: whether this one is, and what changes that.
     tick: Option<(bool, Callback<DocumentId>)>,

@@ -112,12 +112,21 @@ fn table_progress(table: &TableProgress, single_rows: [u64; 2]) -> Html {
 fn upload(upload: &Upload) -> Html {
     let share = upload.progress.map(|progress| [progress.bytes_stored, progress.bytes]);
     let label = html! {
-        if let Some([done, all]) = share {
-            <span>{ "Storing " }<bdi>{ &upload.name }</bdi>{ format!(": {} of {}", bytes(done), bytes(all)) }</span>
-            <span>{ percent(done, all) }</span>
-        } else {
-            <span>{ "Reading " }<bdi>{ &upload.name }</bdi></span>
-        }
+        <>
+            if let (Some([done, all]), None) = (share, &upload.cancel_reading) {
+                <span>{ "Storing " }<bdi>{ &upload.name }</bdi>{ format!(": {} of {}", bytes(done), bytes(all)) }</span>
+            } else {
+                <span>{ "Reading " }<bdi>{ &upload.name }</bdi></span>
+            }
+            <span>{ share.map(|[done, all]| percent(done, all)) }</span>
+        </>
     };
-    progress_bar("upload-progress", label, share)
+    html! {
+        <div class="import">
+            { progress_bar("upload-progress", label, share) }
+            if let Some(cancel) = upload.cancel_reading.as_ref().filter(|_| share.is_some()) {
+                <button id="cancel-reading" onclick={cancel.reform(drop)}>{ "Cancel" }</button>
+            }
+        </div>
+    }
 }

@@ -2,13 +2,20 @@
 
 use crate::page::browser::address;
 use crate::page::browser::format::{bytes, day_and_time, plural};
+use crate::page::browser::http::parameters;
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
+use crate::page::state::rows::{document_of, use_rows};
 use crate::page::state::versions::Chosen;
 use api::OtherVersions;
 use base::ids::DocumentId;
+use node::state_machine::Document;
+use std::rc::Rc;
 use yew::prelude::*;
+
+/// The most versions of a table's row that are fetched.
+const ROW_VERSIONS_MAX: usize = 1000;
 
 /// Says what became of the other versions of the texts that this tab has just added.
 #[component]
@@ -53,22 +60,42 @@ pub struct VersionsProps {
 #[component]
 pub fn Versions(VersionsProps { model, current }: &VersionsProps) -> Html {
     let controller = use_controller();
+    let is_restoring = use_state(|| false);
+    let is_row = model.table_of(*current).is_some();
+    let search = || parameters(&[("search", &current.to_string()), ("limit", &ROW_VERSIONS_MAX.to_string())]);
+    let found = use_rows(model, is_row.then(search));
+
     let replaced = model.sources().replaced();
-    let mut versions: Vec<_> =
-        model.documents.values().filter(|text| replaced.get(&text.id) == Some(current)).collect();
+    let mut versions: Vec<Rc<Document>> =
+        model.documents.values().filter(|text| replaced.get(&text.id) == Some(current)).cloned().collect();
+    if let Some(Ok(found)) = found.as_deref() {
+        let earlier = found.documents.iter().filter(|row| row.replaced_by == Some(*current));
+        versions.extend(earlier.filter_map(|row| document_of(model, row)));
+    }
     versions.sort_by_key(|text| std::cmp::Reverse(text.added_at));
 
-    let rows = versions.into_iter().map(|text| {
+    let rows = versions.iter().map(|text| {
         let id = text.id;
         let known = model.clone();
-        let restore = controller.on_click(move |controller| controller.restore(Chosen::of(&known, &[id])));
+        let set_restoring = is_restoring.setter();
+        let restore = controller.on_click(move |controller| {
+            if !is_row {
+                return controller.restore(Chosen::of(&known, &[id]));
+            }
+            let set_restoring = set_restoring.clone();
+            set_restoring.set(true);
+            controller.spawn(async move |controller| {
+                controller.restore_row(id).await;
+                set_restoring.set(false);
+            });
+        });
         html! {
             <div class="version">
                 { format!("Version of {}, {}", day_and_time(text.added_at), bytes(text.bytes)) }
                 <span class="actions">
                     <button class="link" onclick={controller.on_click(move |it| it.open(Some(Question::reading(id, 0, ""))))}>{ "Read" }</button>
                     if may_change(model, text, address::permission()) && !is_of_folder(text) {
-                        <button class="link restore" onclick={restore}>{ "Restore" }</button>
+                        <button class="link restore" disabled={*is_restoring} onclick={restore}>{ "Restore" }</button>
                     }
                 </span>
             </div>
