@@ -187,7 +187,7 @@ impl Layout {
 }
 
 /// The figures of one row in each text of these steps or groups. The chapters of a novel are not independent, so they count as one.
-fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, figures: &[Part]) -> Vec<Sample<'a>> {
+fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, figures: Vec<Part>) -> Vec<Sample<'a>> {
     let whole = |at: &usize| match all.items.item(*at) {
         Item::Text(text) => parts::locate(&all.items.texts[text].id).map(|(text, _)| text),
         Item::Row(_) => None,
@@ -198,7 +198,7 @@ fn samples<'a>(compared: &'a [Named], all: &Tally<'_>, figures: &[Part]) -> Vec<
     for (name, texts) in compared.iter().filter(|(_, texts)| !texts.is_empty()) {
         let texts = if has_parts {
             let wholes = texts.chunk_by(|one, next| whole(one).is_some() && whole(one) == whole(next));
-            wholes.map(|parts| sum_of(parts, figures)).collect()
+            wholes.map(|parts| sum_of(parts, &figures)).collect()
         } else {
             texts.iter().map(|at| figures[*at]).collect()
         };
@@ -287,13 +287,14 @@ impl Trend {
             let (word, pattern) = list::named(given).unwrap_or((given, given));
             let mut figures: Vec<Part> = all.words.iter().map(|&words| Part { words, hits: 0 }).collect();
             all.hits[index].iter().for_each(|(at, hits)| figures[*at].hits = *hits);
-            findings.push((word, axis.find(samples([&steps, &groups][compared], all, &figures), budget)?));
+            let hits =
+                by_cell(&mut figures.iter().map(|text| text.hits).enumerate().filter(|(_, hits)| *hits > 0));
+            let samples = samples([&steps, &groups][compared], all, figures);
+            findings.push((word, axis.find(samples, budget)?));
             rows.push(TrendRow {
                 word: word.into(),
                 pattern: pattern.into(),
-                hits: by_cell(
-                    &mut figures.iter().map(|text| text.hits).enumerate().filter(|(_, hits)| *hits > 0),
-                ),
+                hits,
                 headline: headline::sentence(&findings[index..]),
             });
         }

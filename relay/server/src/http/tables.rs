@@ -31,7 +31,7 @@ pub struct SummaryParameters {
 pub struct RowParameters {
     /// Select texts by id, name or fields (`rating=1 & year<2020`). Separate several with commas
     documents: String,
-    /// List only the rows of tables that have this in their name, or as the value of a field
+    /// List only the rows of tables that have this in their name, or as the value of a field. The id of a row lists it with its earlier versions
     search: String,
     /// Sort by this field, and not by name
     sort: String,

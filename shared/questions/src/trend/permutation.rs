@@ -42,7 +42,7 @@ pub enum Effect {
 /// Returns the effect, if it is significant.
 pub fn test(samples: &[Sample<'_>], is_ordered: bool, budget: &dyn Budget) -> Result<Option<Effect>, Error> {
     let design = Design::new(samples, is_ordered);
-    let mut scores = scores(&samples.iter().flat_map(|sample| &sample.texts).copied().collect::<Vec<_>>());
+    let mut scores = scores(samples);
     let observed = design.measure(design.sums(&scores));
 
     // A trend and a peak share the level. The observed labels count as one of the permutations.
@@ -72,8 +72,6 @@ pub fn test(samples: &[Sample<'_>], is_ordered: bool, budget: &dyn Budget) -> Re
     }
 
     // The table shows pooled rates, which a headline must not contradict.
-    let pooled =
-        |samples: &[Sample<'_>]| sum(&samples.iter().map(|sample| sum(&sample.texts)).collect::<Vec<_>>());
     let is_above = |steps: Range<usize>| has_higher_rate(pooled(&samples[steps]), pooled(samples));
     let half = samples.len() / 2;
     let is_rise = observed.trend > 0.0;
@@ -89,25 +87,33 @@ pub fn test(samples: &[Sample<'_>], is_ordered: bool, budget: &dyn Budget) -> Re
     Ok(has_peak.then_some(Effect::Peak(observed.steps)))
 }
 
+fn pooled(samples: &[Sample<'_>]) -> Part {
+    sum(&samples.iter().map(|sample| sum(&sample.texts)).collect::<Vec<_>>())
+}
+
 /// How far each text is above the hits that its length predicts. The scores add up to 0.
 ///
 /// This is the score of a negative binomial model: a short text counts by its hits, and a long one by its rate.
-fn scores(texts: &[Part]) -> Vec<f64> {
-    let all = sum(texts);
+fn scores(samples: &[Sample<'_>]) -> Vec<f64> {
+    let texts = || samples.iter().flat_map(|sample| &sample.texts);
+    let number: usize = samples.iter().map(|sample| sample.texts.len()).sum();
+    let all = pooled(samples);
     let score = |text: &Part| {
         let expected = all.hits as f64 * text.words as f64 / all.words as f64;
         (text.hits as f64 - expected) / (1.0 + expected)
     };
 
     // One burst would be the peak of every permutation, and hide what the other texts agree on.
-    let mut ranked: Vec<f64> = texts.iter().map(score).collect();
-    let outliers = texts.iter().filter(|text| text.hits > 0).count().div_ceil(OUTLIER_RATIO);
+    let mut ranked = Vec::with_capacity(number);
+    texts().for_each(|text| ranked.push(score(text)));
+    let outliers = texts().filter(|text| text.hits > 0).count().div_ceil(OUTLIER_RATIO);
     let (_, &mut ceiling, _) =
-        ranked.select_nth_unstable_by(outliers.min(texts.len() - 1), |one, other| other.total_cmp(one));
+        ranked.select_nth_unstable_by(outliers.min(number - 1), |one, other| other.total_cmp(one));
 
     let mut scores = ranked;
-    scores.iter_mut().zip(texts).for_each(|(capped, text)| *capped = score(text).min(ceiling));
-    let mean = scores.iter().sum::<f64>() / texts.len() as f64;
+    scores.clear();
+    texts().for_each(|text| scores.push(score(text).min(ceiling)));
+    let mean = scores.iter().sum::<f64>() / number as f64;
     scores.iter_mut().for_each(|score| *score -= mean);
     scores
 }
