@@ -90,8 +90,9 @@ class Programs:
 
 def import_table(programs: Programs, table: Path) -> None:
     columns = "date Date, stars UInt8, shop LowCardinality(String), review String"
+    source = f"file('{table}', CSVWithNames, '{columns}')"
     queries = (
-        f"CREATE TABLE t ENGINE = MergeTree ORDER BY tuple() AS FROM file('{table}', CSVWithNames, '{columns}') SELECT *",
+        f"CREATE TABLE t ENGINE = MergeTree ORDER BY tuple() AS SELECT * FROM {source}",
         f"CREATE TABLE t AS FROM read_csv('{table}'); CHECKPOINT",
     )
 

@@ -3,12 +3,12 @@
 //! Names and values can have commas and operators too, so [parsing](Selection::terms) needs the names of the texts.
 
 mod condition;
-mod room;
+pub(crate) mod room;
 mod span;
 
 pub use condition::{Condition, has_condition};
 #[doc(hidden)]
-pub use room::RoomFields;
+pub(crate) use room::RoomFields;
 
 use serde::{Deserialize, Serialize};
 

@@ -334,10 +334,6 @@ pub async fn store(
         }
     };
     let catalogue = if taken.tables.is_empty() { Arc::default() } else { node.catalogue().await? };
-    if taken.tables.iter().any(|(_, table)| table.rows.is_empty()) {
-        // A table that is too long to be listed has left much free memory in the allocator.
-        long_work::run(|| mimalloc::collect(true));
-    }
     long_work::run(move || view::added_file(&taken, &catalogue))
         .ok_or_else(|| ApiError::defect("a file was taken without a text"))
 }

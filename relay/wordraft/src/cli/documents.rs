@@ -250,17 +250,22 @@ async fn add(
     let mut documents = Vec::with_capacity(inputs.len());
     let end = store(client, &inputs, name, storing, replaces.then_some(Replace::Name), |document| {
         if !output.is_json() {
-            let DocumentView { id, name, .. } = &document.document;
+            let DocumentView { id, name, table, .. } = &document.document;
             match output.is_terminal() {
                 true => output.line(format_args!("{id}  {}", printable(name)))?,
                 false => output.line(id)?,
             }
-            output.flush()?;
+            // The rows of a table arrive all at once.
+            if table.is_none() {
+                output.flush()?;
+            }
         }
         documents.push(document);
         Ok(())
     })
     .await;
+
+    output.flush()?;
 
     // A script learns which texts were stored, even if a later one failed.
     output.json_if_wanted(BTreeMap::from([("documents", &documents)]))?;
