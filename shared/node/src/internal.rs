@@ -111,16 +111,6 @@ pub fn is_table(text: &Document) -> bool {
     text.blocks.is_empty() && text.bytes > 0
 }
 
-/// Which rows of a group a [task](crate::compute::Function::CountRows) counts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CountedRows {
-    /// The number of the task's inputs that have the group's texts.
-    pub text_blocks: u32,
-    /// Those that follow, and have its columns. If there are any, all rows that count are meant, apart from those with the `offsets`.
-    pub column_blocks: u32,
-    pub offsets: Vec<u32>,
-}
-
 /// A text whose blocks are stored.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NewText {

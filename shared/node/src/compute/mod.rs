@@ -12,7 +12,6 @@ pub mod server;
 mod tests;
 
 use crate::block::{BlockError, BlockName, BlockRef};
-use crate::internal::CountedRows;
 use crate::state_machine::{JobKind, JobOptions};
 use base::codec;
 use base::ids::Hash;
@@ -20,7 +19,7 @@ use base::limits;
 use base::time::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 pub(crate) use plan::Plan;
-pub(crate) use rows::rows_key;
+pub(crate) use rows::{CountedRows, RowList};
 use serde::{Deserialize, Serialize};
 use words::{CountError, ENCODING_VERSION, Mode, Summary, Totals, UNICODE_VERSION, WordRange};
 
@@ -38,10 +37,10 @@ pub enum Function {
     ReduceOf { kind: JobKind, options: JobOptions, documents: Vec<u32>, range: WordRange },
     /// Inputs: a *pack* of small documents, one block each. Output: one partial for all of them, which a reducer takes for a
     /// single document, and a receipt. Since level 4.
+    ///
+    /// Since level 7, the documents may be rows of a table. The first input, which is stored like a partial, then lists them, and the
+    /// others are the blocks of their groups. If it lists all rows that count, the output is as for a part of one document.
     CountPack { kind: JobKind, mode: Mode, key: Hash },
-    /// Inputs: the blocks of some groups of a table. Output: as for a pack of their rows, or as for a part of one document if the task
-    /// is about all rows that count. Since level 7.
-    CountRows { kind: JobKind, mode: Mode, key: Hash, groups: Vec<CountedRows> },
 }
 
 impl Function {
@@ -62,10 +61,9 @@ impl Function {
     /// The task key of a counting task; `None` for a reduce task.
     pub fn key(&self) -> Option<Hash> {
         match self {
-            Function::Count { key, .. }
-            | Function::CountOf { key, .. }
-            | Function::CountPack { key, .. }
-            | Function::CountRows { key, .. } => Some(*key),
+            Function::Count { key, .. } | Function::CountOf { key, .. } | Function::CountPack { key, .. } => {
+                Some(*key)
+            }
             Function::Reduce { .. } | Function::ReduceOf { .. } => None,
         }
     }
@@ -74,8 +72,7 @@ impl Function {
         match self {
             Function::Count { mode, .. }
             | Function::CountOf { mode, .. }
-            | Function::CountPack { mode, .. }
-            | Function::CountRows { mode, .. } => *mode,
+            | Function::CountPack { mode, .. } => *mode,
             Function::Reduce { options, .. } | Function::ReduceOf { options, .. } => options.mode,
         }
     }
@@ -195,34 +192,57 @@ pub fn run(
     clock: &dyn Fn() -> Time,
 ) -> Result<TaskOutput, ComputeError> {
     let mut count = |kind, mode, key| {
-        check_key(key, inputs, |hashes| match function {
-            Function::CountPack { .. } => pack_key(kind, mode, hashes),
-            Function::CountRows { groups, .. } => rows_key(task_key(kind, mode, hashes), groups),
-            _ => task_key(kind, mode, hashes),
+        let (subject, texts) = Subject::of(function, inputs);
+        check_key(key, texts, |hashes| match subject {
+            Subject::Document => task_key(kind, mode, hashes),
+            Subject::Pack => pack_key(kind, mode, hashes),
+            Subject::Rows { list } => rows::key(task_key(kind, mode, hashes), list),
         })?;
         if let Some(output) = counted_before(key, blocks) {
             return Ok(output);
         }
         let mut stopwatch = Stopwatch { clock, micros: 0 };
-        let counted = match function {
-            Function::CountPack { .. } => count_pack(Plan(kind), mode, inputs, blocks, &mut stopwatch),
-            Function::CountRows { groups, .. } => {
-                rows::count(Plan(kind), mode, groups, inputs, blocks, &mut stopwatch)
-            }
-            _ => count_blocks(Plan(kind), mode, inputs, blocks, &mut stopwatch),
+        let counted = match subject {
+            Subject::Document => count_blocks(Plan(kind), mode, texts, blocks, &mut stopwatch),
+            Subject::Pack => count_pack(Plan(kind), mode, texts, blocks, &mut stopwatch),
+            Subject::Rows { list } => rows::count(Plan(kind), mode, list, texts, blocks, &mut stopwatch),
         }?;
         store_partial(key, counted, blocks, stopwatch)
     };
     match function {
         Function::Count { mode, key } => count(JobKind::Words, *mode, *key),
-        Function::CountOf { kind, mode, key }
-        | Function::CountPack { kind, mode, key }
-        | Function::CountRows { kind, mode, key, .. } => count(*kind, *mode, *key),
+        Function::CountOf { kind, mode, key } | Function::CountPack { kind, mode, key } => {
+            count(*kind, *mode, *key)
+        }
         Function::Reduce { options, documents, range } => {
             reduce::reduce(JobKind::Words, *options, documents, range, inputs, blocks)
         }
         Function::ReduceOf { kind, options, documents, range } => {
             reduce::reduce(*kind, *options, documents, range, inputs, blocks)
+        }
+    }
+}
+
+/// What a counting task counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Subject {
+    Document,
+    Pack,
+    Rows { list: Hash },
+}
+
+impl Subject {
+    /// Also returns the inputs that hold its texts.
+    ///
+    /// Rows have no [`Function`] of their own, because programs match on that type exhaustively. As their list is an input like any
+    /// other, a driver needs to know nothing about tables.
+    fn of<'a>(function: &Function, inputs: &'a [BlockName]) -> (Subject, &'a [BlockName]) {
+        match (function, inputs) {
+            (Function::CountPack { .. }, [BlockName::Partial(list), groups @ ..]) => {
+                (Subject::Rows { list: *list }, groups)
+            }
+            (Function::CountPack { .. }, _) => (Subject::Pack, inputs),
+            _ => (Subject::Document, inputs),
         }
     }
 }

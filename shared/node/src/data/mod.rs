@@ -234,6 +234,7 @@ impl DataPlane {
         match &message {
             TaskMessage::Assign { .. }
             | TaskMessage::AssignWithShortcuts { .. }
+            | TaskMessage::AssignRows { .. }
             | TaskMessage::Cancel { .. } => {
                 self.worker.message(context, &mut self.blocks, from, message);
             }

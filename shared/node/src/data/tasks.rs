@@ -4,9 +4,9 @@
 
 mod rows;
 
-use crate::compute::{Function, Plan, pack_key, task_key};
+use crate::compute::{CountedRows, Function, Plan, RowList, pack_key, task_key};
 use crate::contract::BlockName;
-use crate::internal::{CountedRows, is_table};
+use crate::internal::is_table;
 use crate::program::Level;
 use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State, StateMachine};
 use crate::steps;
@@ -305,10 +305,15 @@ fn equal_runs(document: &Document, task_bytes_max: u64) -> Vec<Range<usize>> {
 impl Slice {
     pub fn function(&self, job: &Job) -> Function {
         let (kind, mode, key) = (job.kind, job.options.mode, self.key);
-        if !self.rows.is_empty() {
-            return Function::CountRows { kind, mode, key, groups: self.rows.clone() };
+        if self.is_pack || !self.rows.is_empty() {
+            Function::CountPack { kind, mode, key }
+        } else {
+            Function::count(kind, mode, key)
         }
-        if self.is_pack { Function::CountPack { kind, mode, key } } else { Function::count(kind, mode, key) }
+    }
+
+    pub fn row_list(&self) -> Option<RowList> {
+        if self.rows.is_empty() { None } else { Some(RowList::of(&self.rows)) }
     }
 
     pub fn inputs(&self) -> Vec<BlockName> {

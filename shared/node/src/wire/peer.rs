@@ -250,6 +250,14 @@ pub enum TaskMessage {
         ticket: Ticket,
         result: Result<Bytes, TaskFailure>,
     },
+    /// Like `Assign`, for rows of a table. The worker stores their `list`, and puts it before the `inputs`. Since [`Level::CATALOGUE`].
+    AssignRows {
+        attempt: Attempt,
+        function: Function,
+        list: Bytes,
+        inputs: Vec<BlockName>,
+        sources: Vec<Vec<NodeId>>,
+    },
 }
 
 /// One attempt at a task. A new leader starts new attempts; responses to old ones still identify their task.

@@ -132,6 +132,11 @@ impl Blocks {
         self.put(context, name, bytes, Purpose::Upload { chunk, manifest });
     }
 
+    /// Stores an input that came with its task. The worker hears of it as of a fetched one.
+    pub fn keep_input(&mut self, context: &mut Context<'_>, name: BlockName, bytes: Bytes) {
+        self.put(context, name, bytes, Purpose::Input);
+    }
+
     /// Protects a block from garbage collection until its manifest is committed.
     pub fn claim(&mut self, context: &Context<'_>, name: BlockName, manifest: Manifest) {
         let state = context.state;

@@ -22,6 +22,7 @@ pub(super) enum Purpose {
     Give { to: NodeId, ticket: Ticket },
     Take { from: NodeId, ticket: Ticket, manifest: Manifest },
     Keep,
+    Input,
     Upload { chunk: ChunkId, manifest: Manifest },
     Read { request: RequestId },
     Scrub,
@@ -33,7 +34,7 @@ impl Operation {
     }
 
     fn is_put(&self) -> bool {
-        matches!(self.purpose, Purpose::Take { .. } | Purpose::Keep | Purpose::Upload { .. })
+        matches!(self.purpose, Purpose::Take { .. } | Purpose::Keep | Purpose::Input | Purpose::Upload { .. })
     }
 }
 
@@ -139,6 +140,7 @@ impl Blocks {
                 let step = self.fetches.kept(context, name, stored);
                 self.follow(context, step.map(|step| (name, step)));
             }
+            Purpose::Input => self.events.push_back(BlockEvent::Fetched { name, result: stored }),
             Purpose::Upload { chunk, manifest } => {
                 self.claim(context, name, manifest);
                 self.events.push_back(BlockEvent::Uploaded { chunk, result: stored });

@@ -26,7 +26,7 @@ use super::blocks::placement::{self, Place};
 use super::results;
 use super::tasks::{Cut, CutError};
 use crate::api::{Event, Happening, What};
-use crate::compute::{Function, TaskOutput};
+use crate::compute::{Function, RowList, TaskOutput};
 use crate::config::Mutation;
 use crate::context::Context;
 use crate::contract::BlockName;
@@ -259,6 +259,7 @@ impl Scheduler {
         let Some(slice) = run.slice(task) else { return };
         let function = slice.function(&run.job);
         let inputs = slice.inputs();
+        let row_list = slice.row_list();
         let is_here = |node: &NodeId| context.is_online(*node) && !self.given_up.contains(node);
         let sources = (slice.places.iter())
             .map(|&(document, index)| {
@@ -272,8 +273,11 @@ impl Scheduler {
         let lacking = assignment::bytes_to_fetch(run, map, task, node);
         let fetches = if run.moves.add(node, worker, lacking) { lacking } else { 0 };
         let attempt = start(run, context, task, node, fetches);
-        let has_shortcuts = run.keeps_tables(context, task);
-        self.order(context, node, assignment_of(attempt, function, inputs, sources, has_shortcuts));
+        let assignment = match row_list {
+            Some(RowList(list)) => TaskMessage::AssignRows { attempt, function, list, inputs, sources },
+            None => assignment_of(attempt, function, inputs, sources, run.keeps_tables(context, task)),
+        };
+        self.order(context, node, assignment);
     }
 
     fn order(&mut self, context: &Context<'_>, node: NodeId, message: TaskMessage) {

@@ -60,6 +60,7 @@ impl Server {
             TaskMessage::Returned { ticket, result } => self.calls.returned(from, ticket, result),
             TaskMessage::Assign { .. }
             | TaskMessage::AssignWithShortcuts { .. }
+            | TaskMessage::AssignRows { .. }
             | TaskMessage::Cancel { .. }
             | TaskMessage::Finished { .. }
             | TaskMessage::Failed { .. }

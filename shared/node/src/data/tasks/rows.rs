@@ -1,8 +1,7 @@
 //! The tasks for the tables of a job, and for its single rows.
 
 use super::{Cut, Slice, TASKS_OF_A_DOCUMENT, bytes_of};
-use crate::compute::{rows_key, task_key};
-use crate::internal::CountedRows;
+use crate::compute::{CountedRows, RowList, task_key};
 use crate::state_machine::{Document, Job, StateMachine};
 use base::ids::DocumentId;
 use base::limits;
@@ -122,7 +121,7 @@ impl Cutting<'_> {
 
         for slice in &mut slices {
             let blocks = slice.blocks.iter().map(|block| &block.hash);
-            slice.key = rows_key(task_key(self.job.kind, self.job.options.mode, blocks), &slice.rows);
+            slice.key = RowList::of(&slice.rows).key(task_key(self.job.kind, self.job.options.mode, blocks));
         }
         slices
     }

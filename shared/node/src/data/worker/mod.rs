@@ -8,7 +8,7 @@ mod tests;
 use super::blocks::replication::{Replication, SilentMembers};
 use super::blocks::{Blocks, User};
 use crate::compute::server::IS_BUILT_IN;
-use crate::compute::{Function, Reduced, TaskOutput, receipt_bytes};
+use crate::compute::{Function, Reduced, RowList, TaskOutput, receipt_bytes};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, ComputeTask, Ticket};
 use crate::wire::peer::{Attempt, BlockRefusal, Manifest, TaskFailure, TaskMessage};
@@ -50,6 +50,8 @@ struct Task {
     function: Function,
     inputs: Vec<BlockName>,
     sources: Vec<Vec<NodeId>>,
+    /// The first input of a task about rows. It came with the assignment, so nobody is asked for it.
+    row_list: Option<RowList>,
     phase: Phase,
     refetches: u32,
     /// The pool was asked to cancel it.
@@ -102,22 +104,19 @@ impl Worker {
         match message {
             TaskMessage::Assign { attempt, function, inputs, sources }
             | TaskMessage::AssignWithShortcuts { attempt, function, inputs, sources } => {
-                let fits = inputs.len() == sources.len() && inputs.len() <= limits::TASK_INPUTS_MAX;
-                if fits && self.is_trusted(context, from, attempt) {
-                    let requesters = vec![(attempt, from)];
-                    let shortcut = (has_shortcuts && context.is_own_server(context.me)).then(Vec::new);
-                    let task = Task {
-                        requesters,
-                        function,
-                        inputs,
-                        sources,
-                        phase: Phase::Ready,
-                        refetches: 0,
-                        is_cancelled: false,
-                        shortcut,
-                    };
-                    self.assign(context, blocks, task);
+                let mut task = Task::new(attempt, from, function, inputs, sources);
+                if has_shortcuts && context.is_own_server(context.me) {
+                    task.shortcut = Some(Vec::new());
                 }
+                self.assign(context, blocks, task);
+            }
+            TaskMessage::AssignRows { attempt, function, list, mut inputs, mut sources } => {
+                let list = RowList(list);
+                inputs.insert(0, list.name());
+                sources.insert(0, Vec::new());
+                let mut task = Task::new(attempt, from, function, inputs, sources);
+                task.row_list = Some(list);
+                self.assign(context, blocks, task);
             }
             TaskMessage::Cancel { attempt } => {
                 self.cancel(context, blocks, |asked, by| *asked == attempt && by == from);
@@ -145,6 +144,11 @@ impl Worker {
     }
 
     fn assign(&mut self, context: &mut Context<'_>, blocks: &mut Blocks, task: Task) {
+        let fits = task.inputs.len() == task.sources.len() && task.inputs.len() <= limits::TASK_INPUTS_MAX;
+        if !fits || !task.requesters.iter().all(|(attempt, by)| self.is_trusted(context, *by, *attempt)) {
+            return;
+        }
+
         let same = |known: &&mut Task| {
             !known.is_cancelled && known.function == task.function && known.inputs == task.inputs
         };
@@ -204,6 +208,11 @@ impl Worker {
             return;
         }
         task.phase = Phase::Fetching(missing.keys().copied().collect());
+        if let Some(list) = &task.row_list
+            && missing.remove(&list.name()).is_some()
+        {
+            blocks.keep_input(context, list.name(), list.0.clone());
+        }
         for (name, sources) in missing {
             blocks.fetch(context, name, &sources, User::Worker);
         }
@@ -469,6 +478,26 @@ impl Worker {
 }
 
 impl Task {
+    fn new(
+        attempt: Attempt,
+        leader: NodeId,
+        function: Function,
+        inputs: Vec<BlockName>,
+        sources: Vec<Vec<NodeId>>,
+    ) -> Task {
+        Task {
+            requesters: vec![(attempt, leader)],
+            function,
+            inputs,
+            sources,
+            row_list: None,
+            phase: Phase::Ready,
+            refetches: 0,
+            is_cancelled: false,
+            shortcut: None,
+        }
+    }
+
     /// Protects a partial until the requesting jobs end.
     fn claim_partial(&self, context: &Context<'_>, blocks: &mut Blocks, name: BlockName) {
         if !matches!(name, BlockName::Content(_)) {

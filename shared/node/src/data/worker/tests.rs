@@ -1,7 +1,9 @@
 use super::*;
-use crate::compute::RECEIPT_BYTES;
-use crate::contract::BlockOp;
+use crate::compute::{CountedRows, RECEIPT_BYTES};
+use crate::contract::{BlockOp, BlockOutcome};
+use crate::data::blocks::BlockEvent;
 use crate::data::tasks;
+use crate::state_machine::JobKind;
 use crate::testing::desk::{Desk, node};
 use crate::wire::peer::{BlockMessage, PeerMessage};
 use base::ids::Hash;
@@ -187,6 +189,33 @@ fn count(story: &mut Story, holds_text: bool) -> (JobId, BlockName) {
 fn computed(story: &mut Story, result: Result<TaskOutput, ComputeError>) {
     let ticket = story.desk.ready.compute.pop().expect("a task for the pool").ticket;
     story.worker.computed(&mut story.desk.context(), &mut story.blocks, ticket, result);
+}
+
+#[test]
+fn the_list_of_a_tasks_rows_is_stored_first_and_again_if_it_is_lost() {
+    let mut story = Story::new();
+    story.blocks.written(text(1), 10, story.desk.env.now);
+    let list = RowList::of(&[CountedRows { text_blocks: 1, column_blocks: 0, offsets: vec![3] }]);
+    let function = Function::CountPack { kind: JobKind::Words, mode: Mode::Ascii, key: Hash::of(b"key") };
+    let (inputs, sources) = (vec![text(1)], vec![Vec::new()]);
+    let attempt = attempt(1, 1);
+    story.receive(
+        LEADER,
+        TaskMessage::AssignRows { attempt, function, list: list.0.clone(), inputs, sources },
+    );
+
+    for _ in 0..2 {
+        assert!(story.desk.ready.compute.is_empty());
+        let Some(BlockOp::Put { ticket, name, bytes }) = story.desk.ready.blocks.pop() else { panic!() };
+        assert_eq!((name, &bytes), (list.name(), &list.0));
+        story.blocks.operation_done(&mut story.desk.context(), ticket, Ok(BlockOutcome::Stored));
+        let Some(BlockEvent::Fetched { name, result }) = story.blocks.take_event() else { panic!() };
+        story.worker.fetched(&mut story.desk.context(), &mut story.blocks, name, &result);
+
+        assert_eq!(story.desk.ready.compute[0].inputs, [list.name(), text(1)]);
+        computed(&mut story, Err(ComputeError::InputMissing(list.name())));
+    }
+    assert_eq!(story.names(), [], "no member is asked for it");
 }
 
 #[test]
