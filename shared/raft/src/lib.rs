@@ -34,7 +34,7 @@
 //! | leadership transfer (§3.10) | `election` | leadership moves without waiting for a timeout |
 //! | adaptive timeout | `adaptive_timeout` | the election timeout grows on slow links |
 //! | check-quorum (§6.2) | `replication` | a leader steps down if it loses its quorum or its disk stalls |
-//! | pipelining (§10.2.2) | `replication` | the leader keeps a window of appends in flight |
+//! | pipelining (§10.2.2) | `replication`, `window`, `retransmission` | the leader keeps a window of appends in flight, and sends none of them again while a slow link may still be carrying it |
 //! | log checks | `replication` | the leader detects followers that lost acknowledged entries |
 //! | parallel writes (§10.2.1) | `storage` | the leader replicates entries while it writes them to its own disk |
 //! | ReadIndex (§6.4) | `reads` | a linearizable read costs a heartbeat round instead of a log entry |
@@ -67,10 +67,12 @@ mod progress;
 mod quorum;
 mod reads;
 mod replication;
+mod retransmission;
 mod snapshot;
 mod status;
 mod storage;
 mod types;
+mod window;
 
 // Types from other crates that appear in this crate's API, so that it works as the only dependency.
 pub use base::ids::{Hash, NodeId, ParseIdError};
@@ -565,6 +567,7 @@ impl Raft {
         self.leader_contact = None;
         if let State::Leader(leadership) = std::mem::replace(&mut self.state, state) {
             leadership.reads.fail_all(leader, &mut self.output);
+            self.release_entries();
         }
     }
 
@@ -602,7 +605,7 @@ impl Raft {
             commit: log.commit(),
             delivered: log.delivered(),
             last: log.last(),
-            first: log.base().index.next(),
+            first: log.compacted().next(),
             snapshot: log.snapshot_index(),
             membership: log.membership().clone(),
             membership_index: log.membership_index(),
@@ -639,7 +642,7 @@ impl Raft {
 
     /// Returns all entries in the log after `index`, committed or not.
     pub fn entries_after(&self, index: Index) -> Vec<Entry> {
-        self.log.runs_from(index.next()).flat_map(|run| run.to_vec()).collect()
+        self.log.runs_from(index.max(self.log.compacted()).next()).flat_map(|run| run.to_vec()).collect()
     }
 }
 

@@ -55,6 +55,8 @@ pub enum Mutation {
     LossGoesUnnoticed,
     /// Committed entries still count towards the limit on uncommitted bytes.
     UncommittedNeverFreed,
+    /// Probes carry entries, and every rejection sends all entries again that are still on their way.
+    SendsAgainAtOnce,
 
     // Configurations.
     /// Configurations change before the leader committed an entry of its own term.
@@ -95,4 +97,6 @@ pub enum Mutation {
     SnapshotKeepsConflictingTail,
     /// A leader whose log is fully compacted does not send its snapshot.
     IdleLogSendsNoSnapshot,
+    /// A compaction drops the entries that follow a snapshot in transit.
+    CompactionIgnoresFollowers,
 }

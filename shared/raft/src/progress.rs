@@ -3,18 +3,19 @@
 //! As in etcd/raft, a follower is in one of three states: probe, replicate or snapshot. The leader pipelines appends
 //! only after it has found where the logs match, so it wastes little bandwidth on a follower that would reject them.
 
-use super::config::Config;
 use super::log::Log;
 use super::membership::Membership;
 use super::message::Round;
 use super::reads::{Lease, Reads};
 use super::replication::{LogCheck, Loss};
+use super::retransmission::{RESPONSE_TIME_MAX, RetransmissionTimer};
 use super::snapshot::SnapshotTransfer;
 use super::status::PeerState;
 use super::types::{Index, Position};
+use super::window::Window;
 use base::ids::NodeId;
 use base::time::{Duration, Time};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 /// The leader's volatile state, created when it wins an election and dropped when it steps down.
 #[derive(Clone, Debug)]
@@ -148,12 +149,23 @@ pub(super) struct RemovedPeer {
 /// The flow control state of a follower.
 #[derive(Clone, Debug, Hash)]
 pub(super) enum Flow {
-    /// The match point is unknown, so only one append is in flight at a time.
+    /// The match point is unknown, so only one append is in flight at a time, with next to no entries.
     Probe { waiting: bool },
     /// Appends are pipelined, up to the size of the window.
     Replicate(Window),
     /// The follower needs compacted entries and is being sent a snapshot.
     Snapshot(SnapshotTransfer),
+}
+
+impl Flow {
+    /// The timer of the data in flight, if sending that again would not be cheap.
+    pub fn timer(&mut self) -> Option<&mut RetransmissionTimer> {
+        match self {
+            Flow::Probe { .. } => None,
+            Flow::Replicate(window) => window.timer.as_mut(),
+            Flow::Snapshot(transfer) => transfer.costly_timer(),
+        }
+    }
 }
 
 impl Progress {
@@ -209,6 +221,17 @@ impl Progress {
         }
     }
 
+    /// The index after which this follower will need the log. `None` if it has stopped responding.
+    pub fn needs_log_after(&self, now: Time) -> Option<Index> {
+        if now.since(self.heard_at) >= RESPONSE_TIME_MAX {
+            return None;
+        }
+        match &self.flow {
+            Flow::Snapshot(transfer) => Some(transfer.snapshot.meta.last.index),
+            Flow::Probe { .. } | Flow::Replicate(_) => Some(self.matched),
+        }
+    }
+
     pub fn state(&self) -> PeerState {
         match self.flow {
             Flow::Probe { .. } => PeerState::Probe,
@@ -222,30 +245,5 @@ impl Progress {
         self.removed.as_ref().is_some_and(|removed| {
             removed.notified_in.is_some_and(|round| self.round >= round) || now >= removed.until
         })
-    }
-}
-
-/// The appends in flight to a follower, each as its last index and size in bytes.
-#[derive(Clone, Debug, Default, Hash)]
-pub(super) struct Window {
-    messages: VecDeque<(Index, usize)>,
-    bytes: usize,
-}
-
-impl Window {
-    pub fn is_full(&self, config: &Config) -> bool {
-        self.messages.len() >= config.max_inflight_messages || self.bytes >= config.max_inflight_bytes
-    }
-
-    pub fn add(&mut self, last: Index, bytes: usize) {
-        self.messages.push_back((last, bytes));
-        self.bytes += bytes;
-    }
-
-    pub fn free_to(&mut self, matched: Index) {
-        while let Some((_, bytes)) = self.messages.front().filter(|(last, _)| *last <= matched) {
-            self.bytes -= bytes;
-            self.messages.pop_front();
-        }
     }
 }

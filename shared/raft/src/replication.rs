@@ -23,6 +23,10 @@ use base::ids::NodeId;
 use base::time::{Duration, Time};
 use bytes::Bytes;
 
+/// A probe may be rejected, and is repeated until it is answered. So it carries no more entries than its own header weighs.
+/// That is enough for a new leader's first entry, which saves a round trip after each election.
+const PROBE_BYTES_MAX: usize = 256;
+
 /// # Proposing and sending entries
 impl Raft {
     /// Appends all of `commands` to the leader's log, or none on error, and returns the new entries.
@@ -187,12 +191,12 @@ impl Outbox<'_> {
         let last = self.log.last().index;
         while progress.next <= last {
             match &progress.flow {
-                Flow::Replicate(window) if !window.is_full(self.config) => {}
+                Flow::Replicate(window) if !window.is_closed(self.config) => {}
                 _ => return,
             }
             let (sent, bytes) = self.send_append(peer, progress);
             if let Flow::Replicate(window) = &mut progress.flow {
-                window.add(sent, bytes);
+                window.add(progress.next.previous(), sent, bytes, self.now);
             }
             progress.next = sent.next();
         }
@@ -202,7 +206,7 @@ impl Outbox<'_> {
     fn send_append(&mut self, peer: NodeId, progress: &mut Progress) -> (Index, usize) {
         let index = progress.next.previous();
         let Some(term) = self.log.term_at(index) else { return (index, 0) };
-        let entries = self.log.entries_from(progress.next, self.config.max_append_bytes);
+        let entries = self.entries_for(progress);
         let sent = index.plus(entries.len());
         let bytes = entries.iter().map(Entry::size).sum();
         let commit = self.log.commit();
@@ -213,6 +217,17 @@ impl Outbox<'_> {
         let previous = Position { term, index };
         self.messages.push((peer, Message::Append { term: self.term, previous, entries, commit }));
         (sent, bytes)
+    }
+
+    fn entries_for(&self, progress: &Progress) -> Entries {
+        let bytes_max = self.config.max_append_bytes;
+        if matches!(progress.flow, Flow::Replicate(_)) || self.config.broken(Mutation::SendsAgainAtOnce) {
+            return self.log.entries_from(progress.next, bytes_max);
+        }
+
+        let entries = self.log.entries_from(progress.next, bytes_max.min(PROBE_BYTES_MAX));
+        let is_short = entries.first().is_none_or(|first| first.size() <= PROBE_BYTES_MAX);
+        if is_short { entries } else { Entries::default() }
     }
 
     /// The commit index to announce to this follower, if it is higher than the last one sent.
@@ -371,7 +386,12 @@ impl Raft {
         }
         progress.next = progress.next.max(progress.matched.next());
         match &mut progress.flow {
-            Flow::Replicate(window) => window.free_to(matched),
+            Flow::Replicate(window) => {
+                window.free_to(matched, self.now);
+                if window.is_spent() {
+                    progress.replicate();
+                }
+            }
             Flow::Probe { .. } if matched == progress.matched => progress.replicate(),
             // The follower can now catch up from the log, whether or not it used the snapshot.
             Flow::Snapshot(_) if progress.matched >= base => progress.replicate(),
@@ -392,8 +412,15 @@ impl Raft {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
         let accepts_stale = self.config.broken(Mutation::StaleRejectionCounts);
-        match progress.flow {
-            Flow::Replicate(_) if previous > progress.matched || accepts_stale => progress.probe(),
+        let waits = !self.config.broken(Mutation::SendsAgainAtOnce);
+        match &mut progress.flow {
+            Flow::Replicate(window) if previous > progress.matched || accepts_stale => {
+                // A short append may have overtaken a long one.
+                window.reject(previous, self.now);
+                if !(waits && window.is_worth_waiting_for(&self.config, self.now)) {
+                    progress.probe();
+                }
+            }
             Flow::Probe { .. } if previous == progress.next.previous() && previous > progress.matched => {
                 progress.next = previous.min(possible_match.next()).max(progress.matched.next());
                 progress.flow = Flow::Probe { waiting: false };
@@ -489,6 +516,7 @@ impl Raft {
         self.resend_timeout_now();
         self.resend_stalled_chunks();
         self.resend_log_checks();
+        self.release_entries();
     }
 
     /// Lets the leader pause its heartbeats to a learner that is up to date, for `interval` after each response. The default is zero.
@@ -520,6 +548,9 @@ impl Raft {
             progress.sent_commit = progress.sent_commit.max(commit);
             if let Some(removed) = progress.removed.as_mut().filter(|left| commit >= left.index) {
                 removed.notified_in.get_or_insert(leadership.round);
+            }
+            if let Some(timer) = progress.flow.timer() {
+                timer.heartbeat_sent(leadership.round);
             }
             let message = Message::Heartbeat { term, commit, round: leadership.round };
             self.output.send_now.push((*peer, message));
@@ -557,6 +588,9 @@ impl Raft {
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
         let round = if self.config.broken(Mutation::AnyAnswerConfirmsReads) { newest } else { round };
         progress.round = progress.round.max(round.min(newest));
+        if let Some(timer) = progress.flow.timer() {
+            timer.heartbeat_answered(round.min(newest));
+        }
 
         let is_current = matches!(progress.flow, Flow::Replicate(_))
             && progress.matched == last

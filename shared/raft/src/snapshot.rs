@@ -7,12 +7,13 @@ use super::config::Config;
 use super::message::{Message, SnapshotChunk, StepError};
 use super::mutation::Mutation;
 use super::progress::Flow;
+use super::retransmission::{CHEAP_BYTES, RetransmissionTimer};
 use super::status::SnapshotProgress;
 use super::storage::{Snapshot, SnapshotMeta};
 use super::types::{Index, Position, Term};
 use super::{CompactError, Raft, State};
 use base::ids::{Hash, NodeId};
-use base::time::{Duration, Time};
+use base::time::Time;
 use bytes::Bytes;
 use std::ops::Range;
 
@@ -22,6 +23,9 @@ const EXPANSION: u64 = 2;
 
 /// This much of a snapshot is considered free.
 const SMALL_SNAPSHOT_BYTES: u64 = 1 << 20;
+
+/// Even a slow link carries a snapshot of this size before the next one is taken.
+const QUICK_SNAPSHOT_BYTES: usize = 64 << 10;
 
 /// # Snapshots
 impl Raft {
@@ -66,10 +70,37 @@ impl Raft {
             self.log.compact(applied, (data, hash), tail_entries, kept_tail_bytes)
         {
             self.writes.compacted(snapshot, first_kept);
+            self.release_entries();
         }
     }
 
-    /// Removes all delivered entries from the log, for example because they contain data that a user has deleted.
+    /// Frees the memory of compacted entries, except those that a follower is about to need.
+    ///
+    /// Without them, it would need the next snapshot as soon as it had this one, and on a slow link it would never catch up.
+    pub(super) fn release_entries(&mut self) {
+        let compacted = self.log.compacted();
+        if self.log.base().index == compacted {
+            return;
+        }
+
+        let snapshot_bytes = self.log.snapshot().map_or(0, |(snapshot, _)| snapshot.data.len());
+        let mut base = compacted;
+        if let State::Leader(leadership) = &self.state
+            && snapshot_bytes > QUICK_SNAPSHOT_BYTES
+            && !self.config.broken(Mutation::CompactionIgnoresFollowers)
+        {
+            for index in leadership.peers.values().filter_map(|peer| peer.needs_log_after(self.now)) {
+                // Beyond that size, the snapshot is the shorter way.
+                if self.log.compacted_bytes_after(index).is_some_and(|bytes| bytes <= snapshot_bytes as u64) {
+                    base = base.min(index);
+                }
+            }
+        }
+        self.log.release_to(base);
+    }
+
+    /// Removes all delivered entries from the log, for example because they contain data that a user has deleted. A leader
+    /// keeps them in memory only while a follower is catching up with them.
     ///
     /// This sets [`Output::want_snapshot`](crate::Output::want_snapshot) unless the snapshot is up to date, and the compaction keeps no tail.
     pub fn erase_log(&mut self) {
@@ -194,15 +225,14 @@ impl Raft {
         }
     }
 
-    /// Retransmits a chunk for each transfer that has stalled for at least two heartbeat intervals. Skips followers
-    /// that have been silent for an election timeout.
+    /// Retransmits a chunk for each transfer that has stalled. Skips followers that have been silent for an election timeout.
     pub(super) fn resend_stalled_chunks(&mut self) {
-        let (now, timeout) = (self.now, self.config.heartbeat_interval * 2);
+        let now = self.now;
         let State::Leader(leadership) = &mut self.state else { return };
         for progress in leadership.peers.values_mut() {
             if let Flow::Snapshot(transfer) = &mut progress.flow
                 && now.since(progress.heard_at) < self.config.election_timeout
-                && transfer.has_timed_out(timeout, now)
+                && transfer.has_timed_out(&self.config, now)
             {
                 transfer.retransmit(now);
                 leadership.needs_send = true;
@@ -234,12 +264,6 @@ impl IncomingSnapshot {
     }
 }
 
-/// How many times a chunk's retransmission timeout may double.
-const RETRANSMIT_DOUBLINGS_MAX: u32 = 6;
-
-/// Caps the measured response time. A longer one means that the follower was suspended, not that the link is slow.
-const RESPONSE_TIME_MAX: Duration = Duration::from_secs(30);
-
 /// The leader's side of a snapshot transfer. It keeps its snapshot even if a newer one is taken; otherwise, a transfer
 /// slower than the snapshot interval would never finish.
 #[derive(Clone, Debug, Hash)]
@@ -250,14 +274,9 @@ pub(super) struct SnapshotTransfer {
     acked: u64,
     /// The offset of the next chunk, or `None` if all have been sent.
     next: Option<u64>,
-    /// When the transfer last advanced or was rewound.
-    moved_at: Time,
     /// Set after a rewind: only one chunk is in flight, and its response sets the offset, even to a lower one.
     probing: bool,
-    /// The longest response time so far, excluding retransmitted chunks.
-    slowest: Duration,
-    /// The number of retransmissions since the last response time was measured.
-    retransmissions: u32,
+    timer: RetransmissionTimer,
 }
 
 impl SnapshotTransfer {
@@ -267,10 +286,8 @@ impl SnapshotTransfer {
             digest,
             acked: 0,
             next: Some(0),
-            moved_at: now,
             probing: false,
-            slowest: Duration::ZERO,
-            retransmissions: 0,
+            timer: RetransmissionTimer::new(now),
         }
     }
 
@@ -298,40 +315,39 @@ impl SnapshotTransfer {
         }
         if self.probing {
             self.next = Some(received);
+            self.timer.restart(now);
         } else {
-            self.slowest = now.since(self.moved_at).max(self.slowest).min(RESPONSE_TIME_MAX);
-            self.retransmissions = 0;
+            self.timer.measure(now);
         }
         self.probing = false;
         self.acked = received;
         self.next = self.next.map(|next| next.max(received));
-        self.moved_at = now;
     }
 
     /// Rewinds to the oldest unacknowledged chunk.
-    fn rewind(&mut self, now: Time) {
+    fn rewind(&mut self) {
         self.next = Some(self.acked);
         self.probing = true;
-        self.moved_at = now;
     }
 
-    /// Whether the retransmission timeout has expired. It adapts to the slowest response and backs off exponentially,
-    /// so that retransmissions do not saturate a slow link.
-    pub fn has_timed_out(&self, timeout: Duration, now: Time) -> bool {
-        let timeout = timeout.max(self.slowest.saturating_mul(3));
-        now.since(self.moved_at)
-            >= timeout.saturating_mul(1 << self.retransmissions.min(RETRANSMIT_DOUBLINGS_MAX))
+    pub fn costly_timer(&mut self) -> Option<&mut RetransmissionTimer> {
+        if self.snapshot.data.len() > CHEAP_BYTES { Some(&mut self.timer) } else { None }
     }
 
-    pub fn retransmit(&mut self, now: Time) {
-        self.retransmissions += 1;
-        self.rewind(now);
+    fn has_timed_out(&self, config: &Config, now: Time) -> bool {
+        let bytes = config.snapshot_chunk_bytes.min((self.total() - self.acked) as usize);
+        self.timer.has_expired(bytes, config.heartbeat_interval, now)
+    }
+
+    fn retransmit(&mut self, now: Time) {
+        self.timer.retransmit(now);
+        self.rewind();
     }
 
     /// Resumes after a reconnect, discarding the old connection's timing.
     pub fn resume(&mut self, now: Time) {
-        (self.slowest, self.retransmissions) = (Duration::ZERO, 0);
-        self.rewind(now);
+        self.timer = RetransmissionTimer::new(now);
+        self.rewind();
     }
 
     pub fn message(&self, term: Term, range: Range<usize>) -> Message {
@@ -343,70 +359,5 @@ impl SnapshotTransfer {
             data: self.snapshot.data.slice(range),
         };
         Message::Snapshot { term, chunk: Box::new(chunk) }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use std::collections::VecDeque;
-
-    const CHUNK: u64 = 256 << 10;
-
-    /// Simulates a transfer over a link that carries `per_second` bytes per second and drops the chunks selected by
-    /// `is_lost`. The leader checks for timeouts every 60 ms. Returns the duration and the bytes sent.
-    fn transfer(total: u64, per_second: u64, is_lost: impl Fn(u64) -> bool) -> (Duration, u64) {
-        let snapshot = Snapshot { data: Bytes::from(vec![0; total as usize]), ..Snapshot::default() };
-        let mut transfer = SnapshotTransfer::new(snapshot, Hash::of(&[]), Time::ZERO);
-        let config = Config::default();
-        let (mut now, mut received, mut sent, mut chunks) = (Time::ZERO, 0, 0, 0);
-        let mut in_flight: VecDeque<(Time, u64, u64)> = VecDeque::new();
-        let mut free_at = Time::ZERO;
-        let mut heartbeat_at = Time::from_millis(60);
-        while received < total {
-            while let Some(range) = transfer.next_chunk(&config) {
-                let (offset, bytes) = (range.start as u64, range.len() as u64);
-                sent += bytes;
-                chunks += 1;
-                free_at = free_at.max(now) + Duration::from_micros(bytes * 1_000_000 / per_second);
-                if !is_lost(chunks) {
-                    in_flight.push_back((free_at, offset, bytes));
-                }
-            }
-            match in_flight.front().copied() {
-                Some((at, offset, bytes)) if at <= heartbeat_at => {
-                    in_flight.pop_front();
-                    now = at;
-                    received += if offset == received { bytes } else { 0 };
-                    transfer.acknowledge(received, now);
-                }
-                _ => {
-                    now = heartbeat_at;
-                    heartbeat_at = now + config.heartbeat_interval;
-                    if transfer.has_timed_out(config.heartbeat_interval * 2, now) {
-                        transfer.retransmit(now);
-                    }
-                }
-            }
-            assert!(now < Time::from_millis(3_600_000), "{received} of {total} bytes in an hour");
-        }
-        (now.since(Time::ZERO), sent)
-    }
-
-    #[test]
-    fn retransmissions_do_not_saturate_a_slow_link() {
-        for per_second in [50_000, 250_000, 1_000_000, 5_000_000] {
-            let total = 64 * CHUNK;
-            let (took, sent) = transfer(total, per_second, |_| false);
-            let least = Duration::from_micros(total * 1_000_000 / per_second);
-            assert!(sent * 2 < total * 3 && took * 2 < least * 3, "{per_second} B/s: {sent} bytes, {took:?}");
-        }
-    }
-
-    #[test]
-    fn a_fast_lossy_link_retransmits_quickly() {
-        let total = 64 * CHUNK;
-        let (took, _) = transfer(total, 100_000_000, |chunk| chunk % 4 == 0);
-        assert!(took < Duration::from_secs(10), "{took:?}");
     }
 }

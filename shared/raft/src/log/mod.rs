@@ -21,6 +21,8 @@ pub(super) struct Log {
     digest: Hash,
     /// The cumulative size of the entries up to the snapshot's index.
     snapshot_end: u64,
+    /// The last entry that is no longer on disk. Those after `base` are still in memory, for followers that are catching up.
+    compacted: Index,
     /// The position just before the first retained entry.
     base: Position,
     /// The cumulative size of the entries up to `base`.
@@ -44,8 +46,10 @@ impl Log {
             snapshot.meta.check().map_err(NewError::Stored)?;
         }
         let meta = snapshot.as_ref().map(|snapshot| snapshot.meta.clone()).unwrap_or_default();
+        let base = restored_base(&meta, &entries)?;
         let mut log = Log {
-            base: restored_base(&meta, &entries)?,
+            compacted: base.index,
+            base,
             base_end: 0,
             snapshot_end: 0,
             runs: Runs::default(),
@@ -57,8 +61,7 @@ impl Log {
             #[cfg(feature = "mutations")]
             configuration_at_commit: false,
         };
-        let base = log.base.index;
-        log.extend(entries.into_iter().filter(|entry| entry.index > base).collect());
+        log.extend(entries.into_iter().filter(|entry| entry.index > base.index).collect());
         log.snapshot_end = log.end_of(meta.last.index);
         Ok(log)
     }
@@ -82,6 +85,19 @@ impl Log {
     /// The position just before the first retained entry.
     pub fn base(&self) -> Position {
         self.base
+    }
+
+    /// The last entry that is no longer on disk.
+    pub fn compacted(&self) -> Index {
+        self.compacted
+    }
+
+    /// The size of the compacted entries after `index`, or `None` if some have left the memory too.
+    pub fn compacted_bytes_after(&self, index: Index) -> Option<u64> {
+        if index < self.base.index {
+            return None;
+        }
+        Some(self.end_of(self.compacted) - self.end_of(index.min(self.compacted)))
     }
 
     pub fn last(&self) -> Position {
@@ -204,7 +220,7 @@ impl Log {
     }
 
     /// Replaces the entries up to `applied` with a snapshot, keeping a tail of at most `tail_entries` and `tail_bytes`.
-    /// Returns the snapshot and the first retained index, for the caller to persist.
+    /// Returns the snapshot and the first retained index, for the caller to persist. [`Log::release_to`] frees the memory.
     pub fn compact(
         &mut self,
         applied: Index,
@@ -224,18 +240,23 @@ impl Log {
         self.digest = digest;
         self.snapshot = Some(snapshot.clone());
 
-        let new_base = self.tail_base(applied, tail_entries, tail_bytes);
-        if let Some(last) = self.runs.get(new_base) {
+        self.compacted = self.tail_base(applied, tail_entries, tail_bytes);
+        Some((snapshot, self.compacted.next()))
+    }
+
+    /// Removes the entries up to `base`, which must have been compacted, from memory.
+    pub fn release_to(&mut self, base: Index) {
+        debug_assert!(base <= self.compacted);
+        if let Some(last) = self.runs.get(base) {
             self.base = last.position();
-            self.base_end = self.end_of(new_base);
-            self.runs.remove_to(new_base);
+            self.base_end = self.end_of(base);
+            self.runs.remove_to(base);
         }
-        Some((snapshot, self.base.index.next()))
     }
 
     /// The index just before the longest tail that ends at `applied` and fits both limits.
     fn tail_base(&self, applied: Index, entries: u64, bytes: u64) -> Index {
-        let mut base = Index::new(applied.get().saturating_sub(entries)).max(self.base.index);
+        let mut base = Index::new(applied.get().saturating_sub(entries)).max(self.compacted);
         let mut excess = (self.end_of(applied) - self.end_of(base)).saturating_sub(bytes);
         for run in self.runs_from(base.next()) {
             for entry in &run {
@@ -253,6 +274,7 @@ impl Log {
     pub fn install(&mut self, snapshot: Snapshot, digest: Hash, membership: Membership) {
         let last = snapshot.meta.last;
         self.runs.clear();
+        self.compacted = last.index;
         self.base = last;
         self.base_end = 0;
         self.snapshot_end = 0;

@@ -77,6 +77,7 @@ fn apply(log: &mut Log, model: &mut Model, change: Change) {
             if applied > model.snapshot {
                 log.compact(Index::new(applied as u64), (Bytes::new(), Hash::of(&[])), tail, u64::MAX)
                     .unwrap();
+                log.release_to(log.compacted());
                 model.snapshot = applied;
             }
         }

@@ -13,6 +13,7 @@ mod mutations;
 mod reads;
 mod replication;
 mod serialized;
+mod slow_links;
 mod snapshots;
 mod storms;
 mod transcripts;

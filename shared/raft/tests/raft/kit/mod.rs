@@ -7,7 +7,7 @@ mod network;
 
 pub use checker::Checker;
 pub use given::{change, disk, ids, ms, n, name};
-pub use network::Network;
+pub use network::{Network, SlowLink};
 
 use base::ids::NodeId;
 use base::rng::Rng;

@@ -8,6 +8,31 @@ use std::collections::{BTreeMap, BTreeSet};
 
 type Envelope = (NodeId, NodeId, Message);
 
+/// Longer messages are sent in pieces, between which shorter ones can pass.
+const PIECE_BYTES: u64 = 8 << 10;
+
+/// A member's link of little bandwidth.
+#[derive(Default)]
+pub struct SlowLink {
+    pub bytes_per_second: u64,
+    /// The size of all appends and chunks.
+    pub replicated_bytes: u64,
+    busy_until: Time,
+}
+
+impl SlowLink {
+    pub fn new(bytes_per_second: u64) -> SlowLink {
+        SlowLink { bytes_per_second, ..SlowLink::default() }
+    }
+
+    /// When a message of this size has been sent.
+    fn send(&mut self, now: Time, bytes: u64) -> Time {
+        let time = Duration::from_micros(bytes * 1_000_000 / self.bytes_per_second);
+        self.busy_until = self.busy_until.max(now) + time;
+        if bytes > PIECE_BYTES { self.busy_until } else { now + Duration::from_millis(20) }
+    }
+}
+
 pub struct Network {
     in_flight: BTreeMap<(Time, u64), Envelope>,
     count: u64,
@@ -20,6 +45,8 @@ pub struct Network {
     /// Everything that was sent, for tests that look at messages.
     pub sent: Vec<Envelope>,
     pub keeps_sent: bool,
+    /// By receiver.
+    pub slow_links: BTreeMap<NodeId, SlowLink>,
 }
 
 impl Network {
@@ -35,6 +62,7 @@ impl Network {
             doubled_percent: 0,
             sent: Vec::new(),
             keeps_sent: false,
+            slow_links: BTreeMap::new(),
         }
     }
 
@@ -45,12 +73,19 @@ impl Network {
         if self.keeps_sent {
             self.sent.push((from, to, message.clone()));
         }
+        let mut sent_at = now;
+        if let Some(link) = self.slow_links.get_mut(&to) {
+            sent_at = link.send(now, bytes.len() as u64);
+            if matches!(message, Message::Append { .. } | Message::Snapshot { .. }) {
+                link.replicated_bytes += bytes.len() as u64;
+            }
+        }
         let copies = if self.rng.below(100) < self.doubled_percent { 2 } else { 1 };
         for _ in 0..copies {
             if self.rng.below(100) < self.lost_percent {
                 continue;
             }
-            let at = now + self.delay + self.rng.between(Duration::ZERO, self.jitter);
+            let at = sent_at + self.delay + self.rng.between(Duration::ZERO, self.jitter);
             self.count += 1;
             self.in_flight.insert((at, self.count), (from, to, message.clone()));
         }
