@@ -412,12 +412,11 @@ impl Raft {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(progress) = leadership.peers.get_mut(&from) else { return };
         let accepts_stale = self.config.broken(Mutation::StaleRejectionCounts);
-        let waits = !self.config.broken(Mutation::SendsAgainAtOnce);
         match &mut progress.flow {
             Flow::Replicate(window) if previous > progress.matched || accepts_stale => {
                 // A short append may have overtaken a long one.
                 window.reject(previous, self.now);
-                if !(waits && window.is_worth_waiting_for(&self.config, self.now)) {
+                if !window.is_worth_waiting_for(&self.config, self.now) {
                     progress.probe();
                 }
             }
@@ -601,6 +600,7 @@ impl Raft {
         let retransmits = std::mem::take(&mut progress.may_retransmit);
         match &mut progress.flow {
             Flow::Probe { waiting } if retransmits => *waiting = false,
+            Flow::Replicate(window) if window.is_worth_waiting_for(&self.config, self.now) => {}
             // Entries or their acknowledgement may have been lost. An empty append reveals which.
             Flow::Replicate(_) if retransmits && progress.matched < last => self.send_empty_append(from),
             _ => {}

@@ -81,12 +81,15 @@ impl RetransmissionTimer {
         }
     }
 
-    /// Whether the oldest unanswered message, which has this size, counts as lost.
-    pub fn has_expired(&self, bytes: usize, heartbeat_interval: Duration, now: Time) -> bool {
+    /// Whether the oldest unanswered message counts as lost. `bytes` is its size, or `None` if all data in flight is cheap.
+    pub fn has_expired(&self, bytes: Option<usize>, heartbeat_interval: Duration, now: Time) -> bool {
         let mut timeout = (heartbeat_interval * 2).max(self.slowest * 3);
-        if self.heartbeats != Heartbeats::SomeLost {
-            let costly_bytes = bytes.saturating_sub(CHEAP_BYTES) as u64;
-            timeout = timeout.max(Duration::from_millis(costly_bytes * 1000 / SLOWEST_BYTES_PER_SECOND));
+        if let Some(bytes) = bytes
+            && self.heartbeats != Heartbeats::SomeLost
+        {
+            // Short messages share the link.
+            let bytes = (bytes + CHEAP_BYTES) as u64;
+            timeout = timeout.max(Duration::from_millis(bytes * 1000 / SLOWEST_BYTES_PER_SECOND));
         }
         now.since(self.moved_at) >= timeout.saturating_mul(1 << self.retransmissions.min(DOUBLINGS_MAX))
     }

@@ -304,6 +304,10 @@ impl SnapshotTransfer {
             return None;
         }
         let end = start.saturating_add(chunk).min(self.total());
+        // The last chunk is shorter, so it could overtake the others. The follower would drop it.
+        if end - start < chunk && start > self.acked && self.is_costly() {
+            return None;
+        }
         self.next = Some(end).filter(|end| *end < self.total());
         Some(start as usize..end as usize)
     }
@@ -330,13 +334,17 @@ impl SnapshotTransfer {
         self.probing = true;
     }
 
+    fn is_costly(&self) -> bool {
+        self.snapshot.data.len() > CHEAP_BYTES
+    }
+
     pub fn costly_timer(&mut self) -> Option<&mut RetransmissionTimer> {
-        if self.snapshot.data.len() > CHEAP_BYTES { Some(&mut self.timer) } else { None }
+        if self.is_costly() { Some(&mut self.timer) } else { None }
     }
 
     fn has_timed_out(&self, config: &Config, now: Time) -> bool {
         let bytes = config.snapshot_chunk_bytes.min((self.total() - self.acked) as usize);
-        self.timer.has_expired(bytes, config.heartbeat_interval, now)
+        self.timer.has_expired(Some(bytes).filter(|_| self.is_costly()), config.heartbeat_interval, now)
     }
 
     fn retransmit(&mut self, now: Time) {

@@ -1,6 +1,7 @@
 //! The appends that are on their way to one follower (§10.2.2).
 
 use super::config::Config;
+use super::mutation::Mutation;
 use super::retransmission::{CHEAP_BYTES, RetransmissionTimer};
 use super::types::Index;
 use base::time::Time;
@@ -70,8 +71,9 @@ impl Window {
 
     /// Whether it is better to wait for these appends than to send them again.
     pub fn is_worth_waiting_for(&self, config: &Config, now: Time) -> bool {
-        let Some(timer) = &self.timer else { return false };
+        let timer = self.timer.as_ref().filter(|_| !config.broken(Mutation::SendsAgainAtOnce));
+        let Some(timer) = timer else { return false };
         let oldest = self.appends.iter().find(|append| !append.is_rejected);
-        oldest.is_some_and(|oldest| !timer.has_expired(oldest.bytes, config.heartbeat_interval, now))
+        oldest.is_some_and(|oldest| !timer.has_expired(Some(oldest.bytes), config.heartbeat_interval, now))
     }
 }

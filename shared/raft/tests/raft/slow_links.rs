@@ -71,7 +71,8 @@ fn from_the_log(config: Config, bytes_per_second: u64) -> Option<u64> {
 /// The same for a snapshot, while the log is erased every five seconds.
 fn from_a_snapshot(config: Config, bytes_per_second: u64) -> Option<u64> {
     let mut story = Story::new(config);
-    (0..10).for_each(|_| story.write(100_000));
+    // Four chunks, and a short one.
+    (0..10).for_each(|_| story.write(105_000));
     story.erase();
     story.connect(bytes_per_second);
     story.catch_up(1_300_000 / bytes_per_second + 5, |story, second| {
