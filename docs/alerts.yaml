@@ -182,8 +182,16 @@ groups:
         annotations:
           summary: "Two members hold different data. `wordraft status` names them: trust neither until you know which is wrong, and let that one join again with an empty data folder."
 
+      - alert: WordraftDiskStalled
+        expr: wordraft_trouble{code="disk_stalled"} == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of node {{ $labels.node }} of {{ $labels.instance }} does not answer. The other members take over its work if they can. Check whether the disk is full, failing or overloaded."
+
       - alert: WordraftTrouble
-        expr: wordraft_trouble{code!~"states_differ|texts_lost"} == 1
+        expr: wordraft_trouble{code!~"states_differ|texts_lost|disk_stalled"} == 1
         for: 5m
         labels:
           severity: warning

@@ -14,7 +14,7 @@ use raft::{Index, Payload};
 /// Deletions within this time share one snapshot.
 const ERASURE_DELAY: Duration = Duration::from_secs(5);
 
-/// A follower that is behind needs a snapshot after each erasure, so a steady stream of deletions causes only one in this time.
+/// Each erasure writes the whole state, so a steady stream of deletions causes only one in this time.
 const ERASURE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The linearizable read by which a node finds out that it has applied every text that needs its blocks.

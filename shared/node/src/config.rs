@@ -91,6 +91,10 @@ pub enum Mutation {
     TrashIsGarbage,
     /// A count is reused for later texts that have the ids of its own.
     CountsFollowIds,
+    /// Finished jobs stay until there are a thousand, whatever their size.
+    OldCountsStay,
+    /// Members keep using one whose disk does not answer.
+    StalledDisksAreUsed,
 }
 
 /// A request outlasts this many election timeouts: the loss of a leader, and a split vote.

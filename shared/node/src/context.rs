@@ -45,8 +45,10 @@ pub(super) struct Context<'a> {
     pub membership: &'a Membership,
     /// Members that reported a full store.
     pub full: &'a BTreeSet<NodeId>,
-    /// Leader only: members that are connected but do not respond.
+    /// See [`Health::unresponsive`].
     pub unresponsive: &'a BTreeSet<NodeId>,
+    /// See [`Health::avoided`].
+    pub stalled: &'a BTreeSet<NodeId>,
     pub holds_writes: bool,
     /// See [`Env::awaits_level`].
     pub awaits_level: bool,
@@ -104,8 +106,12 @@ pub(super) struct Env {
 pub(super) struct Health {
     /// Members that reported a full store.
     pub full: BTreeSet<NodeId>,
-    /// Leader only: members that are connected but do not respond.
+    /// Members that are connected but do not respond, which only the leader knows, and those that are `avoided`.
     pub unresponsive: BTreeSet<NodeId>,
+    /// Members whose disks do not answer.
+    pub stalled: BTreeSet<NodeId>,
+    /// The same, unless the cluster cannot do without them.
+    pub avoided: BTreeSet<NodeId>,
     /// Members that recently lost log entries.
     pub lost_entries: BTreeMap<NodeId, LostEntries>,
     /// As the current leader or an earlier one has reported it.
@@ -227,6 +233,7 @@ impl Env {
             membership: &self.membership,
             full: &self.health.full,
             unresponsive: &self.health.unresponsive,
+            stalled: &self.health.avoided,
             holds_writes: self.holds_writes,
             awaits_level,
             config: &self.config,

@@ -312,11 +312,8 @@ impl Node {
         let env = &self.env;
         let has_disk = |voter: &NodeId| env.peers.get(voter).is_some_and(|peer| peer.durable);
         let is_outranked = !env.profile.durable && env.membership.voters.iter().any(has_disk);
-        if env.leaving || is_outranked || env.health.wrong_clocks.contains(&env.me) {
-            Priority::Reluctant
-        } else {
-            priority_of(&env.profile)
-        }
+        let is_faulty = env.health.wrong_clocks.contains(&env.me) || env.health.stalled.contains(&env.me);
+        if env.leaving || is_outranked || is_faulty { Priority::Reluctant } else { priority_of(&env.profile) }
     }
 }
 

@@ -369,6 +369,8 @@ impl Node {
             terms: self.terms.starts(),
             stuck_since: self.watchdog.stuck_since,
             busy_since: self.proposals.busy_since(),
+            stalled_since: self.gossip.stalls.own_since,
+            lags: &self.gossip.lags,
             incomplete: self.data.incomplete(),
         }
     }

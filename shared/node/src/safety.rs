@@ -123,7 +123,9 @@ impl Safety {
         };
         let voters = [&env.membership.voters, &env.membership.outgoing, &env.settled.voters];
         let voters = voters.into_iter().chain(is_reported.then_some(&env.health.redundancy.next_voters));
-        let online = env.peers.keys().copied().chain([env.me]);
+        // A member whose disk has stalled can neither confirm entries nor give out its copies.
+        let online =
+            env.peers.keys().copied().chain([env.me]).filter(|node| !env.health.stalled.contains(node));
         let has_returned = |voter: &NodeId| {
             let is_server = env.profile_of(*voter).is_some_and(|profile| profile.kind == Kind::Server);
             is_server

@@ -3,6 +3,7 @@
 use super::Node;
 use super::api::Event;
 use super::chores::READ_BARRIER;
+use super::config::Mutation;
 use super::consensus::Committed;
 use super::consensus::apply::{self, Applied, ReplicaError};
 use super::context::Arrival;
@@ -98,6 +99,7 @@ impl Node {
         if let Some(snapshot) = committed.install {
             self.install(&snapshot, ready)?;
         }
+        self.env.machine.keeps_old_counts = self.env.config.broken(Mutation::OldCountsStay);
         let mut changes = Vec::new();
         for entry in &committed.entries {
             let applied = apply::apply(&mut self.env.machine, &self.env.profile.program, entry)?;

@@ -48,7 +48,7 @@ impl Rooms {
             return Err(NotCreated::TooMany(self.rooms_max()));
         }
         let linked = self.relays.linked_keepers.len();
-        let needed = self.relays.keepers_needed().max(self.relays.keepers.min(SHARING_RELAYS));
+        let needed = self.relays.keepers_needed();
         if linked < needed && !self.config.broken(Mutation::WritesAlone) {
             return Err(NotCreated::TooFewRelays { linked, needed });
         }

@@ -10,15 +10,15 @@ use testkit::{TestRelay, archive, until};
 /// So many that the index has several pages.
 const TEXTS: usize = 400;
 
-/// A program that runs wordraft on a disk of which one sync fails once `trigger` exists.
-fn on_failing_disk(folder: &Path, trigger: &Path) -> PathBuf {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/servers/failed_sync.c");
-    let (library, program) = (folder.join("failed_sync.so"), folder.join("wordraft"));
+/// A program that runs wordraft on a disk that `source`, a file of this folder, makes fail. That reads `trigger` from `variable`.
+pub fn on_failing_disk(folder: &Path, source: &str, variable: &str, trigger: &Path) -> PathBuf {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/servers").join(source);
+    let (library, program) = (folder.join("disk.so"), folder.join("wordraft"));
     let mut compiler = Command::new("cc");
     compiler.args(["-O1", "-shared", "-fPIC", "-o"]).args([&library, &source]).arg("-ldl");
     assert!(compiler.status().expect("Rust needs a C compiler, too").success());
     let script = format!(
-        "#!/bin/sh\nFAIL_ONCE='{}' LD_PRELOAD='{}' exec '{}' \"$@\"\n",
+        "#!/bin/sh\n{variable}='{}' LD_PRELOAD='{}' exec '{}' \"$@\"\n",
         trigger.display(),
         library.display(),
         wordraft_binary().display()
@@ -39,7 +39,7 @@ fn archive_of_texts() -> Vec<u8> {
 async fn texts_survive_a_failed_sync_and_a_power_failure() {
     let folder = tempfile::tempdir().expect("a directory for a test can be made");
     let trigger = folder.path().join("fail");
-    let program = on_failing_disk(folder.path(), &trigger);
+    let program = on_failing_disk(folder.path(), "failed_sync.c", "FAIL_ONCE", &trigger);
     let data = tempfile::tempdir().expect("a directory for a test can be made");
     let mut relay = TestRelay::start_in(data, &program, 1, &[]).await;
     let room = relay.room();

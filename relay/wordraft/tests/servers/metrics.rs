@@ -161,6 +161,37 @@ async fn a_majority_is_gone() {
     assert_caused(&before, &Look::at(&server).await, &["WordraftDown"]);
 }
 
+#[tokio::test]
+#[ignore = "needs promtool and a C compiler: cargo xtask test operations"]
+async fn a_disk_stalls() {
+    let folder = tempfile::tempdir().unwrap();
+    let trigger = folder.path().join("stall");
+    let program =
+        crate::failed_sync::on_failing_disk(folder.path(), "stalled_disk.c", "STALL_WHILE", &trigger);
+    let relay = testkit::TestRelay::start_program(&program, 3, &[]).await;
+    let server = relay.http();
+    see(&server, "three voters", is_well).await;
+    for number in 0..12 {
+        let text = format!("{}{number}", "a word ".repeat(20_000));
+        relay.room().post(&format!("documents?name={number}"), text).await.unwrap().ok();
+    }
+    let before = see(&server, "their copies", is_well).await;
+
+    std::fs::write(&trigger, "").unwrap();
+    let room = relay.room();
+    let question = tokio::spawn(async move { room.get("find?phrase=a%20word&limit=1").await });
+    let after = see(&server, "the stall", |look| {
+        look.sum("wordraft_trouble") == 1.0 && look.sum("wordraft_failure_tolerance") == 0.0
+    });
+    assert_caused(&before, &after.await, &["WordraftDiskStalled", "WordraftNoSpareVoter"]);
+    assert_eq!(server.get("readyz").await.unwrap().json()["code"], "disk_stalled");
+    relay.cluster().see_problem("disk_stalled").await;
+
+    std::fs::remove_file(&trigger).unwrap();
+    question.await.unwrap().unwrap().ok();
+    see(&server, "the disk's return", is_well).await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs promtool: cargo xtask test operations"]
 async fn a_relay_is_away() {

@@ -19,7 +19,7 @@ pub enum Trouble {
     NotConnected,
     /// Two members applied the same log and reached different states: a bug, or memory corruption.
     StatesDiffer { members: [String; 2], applied: u64 },
-    /// A write to this node's disk is overdue.
+    /// A read or write on this node's disk is overdue.
     DiskStalled { lasting: Duration },
     /// This node is waiting for a leader to admit it.
     NotLetIn { lasting: Duration },
@@ -168,13 +168,13 @@ impl Trouble {
                 "Please report it: it is a defect of wordraft, or a computer's memory is damaged. Do not trust results of {one} or {other} until you know which of them is wrong; to repair it, restart it with an empty data directory."
             ),
             Trouble::DiskStalled { .. } => {
-                "It continues as soon as the disk responds; if it leads, another member takes over after a few seconds. Check whether the disk is full, failing or overloaded.".to_owned()
+                "It continues as soon as the disk responds. After a few seconds, the other members take over its work if they can. Check whether the disk is full, failing or overloaded.".to_owned()
             }
             Trouble::NotLetIn { .. } => {
                 "It joins as soon as the cluster has a leader. Start the other members.".to_owned()
             }
             Trouble::Installing { .. } | Trouble::CatchingUp { .. } => {
-                "This takes a moment. Meanwhile, other members can answer.".to_owned()
+                "It continues as fast as its connection allows. Meanwhile, other members can answer.".to_owned()
             }
             Trouble::NoMajority(lack) => lack.remedy(),
             Trouble::Mute { silent, .. } => format!(
@@ -231,7 +231,7 @@ impl fmt::Display for Trouble {
                 "{one} and {other} have applied the same {applied} entries and hold different states. This should never happen."
             ),
             Trouble::DiskStalled { lasting } => {
-                write!(f, "This node's disk has not confirmed a write for {}.", long(*lasting))
+                write!(f, "This node's disk has not answered for {}.", long(*lasting))
             }
             Trouble::NotLetIn { lasting } => {
                 write!(f, "This node has waited {} for the cluster's leader.", long(*lasting))
@@ -378,7 +378,7 @@ fn any_of(names: &[String]) -> String {
 }
 
 /// Formats a duration coarsely, so that the message changes at most once per second.
-fn long(duration: Duration) -> String {
+pub(crate) fn long(duration: Duration) -> String {
     match duration.as_secs() {
         0 => "less than a second".to_owned(),
         1 => "a second".to_owned(),

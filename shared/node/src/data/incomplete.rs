@@ -99,7 +99,8 @@ impl LossDetector {
     /// Scans a page if due. After the last one, returns the incomplete texts.
     pub fn tick(&mut self, context: &mut Context<'_>, map: &HolderMap) -> Option<Vec<IncompleteText>> {
         self.due.take_if(|due| *due <= context.now)?;
-        let here = placement::places(context).into_iter().map(|place| place.node).collect();
+        // A stalled disk has lost nothing.
+        let here = placement::online(context).into_iter().map(|place| place.node).collect();
         let away = expected(context);
         self.left.retain(|node, _| away.contains(node));
         for manifest in self.backlog.take(context.machine) {

@@ -142,6 +142,7 @@ impl DataPlane {
         if IS_BUILT_IN {
             self.server.get_or_insert_default();
             self.worker.takes_shortcuts = true;
+            self.blocks.gc.shelves.can_prune = true;
         }
     }
 
@@ -414,6 +415,8 @@ impl DataPlane {
         self.threads = context.profile.threads.max(1);
         self.bookmark.tick(context, &mut self.blocks);
         self.blocks.tick(context);
+        let has_tasks = self.worker.busy(1) > 0 || self.blocks.gc.tasks_since.is_some();
+        self.blocks.probe(context, has_tasks);
         self.uploads.tick(context, &mut self.blocks);
         self.worker.tick(context);
         self.report(context);
@@ -566,6 +569,11 @@ impl DataPlane {
         ];
         let deadlines = parts.into_iter().filter_map(|(at, reason)| Some(Deadline { at: at?, reason }));
         deadlines.min_by_key(|deadline| deadline.at)
+    }
+
+    /// Since when the block store has not answered reads or writes.
+    pub fn waiting_since(&self) -> Option<Time> {
+        self.blocks.waiting_since()
     }
 
     /// This node's storage and compute load, for gossip. The other fields have their defaults.

@@ -2,6 +2,7 @@
 //!
 //! - Nodes join as learners and are promoted once caught up and stable. Offline voters are replaced or demoted.
 //! - The number of voters is odd and at most [`limits::VOTERS_MAX`]. Once it reaches three, it never falls below.
+//!   Only a kept room can begin with two: see [`second_voter`].
 //! - Servers rank above tabs. Three or more *anchor* the quorum: they form a majority, so all tabs can close at once.
 //! - Once servers run on three machines, no machine has a majority, even while some of them are offline.
 //! - Invited members never vote. Tabs that no operator has named vote only after a trial period, and so does a sixth or
@@ -161,6 +162,27 @@ pub(crate) fn decide(facts: &Facts<'_>, config: &NodeConfig) -> Option<Membershi
         return None;
     }
     Some(MembershipChange { voters, learners })
+}
+
+/// Gives the only other server a vote too. A kept room holds its writes while one of three relays would have them alone.
+///
+/// Two voters survive no failure, but each has every acknowledged write. [`decide`] keeps both, and adds a third when it can.
+pub(crate) fn second_voter(facts: &Facts<'_>, config: &NodeConfig) -> Option<MembershipChange> {
+    let could_vote = |(node, seen): &(&NodeId, &Candidate)| {
+        let is_server = seen.kind == Kind::Server && !seen.observer;
+        is_server && **node != facts.leader && facts.is_online(**node) && facts.is_regular(**node)
+    };
+    let others: Vec<(&NodeId, &Candidate)> = facts.candidates.iter().filter(could_vote).collect();
+    let [(&second, seen)] = others[..] else { return None };
+
+    let is_sole_voter = facts.membership.all_voters() == BTreeSet::from([facts.leader]);
+    let is_fit =
+        seen.durable && facts.membership.learners.contains(&second) && facts.is_promotable(second, config);
+    if !is_sole_voter || !is_fit {
+        return None;
+    }
+    let voters = BTreeSet::from([facts.leader, second]);
+    Some(MembershipChange { learners: facts.learners(&voters, config), voters })
 }
 
 impl Facts<'_> {
@@ -329,7 +351,7 @@ impl Facts<'_> {
         is_spread: bool,
         config: &NodeConfig,
     ) -> BTreeSet<NodeId> {
-        // Two voters are what is left of three while one is sent the entries that it lost.
+        // Two voters are waiting for a third: it has yet to join, or is being sent the entries that it lost.
         let had_floor = reserve.len() >= config.autopilot.voters_floor || self.membership.voters.len() == 2;
         let floor = if had_floor && !config.broken(Mutation::VotersShrinkToOne) {
             config.autopilot.voters_floor

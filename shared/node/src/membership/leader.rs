@@ -1,6 +1,6 @@
 //! The leader's periodic duties: the autopilot, member records, protocol upgrades, the block list and expiry.
 
-use super::autopilot::{Candidate, Facts, Link, decide};
+use super::autopilot::{Candidate, Facts, Link, decide, second_voter};
 use super::leader_rank;
 use super::leaving::Leavers;
 use super::second_disk::SecondDisk;
@@ -211,13 +211,17 @@ impl LeaderDuties {
             let _not_now = consensus.raft.transfer(env.now, better);
             return;
         }
-        if let Some(change) = decide(&facts, &env.config) {
+        let mut change = decide(&facts, &env.config);
+        if change.is_none() && env.holds_writes {
+            change = second_voter(&facts, &env.config);
+        }
+        if let Some(change) = change {
             // On failure, the next run tries again.
             let _not_now = consensus.raft.change_membership(env.now, change);
         }
     }
 
-    /// Finds a successor if the leader is a hidden tab, whose timers the browser throttles.
+    /// Finds a successor if the leader is a hidden tab, whose timers the browser throttles, or if its disk has stalled.
     fn better_leader(&self, env: &Env, status: &Status) -> Option<NodeId> {
         let settings = &env.config.autopilot;
         let is_hidden = |node: NodeId| {
@@ -229,8 +233,9 @@ impl LeaderDuties {
             matches!(candidate.link, Link::Online { since } if env.now.since(since) >= settings.stable_after)
                 && candidate.caught_up_since.is_some()
                 && candidate.hidden_since.is_none()
+                && !env.health.stalled.contains(&node)
         };
-        if !is_hidden(env.me) {
+        if !is_hidden(env.me) && !env.health.stalled.contains(&env.me) {
             return None;
         }
         let voters = status.membership.voters.iter().copied();

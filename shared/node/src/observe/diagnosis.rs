@@ -110,7 +110,8 @@ fn states_differ(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
 }
 
 fn disk_stalled(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
-    let lasting = env.now.since(view_inputs.raft.writing_since?);
+    // The log's writes are small, and everything waits for them, so they are reported sooner than those of blocks.
+    let lasting = env.now.since(view_inputs.stalled_since.or(view_inputs.raft.writing_since)?);
     (lasting >= REPORT_AFTER).then_some(Trouble::DiskStalled { lasting })
 }
 
@@ -234,7 +235,8 @@ fn lagging(env: &Env, raft: &Status) -> Vec<String> {
 
 fn behind(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {
     let behind = lag(env, view_inputs)?;
-    (behind > env.config.autopilot.lag_max).then_some(Trouble::CatchingUp { behind: Some(behind) })
+    let is_late = behind > 0 && view_inputs.lags.behind_for(env.me, env.now).is_some();
+    (is_late || behind > env.config.autopilot.lag_max).then_some(Trouble::CatchingUp { behind: Some(behind) })
 }
 
 fn lag(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<u64> {

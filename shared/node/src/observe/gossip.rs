@@ -2,7 +2,9 @@
 
 use super::bulletin::{Bulletin, Publisher};
 use super::clocks::Clocks;
+use super::lag::Lags;
 use super::names::is_observer;
+use super::stalls::Stalls;
 use super::votes::VoteRecord;
 use super::{lost_entries, timeline};
 use crate::api::Event;
@@ -26,6 +28,8 @@ pub(crate) struct Gossip {
     pub statuses: BTreeMap<NodeId, NodeStatus>,
     pub machines: BTreeMap<NodeId, MachineView>,
     clocks: Clocks,
+    pub stalls: Stalls,
+    pub lags: Lags,
     pub disk_free: Option<u64>,
     pub votes: VoteRecord,
     reported: Option<Reported>,
@@ -73,6 +77,7 @@ impl Gossip {
                 self.note_wrong_clocks(env);
             }
             Message::Redundancy(redundancy) if is_from_leader => env.health().redundancy = redundancy,
+            Message::DiskStalled => self.stalls.heard(from, env.now),
             // From a former leader.
             Message::Statuses(_)
             | Message::Progress(_)
@@ -109,7 +114,7 @@ impl Gossip {
         }
     }
 
-    /// Sends changes at a limited rate, and repeats an unchanged status periodically. Returns whether it sent a status.
+    /// Sends changes at a limited rate, and repeats an unchanged status periodically. Returns whether the view may have changed.
     pub fn advance(
         &mut self,
         env: &mut Observing<'_>,
@@ -133,6 +138,12 @@ impl Gossip {
         let peers = consensus.status().peers.iter();
         env.health().unresponsive =
             peers.filter(|(_, peer)| is_unresponsive(peer.heard_at)).map(|(node, _)| *node).collect();
+
+        let waiting_since = data.waiting_since().into_iter().chain(consensus.status().writing_since).min();
+        let has_news = self.stalls.update(env, waiting_since, ready) | self.lags.update(env, &self.statuses);
+        let health = env.health();
+        health.unresponsive.extend(&health.avoided);
+
         self.send_progress(env, data, ready);
         self.update_machines(env);
         if env.leader == Some(env.me) {
@@ -158,11 +169,12 @@ impl Gossip {
             broadcast(env, Message::Votes(votes), Some(Level::RETENTION), ready);
         }
 
-        match env.leader {
+        let has_sent = match env.leader {
             Some(leader) if leader == env.me => self.publisher.publish(env, self.bulletin(env), ready),
             Some(leader) => self.report(env, leader, own, ready),
             None => false,
-        }
+        };
+        has_sent || has_news
     }
 
     fn bulletin(&self, env: &Env) -> Bulletin {

@@ -1,8 +1,9 @@
 //! Lists all problems of the cluster by severity: outages first, then risks.
 
 use super::diagnosis;
+use super::lag::Lags;
 use super::names::name_of;
-use crate::api::trouble::Trouble;
+use crate::api::trouble::{self, Trouble};
 use crate::api::{MemberView, Problem, ProblemCode, RoleView};
 use crate::context::Env;
 use crate::membership::machines::SHARING_MACHINES;
@@ -16,11 +17,12 @@ pub(crate) fn problems(
     trouble: Option<&Trouble>,
     members: &[MemberView],
     safety: &Safety,
+    lags: &Lags,
 ) -> Vec<Problem> {
     let trouble = trouble.map(|trouble| Problem {
         code: trouble.code().into(),
         member: None,
-        message: trouble.to_string(),
+        message: describe(env, trouble, lags),
         remedy: Some(trouble.remedy()),
     });
     let code = trouble.as_ref().map(|trouble| trouble.code);
@@ -36,14 +38,56 @@ pub(crate) fn problems(
     let offline = members.iter().filter(|_| !explains_absences).filter_map(offline);
     let servers = servers_offline(env).filter(|_| !is_cut_off).map(|node| server_offline(env, node));
     let others = members.iter().flat_map(|member| {
-        [entries_lost(member), clock(member), store_full(member), damaged(member), quarantined(member)]
-            .into_iter()
-            .flatten()
+        [
+            disk_stalled(env, member),
+            behind(env, member, lags),
+            entries_lost(member),
+            clock(member),
+            store_full(member),
+            damaged(member),
+            quarantined(member),
+        ]
+        .into_iter()
+        .flatten()
     });
     // Only a leader counts copies and moves votes.
     let risks = [copies_missing(safety), voters_excluded(env, members)].into_iter().flatten();
     let risks = risks.filter(|_| env.leader.is_some());
     trouble.into_iter().chain(warning).chain(offline).chain(risks).chain(servers).chain(others).collect()
+}
+
+/// This node's trouble in words. If it is behind, they say for how long.
+pub(super) fn describe(env: &Env, trouble: &Trouble, lags: &Lags) -> String {
+    match (trouble, lags.behind_for(env.me, env.now)) {
+        (Trouble::Installing { .. } | Trouble::CatchingUp { .. }, Some(lasting)) => {
+            format!("{trouble} It has been behind for {}.", trouble::long(lasting))
+        }
+        _ => trouble.to_string(),
+    }
+}
+
+/// A node reports its own stall as its trouble.
+fn disk_stalled(env: &Env, member: &MemberView) -> Option<Problem> {
+    if member.node == env.me || !env.health.stalled.contains(&member.node) {
+        return None;
+    }
+    let message = format!("The disk of {} does not answer, so its copies do not count.", member.name);
+    let remedy = "The other members take over its work if they can. Check whether the disk is full, failing or overloaded.";
+    problem(ProblemCode::DiskStalled, member, message, remedy.to_owned())
+}
+
+/// Tabs are often behind, because browsers stop them. They also get too few reports to judge others.
+fn behind(env: &Env, member: &MemberView, lags: &Lags) -> Option<Problem> {
+    let is_other_server = member.node != env.me && member.kind == Kind::Server;
+    if !is_other_server || env.profile.kind != Kind::Server || env.health.stalled.contains(&member.node) {
+        return None;
+    }
+    let lasting = trouble::long(lags.behind_for(member.node, env.now)?);
+    let entries = if member.lag == 1 { "entry" } else { "entries" };
+    let message =
+        format!("{} has been behind for {lasting}, and lacks {} {entries}.", member.name, member.lag);
+    let remedy = "It catches up as fast as its connection allows. If it makes no progress, check its connection and its disk.";
+    problem(ProblemCode::CatchingUp, member, message, remedy.to_owned())
 }
 
 fn copies_missing(safety: &Safety) -> Option<Problem> {

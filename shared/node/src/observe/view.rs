@@ -1,9 +1,10 @@
 //! Builds and publishes the cluster view shown by the page and by `wordraft status`.
 
 use super::diagnosis::{self, diagnose};
+use super::lag::Lags;
 use super::lost_entries;
 use super::names::{is_observer, kind_of, name_of, names_of, record_of};
-use super::problems::problems;
+use super::problems::{describe, problems};
 use crate::api::trouble::Trouble;
 use crate::api::{
     BlockedView, ClusterView, Event, IncompleteView, MemberView, QuorumView, RoleView, TermStart,
@@ -37,6 +38,9 @@ pub(crate) struct ViewInputs<'a> {
     pub stuck_since: Option<Time>,
     /// Since when the leader has been rejecting this node's requests as busy.
     pub busy_since: Option<Time>,
+    /// Since when this node's disk has been stalled.
+    pub stalled_since: Option<Time>,
+    pub lags: &'a Lags,
     pub incomplete: &'a [IncompleteText],
 }
 
@@ -89,9 +93,9 @@ pub(crate) fn cluster_view(env: &Env, view_inputs: &ViewInputs<'_>) -> ClusterVi
         term: env.term.get(),
         leader: env.leader.filter(|leader| env.is_online(*leader)),
         quorum: quorum(env, &safety),
-        problems: problems(env, trouble.as_ref(), &members, &safety),
+        problems: problems(env, trouble.as_ref(), &members, &safety, view_inputs.lags),
         members,
-        trouble: trouble.as_ref().map(Trouble::to_string),
+        trouble: trouble.as_ref().map(|trouble| describe(env, trouble, view_inputs.lags)),
         remedy: trouble.as_ref().map(Trouble::remedy),
         trouble_code: trouble.as_ref().map(Trouble::code),
         warning: warnings(env),

@@ -250,6 +250,7 @@ impl Transcriber {
                     Gossip::Votes(_) => "who voted for it",
                     Gossip::Redundancy(_) => "which logs and copies are complete",
                     Gossip::LostEntries(_) => "members that have lost log entries",
+                    Gossip::DiskStalled => "its disk does not answer",
                 };
                 routine(Topic::Gossip, text)
             }

@@ -29,6 +29,8 @@ pub struct StateMachine {
     pub(super) sums: Sums,
     pub(super) indexes: Indexes,
     pub(super) encoder: Slot<Encoder>,
+    /// See [`Mutation::OldCountsStay`](crate::Mutation::OldCountsStay).
+    pub(crate) keeps_old_counts: bool,
 }
 
 /// What becomes of the results that were counted from a deleted text.
@@ -114,7 +116,7 @@ impl StateMachine {
         catalogue.rebuild_indexes();
 
         let indexes = Indexes::of(&state);
-        let mut machine = StateMachine { state, trash, catalogue, sums, indexes, encoder: Slot::default() };
+        let mut machine = StateMachine { state, trash, catalogue, sums, indexes, ..StateMachine::default() };
         machine.sum_catalogue();
         Ok(machine)
     }
@@ -318,7 +320,7 @@ impl StateMachine {
 
     pub(super) fn add_document(
         &mut self,
-        document: Document,
+        mut document: Document,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let id = document.id;
@@ -346,6 +348,10 @@ impl StateMachine {
             return Err(Rejection::Invalid("the name of the file type is too long".to_owned()));
         }
         self.sums.check_room()?;
+
+        if self.state.programs.level() >= Level::CATALOGUE {
+            document.expires_at = document.expires_at.map(next_common_expiry);
+        }
         self.insert_document(document);
         changes.push(Change::DocumentAdded(id));
         Ok(())
@@ -449,4 +455,10 @@ impl StateMachine {
         changes.push(Change::MemberChanged(node));
         Ok(())
     }
+}
+
+/// Temporary texts expire together, at a full ten minutes, because each erasure writes the whole state again.
+fn next_common_expiry(at: Time) -> Time {
+    const INTERVAL_MICROS: u64 = 10 * 60 * 1_000_000;
+    Time::from_micros(at.as_micros().div_ceil(INTERVAL_MICROS).saturating_mul(INTERVAL_MICROS))
 }

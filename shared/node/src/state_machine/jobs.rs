@@ -14,6 +14,12 @@ use words::{Mode, NgramLength};
 
 const SLOW_PREFIX: &[u8; 6] = b"slowly";
 
+/// A job lists its texts and their totals. If it has more than this many, that list is most of its size.
+const SHORT_LIST_MAX: usize = 100;
+
+/// The size of all finished jobs. Every erasure writes them to disk again, and every new member receives them.
+const ENDED_JOBS_BYTES_MAX: u64 = 16 << 20;
+
 /// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
@@ -85,6 +91,20 @@ impl Job {
     pub fn is_slow(&self) -> bool {
         self.id.as_bytes().starts_with(SLOW_PREFIX)
     }
+
+    fn has_long_list(&self) -> bool {
+        self.documents.len() > SHORT_LIST_MAX
+    }
+
+    /// When it ended without a result, or lost it.
+    fn without_result_since(&self) -> Option<Time> {
+        match &self.state {
+            JobState::Running | JobState::Done(_) => None,
+            JobState::Cancelled { at }
+            | JobState::Failed { at, .. }
+            | JobState::Deleted(DeletedResult { at, .. }) => Some(*at),
+        }
+    }
 }
 
 impl StateMachine {
@@ -132,11 +152,67 @@ impl StateMachine {
         if running >= limits::JOBS_RUNNING_MAX {
             return Err(Rejection::TooManyJobs { jobs_max: limits::JOBS_RUNNING_MAX as u32 });
         }
+        if self.state.programs.level() >= Level::CATALOGUE && !self.keeps_old_counts {
+            self.forget_outdated_counts(kind, options.mode, changes);
+            self.limit_ended_jobs(changes);
+        }
         self.forget_oldest_jobs(changes)?;
         self.sums.check_room()?;
         self.insert_job(Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by });
         changes.push(Change::JobSubmitted(id));
         Ok(())
+    }
+
+    /// Forgets the counts of many texts that questions have started, if no question will use them again.
+    ///
+    /// This waits for the next job, so that a question which is still reading the last count but one can finish.
+    fn forget_outdated_counts(&mut self, kind: JobKind, mode: Mode, changes: &mut Vec<Change>) {
+        let jobs = || self.state.jobs.values();
+        let is_alike = |job: &Job| {
+            matches!(job.state, JobState::Done(_)) && (job.kind, job.options.mode) == (kind, mode)
+        };
+        let newest = jobs().filter(|job| is_alike(job)).max_by_key(|job| job.submitted_at);
+        let last_submission = jobs().map(|job| job.submitted_at).max();
+
+        let mut outdated = Vec::new();
+        for job in jobs().filter(|job| job.has_long_list()) {
+            // `is_common` takes time, so a job without a result is examined only once.
+            let has_no_result = job.without_result_since() >= last_submission;
+            let is_replaced = is_alike(job) && newest.is_some_and(|newest| self.continues(newest, job));
+            if (has_no_result || is_replaced) && job.is_common() {
+                outdated.push(job.id);
+            }
+        }
+        outdated.into_iter().for_each(|id| self.remove_job(id, changes));
+    }
+
+    /// Whether `later` has the texts of `earlier`, and otherwise only new ones. A count of a part of the room is thus not replaced
+    /// by one of the whole room, which a comparison needs at the same time.
+    fn continues(&self, later: &Job, earlier: &Job) -> bool {
+        if later.documents.len() <= earlier.documents.len() {
+            return false;
+        }
+
+        let mut counted = self.indexes.inputs_of(earlier.id).iter().peekable();
+        for id in self.indexes.inputs_of(later.id) {
+            let is_new = || self.text_or_table(*id).is_some_and(|text| text.added_at >= earlier.submitted_at);
+            if counted.next_if_eq(&id).is_none() && !is_new() {
+                return false;
+            }
+        }
+        counted.peek().is_none()
+    }
+
+    /// Forgets finished jobs until they are within their limit: first those of many texts, and among these, those without a result.
+    fn limit_ended_jobs(&mut self, changes: &mut Vec<Change>) {
+        while self.indexes.ended_jobs_bytes > ENDED_JOBS_BYTES_MAX {
+            let ended = self.state.jobs.values().filter(|job| job.state != JobState::Running);
+            let rank = |job: &&Job| {
+                (!job.has_long_list(), job.without_result_since().is_none(), job.submitted_at, job.id)
+            };
+            let Some(id) = ended.min_by_key(rank).map(|job| job.id) else { return };
+            self.remove_job(id, changes);
+        }
     }
 
     /// Evicts finished jobs until a new one fits.

@@ -6,6 +6,7 @@ use super::snapshot::MapEncoder;
 use super::state::{Document, Job, JobState, State};
 use super::sums::{Fingerprint, Sums};
 use super::texts::{Trashed, content_of};
+use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use base::time::Time;
@@ -24,6 +25,8 @@ pub(crate) struct Indexes {
     tombstones: BTreeSet<(Time, DocumentId)>,
     /// The sorted texts of each job that is running or done.
     inputs: BTreeMap<JobId, Vec<DocumentId>>,
+    /// The encoded size of the jobs that are not running.
+    pub(super) ended_jobs_bytes: u64,
     /// The blocks of all results.
     tables: BTreeSet<(Hash, JobId)>,
     /// The texts by their names and their content.
@@ -52,6 +55,12 @@ impl Indexes {
             self.inputs.insert(job.id, documents);
         }
         self.tables.extend(table(job));
+        self.ended_jobs_bytes += bytes_if_ended(job);
+    }
+
+    /// The sorted texts of a job that is running or done.
+    pub(super) fn inputs_of(&self, job: JobId) -> &[DocumentId] {
+        self.inputs.get(&job).map_or(&[], Vec::as_slice)
     }
 
     fn add_spellings(&mut self, fields: &TextFields) {
@@ -115,6 +124,10 @@ fn expiry(document: &Document) -> Option<(Time, DocumentId)> {
 
 fn index_keys(document: &Document) -> [(IndexKey, DocumentId); 2] {
     IndexKey::all(&document.name, content_of(&document.blocks)).map(|key| (key, document.id))
+}
+
+fn bytes_if_ended(job: &Job) -> u64 {
+    if job.state == JobState::Running { 0 } else { codec::encoded_bytes(job) as u64 }
 }
 
 fn table(job: &Job) -> impl Iterator<Item = (Hash, JobId)> {
@@ -249,6 +262,7 @@ impl StateMachine {
         let job = self.state.jobs.remove(&id)?;
         self.sums.remove(job.fingerprint());
         self.indexes.inputs.remove(&id);
+        self.indexes.ended_jobs_bytes -= bytes_if_ended(&job);
         table(&job).for_each(|block| _ = self.indexes.tables.remove(&block));
         Some(job)
     }

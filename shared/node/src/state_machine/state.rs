@@ -162,7 +162,7 @@ impl Origin {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Retention {
     Keep,
-    /// Until [`base::limits::TRANSIENT_DOCUMENT_AGE_MAX`] after it was added.
+    /// Until [`base::limits::TRANSIENT_DOCUMENT_AGE_MAX`] after it was added, and since level 7 until the next full ten minutes.
     Transient,
 }
 

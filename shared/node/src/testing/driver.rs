@@ -54,6 +54,14 @@ impl Cluster {
             held.push(coming);
             return;
         }
+        let needs_blocks = match &coming {
+            Coming::Input { input, .. } => matches!(**input, Input::Block { .. }),
+            other => matches!(other, Coming::Compute { .. } | Coming::Serve { .. }),
+        };
+        if let Some(held) = member.hung_blocks.as_mut().filter(|_| needs_blocks) {
+            held.push(coming);
+            return;
+        }
         let is_current = |run: u32| member.node.is_some() && member.run == run;
         match coming {
             Coming::Hello { run } if is_current(run) => self.hello(to, run),

@@ -73,6 +73,8 @@ struct Member {
     frozen: Option<Vec<Coming>>,
     /// A disk that hangs: no write to it is acknowledged.
     hung: Option<Vec<Coming>>,
+    /// The same for the block store, and the tasks that read it.
+    hung_blocks: Option<Vec<Coming>>,
 }
 
 #[derive(Default)]
@@ -161,6 +163,7 @@ impl Cluster {
                 deadline: None,
                 frozen: None,
                 hung: None,
+                hung_blocks: None,
             },
         );
         self.restart(node);
@@ -288,9 +291,13 @@ impl Cluster {
         self.members.get_mut(&id).expect("a member of this test").hung = Some(Vec::new());
     }
 
+    pub fn hang_blocks(&mut self, id: NodeId) {
+        self.members.get_mut(&id).expect("a member of this test").hung_blocks = Some(Vec::new());
+    }
+
     pub fn heal_disk(&mut self, id: NodeId) {
-        let held = self.members.get_mut(&id).expect("a member of this test").hung.take();
-        for coming in held.into_iter().flatten() {
+        let member = self.members.get_mut(&id).expect("a member of this test");
+        for coming in [member.hung.take(), member.hung_blocks.take()].into_iter().flatten().flatten() {
             self.later(Duration::ZERO, id, coming);
         }
     }

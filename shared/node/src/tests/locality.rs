@@ -1,7 +1,7 @@
 //! Texts stay where they are, and are counted once.
 
 use super::stories::{assert_exact, result, submit, upload, wait_for_the_middle};
-use crate::api::{Reply, Request};
+use crate::api::{ProblemCode, Reply, Request, TroubleCode};
 use crate::compute::faulty::FaultyCounter;
 use crate::compute::server::listing;
 use crate::program::Level;
@@ -261,6 +261,75 @@ fn word_tables_are_erased_with_their_text_and_those_of_long_texts_stay() {
     room.cluster.run_for(Duration::from_secs(5));
     assert!(!of_the_first.is_empty());
     assert_eq!(room.stored(is_cached), of_the_first);
+}
+
+#[test]
+fn deleting_a_short_text_erases_its_table_and_keeps_those_on_the_same_shelf() {
+    let mut room = Room::new(1321, 1, &[20; 400]);
+    let all: Vec<usize> = (0..400).collect();
+    room.check_survey(&all);
+    room.texts_read();
+
+    let (deleted, kept) = all.split_at(100);
+    for (number, document) in room.ids(deleted).into_iter().enumerate() {
+        room.cluster.ask(room.nodes[0], Request::DeleteDocument { document }).unwrap();
+        if number % 25 == 0 {
+            room.check_survey(kept);
+        }
+    }
+    room.cluster.wait("the erasure", |cluster| !cluster.node(room.nodes[0]).chores().is_erasing);
+
+    let stored: Vec<u8> = room.cluster.blocks_of(room.nodes[0]).values().flatten().copied().collect();
+    let is_shelved = |at: &usize| {
+        let chunk = room.documents[*at].blocks[0].hash;
+        stored.windows(32).any(|bytes| bytes == chunk.as_bytes())
+    };
+    assert!(!deleted.iter().any(is_shelved) && kept.iter().step_by(30).all(is_shelved));
+    room.check_survey(kept);
+    assert_eq!(room.texts_read(), [0usize; 0]);
+}
+
+#[test]
+fn a_stalled_disk_is_named_and_avoided_until_it_answers() {
+    for is_leader in [false, true] {
+        let mut room = Room::new(1322, 3, &[2_000; 9]);
+        let all: Vec<usize> = (0..9).collect();
+        let stalled = if is_leader { room.cluster.leader().unwrap() } else { room.cluster.follower() };
+        room.nodes.sort_by_key(|node| *node == stalled);
+        let at = room.nodes[0];
+        room.cluster.hang_blocks(stalled);
+
+        let began_at = room.cluster.now;
+        room.cluster.ask(at, room.survey(&all, None)).unwrap();
+        room.cluster.run_for(Duration::from_secs(1));
+        room.check_survey(&all);
+        room.count(&all);
+        upload(&mut room.cluster, at, b"stored without it");
+        assert!(room.cluster.now.since(began_at) < Duration::from_secs(12));
+
+        assert_ne!(room.cluster.leader(), Some(stalled));
+        assert_eq!(room.cluster.node(stalled).measures().trouble, Some(TroubleCode::DiskStalled));
+        let view = room.cluster.node(at).cluster_view();
+        let named: Vec<_> = view.problems.iter().map(|problem| (problem.code, problem.member)).collect();
+        assert_eq!((named, view.quorum.can_lose), (vec![(ProblemCode::DiskStalled, Some(stalled))], 0));
+
+        room.cluster.heal_disk(stalled);
+        room.cluster.wait("its copies to count again", |cluster| {
+            let view = cluster.node(at).cluster_view();
+            view.problems.is_empty() && view.quorum.can_lose == 1
+        });
+    }
+}
+
+#[test]
+fn a_count_waits_for_the_disks_if_most_have_stalled() {
+    let mut room = Room::new(1323, 3, &[2_000]);
+    room.nodes.clone().into_iter().for_each(|node| room.cluster.hang_blocks(node));
+    let id = submit(&mut room.cluster, room.nodes[0], &[room.documents[0].id], MODE);
+    room.cluster.run_for(Duration::from_secs(15));
+    room.nodes.clone().into_iter().for_each(|node| room.cluster.heal_disk(node));
+    let result = result(&mut room.cluster, room.nodes[0], id);
+    assert_exact(&mut room.cluster, room.nodes[0], &result, MODE, &[&room.texts[0]]);
 }
 
 #[test]

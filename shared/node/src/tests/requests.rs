@@ -290,7 +290,7 @@ fn documents_expire_by_the_leaders_clock() {
     };
     let request = cluster.submit(nodes[0], command);
     cluster.wait("the document", |cluster| cluster.is_answered(request));
-    cluster.skip(limits::TRANSIENT_DOCUMENT_AGE_MAX);
+    cluster.skip(limits::TRANSIENT_DOCUMENT_AGE_MAX + base::time::Duration::from_secs(10 * 60));
     cluster.run_for(Duration::from_secs(30));
     let reply = cluster.ask(nodes[0], Request::ListDocuments).expect("an answer");
     assert!(names(reply).is_empty());

@@ -135,7 +135,7 @@ fn a_temporary_table_expires_with_its_blocks_and_the_edits_of_its_rows() {
         .ask(node, Request::RenameDocument { document: row_id(TABLE, 1), name: "its name".into() })
         .unwrap();
 
-    cluster.skip(base::limits::TRANSIENT_DOCUMENT_AGE_MAX);
+    cluster.skip(base::limits::TRANSIENT_DOCUMENT_AGE_MAX + base::time::Duration::from_secs(10 * 60));
     cluster.run_for(10 * MINUTE);
     assert_eq!(tables(&mut cluster, node), []);
     for marker in ["its texts", "its columns", "its name"] {

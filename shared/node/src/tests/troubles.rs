@@ -267,12 +267,29 @@ fn a_node_reports_its_own_hung_disk() {
     cluster.hang_disk(victim);
     add_document(&mut cluster, leader, "on two of three disks");
     let stalled = wait_for(&mut cluster, victim, TroubleCode::DiskStalled);
-    assert_eq!(stalled.to_string(), "This node's disk has not confirmed a write for a second.");
+    assert_eq!(stalled.to_string(), "This node's disk has not answered for a second.");
     assert_eq!(trouble(&cluster, leader), None, "the cluster goes on");
     cluster.run_for(Duration::from_millis(4500));
     assert!(trouble(&cluster, victim).expect("still").to_string().contains("for 5 s"));
     cluster.heal_disk(victim);
     wait_until_well(&mut cluster);
+}
+
+#[test]
+fn the_status_says_how_far_a_server_is_behind_and_for_how_long() {
+    let (mut cluster, leader, [late, other]) = three(230);
+    cluster.freeze(late);
+    add_document(&mut cluster, leader, "on two of three");
+    cluster.run_for(Duration::from_millis(12_900));
+    for node in [leader, other] {
+        let problems = cluster.node(node).cluster_view().problems;
+        let problem = problems.into_iter().find(|problem| problem.member == Some(late)).expect("a problem");
+        let lag = cluster.status(leader).last.index.get() - cluster.status(late).delivered.get();
+        let name = name(&cluster, late);
+        assert_eq!(problem.message, format!("{name} has been behind for 12 s, and lacks {lag} entries."));
+    }
+    cluster.thaw(late);
+    cluster.wait("its return", |cluster| cluster.node(other).cluster_view().problems.is_empty());
 }
 
 #[test]

@@ -303,6 +303,8 @@ pub enum Gossip {
     Votes(Votes),
     /// From the leader to the members that speak [`Level::REDUNDANCY`](crate::program::Level::REDUNDANCY).
     Redundancy(Redundancy),
+    /// The sender's disk does not answer. Every second, to the members that speak [`Level::CATALOGUE`].
+    DiskStalled,
 }
 
 /// What only the leader knows of the [cluster's safety](crate::safety).

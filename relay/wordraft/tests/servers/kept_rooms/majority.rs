@@ -27,18 +27,44 @@ async fn restored_copy(relay: &Machine) -> Machine {
     copy
 }
 
-#[tokio::test]
-async fn no_room_is_created_while_it_could_not_get_three_voters() {
+/// The third relay is down. Returns the room's id, its link and the path of its essay.
+async fn room_of_two_founders() -> ([Machine; 3], [String; 3]) {
     let mut relays = start::<3>().await;
     relays[2].process().kill();
     see_away(&relays[0], 1).await;
-    let refused = operator(&relays[0]).post_json("rooms", &json!({"name": "class"})).await.unwrap();
-    assert!(refused.status == 503 && refused.text().contains("needs 3 relays"), "{refused:?}");
+    let [room, link] = create(&relays[0], "class").await;
+    let essay = add_essay(&relays[0], &room, "verano").await;
+    assert_eq!(run(&link, &["status"]).await["quorum"]["voters"], 2);
+    (relays, [room, link, essay])
+}
 
+#[tokio::test]
+async fn two_of_three_relays_create_a_room_and_the_third_joins_when_it_returns() {
+    let (mut relays, [room, _, essay]) = room_of_two_founders().await;
     relays[2].restart();
-    machine::leader(&relays).await;
-    let [_, link] = create(&relays[0], "class").await;
-    assert_eq!(run(&link, &["status"]).await["quorum"]["voters"], 3);
+    see(&operator(&relays[2]), &format!("rooms/{room}/cluster"), |_, view| view.contains("\"can_lose\":1"))
+        .await;
+    relays[0].process().kill();
+    see_essay(&relays[2], &essay).await;
+
+    relays[1].process().kill();
+    see_away(&relays[2], 2).await;
+    let refused = operator(&relays[2]).post_json("rooms", &json!({"name": "other"})).await.unwrap();
+    assert_eq!(refused.status, 503, "{refused:?}");
+}
+
+#[tokio::test]
+#[ignore = "slow: cargo xtask test rooms"]
+async fn a_room_of_two_founders_is_recovered_from_the_disk_of_either() {
+    for (lost, kept) in [(0, 1), (1, 0)] {
+        let (mut relays, [room, _, essay]) = room_of_two_founders().await;
+        relays[lost].lose_disk();
+        relays[kept].process().kill();
+        let folder = relays[kept].data().join("rooms").join(room);
+        run(&relays[kept].link(), &["recover", "--yes", "--data", folder.to_str().unwrap()]).await;
+        relays.iter_mut().for_each(|relay| relay.restart());
+        see_essay(&relays[2], &essay).await;
+    }
 }
 
 #[tokio::test]

@@ -19,12 +19,14 @@ use crate::block::BlockName;
 use crate::contract::{ComputeTask, Ticket};
 use crate::wire::PEER_VERSION;
 use base::codec;
+use base::ids::Hash;
 use base::time::Time;
 use bytes::Bytes;
 use excerpts::{ExcerptOrder, Fetched};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use word_tables::TableUse;
+use std::collections::BTreeMap;
+use word_tables::{Pruning, TableUse};
 
 /// Whether this build can be a server. The page leaves out all that depends on this, but the lab simulates servers.
 pub(crate) const IS_BUILT_IN: bool = !cfg!(target_family = "wasm") || cfg!(feature = "mutations");
@@ -49,6 +51,7 @@ pub(crate) enum Work {
     /// Which of these words does each partial have?
     Attest(Vec<BlockName>, Vec<Vec<u8>>),
     Survey(Survey, Vec<HeldRun>),
+    Prune(Pruning),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -64,6 +67,8 @@ pub(crate) enum Output {
     Answer(Bytes),
     /// A merge has to know where these words occur, to rejoin hyphenated ones.
     Doubtful(Vec<Vec<u8>>),
+    /// See [`Pruning::run`].
+    Pruned(BTreeMap<BlockName, Hash>),
 }
 
 impl ServerTask {
@@ -78,6 +83,7 @@ impl ServerTask {
             Work::Survey(survey, runs) => {
                 survey::run(survey, runs, blocks, surveyor, &mut tables).and_then(answer)
             }
+            Work::Prune(pruning) => pruning.run(blocks, &mut tables).map(Output::Pruned),
         };
         Request::ServerTaskDone { ticket: self.ticket, outcome: encode(&Outcome { result, tables }) }
     }

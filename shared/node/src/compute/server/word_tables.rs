@@ -15,7 +15,8 @@ use base::limits;
 use base::time::Time;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, LazyLock};
 use words::{EdgeMerger, Mode, Table, ThreadCounter};
 
 /// A smaller table would waste much of its block.
@@ -36,6 +37,8 @@ pub(crate) enum TableUse {
     },
     /// It may or may not be stored.
     Failed,
+    /// A shelf has no table left that is needed.
+    Emptied,
 }
 
 /// What a table is about.
@@ -221,6 +224,72 @@ impl<'a> WordTables<'a> {
 
 fn shelf_name(rules: Hash, number: u8) -> BlockName {
     with_ending(Hash::of(&[number]), rules.as_bytes())
+}
+
+/// Which shelf this is, if it is one.
+pub(crate) fn shelf_number(name: BlockName) -> Option<u8> {
+    static NUMBERS: LazyLock<BTreeMap<BlockName, u8>> =
+        LazyLock::new(|| (0..=u8::MAX).map(|number| (stem(Hash::of(&[number])), number)).collect());
+    let BlockName::Receipt(hash) = name else { return None };
+    NUMBERS.get(&stem(hash)).copied()
+}
+
+/// The order to remove the tables of deleted texts from shelves. No other task may run meanwhile.
+#[derive(Clone, Debug)]
+pub(crate) struct Pruning {
+    /// Each with the digest that the last pruning returned for it, unless it has been written since.
+    pub shelves: BTreeMap<BlockName, Option<Hash>>,
+    /// The blocks of all texts that remain.
+    pub remaining: Arc<BTreeSet<BlockName>>,
+}
+
+impl Pruning {
+    /// Returns a digest of the texts that each shelf may have now. A shelf is read only if that has changed.
+    pub(super) fn run(
+        &self,
+        blocks: &mut dyn Blocks,
+        uses: &mut Vec<(BlockName, TableUse)>,
+    ) -> Result<BTreeMap<BlockName, Hash>, ComputeError> {
+        let mut digests = BTreeMap::new();
+        let mut changed = Vec::new();
+        for (&name, &last_digest) in &self.shelves {
+            let Some(number) = shelf_number(name) else { continue };
+            let digest = self.digest_for(number);
+            digests.insert(name, digest);
+            if last_digest == Some(digest) {
+                continue;
+            }
+
+            let stored = blocks.read(name).ok();
+            let mut tables: BTreeMap<Hash, Bytes> = stored.as_ref().and_then(decode).unwrap_or_default();
+            let tables_before = tables.len();
+            tables.retain(|chunk, _| self.remaining.contains(&BlockName::Content(*chunk)));
+            if tables.is_empty() {
+                uses.push((name, TableUse::Emptied));
+            } else if tables.len() < tables_before {
+                let shelf = encode(&tables);
+                uses.push((name, TableUse::Written { bytes: shelf.len() as u64 }));
+                changed.push((name, shelf));
+            }
+        }
+        blocks.write_last(changed)?;
+        Ok(digests)
+    }
+
+    fn digest_for(&self, number: u8) -> Hash {
+        let bound = |rest: u8| {
+            let mut hash = [rest; 32];
+            hash[0] = number;
+            BlockName::Content(Hash::from_bytes(hash))
+        };
+        let mut chunks = Vec::new();
+        for name in self.remaining.range(bound(0)..=bound(u8::MAX)) {
+            if let BlockName::Content(chunk) = name {
+                chunks.push(*chunk);
+            }
+        }
+        hash_of(&chunks)
+    }
 }
 
 /// One table, under any name.

@@ -2,17 +2,17 @@
 
 use super::operations::Purpose;
 use super::{Blocks, gc};
-use crate::compute::server::word_tables::TableUse;
+use crate::compute::server::word_tables::{TableUse, shelf_number};
 use crate::context::Context;
 use crate::contract::BlockName;
 use crate::program::Level;
 use crate::state_machine::BlockRef;
 use crate::wire::peer::Manifest;
-use base::ids::NodeId;
+use base::ids::{Hash, NodeId};
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 impl Blocks {
     /// Half of the quota, or of the space on the disk, stays free for the copies that count.
@@ -56,6 +56,29 @@ impl Blocks {
         }
     }
 
+    /// Registers what a pruning has done. Without `digests`, it has failed, and the shelves are deleted instead.
+    pub fn pruned(
+        &mut self,
+        context: &mut Context<'_>,
+        digests: Option<BTreeMap<BlockName, Hash>>,
+        tables: Vec<(BlockName, TableUse)>,
+    ) {
+        let has_failed = digests.is_none();
+        let mut unwanted = self.gc.shelves.end(digests.unwrap_or_default());
+        if !has_failed {
+            unwanted.clear();
+            for (name, usage) in tables {
+                match usage {
+                    TableUse::Written { bytes } => self.written(name, bytes, context.now),
+                    TableUse::Read | TableUse::Failed | TableUse::Emptied => unwanted.push(name),
+                }
+            }
+        }
+        if gc::delete(context, &mut self.inventory, unwanted) {
+            self.gc.cache_cleared(context.now);
+        }
+    }
+
     /// Registers what a task that began at `since` has done with word tables.
     pub fn used_tables(
         &mut self,
@@ -63,21 +86,24 @@ impl Blocks {
         tables: Vec<(BlockName, TableUse)>,
         since: Time,
     ) {
-        let mut read = BTreeSet::new();
+        let may_be_stale = self.gc.has_cleared_cache_since(since);
         let mut unwanted = Vec::new();
         for (name, usage) in tables {
             match usage {
                 TableUse::Read => {
                     self.inventory.touch(name, context.now);
                     self.gc.tables_used_at = context.now;
-                    read.insert(name);
                 }
-                TableUse::Written { bytes }
-                    if self.gc.admits_table(since, read.contains(&name), context.now) =>
-                {
-                    self.written(name, bytes, context.now)
+                // The other tables on it are worth another pruning.
+                TableUse::Written { bytes } if shelf_number(name).is_some() => {
+                    self.written(name, bytes, context.now);
+                    self.gc.shelves.written(name);
+                    if may_be_stale {
+                        self.gc.clear_cache(context);
+                    }
                 }
-                TableUse::Written { .. } | TableUse::Failed => unwanted.push(name),
+                TableUse::Written { bytes } if !may_be_stale => self.written(name, bytes, context.now),
+                TableUse::Written { .. } | TableUse::Failed | TableUse::Emptied => unwanted.push(name),
             }
         }
         gc::delete(context, &mut self.inventory, unwanted);

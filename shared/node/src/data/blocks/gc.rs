@@ -9,6 +9,7 @@ use super::backlog::{PAGE, PAGE_INTERVAL, Walk};
 use super::holdings;
 use super::inventory::{Held, Inventory};
 use super::leftovers::{Leftovers, is_running};
+use super::shelves::Shelves;
 use crate::compute::server::{IS_BUILT_IN, word_tables};
 use crate::config::Mutation;
 use crate::context::Context;
@@ -48,6 +49,7 @@ pub(crate) struct GarbageCollector {
     led_since: Option<Time>,
     sweep: Option<Sweep>,
     pub leftovers: Leftovers,
+    pub shelves: Shelves,
     /// Since when partials may contain the words of a deleted text, and the last entry that may have deleted one.
     cache_stale: Option<(Time, Index)>,
     /// From the bookmark: deletions up to this entry are only being replayed.
@@ -61,27 +63,27 @@ pub(crate) struct GarbageCollector {
 
 impl GarbageCollector {
     /// A text may have been deleted. Partials do not say which texts they are from, so all go that no job is using.
-    /// Only the word tables that are named after a remaining text stay.
+    /// Only the word tables of the remaining texts stay.
     pub fn clear_cache(&mut self, context: &Context<'_>) {
         let since = self.cache_stale.map_or(context.now, |(since, _)| since);
         self.cache_stale = Some((since, context.applied));
         self.soon(context.now);
     }
 
-    /// Returns whether a task that began at `since` may keep a word table that it has written. If the cache was cleared meanwhile, it
-    /// may have brought back the words of a deleted text. Other tasks may copy them from a shelf before that is deleted again.
-    pub fn admits_table(&mut self, since: Time, is_copy: bool, now: Time) -> bool {
-        let is_clean = self.cache_cleared_at <= since;
-        if !is_clean && is_copy {
-            self.cache_cleared_at = self.cache_cleared_at.max(now + DELETION_TIME);
-        }
-        is_clean
+    /// Whether the cache was cleared after this time. A task that began then may have brought back the words of a deleted text.
+    pub fn has_cleared_cache_since(&self, since: Time) -> bool {
+        self.cache_cleared_at > since
+    }
+
+    /// Deletions have been passed to the store, but a task may still read those blocks for a moment.
+    pub fn cache_cleared(&mut self, now: Time) {
+        self.cache_cleared_at = now + DELETION_TIME;
     }
 
     /// The value for the next bookmark.
     pub fn cache_clean_to(&self, applied: Index) -> Index {
         let may_return = self.tasks_since.is_some_and(|since| since < self.cache_cleared_at);
-        if self.cache_stale.is_some() || self.sweep.is_some() || may_return {
+        if self.cache_stale.is_some() || self.sweep.is_some() || self.shelves.are_stale() || may_return {
             self.cache_clean_to
         } else {
             applied
@@ -89,7 +91,7 @@ impl GarbageCollector {
     }
 
     pub fn is_erasing(&self) -> bool {
-        self.is_requested || self.sweep.is_some() || self.leftovers.are_pending()
+        self.is_requested || self.sweep.is_some() || self.leftovers.are_pending() || self.shelves.are_stale()
     }
 
     /// Schedules a sweep after a manifest was deleted.
@@ -142,6 +144,7 @@ impl GarbageCollector {
             marking: Some(Walk::default()),
             clears_cache: is_unused || stale.is_some_and(|(_, index)| index > self.cache_clean_to),
             frees_leftovers: self.leftovers.are_released(),
+            prunes_shelves: IS_BUILT_IN && self.shelves.can_prune,
             ..Sweep::default()
         });
     }
@@ -177,6 +180,10 @@ impl GarbageCollector {
             if sweep.has_kept_leftovers {
                 self.leftovers.found(context);
             }
+            if IS_BUILT_IN && !sweep.shelves.is_empty() {
+                let shelves = std::mem::take(&mut sweep.shelves);
+                self.shelves.order(shelves, std::mem::take(&mut sweep.referenced), context.now);
+            }
             self.sweep = None;
             let excess = inventory.partial_bytes().saturating_sub(limits::PARTIALS_BYTES_MAX);
             any |= excess > 0 && evict_partials(context, inventory, excess);
@@ -195,6 +202,9 @@ struct Sweep {
     after: Option<BlockName>,
     next_page_at: Time,
     clears_cache: bool,
+    prunes_shelves: bool,
+    /// Those that may have the tables of deleted texts.
+    shelves: Vec<BlockName>,
     frees_leftovers: bool,
     has_kept_leftovers: bool,
 }
@@ -236,7 +246,16 @@ impl Sweep {
             let is_garbage = match name {
                 BlockName::Partial(hash) | BlockName::Receipt(hash) => {
                     let is_old = context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX;
-                    let is_stale = self.clears_cache && !self.referenced.contains(&word_tables::stem(hash));
+                    let mut is_stale =
+                        self.clears_cache && !self.referenced.contains(&word_tables::stem(hash));
+                    if IS_BUILT_IN
+                        && is_stale
+                        && self.prunes_shelves
+                        && word_tables::shelf_number(name).is_some()
+                    {
+                        self.shelves.push(name);
+                        is_stale = false;
+                    }
                     (is_old || is_stale) && !is_in_use(context.state, held)
                 }
                 BlockName::Content(_) if self.referenced.contains(&name) => false,

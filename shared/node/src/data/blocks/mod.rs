@@ -19,9 +19,11 @@ pub(crate) mod repair;
 pub(crate) mod replication;
 mod scrub;
 mod serving;
+mod shelves;
 pub(crate) mod spreading;
 #[cfg(test)]
 mod tests;
+mod watch;
 
 pub(crate) use fetching::User;
 
@@ -44,6 +46,7 @@ use inventory::Inventory;
 use operations::{Operation, Purpose};
 use scrub::{Damage, Scrub};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use watch::DiskWatch;
 
 /// A chunk that arrives later than this after its text was deleted may belong to a new upload under the same id.
 const LATE_COPY_AGE_MAX: Duration = Duration::from_secs(120);
@@ -53,6 +56,7 @@ pub(crate) struct Blocks {
     pub inventory: Inventory,
     pub announcer: Announcer,
     operations: BTreeMap<Ticket, Operation>,
+    watch: DiskWatch,
     /// The bytes of store operations in flight for peers.
     served_bytes: u64,
     fetches: Fetches,
@@ -210,7 +214,7 @@ impl Blocks {
 
     pub fn read(&mut self, context: &mut Context<'_>, request: RequestId, block: BlockRef) {
         let name = BlockName::of_ref(&block);
-        if self.inventory.contains(name) {
+        if self.inventory.contains(name) && !context.stalled.contains(&context.me) {
             self.inventory.touch(name, context.now);
             self.get(context, name, 0, limits::BLOCK_BYTES_MAX as u32, Purpose::Read { request });
         } else {

@@ -8,6 +8,7 @@ use crate::data::uploads::ChunkId;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest};
 use base::ids::NodeId;
 use base::limits;
+use base::time::Time;
 use bytes::Bytes;
 
 #[derive(Debug)]
@@ -26,6 +27,7 @@ pub(super) enum Purpose {
     Upload { chunk: ChunkId, manifest: Manifest },
     Read { request: RequestId },
     Scrub,
+    Probe,
 }
 
 impl Operation {
@@ -82,6 +84,7 @@ impl Blocks {
         if operation.is_of_a_peer() {
             self.served_bytes += bytes;
         }
+        self.watch.began(operation.is_put(), context.now);
         let ticket = context.tickets.next();
         self.operations.insert(ticket, operation);
         ticket
@@ -92,8 +95,26 @@ impl Blocks {
         self.get(context, name, 0, 0, Purpose::Scrub);
     }
 
+    /// Checks that the store still answers, if tasks have been reading it for a while.
+    pub fn probe(&mut self, context: &mut Context<'_>, has_tasks: bool) {
+        if !self.watch.is_probe_due(has_tasks, context.now) {
+            return;
+        }
+        self.watch.probed = self.inventory.after(self.watch.probed).or_else(|| self.inventory.after(None));
+        if let Some(name) = self.watch.probed {
+            // A read from the start would verify the whole block.
+            self.get(context, name, 1, 1, Purpose::Probe);
+        }
+    }
+
+    /// Since when reads or writes have had no answer.
+    pub fn waiting_since(&self) -> Option<Time> {
+        self.watch.waiting_since()
+    }
+
     pub fn operation_done(&mut self, context: &mut Context<'_>, ticket: Ticket, result: BlockResult) {
         let Some(operation) = self.operations.remove(&ticket) else { return };
+        self.watch.ended(operation.is_put(), context.now);
         if operation.is_of_a_peer() {
             self.served_bytes -= operation.bytes;
         }
@@ -148,6 +169,7 @@ impl Blocks {
             Purpose::Give { to, ticket } => self.given(context, name, to, ticket, result),
             Purpose::Read { request } => self.was_read(context, name, request, result),
             Purpose::Scrub => self.verified(context, name, &result),
+            Purpose::Probe => {}
         }
     }
 

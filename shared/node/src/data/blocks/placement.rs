@@ -104,8 +104,15 @@ fn copies(context: &Context<'_>, keeps: bool) -> Copies {
     Copies { min: wanted.min(min), wanted: on_voters.into_iter().fold(wanted, usize::max), on_voters }
 }
 
-/// All online members except observers, sorted by id.
+/// The members that can store and serve blocks now, sorted by id.
 pub(crate) fn places(context: &Context<'_>) -> Vec<Place> {
+    let mut places = online(context);
+    places.retain(|place| !context.stalled.contains(&place.node));
+    places
+}
+
+/// All online members except observers, sorted by id.
+pub(crate) fn online(context: &Context<'_>) -> Vec<Place> {
     let me = (context.me, context.profile);
     let mut places: Vec<Place> = (context.peers.iter())
         .map(|(node, profile)| (*node, profile))

@@ -35,6 +35,8 @@ pub(crate) struct Repair {
     voters: [BTreeSet<NodeId>; 2],
     /// The full members at the last tick.
     full: BTreeSet<NodeId>,
+    /// The members whose disks were stalled then.
+    stalled: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -83,15 +85,16 @@ impl Repair {
         }
     }
 
-    /// Rescans when the voters or the full members change, since placement depends on both.
+    /// Rescans when the voters, the full members or the stalled ones change, since placement depends on them.
     fn notice_members(&mut self, context: &Context<'_>) {
         let Membership { voters, outgoing, .. } = context.membership;
         if [voters, outgoing] != self.voters.each_ref() {
             self.voters = [voters.clone(), outgoing.clone()];
             self.schedule_full_scan(context.now);
         }
-        if *context.full != self.full {
+        if (context.full, context.stalled) != (&self.full, &self.stalled) {
             self.full.clone_from(context.full);
+            self.stalled.clone_from(context.stalled);
             self.schedule_full_scan(context.now);
         }
     }

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const WORKING_INTERVAL: Duration = Duration::from_millis(400);
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 
-/// A server whose disk hangs would be working for ever.
+/// A server that does not notice that its disk hangs would be working for ever.
 const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// A large call or answer gets the time that it takes at this many bytes per second.
@@ -123,7 +123,7 @@ impl Calls {
         }
     }
 
-    /// Also ends the calls to members that are silent or gone.
+    /// Also ends the calls to members that are silent or gone, or whose disks have stalled.
     pub(super) fn take_answers(&mut self, context: &Context<'_>) -> Vec<(Ticket, Answer)> {
         if self.working_at.is_some_and(|at| at <= context.now) {
             self.working_at = (!self.accepted.is_empty()).then(|| context.now + WORKING_INTERVAL);
@@ -132,8 +132,11 @@ impl Calls {
             }
         }
 
-        let is_lost =
-            |_: &Ticket, made: &mut Made| made.until <= context.now || !context.is_online(made.callee);
+        let is_lost = |_: &Ticket, made: &mut Made| {
+            made.until <= context.now
+                || !context.is_online(made.callee)
+                || context.stalled.contains(&made.callee)
+        };
         self.answers.extend(self.made.extract_if(.., is_lost).map(|(ticket, _)| (ticket, Err(declined()))));
         std::mem::take(&mut self.answers)
     }

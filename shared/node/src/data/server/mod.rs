@@ -17,12 +17,15 @@ use crate::contract::{ComputeError, Ticket};
 use crate::wire::peer::{TaskFailure, TaskMessage};
 use base::ids::NodeId;
 use base::limits;
-use base::time::Time;
+use base::time::{Duration, Time};
 use bytes::Bytes;
 use calls::{Call, Caller, Calls};
 use merges::{Merges, Step};
 use std::collections::BTreeMap;
 use surveys::Surveys;
+
+/// A pruning of the shelves waits this long for a moment without tasks. Then new tasks wait for it.
+const PRUNING_WAIT_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Server {
@@ -31,7 +34,11 @@ pub(super) struct Server {
     merges: Merges,
     /// The tasks that the driver has yet to take.
     pub tasks: Vec<ServerTask>,
+    /// The tasks that are not yet for the driver, because a pruning may have to come first.
+    held: Vec<ServerTask>,
+    /// Also those that are held or not taken yet, but no pruning.
     running: BTreeMap<Ticket, Running>,
+    pruning: Option<Ticket>,
 }
 
 #[derive(Debug)]
@@ -99,7 +106,23 @@ impl Server {
 
     fn start(&mut self, ticket: Ticket, work: Work, caller: Option<Caller>, now: Time) {
         self.running.insert(ticket, Running { since: now, caller, is_cancelled: false });
-        self.tasks.push(ServerTask { ticket, work });
+        self.held.push(ServerTask { ticket, work });
+    }
+
+    /// Passes a pruning to the driver as soon as that has no other task, and else the tasks that are held.
+    fn release_tasks(&mut self, context: &mut Context<'_>, blocks: &mut Blocks) {
+        let shelves = &mut blocks.gc.shelves;
+        let is_idle = self.running.len() == self.held.len() && self.pruning.is_none();
+        if is_idle && let Some(pruning) = shelves.begin() {
+            let ticket = context.tickets.next();
+            self.pruning = Some(ticket);
+            self.tasks.push(ServerTask { ticket, work: Work::Prune(pruning) });
+        }
+
+        let is_overdue = shelves.waiting_since().is_some_and(|at| context.now.since(at) >= PRUNING_WAIT_MAX);
+        if self.pruning.is_none() && !is_overdue {
+            self.tasks.append(&mut self.held);
+        }
     }
 
     /// The pool still answers for each of these tasks.
@@ -121,10 +144,20 @@ impl Server {
         ticket: Ticket,
         outcome: &Bytes,
     ) {
-        let Some(Running { since, caller, .. }) = self.running.remove(&ticket) else { return };
         // The replay of a recording takes no tasks.
         self.tasks.retain(|task| task.ticket != ticket);
-        let Some(Outcome { result, tables }) = decode(outcome) else { return };
+        let outcome: Option<Outcome> = decode(outcome);
+        if self.pruning.take_if(|pruning| *pruning == ticket).is_some() {
+            return match outcome {
+                Some(Outcome { result: Ok(Output::Pruned(digests)), tables }) => {
+                    blocks.pruned(context, Some(digests), tables)
+                }
+                _ => blocks.pruned(context, None, Vec::new()),
+            };
+        }
+
+        let Some(Running { since, caller, .. }) = self.running.remove(&ticket) else { return };
+        let Some(Outcome { result, tables }) = outcome else { return };
 
         match (caller, result) {
             (Some(caller), Ok(Output::Answer(answer))) => self.calls.answer(caller, Ok(answer)),
@@ -182,6 +215,7 @@ impl Server {
                 Step::GiveUp => worker.shortcut_failed(context, blocks, ticket),
             }
         }
+        self.release_tasks(context, blocks);
         blocks.gc.tasks_since = self.running.values().map(|running| running.since).min();
         is_active
     }

@@ -127,3 +127,88 @@ fn a_job_that_has_ended_can_be_forgotten() {
     assert_eq!(machine.state().jobs.keys().copied().collect::<Vec<_>>(), [job(2), job(3)]);
     assert_eq!(StateMachine::restore(&machine.snapshot()).unwrap().digest(), machine.digest());
 }
+
+/// A room of 120 texts, and the command by which a question counts some of them.
+fn large_room() -> (StateMachine, impl Fn(std::ops::Range<u8>) -> (JobId, Command)) {
+    let mut machine = StateMachine::default();
+    run(&mut machine, vec![RaiseLevel { level: Level::NEWEST }]);
+    run(&mut machine, (0..120).map(|n| add(n, Retention::Keep)).collect());
+    let question = |texts: std::ops::Range<u8>| {
+        let options = JobOptions { mode: Mode::Unicode, top: 10, verify: 1 };
+        let id = Job::common_id(&texts.clone().map(document).collect(), options.mode, JobKind::Words);
+        (id, SubmitJob { id, documents: texts.map(document).collect(), options })
+    };
+    (machine, question)
+}
+
+fn count(machine: &mut StateMachine, (id, submission): (JobId, Command)) -> JobId {
+    assert_eq!(run(machine, vec![submission, FinishJob { id, result: Box::default() }]), Outcome::Done);
+    id
+}
+
+fn has_only(machine: &StateMachine, jobs: &[JobId]) -> bool {
+    machine.state().jobs.len() == jobs.len() && jobs.iter().all(|id| machine.state().jobs.contains_key(id))
+}
+
+#[test]
+fn the_count_of_a_growing_room_takes_the_place_of_earlier_ones() {
+    let (mut machine, question) = large_room();
+    let part = count(&mut machine, question(0..110));
+    let requested = count(&mut machine, (job(1), submit(1, &(0..120).collect::<Vec<u8>>())));
+    let mut counts = Vec::new();
+    for n in 120..125 {
+        run(&mut machine, vec![add(n, Retention::Keep)]);
+        counts.push(count(&mut machine, question(0..n + 1)));
+    }
+    assert!(has_only(&machine, &[part, requested, counts[3], counts[4]]));
+}
+
+#[test]
+fn the_count_of_a_question_is_forgotten_after_its_result() {
+    let (mut machine, question) = large_room();
+    let base = count(&mut machine, question(0..120));
+    run(&mut machine, vec![add(120, Retention::Keep)]);
+    count(&mut machine, question(0..121));
+    let requested = count(&mut machine, (job(1), submit(1, &(0..121).collect::<Vec<u8>>())));
+    // The count of the larger room has replaced it.
+    assert!(!machine.state().jobs.contains_key(&base));
+
+    run(&mut machine, vec![DeleteDocument { id: document(120) }]);
+    let again = count(&mut machine, question(0..120));
+    assert!(has_only(&machine, &[requested, again]));
+}
+
+#[test]
+fn finished_jobs_are_limited_in_bytes_and_short_ones_go_last() {
+    let (mut machine, _) = large_room();
+    let short = count(&mut machine, (job(0), submit(0, &[1])));
+    let many: Vec<u8> = (0..100).cycle().take(100_000).collect();
+    for n in 1..=20 {
+        count(&mut machine, (job(n), submit(n, &many)));
+    }
+    let jobs = &machine.state().jobs;
+    assert!(jobs.contains_key(&short) && jobs.contains_key(&job(5)) && !jobs.contains_key(&job(3)));
+    assert!(machine.bytes() < 18 << 20, "{}", machine.bytes());
+    assert_eq!(StateMachine::restore(&machine.snapshot()).unwrap(), machine);
+}
+
+#[test]
+fn temporary_texts_expire_together_at_a_full_ten_minutes() {
+    let mut machine = StateMachine::default();
+    run(&mut machine, vec![RaiseLevel { level: Level::NEWEST }]);
+    for n in 0..240 {
+        let at = Time::from_millis(5_000 * (u64::from(n) + 1));
+        machine.apply(Stamped { at, by: ME, command: add(n, Retention::Transient) }, &mut Vec::new());
+    }
+
+    let mut expired = Vec::new();
+    for second in 0..1800 {
+        let at = Time::from_millis(second * 1000) + limits::TRANSIENT_DOCUMENT_AGE_MAX;
+        let mut changes = Vec::new();
+        machine.apply(Stamped { at, by: ME, command: Expire }, &mut changes);
+        if !changes.is_empty() {
+            expired.push((second, changes.len()));
+        }
+    }
+    assert_eq!(expired, [(600, 120), (1200, 120)]);
+}
