@@ -71,7 +71,7 @@ impl Property {
             NotLinearizable(_) | Keys(_) => LINEARIZABILITY,
             Fatal { .. } | NoStart { .. } => OPERATION,
             Workload(_) => CORRECTNESS,
-            NoRecovery(_) | Livelock { .. } => LIVENESS,
+            NoRecovery(_) | TooSlow(_) | Livelock { .. } => LIVENESS,
             MemoryVotes { .. } => VOTERS,
             Unreserved { .. } | Unrecorded { .. } | TwoClusters { .. } | RoomLost { .. } => ROOM,
             Room(..) => KEPT_ROOMS,
@@ -155,6 +155,7 @@ fn explain(violation: &Violation, tracer: &Tracer, server_of: fn(u32) -> Option<
         NoRecovery(missing) => {
             format!("The cluster has not recovered in time. The checker was waiting for {missing}.")
         }
+        TooSlow(what) => format!("The cluster works, but too slowly: {what}."),
         Livelock { steps } => format!("The cluster is still busy after {steps} events."),
         MemoryVotes { memory, disk } => {
             format!("The voters include both {memory}, which has no disk, and {disk}, which has one.")

@@ -65,6 +65,8 @@ pub enum Violation {
     NotLinearizable(Box<linearizability::Violation>),
     #[error("the cluster did not recover; it still lacks {0}")]
     NoRecovery(String),
+    #[error("progress: {0}")]
+    TooSlow(String),
     #[error("the cluster is still busy after {steps} events")]
     Livelock { steps: u64 },
 }

@@ -36,6 +36,11 @@ pub trait Scenario {
 
     fn disk_latency(&mut self, node: NodeId) -> Duration;
 
+    /// The same for an operation on blocks.
+    fn block_latency(&mut self, node: NodeId) -> Duration {
+        self.disk_latency(node)
+    }
+
     /// The log could not be written, so the process must end.
     fn disk_failed(&mut self, node: NodeId, error: &StorageError);
 
@@ -84,7 +89,7 @@ pub trait Scenario {
         to_relay.into_iter().for_each(|notice| self.notice(node, notice));
         for operation in blocks {
             let refused = self.engine().begin_block(node, &operation);
-            let at = self.engine().now + self.disk_latency(node);
+            let at = self.engine().now + self.block_latency(node);
             self.engine().plan_for(at, node, ProcessEvent::BlockDone { operation, refused });
         }
         compute.into_iter().for_each(|task| self.compute(node, task));

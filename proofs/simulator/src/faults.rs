@@ -80,6 +80,17 @@ pub enum Fault {
         down: Duration,
     },
     TargetedCrash(TargetedCrash),
+    /// A member's link becomes slow, and stays so.
+    SlowLink {
+        node: NodeId,
+        bytes_per_second: u64,
+    },
+    /// A member's disk answers nothing about blocks for a while, and perhaps nothing about its log either.
+    Stall {
+        node: NodeId,
+        time: Duration,
+        includes_log: bool,
+    },
 }
 
 impl Fault {
@@ -117,6 +128,15 @@ impl Fault {
                 down: millis(rng, 5, 6000),
             },
             _ => Fault::Replace { node },
+        }
+    }
+
+    pub fn draw_slow(nodes: &[NodeId], rng: &mut Rng) -> Fault {
+        let node = pick(nodes, rng);
+        match rng.below(8) {
+            0 => Fault::SlowLink { node, bytes_per_second: 50_000 + rng.below(200_000) },
+            1 | 2 => Fault::Stall { node, time: millis(rng, 500, 20_000), includes_log: rng.below(3) == 0 },
+            _ => Fault::draw(nodes, rng),
         }
     }
 

@@ -20,6 +20,7 @@ pub mod pinned;
 mod procedures;
 mod relays;
 mod sabotage;
+mod slow_link;
 mod stores;
 #[cfg_attr(target_family = "wasm", path = "tables/absent.rs")]
 mod tables;

@@ -30,6 +30,9 @@ struct Arguments {
     /// Let clients import, edit and count tables, in place of those of the catalogue
     #[arg(long)]
     tables: bool,
+    /// Let links be slow and disks stall, and check the progress of steady use at the end
+    #[arg(long, conflicts_with_all = ["several_relays", "operator", "tables"])]
+    slow: bool,
     /// How many at a time [default: as many as there are processors]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     jobs: Option<u16>,
@@ -87,6 +90,7 @@ fn mode(arguments: &Arguments) -> Options {
         several_relays: arguments.several_relays,
         operator: arguments.operator,
         tables: arguments.tables,
+        slow: arguments.slow,
         ..Options::default()
     }
 }

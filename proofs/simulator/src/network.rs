@@ -1,5 +1,6 @@
 //! The simulated network: connections to the relay, partitions, loss, duplication and delay.
 
+use crate::slow_link::SlowLink;
 use base::ids::NodeId;
 use base::rng::Rng;
 use base::time::Duration;
@@ -34,6 +35,8 @@ impl fmt::Display for Weather {
 
 pub struct Network {
     pub weather: Weather,
+    /// They stay slow when the faults end.
+    pub slow_links: BTreeMap<NodeId, SlowLink>,
     /// Blocked links, as (from, to).
     cut: BTreeSet<(NodeId, NodeId)>,
     connections: BTreeMap<NodeId, Connection>,
@@ -62,6 +65,7 @@ impl Network {
     pub fn new() -> Network {
         Network {
             weather: Weather::CALM,
+            slow_links: BTreeMap::new(),
             cut: BTreeSet::new(),
             connections: BTreeMap::new(),
             next_connection: 0,

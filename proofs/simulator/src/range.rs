@@ -63,6 +63,7 @@ impl Progress {
             let flag = match options {
                 Options { operator: true, .. } => " --operator",
                 Options { several_relays: true, .. } => " --several-relays",
+                Options { slow: true, .. } => " --slow",
                 _ => "",
             };
             let tables = if options.tables { " --tables" } else { "" };

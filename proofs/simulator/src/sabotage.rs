@@ -3,6 +3,7 @@
 use crate::kept::ERASURE;
 use crate::stores;
 use crate::world::mesh::SHARED_VOTES;
+use crate::world::steady_use::{MEMBER_LAGS, QUESTIONS_WAIT, STATE_GROWS};
 use node::NodeConfig;
 use raft::Mutation;
 use simulation::checker::{RoomViolation, Violation};
@@ -58,6 +59,10 @@ enum Rule {
     Leftovers,
     /// A rule of the catalogue, or of the answers that depend on it.
     Catalogue(node::Mutation),
+    /// A rule of Raft without which a slow link is too slow.
+    Pacing(Mutation),
+    /// A rule of the node that steady use needs, and the beginning of the violation without it.
+    Progress(node::Mutation, &'static str),
 }
 
 const ALL: &[Sabotage] = &[
@@ -113,6 +118,10 @@ const ALL: &[Sabotage] = &[
     broken("project-erases", Rule::Catalogue(node::Mutation::ProjectErases), 100),
     broken("trash-is-garbage", Rule::Catalogue(node::Mutation::TrashIsGarbage), 200),
     broken("counts-follow-ids", Rule::Catalogue(node::Mutation::CountsFollowIds), 20),
+    broken("erasure-loops-snapshots", Rule::Pacing(Mutation::CompactionIgnoresFollowers), 5),
+    broken("slow-member-is-flooded", Rule::Pacing(Mutation::SendsAgainAtOnce), 5),
+    broken("old-counts-stay", Rule::Progress(node::Mutation::OldCountsStay, STATE_GROWS), 5),
+    broken("stalled-disks-are-used", Rule::Progress(node::Mutation::StalledDisksAreUsed, QUESTIONS_WAIT), 10),
 ];
 
 const fn safety(name: &'static str, mutation: Mutation, seeds_max: u64) -> Sabotage {
@@ -134,8 +143,12 @@ impl Sabotage {
 
     pub fn apply(self, config: &mut NodeConfig) {
         match self.rule {
-            Rule::Safety(mutation) | Rule::Reads(mutation) => config.raft.mutation = Some(mutation),
-            Rule::Keys(mutation) | Rule::Catalogue(mutation) => config.mutation = Some(mutation),
+            Rule::Safety(mutation) | Rule::Reads(mutation) | Rule::Pacing(mutation) => {
+                config.raft.mutation = Some(mutation)
+            }
+            Rule::Keys(mutation) | Rule::Catalogue(mutation) | Rule::Progress(mutation, _) => {
+                config.mutation = Some(mutation)
+            }
             Rule::Reassignment => config.mutation = Some(node::Mutation::NoReassignment),
             Rule::Opinions => config.mutation = Some(node::Mutation::FirstOpinionIsBelieved),
             Rule::Scrub => config.mutation = Some(node::Mutation::NoScrub),
@@ -187,6 +200,10 @@ impl Sabotage {
         matches!(self.rule, Rule::Catalogue(_))
     }
 
+    pub(crate) fn needs_slow_run(self) -> bool {
+        matches!(self.rule, Rule::Pacing(..) | Rule::Progress(..))
+    }
+
     pub(crate) fn needs_script(self) -> bool {
         self.rule == Rule::Catalogue(node::Mutation::CountsFollowIds)
     }
@@ -212,8 +229,12 @@ impl Sabotage {
     /// Whether this violation is the expected effect of the broken rule.
     pub fn shows_in(self, violation: &Violation) -> bool {
         let is_of_room = |expected| matches!(violation, Violation::Room(_, found) if *found == expected);
+        let is_too_slow =
+            |start: &str| matches!(violation, Violation::TooSlow(what) if what.starts_with(start));
         match self.rule {
             Rule::Rooms(_, expected) => is_of_room(expected),
+            Rule::Pacing(_) => is_too_slow(MEMBER_LAGS),
+            Rule::Progress(_, expected) => is_too_slow(expected),
             Rule::Leftovers => {
                 matches!(violation, Violation::NoRecovery(missing) if missing.starts_with(ERASURE))
             }

@@ -40,6 +40,8 @@ pub struct Workload {
     pub failed: u64,
     /// Members that do each task.
     verify: u8,
+    /// Whether texts have words that are hyphenated at a line end, and are counted in the mode that rejoins them.
+    has_hyphens: bool,
     /// Jobs whose table was put together in several ranges.
     pub in_ranges: u64,
     /// The clients of the catalogue.
@@ -81,15 +83,21 @@ pub struct Call {
 }
 
 impl Workload {
-    pub fn new(verify: u8, library: Option<Library>, tables: Option<TableClients>) -> Workload {
-        Workload { verify, library, tables, ..Workload::default() }
+    pub fn new(
+        verify: u8,
+        has_hyphens: bool,
+        library: Option<Library>,
+        tables: Option<TableClients>,
+    ) -> Workload {
+        Workload { verify, has_hyphens, library, tables, ..Workload::default() }
     }
 
     /// Starts uploading a new text to `node`.
     pub fn begin(&mut self, node: NodeId, rng: &mut Rng) -> Call {
         self.next_text += 1;
-        let text = text(self.next_text, rng);
+        let text = text(self.next_text, self.has_hyphens, rng);
         let mode = [Mode::Unicode, Mode::Whitespace, Mode::Ascii][rng.below(3) as usize];
+        let mode = if self.has_hyphens { Mode::Words } else { mode };
         let request = Request::OpenUpload {
             name: format!("text {}", self.next_text),
             retention: Retention::Keep,
@@ -370,11 +378,14 @@ impl Workload {
 }
 
 /// A text of a few kilobytes in the chunks that a client would cut.
-fn text(number: u64, rng: &mut Rng) -> Vec<Bytes> {
+fn text(number: u64, has_hyphens: bool, rng: &mut Rng) -> Vec<Bytes> {
     let bytes = rng.below(6000);
     let mut whole = Vec::new();
     let mut sample = Sample::new(SampleOptions { bytes, seed: number, words: 300 });
     sample.fill(&mut whole, bytes as usize);
+    if has_hyphens {
+        whole = hyphenated(&whole, rng);
+    }
     let mut rest = Bytes::from(whole);
     let mut chunks = Vec::new();
     while rest.len() > CHUNK_BYTES {
@@ -385,6 +396,19 @@ fn text(number: u64, rng: &mut Rng) -> Vec<Bytes> {
         chunks.push(rest);
     }
     chunks
+}
+
+/// Breaks some words at a line end. The frequent ones also occur whole.
+fn hyphenated(text: &[u8], rng: &mut Rng) -> Vec<u8> {
+    let mut broken = Vec::new();
+    for (at, byte) in text.iter().enumerate() {
+        let is_inside_word = byte.is_ascii_lowercase() && at > 0 && text[at - 1].is_ascii_lowercase();
+        if is_inside_word && rng.below(60) == 0 {
+            broken.extend(b"-\n");
+        }
+        broken.push(*byte);
+    }
+    broken
 }
 
 fn reference(kind: JobKind, mode: Mode, text: &[u8]) -> Table {

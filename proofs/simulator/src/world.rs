@@ -19,6 +19,7 @@ use crate::workload::Workload;
 use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
 use base::time::{Duration, Time};
+use node::api::{Reply, RequestError};
 use node::compute::server::ServerTask;
 use node::wire::session::{Frame, Kind};
 use node::{ComputeTask, Input, NodeConfig, RequestId};
@@ -43,6 +44,7 @@ mod operating;
 mod recovery;
 mod relaying;
 mod restoring;
+pub(crate) mod steady_use;
 pub(crate) mod tracing;
 
 /// How long faults last.
@@ -57,6 +59,8 @@ const TASK_BYTES: u64 = 900;
 const RANGE_BYTES: u64 = 1500;
 /// A run that plans more than this is stuck in a loop.
 const STEPS_MAX: u64 = 3_000_000;
+/// The lab leaves them out, to stay small.
+const HAS_SLOW_RUNS: bool = !cfg!(target_family = "wasm");
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
@@ -68,6 +72,8 @@ pub struct Options {
     pub operator: bool,
     /// Whether clients of tables take the place of the catalogue's. Not in Wasm.
     pub tables: bool,
+    /// Whether links can be slow and disks can stall, and the run ends with [steady use](steady_use). Not in Wasm.
+    pub slow: bool,
     pub transcript: bool,
     /// Whether to record each process's inputs.
     pub record: bool,
@@ -115,6 +121,8 @@ pub struct Verdict {
     pub table_checks: u64,
     /// Requests about kept rooms that were acknowledged.
     pub room_answers: u64,
+    /// Essays among them that two founders have acknowledged while the third relay was away.
+    pub essays_of_two: u64,
     pub transcript: String,
     /// Each process's, for `wordraft replay`.
     pub recordings: Vec<Recording>,
@@ -137,6 +145,7 @@ impl Verdict {
         self.catalogue_answers += other.catalogue_answers;
         self.table_checks += other.table_checks;
         self.room_answers += other.room_answers;
+        self.essays_of_two += other.essays_of_two;
         self.gaps += other.gaps;
         self.failovers += other.failovers;
         self.failover_max = self.failover_max.max(other.failover_max);
@@ -184,8 +193,8 @@ impl fmt::Display for Verdict {
         if !self.procedures.is_empty() {
             write!(
                 f,
-                ", {} answers about kept rooms, procedures of the operator {:?}",
-                self.room_answers, self.procedures
+                ", {} answers about kept rooms ({} essays on two voters), procedures of the operator {:?}",
+                self.room_answers, self.essays_of_two, self.procedures
             )?;
         }
         Ok(())
@@ -220,6 +229,7 @@ pub fn run(options: Options) -> Verdict {
         failover_max: world.failover.unwrap_or_default(),
         catalogue_answers: world.workload.library.map_or(0, |library| library.acknowledged),
         table_checks: world.workload.tables.map_or(0, |tables| tables.checked()),
+        essays_of_two: world.kept.as_ref().map_or(0, |kept| kept.acknowledged_by_two),
         room_answers: world.kept.map_or(0, |kept| kept.acknowledged),
         procedures: world.operator.completed,
         transcript: world.transcript.take(),
@@ -278,6 +288,17 @@ pub(crate) struct World {
     /// Whether this run injects bit rot.
     rots: bool,
     disks: Disks,
+    /// See [`Options::slow`].
+    is_slow: bool,
+    stalls: BTreeMap<NodeId, Stall>,
+    /// Set during [`steady_use`], which takes the place of all clients.
+    steady_replies: Option<BTreeMap<RequestId, Result<Reply, RequestError>>>,
+}
+
+/// A disk that does not answer.
+struct Stall {
+    until: Time,
+    includes_log: bool,
 }
 
 /// A scheduled event. `boot` identifies the member's incarnation.
@@ -393,8 +414,10 @@ impl World {
             config.scrub_period = rng.between(Duration::from_secs(2), Duration::from_secs(20));
         }
         let has_operator = options.operator || options.sabotage.is_some_and(Sabotage::needs_operator);
-        // An operator's servers are all alike, as in seed 0: they count right, run this program, and have modelled stores.
-        let variety = if has_operator { 0 } else { options.seed };
+        let is_slow =
+            HAS_SLOW_RUNS && (options.slow || options.sabotage.is_some_and(Sabotage::needs_slow_run));
+        // An operator's servers, and those of a slow run, are all alike, as in seed 0: they count right, run this program, and have modelled stores.
+        let variety = if has_operator || is_slow { 0 } else { options.seed };
         let faulty = FaultyMembers::of_seed(variety);
         let upgrades = Upgrades::of_seed(variety, &mut config);
         let keys = Clients::new(&mut rng);
@@ -416,7 +439,7 @@ impl World {
             operator,
             acknowledging: None,
             failover: None,
-            workload: Workload::new(faulty.verify, library(options), tables(options, faulty.verify)),
+            workload: Workload::new(faulty.verify, is_slow, library(options), tables(options, faulty.verify)),
             recovery: if has_script(options) { 2 * RECOVERY + SECOND_DAY } else { RECOVERY },
             keys,
             clock_bounds,
@@ -442,6 +465,9 @@ impl World {
             disk_latency_max,
             rots,
             disks: Disks::of_seed(variety, rots, options.sabotage.and_then(Sabotage::storage_rule)),
+            is_slow,
+            stalls: BTreeMap::new(),
+            steady_replies: None,
         }
     }
 
@@ -456,7 +482,7 @@ impl World {
     }
 
     fn draw_members(&mut self) {
-        let servers = 1 + self.engine.rng.below(4);
+        let servers = if self.is_slow { 3 } else { 1 } + self.engine.rng.below(4);
         let tabs = if servers < 2 { 2 + self.engine.rng.below(2) } else { self.engine.rng.below(3) };
         self.start_relays();
         for _ in 0..servers {
@@ -509,6 +535,9 @@ impl World {
         self.looked_at = self.engine.now;
         match self.what_is_missing()? {
             None => {
+                if HAS_SLOW_RUNS && self.is_slow {
+                    self.use_steadily()?;
+                }
                 self.failover = self.fail_over()?;
                 self.check_disks().and_then(|()| self.judge()).map(ControlFlow::Break)
             }

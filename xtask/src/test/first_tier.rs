@@ -75,7 +75,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
         filters::check_manual(workspace, &programs)
     });
     if beyond_texts.affect("proofs/simulator") {
-        let seeds = ["40", "10", "5", "5"];
+        let seeds = ["38", "10", "5", "5", "2"];
         run.tally.check("Simulator", "the saved seeds and 60 others", || simulate(workspace, seeds));
     }
 
@@ -111,13 +111,14 @@ pub fn simulator(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()
     check(workspace.command(workspace.target().join("debug/simulator")).args(arguments))
 }
 
-/// Runs the saved seeds, and so many others with one relay, with several, with an operator, and with tables.
+/// Runs the saved seeds, and so many others with one relay, with several, with an operator, with tables, and with slow links and disks.
 pub fn simulate(
     workspace: &Workspace,
-    [one_relay, several_relays, operator, tables]: [&str; 4],
+    [one_relay, several_relays, operator, tables, slow]: [&str; 5],
 ) -> anyhow::Result<()> {
     simulator(workspace, &["--saved", "--seeds", one_relay])?;
     simulator(workspace, &["--several-relays", "--seeds", several_relays])?;
     simulator(workspace, &["--operator", "--seeds", operator])?;
-    simulator(workspace, &["--tables", "--seeds", tables])
+    simulator(workspace, &["--tables", "--seeds", tables])?;
+    simulator(workspace, &["--slow", "--seeds", slow])
 }

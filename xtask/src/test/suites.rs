@@ -447,7 +447,7 @@ fn simulator(run: &mut Run) -> anyhow::Result<()> {
         programs.ignored(workspace, Some("simulator")),
     );
     tally.check("Simulator, 750 seeds", "every safety invariant is checked", || {
-        first_tier::simulate(workspace, ["400", "150", "100", "100"])
+        first_tier::simulate(workspace, ["370", "150", "100", "100", "30"])
     });
     tally.check("Sabotage", "the simulator must detect each injected bug", || {
         first_tier::simulator(workspace, &["--sabotage", "all"])

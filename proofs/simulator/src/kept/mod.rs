@@ -40,6 +40,8 @@ pub struct KeptRooms {
     /// The cluster that the operator has recovered by mistake.
     mistaken: Option<ClusterId>,
     pub acknowledged: u64,
+    /// Essays that a room of two voters has acknowledged.
+    pub acknowledged_by_two: u64,
     working_max: usize,
     mutation: Option<Mutation>,
 }
@@ -114,6 +116,7 @@ impl KeptRooms {
             patient: None,
             mistaken: None,
             acknowledged: 0,
+            acknowledged_by_two: 0,
             mutation,
         }
     }

@@ -53,6 +53,10 @@ impl Essay {
         BlockName::Content(Hash::of(&self.content()))
     }
 
+    pub fn is_recoverable_from(self, disk: &Disk) -> bool {
+        disk.holds(self.block()) && state_on(disk).machine.state().documents.contains_key(&self.0)
+    }
+
     fn has_trace_on(self, disk: &Disk) -> bool {
         let commands = disk.log().entries.iter().filter_map(|entry| match &entry.payload {
             Payload::Command(bytes) => Some(bytes),

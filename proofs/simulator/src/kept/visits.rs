@@ -197,11 +197,23 @@ impl Keeping<'_> {
         self.kept.acknowledged += 1;
         let node =
             self.kept.node_in(visit.machine, &visit.room).and_then(|node| self.kept.engine.process(node));
-        let has_one_voter =
-            node.is_some_and(|process| process.node.inspect().raft.membership.all_voters().len() == 1);
+        let voters = node.map(|process| process.node.inspect().raft.membership.all_voters());
+        let was_alone = match (voters, visit.errand) {
+            (Some(voters), _) if voters.len() == 1 => true,
+            // Either disk may be destroyed, and the room is then recovered from the other.
+            (Some(voters), Errand::Add(essay)) if voters.len() == 2 => {
+                self.kept.acknowledged_by_two += 1;
+                let disks = self.kept.disks(&visit.room);
+                !voters
+                    .iter()
+                    .filter_map(|voter| disks.get(voter))
+                    .all(|disk| essay.is_recoverable_from(disk))
+            }
+            _ => false,
+        };
         let Some(promise) = self.kept.promises.get_mut(&visit.room) else { return Ok(()) };
         match (visit.errand, reply) {
-            (Errand::Add(_), _) if has_one_voter && visit.relays >= 3 => {
+            (Errand::Add(_), _) if was_alone && visit.relays >= 3 => {
                 return Err(RoomViolation::WroteAlone);
             }
             (Errand::Add(essay), _) => _ = promise.essays.insert(essay),

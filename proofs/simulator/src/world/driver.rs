@@ -74,7 +74,7 @@ impl Scenario for World {
     }
 
     fn compute(&mut self, node: NodeId, task: ComputeTask) {
-        let at = self.end_of_task();
+        let at = self.end_of_task(node);
         self.engine.plan(at, Due::TaskDone { node, boot: self.engine.boot_of(node), task });
     }
 
@@ -82,7 +82,9 @@ impl Scenario for World {
         if id == OF_THE_DRIVER {
             return Ok(());
         }
-        if Operator::has_sent(id) {
+        if let Some(replies) = &mut self.steady_replies {
+            replies.insert(id, result);
+        } else if Operator::has_sent(id) {
             self.operator.answered(id, result);
         } else if lifecycle::is_stop_request(id) {
             self.engine.plan(self.engine.now, Due::Stop(id));
@@ -99,9 +101,13 @@ impl Scenario for World {
         Ok(())
     }
 
-    fn disk_latency(&mut self, _: NodeId) -> Duration {
-        let usual = self.engine.rng.between(Duration::from_micros(100), self.disk_latency_max);
-        if self.engine.rng.below(40) == 0 { usual * 20 } else { usual }
+    fn disk_latency(&mut self, node: NodeId) -> Duration {
+        let is_stalled = self.stalls.get(&node).is_some_and(|stall| stall.includes_log);
+        if is_stalled { self.block_latency(node) } else { self.usual_disk_latency() }
+    }
+
+    fn block_latency(&mut self, node: NodeId) -> Duration {
+        self.rest_of_stall(node) + self.usual_disk_latency()
     }
 
     fn disk_failed(&mut self, node: NodeId, error: &StorageError) {
@@ -155,15 +161,25 @@ impl World {
         Ok(())
     }
 
-    fn end_of_task(&mut self) -> Time {
-        self.engine.now + self.engine.rng.between(Duration::from_millis(1), Duration::from_millis(120))
+    fn end_of_task(&mut self, node: NodeId) -> Time {
+        let usual = self.engine.rng.between(Duration::from_millis(1), Duration::from_millis(120));
+        self.engine.now + self.rest_of_stall(node) + usual
+    }
+
+    fn rest_of_stall(&self, node: NodeId) -> Duration {
+        self.stalls.get(&node).map_or(Duration::ZERO, |stall| stall.until.since(self.engine.now))
+    }
+
+    fn usual_disk_latency(&mut self) -> Duration {
+        let usual = self.engine.rng.between(Duration::from_micros(100), self.disk_latency_max);
+        if self.engine.rng.below(40) == 0 { usual * 20 } else { usual }
     }
 
     /// One server in eight has a driver that does without them.
     pub(super) fn accept_server_tasks(&mut self, node: NodeId) -> Result<(), Violation> {
         let is_server =
             self.engine.members.get(&node).is_some_and(|member| member.profile.kind == Kind::Server);
-        if !is_server || self.engine.rng.below(8) == 0 {
+        if !is_server || self.engine.rng.below(8) == 0 && !self.is_slow {
             return Ok(());
         }
         self.handle(node, Input::request(OF_THE_DRIVER, Request::AcceptServerTasks))
@@ -172,7 +188,7 @@ impl World {
     fn plan_server_tasks(&mut self, node: NodeId) {
         let process = self.engine.members.get_mut(&node).and_then(|member| member.process.as_mut());
         for task in process.map(|process| process.node.take_server_tasks()).unwrap_or_default() {
-            let at = self.end_of_task();
+            let at = self.end_of_task(node);
             self.engine.plan(
                 at,
                 Due::ServerTaskDone { node, boot: self.engine.boot_of(node), task: Box::new(task) },

@@ -1,8 +1,9 @@
 //! Injects faults, within the bounds that the cluster guarantees to survive.
 
 use super::mesh::RelayEvent;
-use super::{Due, World};
+use super::{Due, Stall, World};
 use crate::faults::Fault;
+use crate::slow_link::SlowLink;
 use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
 use base::limits;
@@ -42,7 +43,8 @@ impl World {
             return;
         }
         let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
-        let fault = Fault::draw(&nodes, &mut self.engine.rng);
+        let draw = if self.is_slow { Fault::draw_slow } else { Fault::draw };
+        let fault = draw(&nodes, &mut self.engine.rng);
         let fault = if self.operator.is_present() { fault.for_operator() } else { fault };
         // Other faults would disrupt a series of targeted crashes.
         let pause_max = if matches!(fault, Fault::TargetedCrash(_)) { 6_000 } else { 1_500 };
@@ -98,6 +100,12 @@ impl World {
             }
             Fault::OldLog { node, down } => self.log_gets_old(node, down),
             Fault::Replace { node } => self.replace(node),
+            Fault::SlowLink { node, bytes_per_second } => {
+                self.network.slow_links.entry(node).or_insert_with(|| SlowLink::new(bytes_per_second));
+            }
+            Fault::Stall { node, time, includes_log } => {
+                self.stalls.insert(node, Stall { until: self.engine.now + time, includes_log });
+            }
             Fault::Foreign => self.foreign_joins(),
             Fault::Join => self.join(Kind::Tab),
             Fault::Stop { nodes, returns, down } => self.stop_together(nodes, returns, down),

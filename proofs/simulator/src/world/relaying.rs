@@ -1,7 +1,7 @@
 //! The members' connections to their relays: the handshake, and frames in both directions.
 
 use super::mesh::RelayEvent;
-use super::{Due, World};
+use super::{Due, HAS_SLOW_RUNS, World};
 use crate::network::FrameId;
 use crate::relays::{MemberLink, Output, Seated};
 use base::ids::{NodeId, RoomName};
@@ -209,7 +209,11 @@ impl World {
             let message = self.trace_message([from, to], &frame, Duration::ZERO);
             self.trace_loss(message);
         }
-        for delay in delays {
+        for mut delay in delays {
+            if let Some(link) = self.network.slow_links.get_mut(&to).filter(|_| HAS_SLOW_RUNS) {
+                // Such a link is one connection, which keeps its frames in order.
+                delay = self.network.weather.latency + link.send(&frame, self.engine.now);
+            }
             let message = self.trace_message([from, to], &frame, delay);
             self.engine.plan(
                 self.engine.now + delay,
