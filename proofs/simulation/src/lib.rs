@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "40e855d443e654bdbe203c7889921b4b1c91e19d84ed80623675394e144f115b";
+pub const CORE_DIGEST: &str = "ea827761b4070717f7e3bfc2f29ff766d5c125f433eb95521c0534c83638f2f3";
