@@ -254,7 +254,8 @@ impl Writes {
             ops.push(StorageOp::Snapshot(snapshot));
         }
         if let Some(first) = self.first_unwritten.take() {
-            ops.extend(log.runs_from(first).map(StorageOp::Append));
+            // Compacted entries that are kept for a follower must not reach the disk.
+            ops.extend(log.runs_from(first.max(log.compacted().next())).map(StorageOp::Append));
         }
         if let Some((snapshot, first_kept)) = self.compacted.take() {
             ops.push(StorageOp::CompactTo { snapshot, first_kept });

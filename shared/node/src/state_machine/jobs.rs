@@ -20,6 +20,9 @@ const SHORT_LIST_MAX: usize = 100;
 /// The size of all finished jobs. Every erasure writes them to disk again, and every new member receives them.
 const ENDED_JOBS_BYTES_MAX: u64 = 16 << 20;
 
+/// This many of the latest finished jobs are never forgotten for that, because their results may still be in use.
+const RECENT_JOBS: usize = 4;
+
 /// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
@@ -152,12 +155,13 @@ impl StateMachine {
         if running >= limits::JOBS_RUNNING_MAX {
             return Err(Rejection::TooManyJobs { jobs_max: limits::JOBS_RUNNING_MAX as u32 });
         }
+        self.forget_oldest_jobs(changes)?;
+        self.sums.check_room()?;
+
         if self.state.programs.level() >= Level::CATALOGUE && !self.keeps_old_counts {
             self.forget_outdated_counts(kind, options.mode, changes);
             self.limit_ended_jobs(changes);
         }
-        self.forget_oldest_jobs(changes)?;
-        self.sums.check_room()?;
         self.insert_job(Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by });
         changes.push(Change::JobSubmitted(id));
         Ok(())
@@ -205,13 +209,20 @@ impl StateMachine {
 
     /// Forgets finished jobs until they are within their limit: first those of many texts, and among these, those without a result.
     fn limit_ended_jobs(&mut self, changes: &mut Vec<Change>) {
-        while self.indexes.ended_jobs_bytes > ENDED_JOBS_BYTES_MAX {
-            let ended = self.state.jobs.values().filter(|job| job.state != JobState::Running);
-            let rank = |job: &&Job| {
-                (!job.has_long_list(), job.without_result_since().is_none(), job.submitted_at, job.id)
-            };
-            let Some(id) = ended.min_by_key(rank).map(|job| job.id) else { return };
-            self.remove_job(id, changes);
+        if self.indexes.ended_jobs_bytes <= ENDED_JOBS_BYTES_MAX {
+            return;
+        }
+
+        let mut ended: Vec<&Job> =
+            self.state.jobs.values().filter(|job| job.state != JobState::Running).collect();
+        ended.sort_by_key(|job| job.submitted_at);
+        ended.truncate(ended.len().saturating_sub(RECENT_JOBS));
+        ended.sort_by_key(|job| (!job.has_long_list(), job.without_result_since().is_none()));
+
+        for id in ended.into_iter().map(|job| job.id).collect::<Vec<JobId>>() {
+            if self.indexes.ended_jobs_bytes > ENDED_JOBS_BYTES_MAX {
+                self.remove_job(id, changes);
+            }
         }
     }
 

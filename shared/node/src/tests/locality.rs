@@ -290,6 +290,21 @@ fn deleting_a_short_text_erases_its_table_and_keeps_those_on_the_same_shelf() {
 }
 
 #[test]
+fn a_survey_that_never_ends_is_cancelled_for_an_erasure() {
+    let mut room = Room::new(1324, 1, &[20; 3]);
+    room.check_survey(&[0, 1, 2]);
+    room.cluster.endless_tasks = Some(Vec::new());
+    room.cluster.request(room.nodes[0], room.survey(&[1, 2], None));
+    room.cluster.ask(room.nodes[0], Request::DeleteDocument { document: room.documents[0].id }).unwrap();
+
+    let is_surveying = |room: &Room| room.cluster.endless_tasks.iter().flatten().next().is_some();
+    room.cluster.run_for(Duration::from_secs(15));
+    assert!(is_surveying(&room));
+    room.cluster.run_for(Duration::from_secs(10));
+    assert!(!is_surveying(&room));
+}
+
+#[test]
 fn a_stalled_disk_is_named_and_avoided_until_it_answers() {
     for is_leader in [false, true] {
         let mut room = Room::new(1322, 3, &[2_000; 9]);

@@ -278,15 +278,15 @@ fn a_node_reports_its_own_hung_disk() {
 #[test]
 fn the_status_says_how_far_a_server_is_behind_and_for_how_long() {
     let (mut cluster, leader, [late, other]) = three(230);
+    cluster.run_for(Duration::from_secs(2));
     cluster.freeze(late);
     add_document(&mut cluster, leader, "on two of three");
     cluster.run_for(Duration::from_millis(12_900));
     for node in [leader, other] {
         let problems = cluster.node(node).cluster_view().problems;
         let problem = problems.into_iter().find(|problem| problem.member == Some(late)).expect("a problem");
-        let lag = cluster.status(leader).last.index.get() - cluster.status(late).delivered.get();
         let name = name(&cluster, late);
-        assert_eq!(problem.message, format!("{name} has been behind for 12 s, and lacks {lag} entries."));
+        assert_eq!(problem.message, format!("{name} has been behind for 12 s, and lacks 1 entry."));
     }
     cluster.thaw(late);
     cluster.wait("its return", |cluster| cluster.node(other).cluster_view().problems.is_empty());

@@ -99,7 +99,7 @@ impl Blocks {
                     self.written(name, bytes, context.now);
                     self.gc.shelves.written(name);
                     if may_be_stale {
-                        self.gc.clear_cache(context);
+                        self.gc.prune_again(context.now);
                     }
                 }
                 TableUse::Written { bytes } if !may_be_stale => self.written(name, bytes, context.now),

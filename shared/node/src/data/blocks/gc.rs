@@ -70,6 +70,12 @@ impl GarbageCollector {
         self.soon(context.now);
     }
 
+    /// A task may have put a deleted text back on a shelf.
+    pub fn prune_again(&mut self, now: Time) {
+        self.shelves.is_due = true;
+        self.soon(now);
+    }
+
     /// Whether the cache was cleared after this time. A task that began then may have brought back the words of a deleted text.
     pub fn has_cleared_cache_since(&self, since: Time) -> bool {
         self.cache_cleared_at > since
@@ -140,11 +146,13 @@ impl GarbageCollector {
         let last_job = jobs().map(|job| job.submitted_at).max().filter(|_| context.leader.is_some());
         let is_unused = last_job
             .is_some_and(|at| context.now.since(at.max(self.tables_used_at)) >= limits::PARTIAL_AGE_MAX);
+        let clears_cache = is_unused || stale.is_some_and(|(_, index)| index > self.cache_clean_to);
+        let is_pruning_due = std::mem::take(&mut self.shelves.is_due);
         self.sweep = Some(Sweep {
             marking: Some(Walk::default()),
-            clears_cache: is_unused || stale.is_some_and(|(_, index)| index > self.cache_clean_to),
+            clears_cache,
             frees_leftovers: self.leftovers.are_released(),
-            prunes_shelves: IS_BUILT_IN && self.shelves.can_prune,
+            prunes_shelves: IS_BUILT_IN && self.shelves.can_prune && (clears_cache || is_pruning_due),
             ..Sweep::default()
         });
     }
@@ -248,11 +256,7 @@ impl Sweep {
                     let is_old = context.now.since(held.touched) >= limits::PARTIAL_AGE_MAX;
                     let mut is_stale =
                         self.clears_cache && !self.referenced.contains(&word_tables::stem(hash));
-                    if IS_BUILT_IN
-                        && is_stale
-                        && self.prunes_shelves
-                        && word_tables::shelf_number(name).is_some()
-                    {
+                    if IS_BUILT_IN && self.prunes_shelves && word_tables::shelf_number(name).is_some() {
                         self.shelves.push(name);
                         is_stale = false;
                     }

@@ -14,6 +14,8 @@ use std::sync::Arc;
 pub(crate) struct Shelves {
     /// Without a driver that runs server tasks, shelves are deleted instead.
     pub can_prune: bool,
+    /// The next sweep has to order a pruning, even if it does not clear the cache.
+    pub(super) is_due: bool,
     waiting: Option<Order>,
     /// The shelves that are being pruned.
     running: Option<Vec<BlockName>>,
@@ -41,7 +43,7 @@ impl Shelves {
 
     /// Whether a shelf may still have the words of a deleted text.
     pub(super) fn are_stale(&self) -> bool {
-        self.waiting.is_some() || self.running.is_some()
+        self.is_due || self.waiting.is_some() || self.running.is_some()
     }
 
     pub fn begin(&mut self) -> Option<Pruning> {

@@ -24,7 +24,8 @@ use merges::{Merges, Step};
 use std::collections::BTreeMap;
 use surveys::Surveys;
 
-/// A pruning of the shelves waits this long for a moment without tasks. Then new tasks wait for it.
+/// A pruning of the shelves waits this long for a moment without tasks. Then new tasks wait for it, and after as long again, the
+/// calls that are still running are cancelled.
 const PRUNING_WAIT_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
@@ -119,16 +120,20 @@ impl Server {
             self.tasks.push(ServerTask { ticket, work: Work::Prune(pruning) });
         }
 
-        let is_overdue = shelves.waiting_since().is_some_and(|at| context.now.since(at) >= PRUNING_WAIT_MAX);
-        if self.pruning.is_none() && !is_overdue {
+        let waited = shelves.waiting_since().map_or(Duration::ZERO, |at| context.now.since(at));
+        if waited >= 2 * PRUNING_WAIT_MAX {
+            self.cancel(context, |_, _| true);
+        }
+        if self.pruning.is_none() && waited < PRUNING_WAIT_MAX {
             self.tasks.append(&mut self.held);
         }
     }
 
-    /// The pool still answers for each of these tasks.
+    /// The pool still answers for each of these tasks. It does not know those that are held, so their callers have to repeat their wish.
     fn cancel(&mut self, context: &mut Context<'_>, has_left: impl Fn(&Context<'_>, Caller) -> bool) {
         for (ticket, running) in &mut self.running {
-            if !running.is_cancelled && running.caller.is_some_and(|caller| has_left(context, caller)) {
+            let is_unwanted = running.caller.is_some_and(|caller| has_left(context, caller));
+            if is_unwanted && !running.is_cancelled && self.held.iter().all(|held| held.ticket != *ticket) {
                 running.is_cancelled = true;
                 context.cancel(*ticket);
             }
