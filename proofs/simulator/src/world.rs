@@ -381,6 +381,23 @@ fn has_script(options: Options) -> bool {
     is_chosen && !options.operator && FaultyMembers::of_seed(options.seed).verify == 1
 }
 
+fn draw_config(seed: u64, rng: &mut Rng) -> NodeConfig {
+    let mut config = NodeConfig { task_bytes: TASK_BYTES, ..NodeConfig::default() };
+    if seed.is_multiple_of(2) {
+        config.range_bytes = RANGE_BYTES;
+    }
+
+    // Early retries cause duplicate requests.
+    config.ask_again_after = rng.between(Duration::from_millis(100), config.ask_again_after);
+    config.raft.compact_after_entries = 8 + rng.below(60);
+    config.raft.kept_tail_entries = rng.below(10);
+    if rng.below(2) == 0 {
+        // One entry in each message, so that parts of what an append would carry arrive without the rest.
+        config.raft.max_append_bytes = 1;
+    }
+    config
+}
+
 /// A frozen process.
 struct Sleep {
     /// Its clock stands still, too.
@@ -391,19 +408,8 @@ struct Sleep {
 
 impl World {
     fn new(options: Options) -> World {
-        let mut config = NodeConfig { task_bytes: TASK_BYTES, ..NodeConfig::default() };
-        if options.seed.is_multiple_of(2) {
-            config.range_bytes = RANGE_BYTES;
-        }
         let mut rng = Rng::from_u64(options.seed);
-        // Early retries cause duplicate requests.
-        config.ask_again_after = rng.between(Duration::from_millis(100), config.ask_again_after);
-        config.raft.compact_after_entries = 8 + rng.below(60);
-        config.raft.kept_tail_entries = rng.below(10);
-        if rng.below(2) == 0 {
-            // One entry in each message, so that parts of what an append would carry arrive without the rest.
-            config.raft.max_append_bytes = 1;
-        }
+        let mut config = draw_config(options.seed, &mut rng);
         // A slow disk makes writes lag far behind the messages that wait for them, and those that do not.
         let disk_latency_max = Duration::from_millis([2, 2, 2, 30][rng.below(4) as usize]);
         if let Some(sabotage) = options.sabotage {

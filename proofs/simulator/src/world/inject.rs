@@ -58,6 +58,11 @@ impl World {
         self.faults += 1;
         self.transcript.line(self.engine.now, || format!("-- {fault:?}"));
         self.close_tabs();
+        self.inject(fault, nodes);
+    }
+
+    /// `nodes`: the members when the fault was drawn.
+    fn inject(&mut self, fault: Fault, nodes: Vec<NodeId>) {
         match fault {
             Fault::Crash { node, down } => self.crash(node, down),
             Fault::CrashLeader { down } => {
