@@ -4,6 +4,7 @@ use super::autopilot::{Candidate, Facts, Link, decide, second_voter};
 use super::leader_rank;
 use super::leaving::Leavers;
 use super::second_disk::SecondDisk;
+use crate::compute::server::IS_BUILT_IN;
 use crate::config::Mutation;
 use crate::consensus::Consensus;
 use crate::context::{Acting, Env};
@@ -212,7 +213,7 @@ impl LeaderDuties {
             return;
         }
         let mut change = decide(&facts, &env.config);
-        if change.is_none() && env.holds_writes {
+        if IS_BUILT_IN && change.is_none() && env.holds_writes {
             change = second_voter(&facts, &env.config);
         }
         if let Some(change) = change {

@@ -5,6 +5,7 @@ use super::lag::Lags;
 use super::names::name_of;
 use crate::api::trouble::{self, Trouble};
 use crate::api::{MemberView, Problem, ProblemCode, RoleView};
+use crate::compute::server::IS_BUILT_IN;
 use crate::context::Env;
 use crate::membership::machines::SHARING_MACHINES;
 use crate::safety::Safety;
@@ -79,7 +80,8 @@ fn disk_stalled(env: &Env, member: &MemberView) -> Option<Problem> {
 /// Tabs are often behind, because browsers stop them. They also get too few reports to judge others.
 fn behind(env: &Env, member: &MemberView, lags: &Lags) -> Option<Problem> {
     let is_other_server = member.node != env.me && member.kind == Kind::Server;
-    if !is_other_server || env.profile.kind != Kind::Server || env.health.stalled.contains(&member.node) {
+    let is_on_server = IS_BUILT_IN && env.profile.kind == Kind::Server;
+    if !is_other_server || !is_on_server || env.health.stalled.contains(&member.node) {
         return None;
     }
     let lasting = trouble::long(lags.behind_for(member.node, env.now)?);

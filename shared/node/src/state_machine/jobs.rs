@@ -5,6 +5,7 @@ use super::command::{Command, Rejection};
 use super::state::{Author, DeletedResult, Deletion, Job, JobOptions, JobState};
 use crate::program::Level;
 use base::ids::{DocumentId, Hash, JobId};
+use base::internal::set_of;
 use base::limits;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
@@ -80,7 +81,7 @@ impl Job {
 
     /// Whether the job was started implicitly, by a question.
     pub fn is_common(&self) -> bool {
-        let documents = self.documents.iter().copied().collect();
+        let documents = set_of(self.documents.iter().copied());
         self.id == Job::common_id(&documents, self.options.mode, self.kind)
     }
 
@@ -213,17 +214,31 @@ impl StateMachine {
             return;
         }
 
-        let mut ended: Vec<&Job> =
-            self.state.jobs.values().filter(|job| job.state != JobState::Running).collect();
-        ended.sort_by_key(|job| job.submitted_at);
+        let mut ended = self.ended_jobs();
         ended.truncate(ended.len().saturating_sub(RECENT_JOBS));
-        ended.sort_by_key(|job| (!job.has_long_list(), job.without_result_since().is_none()));
+        let mut ranks: [Vec<JobId>; 3] = Default::default();
+        for job in ended {
+            let rank = match job.without_result_since() {
+                _ if !job.has_long_list() => 2,
+                None => 1,
+                Some(_) => 0,
+            };
+            ranks[rank].push(job.id);
+        }
 
-        for id in ended.into_iter().map(|job| job.id).collect::<Vec<JobId>>() {
+        for id in ranks.concat() {
             if self.indexes.ended_jobs_bytes > ENDED_JOBS_BYTES_MAX {
                 self.remove_job(id, changes);
             }
         }
+    }
+
+    /// The oldest first.
+    fn ended_jobs(&self) -> Vec<&Job> {
+        let mut ended: Vec<&Job> =
+            self.state.jobs.values().filter(|job| job.state != JobState::Running).collect();
+        ended.sort_unstable_by_key(|job| (job.submitted_at, job.id));
+        ended
     }
 
     /// Evicts finished jobs until a new one fits.
@@ -234,11 +249,8 @@ impl StateMachine {
         if !is_full(jobs, bytes) {
             return Ok(());
         }
-        let mut ended: Vec<&Job> =
-            self.state.jobs.values().filter(|job| job.state != JobState::Running).collect();
-        ended.sort_by_key(|job| (job.submitted_at, job.id));
         let mut oldest = Vec::new();
-        for job in ended {
+        for job in self.ended_jobs() {
             if !is_full(jobs, bytes) {
                 break;
             }
