@@ -1,4 +1,4 @@
-//! The rules that can be broken. They are the simulator's sabotages, each with a run in which a checker notices.
+//! The rules that can be broken. They are the simulator's sabotages except those of slow runs, each with a run in which a checker notices.
 
 use crate::words::Parsed;
 use simulator::Sabotage;
@@ -57,7 +57,7 @@ pub static RULES: [Rule; 48] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 11,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -83,7 +83,7 @@ pub static RULES: [Rule; 48] = [
             "servers 4
             100 cut A B",
         ),
-        seed: 56,
+        seed: 6,
         cause: None,
     },
     Rule {
@@ -96,7 +96,7 @@ pub static RULES: [Rule; 48] = [
             300 crash B
             400 restart B",
         ),
-        seed: 1,
+        seed: 2,
         cause: None,
     },
     Rule {
@@ -129,7 +129,7 @@ pub static RULES: [Rule; 48] = [
             500 restart D E
             510 timeout E",
         ),
-        seed: 50,
+        seed: 16,
         cause: None,
     },
     Rule {
@@ -142,7 +142,7 @@ pub static RULES: [Rule; 48] = [
             150 write x=7 at A
             1500 heal",
         ),
-        seed: 2,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -155,7 +155,7 @@ pub static RULES: [Rule; 48] = [
             1200 write x=2 at B
             1500 read x at A",
         ),
-        seed: 2,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -171,7 +171,7 @@ pub static RULES: [Rule; 48] = [
             when B leads: slow disk D 300
             when B leads: read x at B",
         ),
-        seed: 3,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -183,7 +183,7 @@ pub static RULES: [Rule; 48] = [
             100 add 1 to n at B
             when A has committed n+1: crash A",
         ),
-        seed: 6,
+        seed: 1,
         cause: None,
     },
     Rule {
@@ -196,14 +196,14 @@ pub static RULES: [Rule; 48] = [
             300 read x at B
             500 read x at A",
         ),
-        seed: 14,
+        seed: 8,
         cause: None,
     },
     simulated(
         "no-reassignment",
         "Never assign a lost member's tasks again",
         "liveness",
-        1,
+        3,
         "A member crashes or freezes while it counts. Its task is never done, so the job never ends.",
     ),
     simulated(
@@ -217,14 +217,14 @@ pub static RULES: [Rule; 48] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        206,
+        35,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
         "no-scrub",
         "Never check the blocks that no client reads",
         "liveness",
-        5,
+        15,
         "A bit flips in a block that no client reads again, so the damage stays until the good copies are needed.",
     ),
     simulated(
@@ -238,28 +238,28 @@ pub static RULES: [Rule; 48] = [
         "memory-votes",
         "Let a tab without a disk vote",
         "voter eligibility",
-        6,
+        9,
         "A member with a disk has joined, but the leader changes the voters to a set that includes a tab without one.",
     ),
     simulated(
         "memory-keeps",
         "Count a block in memory as a stored copy",
         "liveness",
-        12,
+        9,
         "The leader counts the copies in tabs without a disk, and so makes too few copies on disks.",
     ),
     simulated(
         "guests-vote",
         "Let invited members vote",
         "liveness",
-        24,
+        12,
         "Invited members become voters. When they leave together, the others no longer have a majority.",
     ),
     simulated(
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        4,
+        2,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
@@ -280,7 +280,7 @@ pub static RULES: [Rule; 48] = [
         "not-written-again",
         "Trust the page cache after a failed sync",
         "durability",
-        17,
+        1,
         "After a failed sync, the system still shows data that is not on disk. A power failure then loses it.",
     ),
     simulated(
@@ -308,14 +308,14 @@ pub static RULES: [Rule; 48] = [
         "older-seat-wins",
         "Prefer a member's older connection",
         "connection order",
-        11,
+        6,
         "A member loses its connection, and moves to another relay before the first one has noticed.",
     ),
     simulated(
         "links-speak-for-all",
         "Let a relay send in any member's name",
         "authenticity",
-        5,
+        6,
         "A faulty relay makes up messages, and another relay passes them on.",
     ),
     simulated(
@@ -336,14 +336,14 @@ pub static RULES: [Rule; 48] = [
         "offline-machines-ignored",
         "Spread the votes only over the machines that are online",
         "redundancy",
-        20,
+        5,
         "One of three machines is away for a few seconds. Its vote goes to a second server on one of the others.",
     ),
     simulated(
         "adopts-any-successor",
         "Let a relay switch to any recovered cluster",
         "room ownership",
-        2,
+        4,
         "The operator recovers a machine that is only cut off. When its links return, the others drop their working cluster.",
     ),
     simulated(
@@ -378,7 +378,7 @@ pub static RULES: [Rule; 48] = [
         "tolerance-ignores-rooms",
         "Judge what a cluster can lose by its main room alone",
         "kept rooms",
-        15,
+        46,
         "A new machine has yet to copy the sleeping rooms. The status says that one machine can fail, and a disk is lost.",
     ),
     simulated(
@@ -392,35 +392,35 @@ pub static RULES: [Rule; 48] = [
         "writes-alone",
         "Let a room with one voter accept writes among three relays",
         "kept rooms",
-        15,
+        5,
         "A room has not yet given votes to the other relays. Its only voter acknowledges an essay.",
     ),
     simulated(
         "denies-unasked",
         "Deny a room without asking the other relays",
         "kept rooms",
-        5,
+        1,
         "A relay is new, or was cut off while a room was created. A client asks it for that room.",
     ),
     simulated(
         "trusts-other-cluster",
         "Accept the deletions of a relay that has another cluster",
         "kept rooms",
-        15,
+        8,
         "The operator recovers a machine by mistake, and deletes a room there. Then its links return.",
     ),
     simulated(
         "sleepers-are-lost",
         "Take the voters of a sleeping room for lost",
         "kept rooms",
-        28,
+        5,
         "The operator recovers one copy of a healthy room. It claims the room before the other copies have woken.",
     ),
     simulated(
         "deletes-alone",
         "Let one relay delete a room",
         "kept rooms",
-        35,
+        16,
         "A relay that is cut off acknowledges a deletion, while the others still serve the room.",
     ),
     simulated(
@@ -434,14 +434,14 @@ pub static RULES: [Rule; 48] = [
         "fields-follow-names",
         "Take a renamed file for an edited one",
         "correctness",
-        4,
+        5,
         "Two files of a project swap their names. Each gets the field that was typed for the other.",
     ),
     simulated(
         "project-erases",
         "Erase the text of a missing file",
         "correctness",
-        1,
+        5,
         "A file leaves its folder for a moment. It returns without its fields and its earlier versions.",
     ),
     simulated(

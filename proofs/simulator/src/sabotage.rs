@@ -200,7 +200,7 @@ impl Sabotage {
         matches!(self.rule, Rule::Catalogue(_))
     }
 
-    pub(crate) fn needs_slow_run(self) -> bool {
+    pub fn needs_slow_run(self) -> bool {
         matches!(self.rule, Rule::Pacing(..) | Rule::Progress(..))
     }
 

@@ -1,6 +1,6 @@
 //! Opens the recordings of a simulator run, whose members have skewed clocks and crash.
 
-use node::recording::ReadError;
+use node::recording::{ReadError, Reader};
 use simulator::{Options, run};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -11,6 +11,13 @@ fn load(bytes: &[u8]) -> Result<Recording, Error> {
     let mut loader = Loader::default();
     bytes.chunks(10_000).try_for_each(|part| loader.push(part))?;
     loader.finish()
+}
+
+fn count_records(bytes: &[u8]) -> usize {
+    let mut reader = Reader::default();
+    reader.push(bytes);
+    reader.start().unwrap();
+    std::iter::from_fn(|| reader.record().unwrap()).count()
 }
 
 const SEEDS: usize = 8;
@@ -58,7 +65,7 @@ fn clocks_that_are_minutes_apart_are_aligned() {
     let length = transcript.lines().rev().find_map(time_of).unwrap();
 
     // In this run they differ by up to 40 minutes. A process that exchanged no message could not be placed.
-    let talkative = files(5).iter().filter(|bytes| bytes.len() > 20_000);
+    let talkative = files(5).iter().filter(|bytes| count_records(bytes) > 100);
     let recordings: Vec<Recording> = talkative.map(|bytes| load(bytes).unwrap()).collect();
     let seconds = merge(&recordings).steps.last().unwrap().at / 1_000_000;
     assert!(recordings.len() > 2 && (length - 3..length + 9).contains(&seconds), "{seconds} of {length} s");

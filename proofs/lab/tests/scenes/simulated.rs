@@ -9,7 +9,9 @@ fn run(link: &str) -> Simulated {
 #[test]
 fn the_rules_are_the_simulators_sabotages() {
     let mut ours: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
-    let mut theirs: Vec<&str> = Sabotage::all().iter().map(|sabotage| sabotage.name).collect();
+    // The lab has no slow runs.
+    let shown = Sabotage::all().iter().filter(|sabotage| !sabotage.needs_slow_run());
+    let mut theirs: Vec<&str> = shown.map(|sabotage| sabotage.name).collect();
     ours.sort_unstable();
     theirs.sort_unstable();
     assert_eq!(ours, theirs);
