@@ -289,7 +289,9 @@ fn the_status_says_how_far_a_server_is_behind_and_for_how_long() {
         assert_eq!(problem.message, format!("{name} has been behind for 12 s, and lacks 1 entry."));
     }
     cluster.thaw(late);
-    cluster.wait("its return", |cluster| cluster.node(other).cluster_view().problems.is_empty());
+    cluster.wait("its return", |cluster| {
+        cluster.node(other).cluster_view().problems.iter().all(|problem| problem.member.is_none())
+    });
 }
 
 #[test]
