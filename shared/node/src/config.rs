@@ -91,7 +91,7 @@ pub enum Mutation {
     TrashIsGarbage,
     /// A count is reused for later texts that have the ids of its own.
     CountsFollowIds,
-    /// Finished jobs stay until there are a thousand, whatever their size.
+    /// Finished jobs stay until there are a thousand, even if they are large.
     OldCountsStay,
     /// Members keep using one whose disk does not answer.
     StalledDisksAreUsed,

@@ -234,7 +234,7 @@ enum Subject {
 impl Subject {
     /// Also returns the inputs that hold its texts.
     ///
-    /// Rows have no [`Function`] of their own, because programs match on that type exhaustively. As their list is an input like any
+    /// Rows have no separate [`Function`], because programs match on that type exhaustively. As their list is an input like any
     /// other, a driver needs to know nothing about tables.
     fn of<'a>(function: &Function, inputs: &'a [BlockName]) -> (Subject, &'a [BlockName]) {
         match (function, inputs) {

@@ -9,7 +9,7 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 pub(super) struct DiskWatch {
-    /// They are apart, because a cache may go on serving one kind.
+    /// They are apart, because a cache may continue to serve one kind.
     reads: Pending,
     writes: Pending,
     probe_at: Option<Time>,

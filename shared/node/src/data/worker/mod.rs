@@ -50,7 +50,7 @@ struct Task {
     function: Function,
     inputs: Vec<BlockName>,
     sources: Vec<Vec<NodeId>>,
-    /// The first input of a task about rows. It came with the assignment, so nobody is asked for it.
+    /// The first input of a task about rows. It came with the assignment, so no member is asked for it.
     row_list: Option<RowList>,
     phase: Phase,
     refetches: u32,
