@@ -10,6 +10,7 @@ import os
 import random
 import re
 import resource
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -25,6 +26,7 @@ from scale_plot import Curves, plot
 
 MEGABYTE = 10**6
 SERVERS = [1, 2, 4, 8, 16]
+MEGABYTES_PER_SERVER = 100
 SIMULATED = [1, 4, 16, 32, 64, 128, 256]
 WORD_MODES = ["words", "words,elision", "words,no-accents", "words,no-numbers", "unicode"]
 MODES = [*WORD_MODES, "whitespace", "ascii"]
@@ -185,6 +187,20 @@ class Benchmark:
             self.curves["Dask"][servers] = alone.busiest / dask.busiest
             row(servers, *words, *phrases, self.curves["Dask"][servers])
 
+    def growing(self) -> None:
+        head(f"{MEGABYTES_PER_SERVER} MB for each server: speed-up over one thread", "servers", "words", "moved")
+        for servers in SERVERS:
+            folder = self.corpus(servers, servers * MEGABYTES_PER_SERVER)
+            with Room(self.program, nodes=0) as room:
+                room.add_servers(servers)
+                room.store(folder)
+                room.rest()
+                words = self.gain(room, COUNT, folder)
+            shutil.rmtree(folder)
+
+            self.curves["growing"][servers] = words.speed_up
+            row(servers, *words)
+
     def simulation(self) -> None:
         folder = self.corpus(16, 1000)
         head("Simulation: 1 GB, a relay at 1 Gbit/s", "servers", "of which count", "seconds", "speed-up", "moved")
@@ -300,7 +316,7 @@ class Benchmark:
             self.report("count with one more text", rounds)
 
 
-PARTS = ["servers", "simulation", "questions", "pair", "tabs", "classroom", "release"]
+PARTS = ["servers", "growing", "simulation", "questions", "pair", "tabs", "classroom", "release"]
 
 
 def main() -> None:

@@ -8,6 +8,7 @@ Curves = dict[str, dict[int, float]]
 #: The label, colour and dashes of each curve.
 STYLES = {
     "simulated": ("words, 1 GB: a simulation", "#0b62a4", "6 5"),
+    "growing": ("words, 100 MB for each server", "#7a3fa0", "none"),
     "words": ("words, 250 MB", "#0b62a4", "none"),
     "phrases": ("phrases, 24 MB", "#1a7f4b", "none"),
     "Dask": ("Dask: words, 250 MB", "#b4530a", "none"),
@@ -41,7 +42,7 @@ def plot(curves: Curves) -> str:
         title, colour, dashes = STYLES[name]
         points = [(x_of(servers), y_of(speed_up)) for servers, speed_up in curves[name].items()]
         line = "L".join(f"{x} {y}" for x, y in points)
-        legend = 226 + 28 * number
+        legend = 198 + 28 * number
         stroke = f'fill="none" stroke="{colour}" stroke-width="2" stroke-dasharray="{dashes}"'
         shapes += [f'<path d="M{line}M380 {legend}h30" {stroke}/>', label(418, legend + 4, title, "start")]
         shapes += [f'<circle cx="{x}" cy="{y}" r="3" fill="{colour}"/>' for x, y in points]

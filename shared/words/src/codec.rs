@@ -139,6 +139,7 @@ impl<'a> Decoder<'a> {
         self.rest
     }
 
+    #[inline]
     pub(super) fn take(&mut self, bytes: usize, what: &'static str) -> Result<&'a [u8], DecodeError> {
         let (taken, rest) = self.rest.split_at_checked(bytes).ok_or(DecodeError::Truncated(what))?;
         self.rest = rest;
@@ -223,6 +224,7 @@ impl<'a> Decoder<'a> {
     }
 }
 
+#[inline]
 pub(super) fn put_varint(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);

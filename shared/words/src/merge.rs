@@ -182,19 +182,23 @@ impl Player {
         Player { high, low: letters | (length as u128) << Player::STREAM_BITS | stream as u128 }
     }
 
+    #[inline]
     fn is_before(self, other: Player) -> bool {
         (self.high < other.high) | (self.high == other.high) & (self.low < other.low)
     }
 
+    #[inline]
     fn stream(self) -> usize {
         self.low as usize & ((1 << Player::STREAM_BITS) - 1)
     }
 
+    #[inline]
     fn has_prefix_of(self, other: Player) -> bool {
         (self.high ^ other.high) | (self.low ^ other.low) >> Player::STREAM_BITS == 0
     }
 
     /// Whether the word is longer than the prefix.
+    #[inline]
     fn is_cut(self) -> bool {
         (self.low >> Player::STREAM_BITS) as u8 as usize == Player::PREFIX_BYTES + 1
     }

@@ -25,6 +25,15 @@ pub fn halves_of(word: &[u8]) -> [u128; 2] {
     [load_le(first), load_le(second)]
 }
 
+/// The same for a word that is the first `length` bytes of a block.
+#[inline(always)]
+pub fn halves_in(block: &Block, length: usize) -> [u128; 2] {
+    const MASKS: [Block; 2] = [[u8::MAX; BLOCK_BYTES], [0; BLOCK_BYTES]];
+    let (masks, _) = MASKS.as_flattened()[BLOCK_BYTES - length..][..BLOCK_BYTES].as_chunks();
+    let (halves, _) = block.as_chunks();
+    [0, 1].map(|half| u128::from_le_bytes(halves[half]) & u128::from_le_bytes(masks[half]))
+}
+
 impl PaddedWord {
     pub fn new() -> PaddedWord {
         PaddedWord { buffer: vec![0; 2 * BLOCK_BYTES], length: 0 }

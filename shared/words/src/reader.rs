@@ -42,21 +42,15 @@ impl Position {
 
     /// Reads the next entry at the front of `input`. Returns the bytes used and whether there was an entry;
     /// changes nothing if `input` ends before that is known.
+    #[inline]
     fn step(&mut self, input: &[u8]) -> Result<(usize, bool), DecodeError> {
+        match self.stage {
+            Stage::Header => return self.header(input),
+            Stage::Entries => {}
+            Stage::End(_) => return Ok((0, false)),
+        }
+
         let mut decoder = Decoder::new(input);
-        if matches!(self.stage, Stage::End(_)) {
-            return Ok((0, false));
-        }
-        if matches!(self.stage, Stage::Header) {
-            self.rules = Some(decoder.header(Kind::Table)?);
-            self.stage = Stage::Entries;
-            self.offset = codec::HEADER_BYTES as u64;
-            let (used, found) = match self.step(decoder.rest()) {
-                Err(DecodeError::Truncated(_)) => return Ok((codec::HEADER_BYTES, false)),
-                other => other?,
-            };
-            return Ok((codec::HEADER_BYTES + used, found));
-        }
         let entry = decoder.entry()?;
         let found = entry.is_some();
         match entry {
@@ -68,6 +62,21 @@ impl Position {
         Ok((used, found))
     }
 
+    /// The first step.
+    #[cold]
+    fn header(&mut self, input: &[u8]) -> Result<(usize, bool), DecodeError> {
+        let mut decoder = Decoder::new(input);
+        self.rules = Some(decoder.header(Kind::Table)?);
+        self.stage = Stage::Entries;
+        self.offset = codec::HEADER_BYTES as u64;
+        match self.step(decoder.rest()) {
+            Ok((used, found)) => Ok((codec::HEADER_BYTES + used, found)),
+            Err(DecodeError::Truncated(_)) => Ok((codec::HEADER_BYTES, false)),
+            Err(error) => Err(error),
+        }
+    }
+
+    #[inline]
     fn entry(&mut self, entry: &EncodedEntry<'_>) -> Result<(), DecodeError> {
         let &EncodedEntry { suffix, from_suffix, shared, count } = entry;
         if count == 0 {
@@ -211,6 +220,7 @@ impl TableReader {
     }
 
     /// Moves to the next entry. Returns false if another block is needed or the table has ended.
+    #[inline]
     pub fn advance(&mut self) -> Result<bool, DecodeError> {
         match self.position.step(&self.buffer[self.used..]) {
             Ok((used, found)) => {

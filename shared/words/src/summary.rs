@@ -116,6 +116,7 @@ impl SummaryBuilder {
     }
 
     /// Takes the next entry of the table.
+    #[inline]
     pub fn add(&mut self, entry: Entry<'_>) {
         self.letters.add(entry.word, entry.count);
         self.top.offer(entry.count, || SummaryWord::of(entry));

@@ -15,11 +15,12 @@
 use super::codec::{self, DecodeError, Decoder, EncodedEntry, Kind, load_le};
 use super::merge::Merge;
 use super::mode::{Mode, Rules, UnicodeVersion};
-use super::padded::{BLOCK_BYTES, PaddedWord, halves_of};
+use super::padded::{BLOCK_BYTES, PaddedWord, halves_in, halves_of};
 use super::reader::{Cursor, TableReader};
 use base::limits;
 use std::cmp::Ordering;
 use std::convert::Infallible;
+use std::hint::select_unpredictable;
 use std::ops::AddAssign;
 
 /// On average, one word in 64 is a landmark.
@@ -199,12 +200,14 @@ pub fn is_landmark(word: &[u8]) -> bool {
     is_chosen(fold(state, load_le(rest) as u64))
 }
 
+#[inline]
 fn fold(state: u64, bytes: u64) -> u64 {
     const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
     let product = (state ^ bytes).wrapping_mul(MULTIPLIER);
     product ^ (product >> 32)
 }
 
+#[inline]
 fn is_chosen(state: u64) -> bool {
     fold(state, 0) >> (u64::BITS - LANDMARK_DISTANCE_LOG2) == 0
 }
@@ -271,47 +274,62 @@ impl TableWriter {
     ///
     /// If the word does not sort after the previous one, or the count is 0.
     pub fn push(&mut self, word: &[u8], count: u64) -> u64 {
-        let halves = halves_of(word);
-        let common = self.common_bytes(word, halves);
-        // At the end of the previous word, this compares with its padding.
-        let ascends = word.get(common).is_some_and(|byte| self.previous.block_at(common)[0] <= *byte);
-        assert!(ascends && count > 0, "words come in ascending order and were counted");
         let offset = self.taken_bytes + self.out.len() as u64;
-
-        let is_short = word.len() <= BLOCK_BYTES;
-        if is_short {
-            self.previous.set_short(halves, word.len());
+        if word.len() <= BLOCK_BYTES {
+            self.push_short(halves_of(word), word.len(), count);
         } else {
-            self.previous.replace_end(0, word, word.len());
+            self.push_long(word, count);
         }
-        let shared = if is_restart(&self.previous) { 0 } else { common };
-        let suffix = &word[shared..];
-        if is_short {
-            self.out.extend_from_slice(&[suffix.len() as u8, shared as u8]);
-            self.out.extend_from_slice(self.previous.block_at(shared));
-            self.out.truncate(self.out.len() - BLOCK_BYTES + suffix.len());
-        } else {
-            codec::put_varint(&mut self.out, suffix.len() as u64);
-            codec::put_varint(&mut self.out, shared as u64);
-            self.out.extend_from_slice(suffix);
-        }
-        codec::put_varint(&mut self.out, count);
-
-        self.unique += 1;
-        self.total = self.total.saturating_add(count);
         offset
     }
 
-    /// Returns the length of the prefix that a word shares with the previous one.
-    fn common_bytes(&self, word: &[u8], halves: [u128; 2]) -> usize {
-        let previous = self.previous.halves();
-        let [first, second] =
-            [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
-        let in_block = first + second * (first / (BLOCK_BYTES / 2));
-        if in_block < BLOCK_BYTES {
-            return in_block.min(word.len()).min(self.previous.bytes().len());
+    /// Appends the first `length` bytes of `source` as a word. That takes no branch on the length if `source` has a whole block.
+    #[inline(always)]
+    pub(super) fn push_from(&mut self, source: &[u8], length: usize, count: u64) {
+        match source.first_chunk() {
+            Some(block) if length <= BLOCK_BYTES => self.push_short(halves_in(block, length), length, count),
+            _ => _ = self.push(&source[..length], count),
         }
-        word.iter().zip(self.previous.bytes()).take_while(|(one, other)| one == other).count()
+    }
+
+    #[inline(always)]
+    fn push_short(&mut self, halves: [u128; 2], length: usize, count: u64) {
+        let previous = self.previous.halves();
+        let [first, second] = [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
+        let in_block = first + second * (first / (BLOCK_BYTES / 2));
+        let common = in_block.min(length).min(self.previous.bytes().len());
+        // At the end of the previous word, this is its padding.
+        let replaced = self.previous.block_at(common)[0];
+
+        self.previous.set_short(halves, length);
+        self.add_to_totals(common < length && replaced <= self.previous.block_at(common)[0], count);
+        let shared = select_unpredictable(is_restart(&self.previous), 0, common);
+
+        let end = self.out.len() + 2 + length - shared;
+        self.out.extend_from_slice(&[(length - shared) as u8, shared as u8]);
+        self.out.extend_from_slice(self.previous.block_at(shared));
+        self.out.truncate(end);
+        codec::put_varint(&mut self.out, count);
+    }
+
+    #[inline(never)]
+    fn push_long(&mut self, word: &[u8], count: u64) {
+        let common = word.iter().zip(self.previous.bytes()).take_while(|(one, other)| one == other).count();
+        self.add_to_totals(word[common..] > self.previous.bytes()[common..], count);
+        self.previous.replace_end(0, word, word.len());
+        let shared = if is_restart(&self.previous) { 0 } else { common };
+
+        codec::put_varint(&mut self.out, (word.len() - shared) as u64);
+        codec::put_varint(&mut self.out, shared as u64);
+        self.out.extend_from_slice(&word[shared..]);
+        codec::put_varint(&mut self.out, count);
+    }
+
+    #[inline(always)]
+    fn add_to_totals(&mut self, ascends: bool, count: u64) {
+        assert!(ascends && count > 0, "words come in ascending order and were counted");
+        self.unique += 1;
+        self.total = self.total.saturating_add(count);
     }
 
     /// Appends the next range, written with [`TableWriter::in_the_middle`].

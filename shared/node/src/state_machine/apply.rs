@@ -148,7 +148,11 @@ impl StateMachine {
             Command::For { client, command } => (Some(client), *command),
             command => (None, command),
         };
-        self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected)
+        let outcome = self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected);
+        if !matches!(outcome, Outcome::Rejected(_)) {
+            self.make_room_by_forgetting_jobs(changes);
+        }
+        outcome
     }
 
     #[expect(clippy::too_many_lines, reason = "one arm per command")]

@@ -18,10 +18,10 @@ const SLOW_PREFIX: &[u8; 6] = b"slowly";
 /// A job lists its texts and their totals. If it has more than this many, that list is most of its size.
 const SHORT_LIST_MAX: usize = 100;
 
-/// The size of all finished jobs. Every erasure writes them to disk again, and every new member receives them.
-const ENDED_JOBS_BYTES_MAX: u64 = 16 << 20;
+/// The size of all [expendable](Job::is_expendable) jobs. Every erasure writes them to disk again, and every new member receives them.
+const EXPENDABLE_BYTES_MAX: u64 = 16 << 20;
 
-/// This many of the latest finished jobs are never forgotten for that, because their results may still be in use.
+/// This many of the latest finished jobs are never forgotten for their size, because their results may still be in use.
 const RECENT_JOBS: usize = 4;
 
 /// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
@@ -96,6 +96,15 @@ impl Job {
         self.id.as_bytes().starts_with(SLOW_PREFIX)
     }
 
+    /// Whether it has ended, and has no result that a client has asked for. Such a result is promised for longer.
+    pub(super) fn is_expendable(&self) -> bool {
+        match self.state {
+            JobState::Running => false,
+            JobState::Done(_) => self.is_common(),
+            JobState::Cancelled { .. } | JobState::Failed { .. } | JobState::Deleted(_) => true,
+        }
+    }
+
     fn has_long_list(&self) -> bool {
         self.documents.len() > SHORT_LIST_MAX
     }
@@ -159,9 +168,9 @@ impl StateMachine {
         self.forget_oldest_jobs(changes)?;
         self.sums.check_room()?;
 
-        if self.state.programs.level() >= Level::CATALOGUE && !self.keeps_old_counts {
+        if self.limits_old_counts() {
             self.forget_outdated_counts(kind, options.mode, changes);
-            self.limit_ended_jobs(changes);
+            self.limit_expendable_jobs(changes);
         }
         self.insert_job(Job { id, documents, options, submitted_at: at, state: JobState::Running, kind, by });
         changes.push(Change::JobSubmitted(id));
@@ -208,14 +217,45 @@ impl StateMachine {
         counted.peek().is_none()
     }
 
-    /// Forgets finished jobs until they are within their limit: first those of many texts, and among these, those without a result.
-    fn limit_ended_jobs(&mut self, changes: &mut Vec<Change>) {
-        if self.indexes.ended_jobs_bytes <= ENDED_JOBS_BYTES_MAX {
+    /// Forgets expendable jobs until they are within their limit.
+    fn limit_expendable_jobs(&mut self, changes: &mut Vec<Change>) {
+        let mut bytes: u64 = self.indexes.expendable_jobs.values().sum();
+        if bytes <= EXPENDABLE_BYTES_MAX {
             return;
         }
 
+        for id in self.least_needed_jobs() {
+            if bytes > EXPENDABLE_BYTES_MAX
+                && let Some(freed) = self.indexes.expendable_jobs.get(&id)
+            {
+                bytes -= freed;
+                self.remove_job(id, changes);
+            }
+        }
+    }
+
+    /// Forgets finished jobs while the state is full, so that they never keep out a text, a key or a lock.
+    pub(super) fn make_room_by_forgetting_jobs(&mut self, changes: &mut Vec<Change>) {
+        if self.sums.check_room().is_ok() || !self.limits_old_counts() {
+            return;
+        }
+
+        for id in self.least_needed_jobs() {
+            if self.sums.check_room().is_err() {
+                self.remove_job(id, changes);
+            }
+        }
+    }
+
+    fn limits_old_counts(&self) -> bool {
+        self.state.programs.level() >= Level::CATALOGUE && !self.keeps_old_counts
+    }
+
+    /// The finished jobs but the latest: first those of many texts, and among these, those without a result.
+    fn least_needed_jobs(&self) -> Vec<JobId> {
         let mut ended = self.ended_jobs();
         ended.truncate(ended.len().saturating_sub(RECENT_JOBS));
+
         let mut ranks: [Vec<JobId>; 3] = Default::default();
         for job in ended {
             let rank = match job.without_result_since() {
@@ -225,12 +265,7 @@ impl StateMachine {
             };
             ranks[rank].push(job.id);
         }
-
-        for id in ranks.concat() {
-            if self.indexes.ended_jobs_bytes > ENDED_JOBS_BYTES_MAX {
-                self.remove_job(id, changes);
-            }
-        }
+        ranks.concat()
     }
 
     /// The oldest first.

@@ -25,8 +25,8 @@ pub(crate) struct Indexes {
     tombstones: BTreeSet<(Time, DocumentId)>,
     /// The sorted texts of each job that is running or done.
     inputs: BTreeMap<JobId, Vec<DocumentId>>,
-    /// The encoded size of the jobs that are not running.
-    pub(super) ended_jobs_bytes: u64,
+    /// The encoded size of each job that is [expendable](Job::is_expendable).
+    pub(super) expendable_jobs: BTreeMap<JobId, u64>,
     /// The blocks of all results.
     tables: BTreeSet<(Hash, JobId)>,
     /// The texts by their names and their content.
@@ -55,7 +55,9 @@ impl Indexes {
             self.inputs.insert(job.id, documents);
         }
         self.tables.extend(table(job));
-        self.ended_jobs_bytes += bytes_if_ended(job);
+        if job.is_expendable() {
+            self.expendable_jobs.insert(job.id, codec::encoded_bytes(job) as u64);
+        }
     }
 
     /// The sorted texts of a job that is running or done.
@@ -124,10 +126,6 @@ fn expiry(document: &Document) -> Option<(Time, DocumentId)> {
 
 fn index_keys(document: &Document) -> [(IndexKey, DocumentId); 2] {
     IndexKey::all(&document.name, content_of(&document.blocks)).map(|key| (key, document.id))
-}
-
-fn bytes_if_ended(job: &Job) -> u64 {
-    if job.state == JobState::Running { 0 } else { codec::encoded_bytes(job) as u64 }
 }
 
 fn table(job: &Job) -> impl Iterator<Item = (Hash, JobId)> {
@@ -262,7 +260,7 @@ impl StateMachine {
         let job = self.state.jobs.remove(&id)?;
         self.sums.remove(job.fingerprint());
         self.indexes.inputs.remove(&id);
-        self.indexes.ended_jobs_bytes -= bytes_if_ended(&job);
+        self.indexes.expendable_jobs.remove(&id);
         table(&job).for_each(|block| _ = self.indexes.tables.remove(&block));
         Some(job)
     }

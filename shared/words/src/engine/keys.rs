@@ -398,11 +398,15 @@ impl<K: Key> Keys<K> {
         if other.len() == 0 {
             return;
         }
-        // Words arrive in slot order and would cluster in a small table, so grow first.
-        while is_too_full(self.taken + other.taken, self.slots.len()) {
+        self.reserve(other.taken);
+        InstructionSet::best().run(AddCounts { table: self, counts: &other.into_counts() });
+    }
+
+    /// Makes room for the words of another table. They arrive in slot order, and would cluster in a small one.
+    pub fn reserve(&mut self, words: usize) {
+        while is_too_full(self.taken + words, self.slots.len()) {
             self.grow();
         }
-        InstructionSet::best().run(AddCounts { table: self, counts: &other.into_counts() });
     }
 
     /// Takes over the counts of the words that both tables have.

@@ -10,6 +10,7 @@
 mod batch;
 mod buffers;
 mod characters;
+mod collection;
 mod counts;
 mod hidden;
 mod keys;
@@ -41,6 +42,7 @@ pub(super) use batch::{count_lines, ones, zeros};
 use buffers::{Buffers, with_buffers};
 pub use characters::CharacterCounts;
 pub(super) use characters::scan;
+pub use collection::Collection;
 pub(super) use counts::bytes;
 pub use counts::{Pool, SINGLE_THREAD, Task, WordCounts};
 pub use hidden::next_hidden;

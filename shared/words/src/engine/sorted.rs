@@ -22,7 +22,7 @@ impl WordCounts {
                 true => TableWriter::new(mode),
                 false => TableWriter::in_the_middle(mode),
             };
-            write(&lists, &range, &mut writer);
+            for_each_in(&lists, &range, |word, count| _ = writer.push(word, count));
             writer
         });
         drop(lists);
@@ -32,6 +32,11 @@ impl WordCounts {
         });
         whole.map_or_else(|| Table::empty(mode), |whole| whole.into_table(sums.bytes, sums.lines))
     }
+}
+
+/// Calls `each` with every word and its count, in byte order.
+pub(super) fn for_each_in_order(words: WordMap, each: impl FnMut(&[u8], u64)) {
+    for_each_in(&[Sorted::of(words)], &WordRange::default(), each);
 }
 
 /// Words in the order of their bytes.
@@ -85,7 +90,7 @@ fn ranges(lists: &[Sorted], ranges_max: usize) -> Vec<WordRange> {
     WordRange::cut_at(cuts)
 }
 
-fn write(lists: &[Sorted], range: &WordRange, writer: &mut TableWriter) {
+fn for_each_in(lists: &[Sorted], range: &WordRange, mut each: impl FnMut(&[u8], u64)) {
     let places: Vec<_> = lists.iter().map(|list| (list, list.places(range))).collect();
     let short = places.iter().map(|(list, [short, ..])| list.short[short.clone()].iter().copied());
     let middle = places.iter().map(|(list, [_, middle, _])| list.middle[middle.clone()].iter().copied());
@@ -100,7 +105,7 @@ fn write(lists: &[Sorted], range: &WordRange, writer: &mut TableWriter) {
     .peekable();
     let mut push = |word: &[u8], count: u64| {
         if count > 0 {
-            writer.push(word, count);
+            each(word, count);
         }
     };
     for (word, count) in Joined::new(other) {

@@ -7,6 +7,7 @@ use super::window::{Listener, Scanner};
 use crate::edges::CountError;
 use crate::engine::Keys;
 use crate::mode::Mode;
+use crate::padded::BLOCK_BYTES;
 use crate::table::{Table, TableWriter, Totals};
 use std::ops::Shr;
 
@@ -188,9 +189,11 @@ impl Packing<'_> {
                 }
                 *end = text.len();
             }
+            text.extend([0; BLOCK_BYTES]);
             let mut start = 0;
             for (_, count, end) in batch.drain(..) {
-                writer.push(&text[std::mem::replace(&mut start, end)..end - 1], count as u64);
+                writer.push_from(&text[start..], end - 1 - start, count as u64);
+                start = end;
             }
             text.clear();
             spellings.clear();

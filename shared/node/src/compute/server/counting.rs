@@ -12,6 +12,7 @@ use base::ids::Hash;
 use base::time::Time;
 use bytes::Bytes;
 use partials::{PartialReader, Source as _};
+use words::internal::Collection;
 use words::{Mode, Partial, Table, Totals};
 
 struct Counted {
@@ -68,25 +69,27 @@ fn count_run(chunks: &[Hash], tables: &mut WordTables<'_>) -> Result<Counted, Co
 }
 
 fn count_pack(mode: Mode, texts: &[Hash], tables: &mut WordTables<'_>) -> Result<Counted, ComputeError> {
-    let mut counts = Vec::with_capacity(texts.len());
-    let mut had_tables = false;
+    let mut collection = Collection::new(mode);
+    let mut documents = Vec::with_capacity(texts.len());
+    let mut without_table = Vec::new();
     for &text in texts {
         let stored = tables.read(Subject::Text(text), &PartialReader::table);
-        let stored = stored.and_then(|bytes| Table::decode(&bytes).ok());
-        had_tables |= stored.is_some();
-        let table = match stored {
-            Some(table) => table,
-            None => tables.count(Subject::Text(text))?.0,
-        };
-        counts.push(table.rejoin_hyphenated());
+        match stored.and_then(|bytes| Table::decode(&bytes).ok()) {
+            Some(table) => documents.push(collection.add_table(table)),
+            None => {
+                documents.push(collection.add_text(&tables.blocks.read(BlockName::Content(text))?));
+                without_table.push(text);
+            }
+        }
     }
 
-    let sum = Table::merge(mode, &counts);
+    let had_tables = without_table.len() < texts.len();
+    let mut counted = without_table.into_iter();
+    let sum = collection.finish(|table| {
+        if let Some(text) = counted.next() {
+            tables.add(Subject::Text(text), &table, Vec::new());
+        }
+    });
     let (partial, _) = partials::store(&sum, Partial::empty(mode).encode_edges());
-    Ok(Counted {
-        partial,
-        input_bytes: sum.totals().bytes,
-        documents: counts.iter().map(Table::totals).collect(),
-        had_tables,
-    })
+    Ok(Counted { partial, input_bytes: sum.totals().bytes, documents, had_tables })
 }

@@ -132,8 +132,12 @@ impl<'a> WordTables<'a> {
         read(&mut InMemory(self.shelf(shelf_of(chunk)).tables.get(&chunk)?))
     }
 
-    /// Counts a text or run, and keeps its table. Returns it plain and as it is stored. Hyphenated words are not rejoined.
-    pub fn count(&mut self, subject: Subject<'_>) -> Result<(Table, Bytes), ComputeError> {
+    /// Counts a text or run, keeps its table, and reads from that.
+    pub fn count_and_read<T>(
+        &mut self,
+        subject: Subject<'_>,
+        reading: Reading<'_, T>,
+    ) -> Result<T, ComputeError> {
         let (table, edges) = match subject {
             Subject::Text(chunk) => {
                 let text = self.blocks.read(BlockName::Content(chunk))?;
@@ -151,20 +155,17 @@ impl<'a> WordTables<'a> {
             }
         };
 
-        let (partial, _) = partials::store(&table, edges);
-        let stored = partials::with_preface(&table, &partial);
-        self.keep(subject, stored.clone());
-        Ok((table, stored))
-    }
-
-    pub fn count_and_read<T>(
-        &mut self,
-        subject: Subject<'_>,
-        reading: Reading<'_, T>,
-    ) -> Result<T, ComputeError> {
-        let (_, stored) = self.count(subject)?;
+        let stored = self.add(subject, &table, edges);
         let blocks = &mut InMemory(&stored);
         reading(&PartialReader::open_table(self.name(subject), blocks)?, blocks)
+    }
+
+    /// Keeps a table whose hyphenated words are not rejoined, and returns it as it is stored.
+    pub fn add(&mut self, subject: Subject<'_>, table: &Table, edges: Vec<u8>) -> Bytes {
+        let (partial, _) = partials::store(table, edges);
+        let stored = partials::with_preface(table, &partial);
+        self.keep(subject, stored.clone());
+        stored
     }
 
     fn keep(&mut self, subject: Subject<'_>, stored: Bytes) {

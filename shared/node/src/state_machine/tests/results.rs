@@ -178,18 +178,36 @@ fn the_count_of_a_question_is_forgotten_after_its_result() {
     assert!(has_only(&machine, &[requested, again]));
 }
 
+/// A count that lists so many texts that it takes a megabyte.
+fn large_count(n: u8) -> Command {
+    submit(n, &(0..100).cycle().take(100_000).collect::<Vec<u8>>())
+}
+
 #[test]
-fn finished_jobs_are_limited_in_bytes_and_short_ones_go_last() {
+fn jobs_without_a_result_are_limited_in_bytes_and_short_ones_go_last() {
     let (mut machine, _) = large_room();
-    let short = count(&mut machine, (job(0), submit(0, &[1])));
-    let many: Vec<u8> = (0..100).cycle().take(100_000).collect();
+    run(&mut machine, vec![submit(0, &[1]), CancelJob { id: job(0) }]);
     for n in 1..=20 {
-        count(&mut machine, (job(n), submit(n, &many)));
+        run(&mut machine, vec![large_count(n), CancelJob { id: job(n) }]);
     }
     let jobs = &machine.state().jobs;
-    assert!(jobs.contains_key(&short) && jobs.contains_key(&job(5)) && !jobs.contains_key(&job(3)));
+    assert!(jobs.contains_key(&job(0)) && jobs.contains_key(&job(5)) && !jobs.contains_key(&job(3)));
     assert!(machine.bytes() < 18 << 20, "{}", machine.bytes());
     assert_eq!(StateMachine::restore(&machine.snapshot()).unwrap(), machine);
+}
+
+#[test]
+fn a_requested_result_is_kept_until_the_state_is_full_and_never_keeps_out_a_text() {
+    let (mut machine, _) = large_room();
+    let mut apply = |command| machine.apply(Stamped { at: Time::ZERO, by: ME, command }, &mut Vec::new());
+    for n in 0..200 {
+        assert_eq!(apply(large_count(n)), Outcome::Done);
+        assert_eq!(apply(FinishJob { id: job(n), result: Box::default() }), Outcome::Done);
+    }
+    assert_eq!(apply(add(120, Retention::Keep)), Outcome::Done);
+
+    let jobs = &machine.state().jobs;
+    assert!(!jobs.contains_key(&job(0)) && jobs.len() > 180, "{} jobs", jobs.len());
 }
 
 #[test]
