@@ -295,7 +295,8 @@ impl TableWriter {
     #[inline(always)]
     fn push_short(&mut self, halves: [u128; 2], length: usize, count: u64) {
         let previous = self.previous.halves();
-        let [first, second] = [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
+        let [first, second] =
+            [0, 1].map(|half| (halves[half] ^ previous[half]).trailing_zeros() as usize / 8);
         let in_block = first + second * (first / (BLOCK_BYTES / 2));
         let common = in_block.min(length).min(self.previous.bytes().len());
         // At the end of the previous word, this is its padding.

@@ -256,12 +256,17 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     end
 }
 
+/// A burst of long work can start dozens of threads, and the allocator keeps freed memory for each until it ends. They get new work
+/// in turn, so with a longer time none would end on a busy server.
+const SPARE_THREAD_IDLE_MAX: std::time::Duration = std::time::Duration::from_millis(100);
+
 /// Uses half of the cores for messages and requests; the log, blocks and counting have their own threads. Idle workers
 /// cost CPU time: on two cores, a write to three nodes and their relay takes 585 µs with two workers, 337 µs with one.
 fn start_runtime() -> Result<tokio::runtime::Runtime, Failure> {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     tokio::runtime::Builder::new_multi_thread()
         .worker_threads(processors.div_ceil(2))
+        .thread_keep_alive(SPARE_THREAD_IDLE_MAX)
         .enable_all()
         .build()
         .map_err(|error| Failure::failed(format!("threads cannot be started: {error}")))

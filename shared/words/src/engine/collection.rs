@@ -48,7 +48,14 @@ struct Numbered {
 impl Collection {
     /// Creates a collection without texts.
     pub fn new(mode: Mode) -> Collection {
-        Collection { mode, numbers: WordMap::new(), sums: vec![0], whole: Totals::default(), texts: Vec::new(), last_sizes: [0; 2] }
+        Collection {
+            mode,
+            numbers: WordMap::new(),
+            sums: vec![0],
+            whole: Totals::default(),
+            texts: Vec::new(),
+            last_sizes: [0; 2],
+        }
     }
 
     /// Counts a complete text of less than 4 GiB, and returns its totals.
@@ -150,8 +157,18 @@ impl Collection {
         let mut numbered = Vec::with_capacity(words.len());
         let instructions = InstructionSet::best();
         let Collection { numbers, sums, .. } = self;
-        instructions.run(Numbering { words: words.short, numbers: &mut numbers.short, sums, out: &mut numbered });
-        instructions.run(Numbering { words: words.middle, numbers: &mut numbers.middle, sums, out: &mut numbered });
+        instructions.run(Numbering {
+            words: words.short,
+            numbers: &mut numbers.short,
+            sums,
+            out: &mut numbered,
+        });
+        instructions.run(Numbering {
+            words: words.middle,
+            numbers: &mut numbers.middle,
+            sums,
+            out: &mut numbered,
+        });
 
         for (word, count) in words.other.iter(0..words.other.len()) {
             if count > 0 {
@@ -233,7 +250,8 @@ struct Order {
 
 impl Order {
     fn of(numbers: WordMap, numbers_max: usize) -> Order {
-        let mut order = Order { letters: Vec::new(), starts: vec![0], numbers: Vec::new(), ranks: vec![0; numbers_max] };
+        let mut order =
+            Order { letters: Vec::new(), starts: vec![0], numbers: Vec::new(), ranks: vec![0; numbers_max] };
         sorted::for_each_in_order(numbers, |word, number| {
             order.ranks[number as usize] = order.numbers.len() as u32;
             order.numbers.push(number as u32);
