@@ -21,9 +21,9 @@ mod procedures;
 mod relays;
 mod sabotage;
 mod slow_link;
+#[cfg_attr(target_family = "wasm", path = "stored_clients/absent.rs")]
+mod stored_clients;
 mod stores;
-#[cfg_attr(target_family = "wasm", path = "tables/absent.rs")]
-mod tables;
 mod targeted_crash;
 mod transcript;
 mod upgrades;

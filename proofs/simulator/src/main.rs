@@ -30,7 +30,7 @@ struct Arguments {
     /// Let clients import, edit and count tables, in place of those of the catalogue
     #[arg(long)]
     tables: bool,
-    /// Let links be slow and disks stall, and check the progress of steady use at the end
+    /// Let links be slow and disks stall, ask real questions, and check the progress of steady use at the end
     #[arg(long, conflicts_with_all = ["several_relays", "operator", "tables"])]
     slow: bool,
     /// How many at a time [default: as many as there are processors]

@@ -1,7 +1,7 @@
 //! The text workload (upload, count, read, survey, count with others, delete), checked against a reference model that counts each text itself.
 
 use crate::library::Library;
-use crate::tables::TableClients;
+use crate::stored_clients::StoredClients;
 use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use bytes::Bytes;
@@ -46,7 +46,7 @@ pub struct Workload {
     pub in_ranges: u64,
     /// The clients of the catalogue.
     pub library: Option<Library>,
-    pub tables: Option<TableClients>,
+    pub stored_clients: Option<StoredClients>,
 }
 
 #[derive(Clone)]
@@ -87,9 +87,9 @@ impl Workload {
         verify: u8,
         has_hyphens: bool,
         library: Option<Library>,
-        tables: Option<TableClients>,
+        stored_clients: Option<StoredClients>,
     ) -> Workload {
-        Workload { verify, has_hyphens, library, tables, ..Workload::default() }
+        Workload { verify, has_hyphens, library, stored_clients, ..Workload::default() }
     }
 
     /// Starts uploading a new text to `node`.
@@ -253,13 +253,13 @@ impl Workload {
     pub fn is_idle(&self) -> bool {
         self.sessions.is_empty()
             && self.library.iter().all(Library::is_idle)
-            && self.tables.iter().all(TableClients::is_idle)
+            && self.stored_clients.iter().all(StoredClients::is_idle)
     }
 
     pub fn has_been_answered(&self) -> bool {
         self.acknowledged > 0
             || self.library.iter().any(|library| library.acknowledged > 0)
-            || self.tables.iter().any(TableClients::has_been_answered)
+            || self.stored_clients.iter().any(StoredClients::has_been_answered)
     }
 
     pub fn disk_filled(&mut self) {
@@ -271,14 +271,14 @@ impl Workload {
     pub fn lost(&mut self, node: NodeId) {
         self.sessions.retain(|_, session| session.node != node);
         self.library.iter_mut().for_each(|library| library.lost(node));
-        self.tables.iter_mut().for_each(|tables| tables.lost(node));
+        self.stored_clients.iter_mut().for_each(|clients| clients.lost(node));
     }
 
     /// Gives up the texts and jobs that the first state of a restored or recovered cluster lacks.
     pub fn continue_from(&mut self, machine: &StateMachine) {
         let state = machine.state();
         self.library.iter_mut().for_each(|library| library.continue_from(machine));
-        self.tables.iter_mut().for_each(TableClients::restart);
+        self.stored_clients.iter_mut().for_each(StoredClients::restart);
         self.texts.retain(|id, _| state.documents.contains_key(id));
         self.jobs.retain(|id, _| state.jobs.contains_key(id));
     }
@@ -378,7 +378,7 @@ impl Workload {
 }
 
 /// A text of a few kilobytes in the chunks that a client would cut.
-fn text(number: u64, has_hyphens: bool, rng: &mut Rng) -> Vec<Bytes> {
+pub fn text(number: u64, has_hyphens: bool, rng: &mut Rng) -> Vec<Bytes> {
     let bytes = rng.below(6000);
     let mut whole = Vec::new();
     let mut sample = Sample::new(SampleOptions { bytes, seed: number, words: 300 });

@@ -10,8 +10,8 @@ use crate::operator::Operator;
 use crate::procedures::{Procedure, Setup};
 use crate::relays::Relays;
 use crate::sabotage::Sabotage;
+use crate::stored_clients::StoredClients;
 use crate::stores::Disks;
-use crate::tables::TableClients;
 use crate::targeted_crash::{RaftState, TargetedCrash};
 use crate::transcript::Transcript;
 use crate::upgrades::Upgrades;
@@ -72,7 +72,7 @@ pub struct Options {
     pub operator: bool,
     /// Whether clients of tables take the place of the catalogue's. Not in Wasm.
     pub tables: bool,
-    /// Whether links can be slow and disks can stall, and the run ends with [steady use](steady_use). Not in Wasm.
+    /// Whether links can be slow and disks can stall, clients ask real questions, and the run ends with [steady use](steady_use). Not in Wasm.
     pub slow: bool,
     pub transcript: bool,
     /// Whether to record each process's inputs.
@@ -119,6 +119,8 @@ pub struct Verdict {
     pub catalogue_answers: u64,
     /// Changes, reads and counts of tables that the model has followed.
     pub table_checks: u64,
+    /// Answers to real questions that were compared with a scan.
+    pub answers_checked: u64,
     /// Requests about kept rooms that were acknowledged.
     pub room_answers: u64,
     /// Essays among them that two founders have acknowledged while the third relay was away.
@@ -144,6 +146,7 @@ impl Verdict {
         self.frames_ignored += other.frames_ignored;
         self.catalogue_answers += other.catalogue_answers;
         self.table_checks += other.table_checks;
+        self.answers_checked += other.answers_checked;
         self.room_answers += other.room_answers;
         self.essays_of_two += other.essays_of_two;
         self.gaps += other.gaps;
@@ -183,6 +186,9 @@ impl fmt::Display for Verdict {
         if self.table_checks > 0 {
             write!(f, ", {} changes, reads and counts of tables", self.table_checks)?;
         }
+        if self.answers_checked > 0 {
+            write!(f, ", {} right answers to questions", self.answers_checked)?;
+        }
         if self.failovers > 0 {
             write!(
                 f,
@@ -210,6 +216,7 @@ pub fn run(options: Options) -> Verdict {
         world.transcript.line(world.engine.now, || format!("== {violation}"));
     }
     let recordings = world.recordings();
+    let stored_clients = world.workload.stored_clients.as_ref();
     Verdict {
         violation,
         steps: world.steps,
@@ -228,7 +235,8 @@ pub fn run(options: Options) -> Verdict {
         failovers: world.failover.iter().count() as u64,
         failover_max: world.failover.unwrap_or_default(),
         catalogue_answers: world.workload.library.map_or(0, |library| library.acknowledged),
-        table_checks: world.workload.tables.map_or(0, |tables| tables.checked()),
+        table_checks: stored_clients.map_or(0, StoredClients::table_checks),
+        answers_checked: stored_clients.map_or(0, StoredClients::answers_checked),
         essays_of_two: world.kept.as_ref().map_or(0, |kept| kept.acknowledged_by_two),
         room_answers: world.kept.map_or(0, |kept| kept.acknowledged),
         procedures: world.operator.completed,
@@ -239,9 +247,9 @@ pub fn run(options: Options) -> Verdict {
 
 /// Runs these clients on a cluster without faults.
 #[cfg(test)]
-pub(crate) fn run_calmly(seed: u64, clients: TableClients) -> Result<(), Violation> {
+pub(crate) fn run_calmly(seed: u64, clients: StoredClients) -> Result<(), Violation> {
     let mut world = World::new(Options { seed, tables: true, ..Options::default() });
-    world.workload.tables = Some(clients);
+    world.workload.stored_clients = Some(clients);
     world.troubled = false;
     world.live()
 }
@@ -343,7 +351,7 @@ pub(crate) enum Due {
     Fault,
     Client,
     Library,
-    Tables,
+    StoredClients,
     Turn(Turn),
     Foreign,
     Operator,
@@ -371,8 +379,14 @@ fn library(options: Options) -> Option<Library> {
     is_wanted.then(|| Library::new(options.seed, has_script(options)))
 }
 
-fn tables(options: Options, verify: u8) -> Option<TableClients> {
-    if options.tables { TableClients::of_seed(options.seed, verify) } else { None }
+fn stored_clients(options: Options, verify: u8) -> Option<StoredClients> {
+    if options.tables {
+        StoredClients::of_tables(options.seed, verify)
+    } else if options.slow {
+        StoredClients::of_questions(options.seed)
+    } else {
+        None
+    }
 }
 
 /// A script makes a run ten minutes longer, so few have one. Its counts are not verified, so they have no faulty members.
@@ -445,7 +459,12 @@ impl World {
             operator,
             acknowledging: None,
             failover: None,
-            workload: Workload::new(faulty.verify, is_slow, library(options), tables(options, faulty.verify)),
+            workload: Workload::new(
+                faulty.verify,
+                is_slow,
+                library(options),
+                stored_clients(options, faulty.verify),
+            ),
             recovery: if has_script(options) { 2 * RECOVERY + SECOND_DAY } else { RECOVERY },
             keys,
             clock_bounds,
@@ -517,8 +536,8 @@ impl World {
         if self.workload.library.is_some() {
             self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Library);
         }
-        if self.workload.tables.is_some() {
-            self.engine.plan(self.engine.now + Duration::from_millis(500), Due::Tables);
+        if self.workload.stored_clients.is_some() {
+            self.engine.plan(self.engine.now + Duration::from_millis(500), Due::StoredClients);
         }
         self.engine.plan(self.engine.now + self.trouble(), Due::TroubleOver);
         let turns = self.keys.begin(self.engine.now, &mut self.engine.rng);

@@ -52,13 +52,20 @@ impl From<questions::Error> for CorpusError {
 pub trait Source: Sync {
     type Count: Count;
 
+    /// The cache belongs to the process, so it would make one simulated run depend on others.
+    const CACHES_SIZES: bool = true;
+
     fn budget(&self) -> &dyn Budget;
 
     /// How many a scan uses, unless memory is short.
-    fn threads(&self) -> usize;
+    fn threads(&self) -> usize {
+        1
+    }
 
     /// Runs `work` once on each of these.
-    fn on_threads<T: Send>(&self, threads: usize, work: impl Fn() -> Result<T> + Sync) -> Result<Vec<T>>;
+    fn on_threads<T: Send>(&self, _threads: usize, work: impl Fn() -> Result<T> + Sync) -> Result<Vec<T>> {
+        Ok(vec![work()?])
+    }
 
     /// Yields each of these blocks, in order.
     fn read(&self, blocks: Vec<BlockRef>) -> impl Iterator<Item = ServiceResult<Bytes>> + Send;
@@ -321,7 +328,11 @@ where
     }
 
     fn cache_size(&self, text: usize, words: u64) {
-        let (key, mut sizes) = (self.size_key(text), SIZES.lock());
+        if !F::CACHES_SIZES {
+            return;
+        }
+        let key = self.size_key(text);
+        let mut sizes = SIZES.lock();
         if sizes.len() >= limits::SIZES_KNOWN_MAX {
             sizes.clear();
         }

@@ -12,6 +12,7 @@ pub mod names;
 mod results;
 pub mod samples;
 pub mod sides;
+pub mod survey;
 pub mod tables;
 pub mod views;
 
@@ -20,7 +21,7 @@ pub use catalogue::{Catalogue, Selected, StoredList};
 pub use cluster::Cluster;
 pub use corpus::{CorpusError, Source, StoredCorpus, batches, parts_of};
 pub use languages::stop_word_lists;
-pub use results::{damaged, deleted_result, result_of};
+pub use results::{damaged, deleted_result, result_of, table_of};
 
 use node::api::{ErrorCode, RequestError};
 

@@ -1,9 +1,10 @@
 //! The result of a job, or why it cannot be read.
 
 use crate::{ServiceResult, request_error};
+use bytes::Bytes;
 use node::api::{ErrorCode, RequestError};
-use node::state_machine::{DeletedResult, Deletion, Job, JobResult, JobState};
-use words::DecodeError;
+use node::state_machine::{BlockRef, DeletedResult, Deletion, Job, JobResult, JobState};
+use words::{DecodeError, Table};
 
 /// Blocks are verified by their hashes, so this would be a bug in the writer.
 pub fn damaged(error: DecodeError) -> RequestError {
@@ -32,4 +33,19 @@ pub fn result_of(job: &Job) -> ServiceResult<&JobResult> {
         JobState::Deleted(deleted) => return Err(deleted_result(deleted)),
     };
     Err(request_error(code, message, hint))
+}
+
+/// Reads the whole result of a job into memory.
+pub fn table_of(job: &Job, read: impl Fn(BlockRef) -> ServiceResult<Bytes>) -> ServiceResult<Table> {
+    let mut words = Vec::new();
+    for part in result_of(job)?.parts_from(b"", 0) {
+        let mut reader = part.reader();
+        for &block in part.blocks {
+            reader.push(&read(block)?);
+            while let Some(entry) = reader.next_entry().map_err(damaged)? {
+                words.push((entry.word.to_vec(), entry.count));
+            }
+        }
+    }
+    Ok(Table::of_counts(job.options.mode, words))
 }

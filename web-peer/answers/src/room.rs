@@ -17,8 +17,8 @@ use std::sync::Arc;
 use stored::sides::{TOP, is_count_of, mode_in_use};
 use stored::tables::ColumnCache;
 use stored::{
-    Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, damaged,
-    request_error, result_of,
+    Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, request_error,
+    result_of, table_of,
 };
 use words::{Mode, Table};
 
@@ -152,17 +152,7 @@ impl Room {
         }
 
         blocks::fetch(&self.node, result.table.clone()).await?;
-        let mut words = Vec::new();
-        for part in result.parts_from(b"", 0) {
-            let mut reader = part.reader();
-            for &block in part.blocks {
-                reader.push(&blocks::read(block)?);
-                while let Some(entry) = reader.next_entry().map_err(damaged)? {
-                    words.push((entry.word.to_vec(), entry.count));
-                }
-            }
-        }
-        let table = Arc::new(Table::of_counts(job.options.mode, words));
+        let table = Arc::new(table_of(job, blocks::read)?);
         Ok(self.table.insert(LoadedCount { table, job: Some(job.id) }).clone())
     }
 
@@ -255,18 +245,6 @@ impl Source for Fetched {
 
     fn budget(&self) -> &dyn Budget {
         self
-    }
-
-    fn threads(&self) -> usize {
-        1
-    }
-
-    fn on_threads<T: Send>(
-        &self,
-        _: usize,
-        work: impl Fn() -> Result<T, CorpusError> + Sync,
-    ) -> Result<Vec<T>, CorpusError> {
-        Ok(vec![work()?])
     }
 
     fn read(&self, wanted: Vec<BlockRef>) -> impl Iterator<Item = ServiceResult<Bytes>> + Send {

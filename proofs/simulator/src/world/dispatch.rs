@@ -16,7 +16,7 @@ use simulation::member::Member;
 use trace::Process;
 
 const LIBRARY_INTERVAL: Duration = Duration::from_millis(100);
-const TABLES_INTERVAL: Duration = Duration::from_millis(50);
+const STORED_CLIENTS_INTERVAL: Duration = Duration::from_millis(50);
 
 impl World {
     pub(super) fn dispatch(&mut self, due: Due) -> Result<(), Violation> {
@@ -55,7 +55,7 @@ impl World {
                 self.library_acts();
                 Ok(())
             }
-            Due::Tables => self.table_clients_act(),
+            Due::StoredClients => self.stored_clients_act(),
             Due::Turn(turn) => {
                 let (calls, next) = self.keys.act(turn, &self.up(), &mut self.engine.rng);
                 calls.into_iter().for_each(|call| self.call(call));
@@ -155,11 +155,11 @@ impl World {
         calls.into_iter().for_each(|call| self.call(call));
     }
 
-    fn table_clients_act(&mut self) -> Result<(), Violation> {
+    fn stored_clients_act(&mut self) -> Result<(), Violation> {
         let members = self.up();
-        let Some(tables) = &mut self.workload.tables else { return Ok(()) };
-        self.engine.plan(self.engine.now + TABLES_INTERVAL, Due::Tables);
-        tables.act(self.engine.now, members, self.troubled)?.into_iter().for_each(|call| self.call(call));
+        let Some(clients) = &mut self.workload.stored_clients else { return Ok(()) };
+        self.engine.plan(self.engine.now + STORED_CLIENTS_INTERVAL, Due::StoredClients);
+        clients.act(self.engine.now, members, self.troubled)?.into_iter().for_each(|call| self.call(call));
         Ok(())
     }
 

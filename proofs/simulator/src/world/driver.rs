@@ -4,11 +4,12 @@ use super::{Due, World, lifecycle};
 use crate::keys::Clients;
 use crate::library::Library;
 use crate::operator::Operator;
+use crate::stored_clients::findings;
 use crate::targeted_crash::RaftState;
 use base::ids::{Kind, NodeId};
 use base::time::{Duration, Time};
 use node::api::{Reply, Request, RequestError};
-use node::compute::server::{ServerTask, listing};
+use node::compute::server::ServerTask;
 use node::compute::{self, Blocks};
 use node::internal::{is_unused, machine_of};
 use node::storage::StorageError;
@@ -41,7 +42,7 @@ impl Scenario for World {
             | Due::Client
             | Due::Turn(_)
             | Due::Library
-            | Due::Tables
+            | Due::StoredClients
             | Due::Foreign
             | Due::Operator
             | Due::GuestsLeave
@@ -93,8 +94,8 @@ impl Scenario for World {
             self.take_turns(turn);
         } else if let Some(library) = self.workload.library.as_mut().filter(|_| Library::has_sent(id)) {
             library.answer(self.engine.now, id, result)?.into_iter().for_each(|call| self.call(call));
-        } else if let Some(tables) = self.workload.tables.as_mut().filter(|tables| tables.has_sent(id)) {
-            tables.answer(id, result)?.into_iter().for_each(|call| self.call(call));
+        } else if let Some(clients) = self.workload.stored_clients.as_mut().filter(|it| it.has_sent(id)) {
+            clients.answer(id, result)?.into_iter().for_each(|call| self.call(call));
         } else if let Some(call) = self.workload.answer(id, result)? {
             self.call(call);
         }
@@ -198,7 +199,7 @@ impl World {
 
     /// Verified jobs have no such tasks, so a faulty counter plays no part.
     pub(super) fn server_task_done(&mut self, node: NodeId, task: &ServerTask) -> Result<(), Violation> {
-        let done = self.with_blocks(node, |blocks, now| task.run(blocks, &|| now, &listing::findings));
+        let done = self.with_blocks(node, |blocks, now| task.run(blocks, &|| now, &findings));
         done.map_or(Ok(()), |done| self.handle(node, Input::request(OF_THE_DRIVER, done)))
     }
 

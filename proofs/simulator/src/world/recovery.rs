@@ -131,8 +131,8 @@ impl World {
         if let Some(missing) = self.workload.missing(machine_of(&process.node))? {
             return Ok(Some(missing));
         }
-        let tables = self.workload.tables.as_ref();
-        if let Some(missing) = tables.and_then(|tables| tables.missing(self.engine.members.values())) {
+        let clients = self.workload.stored_clients.as_ref();
+        if let Some(missing) = clients.and_then(|clients| clients.missing(self.engine.members.values())) {
             return Ok(Some(missing));
         }
         if let Some(missing) = self.keys.missing(process.node.state())? {

@@ -3,7 +3,6 @@
 use super::clock::Clock;
 use super::runner::{Completion, OF_THE_DRIVER};
 use super::storage::{BlockAccess, Storage};
-use super::surveyor;
 use crate::budget::{Turn, abandoned};
 use crate::fair_semaphore::{FairSemaphore, Permit};
 use base::ids::RoomName;
@@ -171,7 +170,7 @@ fn run(Job { task, blocks, completions, active }: Job, permit: Permit, run_task:
             result: run_task(&task.function, &task.inputs, &mut blocks, &now),
         },
         Task::Server(task) => {
-            let report = task.run(&mut blocks, &now, &|holding| surveyor::findings(holding, &budget));
+            let report = task.run(&mut blocks, &now, &|holding| stored::survey::findings(holding, &budget));
             Input::request(OF_THE_DRIVER, report)
         }
     }));

@@ -13,7 +13,6 @@ mod readers;
 mod recording;
 mod runner;
 mod storage;
-mod surveyor;
 mod transport;
 
 pub use compute::{ComputePool, RunTask};

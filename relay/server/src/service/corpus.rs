@@ -10,13 +10,14 @@ use base::ids::{DocumentId, JobId};
 use bytes::Bytes;
 use futures_util::future::{OptionFuture, join_all};
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
-use node::api::{ErrorCode, RequestError};
+use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::state_machine::{BlockRef, Document, Job};
 use node::wire::session::Kind;
 use questions::survey::{Order, Take};
 use questions::{Budget, Count};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use stored::survey::{Asker, survey, survey_rows};
 use stored::tables::Tables;
 use stored::{CorpusError, Selected, Source, result_of};
 use words::{Entry, Mode, Totals};
@@ -145,6 +146,13 @@ impl NodeHandle {
     }
 }
 
+impl Asker for Blocking {
+    fn ask(&self, survey: Request, findings_bytes: usize) -> ServiceResult<Reply> {
+        self.reserve(findings_bytes)?;
+        self.wait(self.node.request(survey))?
+    }
+}
+
 impl Source for Blocking {
     type Count = StoredCount;
 
@@ -173,7 +181,7 @@ impl Source for Blocking {
     }
 
     fn survey(&self, texts: &[Document], order: &Order, take: Take<'_>) -> Result<bool> {
-        Ok(super::survey::survey(self, texts, order, take)?)
+        Ok(survey(self, texts, order, take)?)
     }
 
     /// The nodes of one machine share its cores, and have nothing to gain from sending each other findings.
@@ -187,7 +195,7 @@ impl Source for Blocking {
     }
 
     fn survey_rows(&self, tables: &Tables, order: &Order, take: Take<'_>) -> Result<bool> {
-        Ok(super::survey::survey_rows(self, tables, order, take)?)
+        Ok(survey_rows(self, tables, order, take)?)
     }
 
     fn finished_count(&self, texts: &Selected) -> Result<Option<StoredCount>> {

@@ -18,7 +18,6 @@ mod requests;
 mod rounds;
 mod rows;
 mod sides;
-mod survey;
 mod table;
 mod tables;
 mod upload;

@@ -28,6 +28,11 @@ pub fn request(
     Survey::new(mode, encode(&words), true, task_bytes).request(&runs)
 }
 
+/// Whether [`request`] has made the survey. The probes of real questions have another version.
+pub fn has_made(survey: &Survey) -> bool {
+    decode::<Option<Vec<Vec<u8>>>>(&survey.probe).is_some()
+}
+
 /// The [`Surveyor`](super::Surveyor).
 pub fn findings(holding: &mut Holding<'_>) -> Result<Vec<u8>, ComputeError> {
     let words: Option<Vec<Vec<u8>>> = decode(&holding.survey.probe).flatten();

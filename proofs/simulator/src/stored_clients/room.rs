@@ -1,4 +1,4 @@
-//! The cluster as the clients of tables see it: members that answer requests, a clock, and random numbers.
+//! The cluster as these clients see it: members that answer requests, a clock, and random numbers.
 
 use crate::workload::Call;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
@@ -167,6 +167,12 @@ impl Room {
         self.wait_until(|exchange| exchange.now >= until).await;
     }
 
+    /// Lets another round begin after a pause, unless the faults have ended.
+    pub async fn continues(&self, longest_pause: Duration) -> bool {
+        self.pause(longest_pause).await;
+        self.is_troubled()
+    }
+
     /// Connects to any member that is running.
     pub async fn connect(&self) -> Link {
         self.wait_until(|exchange| !exchange.members.is_empty()).await;
@@ -203,7 +209,7 @@ impl Cluster for Link {
 
         exchange.requests += 1;
         let id = RequestId(exchange.requests);
-        assert!(REQUESTS.contains(&id.0), "a client of tables is stuck in a loop");
+        assert!(REQUESTS.contains(&id.0), "a client is stuck in a loop");
         exchange.waiting.insert(id, Waiting { node, sent: sent.clone(), finishes });
         exchange.calls.push(Call { node, input: Input::request(id, request) });
         sent

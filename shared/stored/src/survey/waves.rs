@@ -1,12 +1,12 @@
 //! Has the holders of stored texts answer a question's probe, in waves whose findings fit into memory.
 
-use super::{Blocking, ServiceResult};
+use crate::ServiceResult;
+use crate::tables::Tables;
 use base::limits;
-use node::api::Reply;
+use node::api::{Reply, Request};
 use node::compute::server::{Survey, TextRun};
 use node::state_machine::Document;
 use questions::survey::{Order, Take};
-use stored::tables::Tables;
 
 /// The expected findings of a wave. They may all be in the relay's queue for this member at once.
 const WAVE_FINDINGS_BYTES: u64 = limits::BULK_QUEUE_BYTES_MAX as u64 / 2;
@@ -26,9 +26,15 @@ const ROWS_TASK_BYTES: u64 = 4 << 20;
 /// A search is divided into at least this many runs, if it has the chunks.
 const SEARCHED_RUNS_MIN: usize = 32;
 
+/// How a question reaches its node.
+pub trait Asker {
+    /// Waits for memory for findings of this size, and then for the node's reply.
+    fn ask(&self, survey: Request, findings_bytes: usize) -> ServiceResult<Reply>;
+}
+
 /// See [`questions::Corpus::survey`].
-pub(super) fn survey(
-    cluster: &Blocking,
+pub fn survey(
+    asker: &dyn Asker,
     documents: &[Document],
     order: &Order,
     take: Take<'_>,
@@ -61,8 +67,7 @@ pub(super) fn survey(
         }
         wave_bytes = (wave_bytes * 8).min(WAVE_BYTES_MAX);
 
-        cluster.reserve(findings_bytes as usize)?;
-        let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&wave)))?? else {
+        let Reply::Findings(findings) = asker.ask(survey.request(&wave), findings_bytes as usize)? else {
             return Ok(false);
         };
         if take(&findings.iter().map(|bytes| &bytes[..]).collect::<Vec<_>>()).is_break() {
@@ -73,12 +78,7 @@ pub(super) fn survey(
 }
 
 /// The same for row groups, which an order names in one wave.
-pub(super) fn survey_rows(
-    cluster: &Blocking,
-    tables: &Tables,
-    order: &Order,
-    take: Take<'_>,
-) -> ServiceResult<bool> {
+pub fn survey_rows(asker: &dyn Asker, tables: &Tables, order: &Order, take: Take<'_>) -> ServiceResult<bool> {
     let mut runs = Vec::new();
     for group in &order.texts {
         let (table, number) = tables.rows.place_of(*group);
@@ -98,9 +98,9 @@ pub(super) fn survey_rows(
         return Ok(false);
     }
 
-    cluster.reserve(order.findings_bytes as usize * runs.len())?;
+    let findings_bytes = order.findings_bytes as usize * runs.len();
     let survey = Survey::new(order.mode, order.probe.clone().into(), false, ROWS_TASK_BYTES);
-    let Reply::Findings(findings) = cluster.wait(cluster.node.request(survey.request(&runs)))?? else {
+    let Reply::Findings(findings) = asker.ask(survey.request(&runs), findings_bytes)? else {
         return Ok(false);
     };
     let _only_one_wave = take(&findings.iter().map(|bytes| &bytes[..]).collect::<Vec<_>>());

@@ -1,4 +1,4 @@
-//! What each client does: owners change their tables, a second person types notes, and others tidy, read and count.
+//! What each client of tables does: owners change their tables, a second person types notes, and others tidy, read and count.
 
 use super::Task;
 use super::files::{self, File, Version};
@@ -49,18 +49,18 @@ pub struct Client {
     cache: Arc<ColumnCache>,
 }
 
-fn pick<T>(rng: &mut Rng, all: impl Iterator<Item = T>) -> Option<T> {
+pub fn pick<T>(rng: &mut Rng, all: impl Iterator<Item = T>) -> Option<T> {
     let all: Vec<T> = all.collect();
     let at = rng.below(all.len().max(1) as u64);
     all.into_iter().nth(at as usize)
 }
 
 /// `None` for an error that faults can explain.
-fn tolerate<T>(result: ServiceResult<T>) -> Result<Option<T>, String> {
+pub fn tolerate<T>(result: ServiceResult<T>) -> Result<Option<T>, String> {
     use ErrorCode::{BadRequest, Internal, Reused, TooLarge};
     match result {
         Err(error) if matches!(error.code, BadRequest | Internal | Reused | TooLarge) => {
-            Err(format!("a request about a table failed for no reason: {error}"))
+            Err(format!("a request failed for no reason: {error}"))
         }
         result => Ok(result.ok()),
     }
@@ -102,14 +102,8 @@ impl Client {
         }
     }
 
-    /// Lets another round begin, unless the faults have ended.
-    async fn continues(&self, pause: Duration) -> bool {
-        self.room.pause(pause).await;
-        self.room.is_troubled()
-    }
-
     async fn own(self, file: File) -> Result<(), String> {
-        while self.continues(PAUSE).await {
+        while self.room.continues(PAUSE).await {
             let (_, seen) = self.read(file).await?;
             let change = self.draw_change(file, &seen.content);
             self.model.borrow_mut().attempt(file, &seen.content, &change);
@@ -221,7 +215,7 @@ impl Client {
 
     /// Its commands race with the versions that the owner and the others commit.
     async fn type_notes(self) -> Result<(), String> {
-        while self.continues(PAUSE).await {
+        while self.room.continues(PAUSE).await {
             let (_, seen) = self.read(File::Reviews).await?;
             let mut rng = self.room.rng();
             let Some(row) = pick(&mut rng, STEADY.into_iter().filter(|row| seen.ids.contains_key(row)))
@@ -239,14 +233,14 @@ impl Client {
     }
 
     async fn tidy(self) -> Result<(), String> {
-        while self.continues(3 * PAUSE).await {
+        while self.room.continues(3 * PAUSE).await {
             tolerate(tables::tidy(&self.room.connect().await, &self.cache).await)?;
         }
         Ok(())
     }
 
     async fn read_rows(self) -> Result<(), String> {
-        while self.continues(PAUSE).await {
+        while self.room.continues(PAUSE).await {
             // Otherwise it would rarely need the blocks of the columns.
             self.cache.clear();
             let mut rng = self.room.rng();
@@ -269,7 +263,7 @@ impl Client {
 
     async fn count(self, verify: u8) -> Result<(), String> {
         let options = JobOptions { mode: Mode::Whitespace, top: limits::SUMMARY_TOP_MAX as u32, verify };
-        while self.continues(3 * PAUSE).await {
+        while self.room.continues(3 * PAUSE).await {
             let mut rng = self.room.rng();
             let file = File::ALL[rng.below(3) as usize];
             let promises = self.model.borrow().promises();

@@ -1,4 +1,4 @@
-//! Stands in for the clients of tables in Wasm, where their code would add to the lab's download.
+//! Stands in for these clients in Wasm, where their code would add to the lab's download.
 
 use crate::workload::Call;
 use base::ids::NodeId;
@@ -8,10 +8,16 @@ use node::api::{Reply, RequestError};
 use simulation::checker::Violation;
 use simulation::member::Member;
 
-pub enum TableClients {}
+pub use node::compute::server::listing::findings;
 
-impl TableClients {
-    pub fn of_seed(_: u64, _: u8) -> Option<TableClients> {
+pub enum StoredClients {}
+
+impl StoredClients {
+    pub fn of_tables(_: u64, _: u8) -> Option<StoredClients> {
+        None
+    }
+
+    pub fn of_questions(_: u64) -> Option<StoredClients> {
         None
     }
 
@@ -39,7 +45,11 @@ impl TableClients {
         match *self {}
     }
 
-    pub fn checked(&self) -> u64 {
+    pub fn table_checks(&self) -> u64 {
+        match *self {}
+    }
+
+    pub fn answers_checked(&self) -> u64 {
         match *self {}
     }
 

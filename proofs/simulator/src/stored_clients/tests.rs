@@ -3,7 +3,7 @@
 use super::files::{self, File, Version};
 use super::model::Seen;
 use super::room::{Link, Room};
-use super::{TableClients, Task};
+use super::{StoredClients, Subject, Task};
 use crate::world::run_calmly;
 use base::ids::{DocumentId, UploadId};
 use base::time::Duration;
@@ -39,8 +39,12 @@ fn outcome_of(story: impl AsyncFnOnce(Link) + 'static, erased: &[Version]) -> Re
         story(link).await;
         Ok(())
     });
-    let clients =
-        TableClients { room, model: Rc::default(), tasks: vec![task], verify: 1, needs_last_read: false };
+    let clients = StoredClients {
+        room,
+        subject: Subject::Tables { model: Rc::default(), verify: 1 },
+        tasks: vec![task],
+        needs_last_read: false,
+    };
     clients.model.borrow_mut().erased = erased.iter().map(|row| row.marker()).collect();
     run_calmly(SEED, clients)
 }

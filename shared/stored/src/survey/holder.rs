@@ -7,7 +7,8 @@ use questions::Budget;
 use questions::survey::{Holder, Run, answer};
 use words::Extract;
 
-pub(super) fn findings(holding: &mut Holding<'_>, budget: &dyn Budget) -> Result<Vec<u8>, ComputeError> {
+/// The [`Surveyor`](node::compute::server::Surveyor) of all questions.
+pub fn findings(holding: &mut Holding<'_>, budget: &dyn Budget) -> Result<Vec<u8>, ComputeError> {
     let survey = holding.survey;
     let runs: Vec<Run> =
         holding.runs.iter().map(|run| Run::new(run.text as usize, run.bytes.clone(), run.is_last)).collect();

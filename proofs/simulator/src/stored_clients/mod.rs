@@ -1,21 +1,24 @@
-//! Clients of tables. They run the production code of `stored::tables`, and the [`Model`] judges what they read and count.
+//! Clients that run the production code of `stored`: those of [tables], whose reads and counts the [`Model`] judges, or those that
+//! ask [questions].
 //!
 //! Each client is a future. All are polled in a fixed order after every reply and tick, so they need no wakers.
 
-mod clients;
 mod files;
 mod model;
+mod questions;
+mod replay;
 mod room;
+mod tables;
 #[cfg(test)]
 mod tests;
 
 use crate::workload::Call;
 use base::ids::NodeId;
 use base::time::Time;
-use clients::Client;
 use model::Model;
 use node::api::{Reply, RequestError};
-use node::{BlockName, RequestId};
+use node::compute::server::{Holding, listing};
+use node::{BlockName, ComputeError, RequestId};
 use room::Room;
 use simulation::checker::Violation;
 use simulation::disk;
@@ -28,39 +31,74 @@ use std::task::{Context, Poll, Waker};
 /// It fails with the promise that was broken.
 type Task = Pin<Box<dyn Future<Output = Result<(), String>>>>;
 
-pub struct TableClients {
+pub struct StoredClients {
     room: Room,
-    model: Rc<RefCell<Model>>,
+    subject: Subject,
     tasks: Vec<Task>,
-    /// The members that do each task of a count.
-    verify: u8,
     /// Whether the last client, which runs after all others, has yet to start.
     needs_last_read: bool,
 }
 
-impl TableClients {
+enum Subject {
+    /// `verify` members do each task of a count.
+    Tables {
+        model: Rc<RefCell<Model>>,
+        verify: u8,
+    },
+    Questions(questions::Client),
+}
+
+/// A simulated task has its member to itself.
+struct Unlimited;
+
+impl ::questions::Budget for Unlimited {}
+
+/// Answers the surveys of real questions, and those of the other clients.
+pub fn findings(holding: &mut Holding<'_>) -> Result<Vec<u8>, ComputeError> {
+    if listing::has_made(holding.survey) {
+        return listing::findings(holding);
+    }
+    stored::survey::findings(holding, &Unlimited)
+}
+
+impl StoredClients {
     /// `None` only in Wasm.
-    pub fn of_seed(seed: u64, verify: u8) -> Option<TableClients> {
-        let mut clients = TableClients {
-            room: Room::new(seed),
-            model: Rc::default(),
-            tasks: Vec::new(),
-            verify,
-            needs_last_read: true,
-        };
-        clients.restart();
-        Some(clients)
+    pub fn of_tables(seed: u64, verify: u8) -> Option<StoredClients> {
+        Some(StoredClients::new(Room::new(seed), Subject::Tables { model: Rc::default(), verify }))
     }
 
-    fn client(&self) -> Client {
-        Client::new(self.room.clone(), self.model.clone())
+    /// `None` only in Wasm.
+    pub fn of_questions(seed: u64) -> Option<StoredClients> {
+        let room = Room::new(seed);
+        let client = questions::Client { room: room.clone(), notes: Rc::default() };
+        Some(StoredClients::new(room, Subject::Questions(client)))
+    }
+
+    fn new(room: Room, subject: Subject) -> StoredClients {
+        let mut clients = StoredClients { room, subject, tasks: Vec::new(), needs_last_read: true };
+        clients.restart();
+        clients
     }
 
     /// A cluster that was restored or recovered may have any earlier state. The clients find out which.
     pub fn restart(&mut self) {
-        self.model.borrow_mut().rewind();
-        self.tasks = clients::all(|| self.client(), self.verify);
+        self.tasks = match &self.subject {
+            Subject::Tables { model, verify } => {
+                model.borrow_mut().rewind();
+                tables::all(|| tables::Client::new(self.room.clone(), model.clone()), *verify)
+            }
+            Subject::Questions(client) => client.clone().tasks(),
+        };
         self.needs_last_read = true;
+    }
+
+    fn last_task(&self) -> Task {
+        match &self.subject {
+            Subject::Tables { model, .. } => {
+                Box::pin(tables::Client::new(self.room.clone(), model.clone()).read_last())
+            }
+            Subject::Questions(client) => Box::pin(client.clone().ask_last()),
+        }
     }
 
     pub fn has_sent(&self, id: RequestId) -> bool {
@@ -76,7 +114,7 @@ impl TableClients {
     ) -> Result<Vec<Call>, Violation> {
         self.room.tick(now, members, is_troubled);
         if self.tasks.is_empty() && std::mem::take(&mut self.needs_last_read) {
-            self.tasks.push(Box::pin(self.client().read_last()));
+            self.tasks.push(self.last_task());
         }
         self.poll()
     }
@@ -121,18 +159,27 @@ impl TableClients {
     }
 
     /// The changes that were acknowledged, and the reads and counts that the model has confirmed.
-    pub fn checked(&self) -> u64 {
-        self.model.borrow().checked
+    pub fn table_checks(&self) -> u64 {
+        let Subject::Tables { model, .. } = &self.subject else { return 0 };
+        model.borrow().checked
+    }
+
+    pub fn answers_checked(&self) -> u64 {
+        let Subject::Questions(client) = &self.subject else { return 0 };
+        client.notes.borrow().checked
     }
 
     /// Says whether a client has not finished, or which block still has a deleted row.
     pub fn missing<'a>(&self, members: impl Iterator<Item = &'a Member>) -> Option<String> {
         if self.needs_last_read || !self.tasks.is_empty() {
             let error = self.room.last_error();
-            return Some(format!("the last request about a table (the latest error is \"{error}\")"));
+            return Some(format!(
+                "the last question or request about a table (the latest error is \"{error}\")"
+            ));
         }
 
-        let markers = &self.model.borrow().erased;
+        let Subject::Tables { model, .. } = &self.subject else { return None };
+        let markers = &model.borrow().erased;
         for member in members {
             // Members keep the blocks of a failed upload for some hours.
             let is_orphan =
