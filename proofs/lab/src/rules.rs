@@ -57,7 +57,7 @@ pub static RULES: [Rule; 48] = [
             when E leads: crash B
             600 restart B",
         ),
-        seed: 2,
+        seed: 7,
         cause: None,
     },
     Rule {
@@ -217,7 +217,7 @@ pub static RULES: [Rule; 48] = [
         "reads-not-verified",
         "Trust what a disk returns",
         "correctness",
-        35,
+        15,
         "A bit flips in a block. Later, a task counts that block without comparing it with its hash.",
     ),
     simulated(
@@ -259,7 +259,7 @@ pub static RULES: [Rule; 48] = [
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        2,
+        4,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(

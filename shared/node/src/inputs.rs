@@ -14,6 +14,7 @@ use crate::wire::peer::{Ask, Gossip, PeerMessage, Proposal, Verdict};
 use crate::wire::session::{Frame, Peer, Presence, Profile, Welcome};
 use base::ids::{ClusterId, Kind, NodeId};
 use base::limits;
+use base::time::Duration;
 use raft::{Index, Priority};
 use std::collections::BTreeMap;
 
@@ -314,6 +315,15 @@ impl Node {
         let is_outranked = !env.profile.durable && env.membership.voters.iter().any(has_disk);
         let is_faulty = env.health.wrong_clocks.contains(&env.me) || env.health.stalled.contains(&env.me);
         if env.leaving || is_outranked || is_faulty { Priority::Reluctant } else { priority_of(&env.profile) }
+    }
+
+    /// A tab's node shares its thread with the tab's storage, so it pauses while it stores a text on a busy machine. Waiting for it
+    /// costs little: if the tab is closed, the relay says so at once.
+    pub(super) fn election_timeout_floor(&self) -> Duration {
+        const TAB_PAUSE_MAX: Duration = Duration::from_secs(1);
+
+        let leader = self.env.leader.and_then(|leader| self.env.peers.get(&leader));
+        if leader.is_some_and(|leader| leader.kind == Kind::Tab) { TAB_PAUSE_MAX } else { Duration::ZERO }
     }
 }
 

@@ -288,6 +288,7 @@ impl Node {
     /// Runs the timer-driven work, after any input.
     fn advance(&mut self, ready: &mut Ready) {
         self.consensus.raft.set_priority(self.priority());
+        self.consensus.raft.set_election_timeout_floor(self.election_timeout_floor());
         if self.slice_deadline().is_some_and(|due| due <= self.env.now) {
             self.encode_slice(ready);
         }

@@ -19,6 +19,8 @@ const STALL_BACKOFF_DURATION: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct AdaptiveTimeout {
+    /// See [`Raft::set_election_timeout_floor`](super::Raft::set_election_timeout_floor).
+    pub floor: Duration,
     doublings: u8,
     until: Time,
     /// The timeout that outlasts the longest recent stall.
@@ -33,7 +35,7 @@ pub(super) struct AdaptiveTimeout {
 impl AdaptiveTimeout {
     /// The minimum election timeout, including any backoff.
     pub fn get(&self, config: &Config, now: Time) -> Duration {
-        let doubled = config.election_timeout * (1 << self.doublings_at(now));
+        let doubled = (config.election_timeout * (1 << self.doublings_at(now))).max(self.floor);
         if now < self.after_stall_until { doubled.max(self.after_stall) } else { doubled }
     }
 

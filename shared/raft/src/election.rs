@@ -310,6 +310,13 @@ impl Raft {
         self.priority = priority;
     }
 
+    /// Keeps the election timeout from falling below `floor`, for a leader that is known to pause. The default is zero.
+    ///
+    /// Takes effect when the election timer is next reset. Leases and prompt elections keep their timing.
+    pub fn set_election_timeout_floor(&mut self, floor: Duration) {
+        self.adaptive_timeout.floor = floor;
+    }
+
     /// The minimum election timeout, including any backoff for slow links.
     pub(super) fn election_timeout(&self) -> Duration {
         self.adaptive_timeout.get(&self.config, self.now)

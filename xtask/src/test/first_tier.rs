@@ -60,7 +60,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
 
     let is_affected = |program: &Program| match program.name.as_str() {
         "servers" => affects_cluster,
-        // The simulator links the questions, but asks none.
+        // Only the slow seeds ask questions, and no test here runs those.
         _ if ["proofs/lab", "proofs/simulator"].contains(&program.package.as_str()) => {
             beyond_texts.affect(&program.package) && !runs_first(program)
         }
@@ -74,7 +74,7 @@ pub fn run(run: &mut Run, changes: &Changes) -> anyhow::Result<()> {
     run.tally.check("Filters", "each in docs/testing.md must match a test", || {
         filters::check_manual(workspace, &programs)
     });
-    if beyond_texts.affect("proofs/simulator") {
+    if changes.affect("proofs/simulator") {
         let seeds = ["38", "10", "5", "5", "2"];
         run.tally.check("Simulator", "the saved seeds and 60 others", || simulate(workspace, seeds));
     }

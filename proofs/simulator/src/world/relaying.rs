@@ -210,9 +210,11 @@ impl World {
             self.trace_loss(message);
         }
         for mut delay in delays {
+            // A slow link is one connection, which keeps its frames in order in both directions.
             if let Some(link) = self.network.slow_links.get_mut(&to).filter(|_| HAS_SLOW_RUNS) {
-                // Such a link is one connection, which keeps its frames in order.
                 delay = self.network.weather.latency + link.send(&frame, self.engine.now);
+            } else if HAS_SLOW_RUNS && self.network.slow_links.contains_key(&from) {
+                delay = self.network.weather.latency;
             }
             let message = self.trace_message([from, to], &frame, delay);
             self.engine.plan(

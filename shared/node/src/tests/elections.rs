@@ -5,6 +5,7 @@ use crate::api::{Reply, Request, What};
 use crate::state_machine::Condition;
 use crate::testing::Cluster;
 use crate::wire::session::Kind;
+use base::ids::NodeId;
 use base::time::Duration;
 
 #[test]
@@ -62,4 +63,41 @@ fn a_newcomer_can_ask_which_voters_are_missing() {
     let mut missing: Vec<String> = answers.into_iter().flat_map(|answer| answer.view.missing).collect();
     missing.sort();
     assert_eq!(missing, expected);
+}
+
+/// Two servers that follow a tab.
+fn led_by_tab(seed: u64) -> (Cluster, NodeId) {
+    let (mut cluster, _) = Cluster::of_servers(seed, 2);
+    let tab = cluster.start(Kind::Tab);
+    cluster.wait("the tab votes", |cluster| cluster.is_settled(3, 3));
+    cluster.ask(tab, Request::Transfer { to: Some(tab) }).expect("it takes the lead");
+    cluster.run_for(Duration::from_secs(1));
+    (cluster, tab)
+}
+
+#[test]
+fn a_tab_keeps_the_lead_if_it_pauses_for_less_than_a_second() {
+    for seed in 0..5 {
+        let (mut cluster, tab) = led_by_tab(seed);
+        let term = cluster.status(tab).term;
+        cluster.freeze(tab);
+        cluster.run_for(Duration::from_millis(900));
+        cluster.thaw_with_inputs_first(tab);
+        cluster.run_for(Duration::from_secs(3));
+        assert_eq!((cluster.leader(), cluster.status(tab).term), (Some(tab), term), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_closed_tab_is_replaced_at_once_and_a_frozen_one_after_two_seconds() {
+    for (is_closed, millis) in [(true, 200), (false, 2_200)] {
+        let (mut cluster, tab) = led_by_tab(1);
+        if is_closed {
+            cluster.crash(tab);
+        } else {
+            cluster.freeze(tab);
+        }
+        cluster.run_for(Duration::from_millis(millis));
+        assert!(cluster.running().any(|node| node != tab && cluster.status(node).is_leader()), "{millis} ms");
+    }
 }
