@@ -146,8 +146,12 @@ impl Disk {
 
     pub fn sync_block(&mut self, name: BlockName) -> Result<(), BlockError> {
         let Some(block) = self.blocks_under_way.remove(&name) else { return Ok(()) };
-        if let Some(stores) = &mut self.stores {
-            stores.put(name, &block.bytes)?;
+        if let Some(stores) = &mut self.stores
+            && let Err(error) = stores.put(name, &block.bytes)
+        {
+            // A second write of the same block may be waiting, and must not succeed without storing it.
+            self.blocks_under_way.insert(name, block);
+            return Err(error);
         }
         self.blocks.insert(name, block);
         Ok(())

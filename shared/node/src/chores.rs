@@ -73,17 +73,15 @@ impl Node {
             | Change::TextErased(_)
             | Change::DocumentRenamed(_)
             | Change::ValueDropped
-            | Change::ResultDeleted(_)
-            | Change::JobForgotten(_) => true,
+            | Change::ResultDeleted(_) => true,
+            Change::JobForgotten(_) => applied.forgets_job,
             // Locks and caches delete their keys all the time, and a snapshot for each would interrupt their watches.
             Change::Key(event) => event.happened == KeyHappened::Deleted && is_reserved(&event.key),
             _ => false,
         };
         // A command that came too late may repeat a deleted text's name or fields.
         let is_late = matches!(applied.outcome, Some(Outcome::Rejected(Rejection::NoDocument(_))));
-        // A job that makes way for a new one is not deleted on request.
-        let is_eviction = applied.changes.iter().any(|change| matches!(change, Change::JobSubmitted(_)));
-        if is_late || applied.changes.iter().any(deletes) && !is_eviction {
+        if is_late || applied.changes.iter().any(deletes) {
             // A second for each megabyte of state keeps frequent deletions from occupying the node with snapshots.
             let delay = ERASURE_DELAY + Duration::from_micros(self.env.machine.bytes());
             self.erasure.log_due.get_or_insert(self.erasure.not_before.max(self.env.now + delay));

@@ -256,8 +256,8 @@ async fn run(global: &Global, command: Command, output: &mut Output) -> Result<(
     end
 }
 
-/// A burst of long work can start dozens of threads, and the allocator keeps freed memory for each until it ends. They get new work
-/// in turn, so with a longer time none would end on a busy server.
+/// A burst of long work can start dozens of threads, and the allocator keeps freed memory for each until it ends. Idle threads take
+/// turns at new work, so on a busy server none of them stays idle for a whole second.
 const SPARE_THREAD_IDLE_MAX: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// Uses half of the cores for messages and requests; the log, blocks and counting have their own threads. Idle workers

@@ -19,6 +19,8 @@ pub(crate) struct Applied {
     /// `None` if the entry is not a command.
     pub outcome: Option<Outcome>,
     pub changes: Vec<Change>,
+    /// Whether it asks to forget a job. Other commands forget jobs only to make room.
+    pub forgets_job: bool,
 }
 
 /// A fatal error: continuing would make this replica diverge.
@@ -57,8 +59,14 @@ pub(crate) fn apply(
     program: &Program,
     entry: &Entry,
 ) -> Result<Applied, ReplicaError> {
-    let mut applied =
-        Applied { position: entry.position(), at: Time::ZERO, by: None, outcome: None, changes: Vec::new() };
+    let mut applied = Applied {
+        position: entry.position(),
+        at: Time::ZERO,
+        by: None,
+        outcome: None,
+        changes: Vec::new(),
+        forgets_job: false,
+    };
     if let Payload::Command(bytes) = &entry.payload {
         let stamped = Stamped::decode(bytes).map_err(Unreadable::from).and_then(|stamped| {
             check(program, stamped.command.level())?;
@@ -67,6 +75,7 @@ pub(crate) fn apply(
         let stamped = stamped.map_err(|source| ReplicaError::Entry { index: entry.index, source })?;
         applied.at = stamped.at;
         applied.by = stamped.command.is_for_members().then(|| machine.author_of(&stamped).name);
+        applied.forgets_job = stamped.command.forgets_job();
         applied.outcome = Some(machine.apply(stamped, &mut applied.changes));
     }
     Ok(applied)

@@ -139,7 +139,8 @@ impl StateMachine {
         self.state.keys.leap();
     }
 
-    /// Applies one command and notes in `changes` what it changed. A rejected command changes nothing but the clock.
+    /// Applies one command and notes in `changes` what it changed. A rejected command changes nothing but the clock,
+    /// unless the state was full: finished jobs make room before any command.
     pub fn apply(&mut self, stamped: Stamped, changes: &mut Vec<Change>) -> Outcome {
         let at = self.state.now.max(stamped.at);
         self.state.now = at;
@@ -148,11 +149,8 @@ impl StateMachine {
             Command::For { client, command } => (Some(client), *command),
             command => (None, command),
         };
-        let outcome = self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected);
-        if !matches!(outcome, Outcome::Rejected(_)) {
-            self.make_room_by_forgetting_jobs(changes);
-        }
-        outcome
+        self.make_room_by_forgetting_jobs(changes);
+        self.execute(at, by, client, command, changes).unwrap_or_else(Outcome::Rejected)
     }
 
     #[expect(clippy::too_many_lines, reason = "one arm per command")]

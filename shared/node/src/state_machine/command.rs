@@ -281,6 +281,13 @@ impl Command {
         }
     }
 
+    pub(crate) fn forgets_job(&self) -> bool {
+        match self {
+            Command::For { command, .. } => command.forgets_job(),
+            command => matches!(command, Command::ForgetJob { .. }),
+        }
+    }
+
     /// Whether it may delete a user's words: a text, a result, a name, a field's value or a saved answer.
     pub(crate) fn deletes(&self) -> bool {
         match self {

@@ -7,9 +7,10 @@ use crate::program::Level;
 use base::ids::{DocumentId, Hash, JobId};
 use base::internal::set_of;
 use base::limits;
-use base::time::Time;
+use base::time::{Duration, Time};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::fmt::Write as _;
 use std::ops::RangeInclusive;
 use words::{Mode, NgramLength};
 
@@ -66,7 +67,10 @@ impl JobKind {
 impl Job {
     /// Derives the id of a count that a question needs, so that identical requests share one job.
     pub fn common_id(documents: &BTreeSet<DocumentId>, mode: Mode, kind: JobKind) -> JobId {
-        let ids: Vec<String> = documents.iter().map(ToString::to_string).collect();
+        Job::common_id_of(&mut documents.iter(), mode, kind)
+    }
+
+    fn common_id_of(sorted: &mut dyn Iterator<Item = &DocumentId>, mode: Mode, kind: JobKind) -> JobId {
         // All revisions of the rules have the same name.
         let revision = if mode.legacy() == Some(mode) {
             ""
@@ -75,7 +79,12 @@ impl Job {
         } else {
             " 3"
         };
-        let hash = Hash::of(format!("compared {mode}{revision} {kind:?} {}", ids.join(" ")).as_bytes());
+
+        let mut key = format!("compared {mode}{revision} {kind:?} ");
+        for (at, id) in sorted.enumerate() {
+            let _cannot_fail = write!(key, "{}{id}", if at == 0 { "" } else { " " });
+        }
+        let hash = Hash::of(key.as_bytes());
         JobId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
     }
 
@@ -97,16 +106,27 @@ impl Job {
     }
 
     /// Whether it has ended, and has no result that a client has asked for. Such a result is promised for longer.
-    pub(super) fn is_expendable(&self) -> bool {
+    pub(super) fn is_expendable(&self, sorted_texts: &[DocumentId]) -> bool {
         match self.state {
             JobState::Running => false,
-            JobState::Done(_) => self.is_common(),
+            JobState::Done(_) => {
+                self.id == Job::common_id_of(&mut sorted_texts.iter(), self.options.mode, self.kind)
+            }
             JobState::Cancelled { .. } | JobState::Failed { .. } | JobState::Deleted(_) => true,
         }
     }
 
     fn has_long_list(&self) -> bool {
         self.documents.len() > SHORT_LIST_MAX
+    }
+
+    fn ended_at(&self) -> Time {
+        match &self.state {
+            JobState::Done(result) => self.submitted_at + Duration::from_micros(result.micros),
+            JobState::Deleted(deleted) => self.submitted_at + Duration::from_micros(deleted.micros),
+            JobState::Cancelled { at } | JobState::Failed { at, .. } => *at,
+            JobState::Running => self.submitted_at,
+        }
     }
 
     /// When it ended without a result, or lost it.
@@ -251,17 +271,25 @@ impl StateMachine {
         self.state.programs.level() >= Level::CATALOGUE && !self.keeps_old_counts
     }
 
-    /// The finished jobs but the latest: first those of many texts, and among these, those without a result.
+    /// The finished jobs but the latest. Expendable ones come first, and within either kind those of many texts.
     fn least_needed_jobs(&self) -> Vec<JobId> {
         let mut ended = self.ended_jobs();
-        ended.truncate(ended.len().saturating_sub(RECENT_JOBS));
+        // A long count may have begun before all others, and ended just now.
+        for _ in 0..RECENT_JOBS {
+            if let Some(latest) = (0..ended.len()).max_by_key(|at| ended[*at].ended_at()) {
+                ended.remove(latest);
+            }
+        }
 
-        let mut ranks: [Vec<JobId>; 3] = Default::default();
+        let mut ranks: [Vec<JobId>; 5] = Default::default();
         for job in ended {
-            let rank = match job.without_result_since() {
-                _ if !job.has_long_list() => 2,
-                None => 1,
-                Some(_) => 0,
+            let is_expendable = self.indexes.expendable_jobs.contains_key(&job.id);
+            let rank = match (is_expendable, job.has_long_list()) {
+                (true, true) if job.without_result_since().is_some() => 0,
+                (true, true) => 1,
+                (true, false) => 2,
+                (false, true) => 3,
+                (false, false) => 4,
             };
             ranks[rank].push(job.id);
         }

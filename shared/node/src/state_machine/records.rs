@@ -55,7 +55,7 @@ impl Indexes {
             self.inputs.insert(job.id, documents);
         }
         self.tables.extend(table(job));
-        if job.is_expendable() {
+        if job.is_expendable(self.inputs_of(job.id)) {
             self.expendable_jobs.insert(job.id, codec::encoded_bytes(job) as u64);
         }
     }

@@ -13,7 +13,7 @@ use crate::padded::BLOCK_BYTES;
 use crate::table::{Table, TableWriter, Totals};
 use std::collections::BTreeSet;
 
-/// A short text that follows a long one gets no more space than for a new word in this many bytes.
+/// A text's map is sized for at most one new word per this many bytes.
 const BYTES_PER_NEW_WORD: usize = 16;
 
 /// The counts of several texts.

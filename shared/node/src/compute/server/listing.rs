@@ -1,4 +1,4 @@
-//! A survey for tests of the node and the simulator, which know no questions: it lists the words of each text.
+//! A survey that lists the words of each text, for tests that run without the questions.
 
 use super::{Holding, Survey, TextRun, decode, encode};
 use crate::api::Request;

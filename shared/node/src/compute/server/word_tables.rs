@@ -174,9 +174,10 @@ impl<'a> WordTables<'a> {
         {
             let shelf = self.shelf(shelf_of(chunk));
             if shelf.bytes + stored.len() <= SHELF_BYTES_MAX {
-                shelf.bytes += stored.len();
                 shelf.has_changed = true;
-                shelf.tables.insert(chunk, stored);
+                shelf.bytes += stored.len();
+                // A pack may have several copies of a text.
+                shelf.bytes -= shelf.tables.insert(chunk, stored).map_or(0, |copy| copy.len());
                 return;
             }
         }

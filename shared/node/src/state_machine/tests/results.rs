@@ -197,17 +197,44 @@ fn jobs_without_a_result_are_limited_in_bytes_and_short_ones_go_last() {
 }
 
 #[test]
-fn a_requested_result_is_kept_until_the_state_is_full_and_never_keeps_out_a_text() {
-    let (mut machine, _) = large_room();
+fn the_counts_of_questions_are_limited_in_bytes_but_requested_ones_are_not() {
+    let (mut machine, question) = large_room();
+    let requested = count(&mut machine, (job(0), submit(0, &[1])));
+    let mut counts = Vec::new();
+    for n in 0..20 {
+        let (id, submission) = question(n..n + 1);
+        let mut result = JobResult::default();
+        result.documents.resize(250_000, Default::default());
+        run(&mut machine, vec![submission, FinishJob { id, result: Box::new(result) }]);
+        counts.push(id);
+    }
+
+    let kept = counts.iter().filter(|id| machine.state().jobs.contains_key(id)).count();
+    assert!(machine.state().jobs.contains_key(&requested) && (16..=18).contains(&kept), "{kept} are kept");
+}
+
+#[test]
+fn finished_jobs_make_room_only_in_a_full_state_and_requested_results_go_last() {
+    let (mut machine, question) = large_room();
     let mut apply = |command| machine.apply(Stamped { at: Time::ZERO, by: ME, command }, &mut Vec::new());
-    for n in 0..200 {
+    let (common, submission) = question(0..1);
+    apply(submission);
+    apply(FinishJob { id: common, result: Box::default() });
+
+    // The first count ends last.
+    assert_eq!(apply(large_count(0)), Outcome::Done);
+    for n in 1..200 {
         assert_eq!(apply(large_count(n)), Outcome::Done);
         assert_eq!(apply(FinishJob { id: job(n), result: Box::default() }), Outcome::Done);
     }
+    let mut result = JobResult { micros: 1, ..JobResult::default() };
+    result.documents.resize(500_000, Default::default());
+    apply(FinishJob { id: job(0), result: Box::new(result) });
     assert_eq!(apply(add(120, Retention::Keep)), Outcome::Done);
 
     let jobs = &machine.state().jobs;
-    assert!(!jobs.contains_key(&job(0)) && jobs.len() > 180, "{} jobs", jobs.len());
+    assert!(jobs.contains_key(&job(0)) && !jobs.contains_key(&job(1)) && !jobs.contains_key(&common));
+    assert!(jobs.len() > 175, "{} jobs", jobs.len());
 }
 
 #[test]
