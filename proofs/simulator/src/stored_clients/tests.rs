@@ -1,6 +1,7 @@
 //! Races that seeds rarely produce, each told as a story on a cluster without faults.
 
 use super::files::{self, File, Version};
+use super::model::Model;
 use super::model::Seen;
 use super::room::{Link, Room};
 use super::{StoredClients, Subject, Task};
@@ -39,13 +40,14 @@ fn outcome_of(story: impl AsyncFnOnce(Link) + 'static, erased: &[Version]) -> Re
         story(link).await;
         Ok(())
     });
+    let model: Rc<RefCell<Model>> = Rc::default();
     let clients = StoredClients {
         room,
-        subject: Subject::Tables { model: Rc::default(), verify: 1 },
+        subject: Subject::Tables { model: model.clone(), verify: 1 },
         tasks: vec![task],
         needs_last_read: false,
     };
-    clients.model.borrow_mut().erased = erased.iter().map(|row| row.marker()).collect();
+    model.borrow_mut().erased = erased.iter().map(|row| row.marker()).collect();
     run_calmly(SEED, clients)
 }
 
