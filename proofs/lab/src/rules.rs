@@ -259,7 +259,7 @@ pub static RULES: [Rule; 48] = [
         "index-not-replaced",
         "Keep using the block index after a failed sync",
         "durability",
-        4,
+        8,
         "After a failed sync, the content of the index file is uncertain. The loss shows at a later restart.",
     ),
     simulated(
