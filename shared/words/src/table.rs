@@ -286,9 +286,12 @@ impl TableWriter {
     /// Appends the first `length` bytes of `source` as a word. That takes no branch on the length if `source` has a whole block.
     #[inline(always)]
     pub(super) fn push_from(&mut self, source: &[u8], length: usize, count: u64) {
-        match source.first_chunk() {
-            Some(block) if length <= BLOCK_BYTES => self.push_short(halves_in(block, length), length, count),
-            _ => _ = self.push(&source[..length], count),
+        if let Some(block) = source.first_chunk()
+            && length <= BLOCK_BYTES
+        {
+            self.push_short(halves_in(block, length), length, count);
+        } else {
+            self.push(&source[..length], count);
         }
     }
 
