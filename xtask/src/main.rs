@@ -11,6 +11,8 @@ mod dist;
 mod example;
 mod fuzz;
 mod http;
+#[cfg(test)]
+mod layers;
 mod licences;
 #[cfg(test)]
 mod manifests;

@@ -273,31 +273,6 @@ mod tests {
     }
 
     #[test]
-    fn no_layer_of_the_page_imports_a_higher_one() {
-        const LAYERS: [&str; 5] = ["browser", "state", "widgets", "charts", "views"];
-        let page = Workspace::find(false).unwrap().root().join("web-peer/src/page");
-        assert_eq!(page.read_dir().unwrap().count(), LAYERS.len() + 1, "all but mod.rs belongs into a layer");
-
-        for (height, layer) in LAYERS.iter().enumerate() {
-            let mut pending = vec![page.join(layer)];
-            while let Some(path) = pending.pop() {
-                if path.is_dir() {
-                    pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
-                    continue;
-                }
-
-                // Every path that leaves a layer must name the other one, or this test would miss it.
-                let source = std::fs::read_to_string(&path).unwrap();
-                assert!(!source.contains("super::super"), "{}: begin with crate::page", path.display());
-                for imported in source.split("crate::page::").skip(1) {
-                    let is_allowed = LAYERS[..=height].iter().any(|lower| imported.starts_with(lower));
-                    assert!(is_allowed, "{} imports {imported:.30}", path.display());
-                }
-            }
-        }
-    }
-
-    #[test]
     fn a_mirror_updates_only_changed_files() {
         let home = std::env::temp_dir().join(format!("wordraft-mirror-{}", std::process::id()));
         let (from, to) = (home.join("from"), home.join("to"));

@@ -1,23 +1,14 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
-use crate::dates::DateTally;
-use crate::request::{Request, extract};
-use crate::sinks::send_events;
+pub use crate::records::{RowGroup, TakeGroup};
+
+use crate::detection::events::send_events;
+use crate::detection::extraction::{extract, extract_source};
+use crate::records::Request;
+use crate::records::dates::DateTally;
 use crate::{Event, Extraction, Refusal, Source, TextSink};
 use std::cell::RefCell;
 use std::io;
-
-/// Some rows of a table.
-#[derive(Debug)]
-pub struct RowGroup {
-    /// Their texts and columns.
-    pub rows: rows::NewGroup,
-    /// The headers of the columns that have become texts.
-    pub text_columns: Vec<String>,
-}
-
-/// Takes the groups of the text that has begun.
-pub type TakeGroup<'a> = &'a dyn Fn(RowGroup) -> io::Result<()>;
 
 /// Like [`Extraction::read`], but a table that is read by rows is one text, which has groups in place of its content.
 pub fn read_grouped(
@@ -27,7 +18,7 @@ pub fn read_grouped(
     texts: &mut dyn TextSink,
     take: TakeGroup<'_>,
 ) -> Result<(), Refusal> {
-    extract(name, source, Request { take_group: Some(take), ..extraction.request() }, texts)
+    extract_source(name, source, Request { take_group: Some(take), ..extraction.request() }, texts)
 }
 
 /// The same with events. Each group is an [`Event::Rows`].
@@ -49,7 +40,7 @@ pub fn grouped_stream_events(
 ) {
     with_events(receive, |texts, take| {
         let request = Request { take_group: Some(take), ..extraction.request() };
-        crate::extract(&request, texts, |reader| reader.input(name, file))
+        extract(&request, texts, |reader| reader.input(name, file))
     });
 }
 

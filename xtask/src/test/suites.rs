@@ -128,11 +128,11 @@ pub static SUITES: [Suite; 22] = [
     Suite {
         name: "columnar",
         inputs: &[
-            "shared/texts/src/columnar",
-            "shared/texts/src/columnar.rs",
-            "shared/texts/src/libzstd.rs",
+            "shared/texts/src/readers/columnar",
+            "shared/texts/src/readers/columnar.rs",
+            "shared/texts/src/input/libzstd.rs",
             "shared/texts/src/records",
-            "shared/texts/src/share.rs",
+            "shared/texts/src/detection/share.rs",
         ],
         minutes: 5,
         install: &[],

@@ -1,8 +1,8 @@
 //! A record whose columns are known only once it has been read, as in a bibliography or a file of news articles.
 
 use super::Records;
-use crate::unpack::check_size;
-use crate::{Note, Refusal};
+use crate::input::unpack::check_size;
+use crate::input::{Note, Refusal};
 use base::limits;
 
 /// Real records have up to 70 tags.

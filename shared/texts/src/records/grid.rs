@@ -2,7 +2,7 @@
 
 use super::Records;
 use super::header::{Header, ROWS_SEEN};
-use crate::Refusal;
+use crate::input::Refusal;
 use base::limits;
 
 /// The header is looked for in this much of a table.
@@ -119,7 +119,7 @@ impl Layout for Cells<'_, '_> {
         match what {
             Break::Line => return self.text("\n"),
             Break::Cell if self.row_bytes > limits::TEXT_RECORD_BYTES_MAX => {
-                return Err(crate::record_too_large("row"));
+                return Err(crate::input::refusal::record_too_large("row"));
             }
             Break::Cell if self.row.len() + self.skipped >= COLUMNS_MAX => {}
             Break::Cell => {

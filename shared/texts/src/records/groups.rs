@@ -2,11 +2,23 @@
 
 use super::rows::{NAMES, as_name, field_value, parents_of, text_of};
 use super::{Output, Record};
-use crate::formats::Destination;
-use crate::internal::{RowGroup, TakeGroup};
-use crate::{Metadata, Note, Refusal};
+use crate::input::{Metadata, Note, Refusal};
+use crate::records::Destination;
 use base::limits;
 use rows::{Builder, Cell, Dictionary, NewGroup};
+use std::io;
+
+/// Some rows of a table.
+#[derive(Debug)]
+pub struct RowGroup {
+    /// Their texts and columns.
+    pub rows: NewGroup,
+    /// The headers of the columns that have become texts.
+    pub text_columns: Vec<String>,
+}
+
+/// Takes the groups of the text that has begun.
+pub type TakeGroup<'a> = &'a dyn Fn(RowGroup) -> io::Result<()>;
 
 pub struct Groups<'a> {
     to: Destination<'a>,

@@ -1,7 +1,7 @@
 //! Finds the header among the first rows of a table, which often begins with a title or with remarks.
 
 use super::{Name, Records, surveys};
-use crate::Note;
+use crate::input::Note;
 
 /// How many rows may precede the header.
 const ROWS_ABOVE_MAX: usize = 40;

@@ -1,6 +1,6 @@
 //! How users name a column or a sheet.
 
-use crate::kind::has_extension;
+use crate::input::has_extension;
 use std::fmt;
 use unicode_normalization::UnicodeNormalization as _;
 

@@ -4,8 +4,8 @@
 //! did, and if it ends with a complete record. Otherwise the reading thread takes over, and reports any error.
 
 use super::{Findings, Name, Records, remember};
-use crate::Refusal;
-use crate::workers::Pending;
+use crate::input::Refusal;
+use crate::input::workers::Pending;
 use std::collections::VecDeque;
 use std::io::{self, Read};
 use std::sync::Arc;
@@ -123,8 +123,9 @@ fn fill(text: &mut dyn Read, room: &mut [u8]) -> io::Result<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::readers::{delimited, json};
     use crate::records::{Output, Record};
-    use crate::{Task, Workers, delimited, json};
+    use crate::{Task, Workers};
     use proptest::prelude::*;
     use std::cell::Cell;
 

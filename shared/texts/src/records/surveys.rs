@@ -44,7 +44,7 @@ fn name_options(header: &mut Header, options: &[String]) {
     let mut question = String::new();
     for (name, option) in header.names.iter_mut().zip(options) {
         if !name.is_empty() {
-            question = crate::preview::excerpt(name, 200);
+            question = crate::records::preview::excerpt(name, 200);
         } else if !option.is_empty() {
             *name = format!("{question} - {option}");
         }

@@ -3,7 +3,8 @@
 //! The members of an object, and of the objects in it, are the columns of one record: `post.text`. A list of objects is another table.
 
 use super::{Name, Records};
-use crate::{Refusal, chats};
+use crate::input::Refusal;
+use crate::records::messages as chats;
 use base::limits;
 
 /// What a value takes in memory besides its text.

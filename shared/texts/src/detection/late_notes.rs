@@ -1,0 +1,52 @@
+//! Holds back the end of each text until the next one begins, so that the last text can get notes about the whole file.
+
+use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
+use std::io;
+
+pub struct LateNotes<'a> {
+    texts: &'a mut dyn TextSink,
+    ended: Option<Metadata>,
+}
+
+impl<'a> LateNotes<'a> {
+    pub fn new(texts: &'a mut dyn TextSink) -> LateNotes<'a> {
+        LateNotes { texts, ended: None }
+    }
+
+    /// Whether the latest text can still get notes.
+    pub fn holds_text(&self) -> bool {
+        self.ended.is_some()
+    }
+
+    /// Ends the latest text, if it is complete, with these notes.
+    pub fn finish(&mut self, notes: impl IntoIterator<Item = Note>) -> io::Result<()> {
+        let Some(mut metadata) = self.ended.take() else { return Ok(()) };
+        metadata.notes.extend(notes);
+        self.texts.end(metadata)
+    }
+}
+
+impl TextSink for LateNotes<'_> {
+    fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
+        self.finish(None)?;
+        self.texts.begin(name, kind)
+    }
+
+    fn text(&mut self, piece: &[u8]) -> io::Result<()> {
+        self.texts.text(piece)
+    }
+
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.texts.remark(remark)
+    }
+
+    fn end(&mut self, metadata: Metadata) -> io::Result<()> {
+        self.ended = Some(metadata);
+        Ok(())
+    }
+
+    fn refused(&mut self, name: &str, why: Refusal) -> io::Result<()> {
+        self.finish(None)?;
+        self.texts.refused(name, why)
+    }
+}

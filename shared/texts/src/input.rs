@@ -1,0 +1,27 @@
+//! The lowest layer: the bytes of a file, their encoding and their limits, and what can be reported about them.
+
+pub mod bytes;
+pub mod characters;
+pub mod decode;
+pub mod encoding;
+mod gzip;
+mod kind;
+pub mod lines;
+mod note;
+pub mod refusal;
+mod remark;
+mod share;
+mod sink;
+pub mod source;
+pub mod unpack;
+pub mod workers;
+#[cfg(feature = "compression")]
+#[cfg_attr(feature = "libzstd", path = "input/libzstd.rs")]
+mod zstd;
+
+pub use kind::{HEAD_BYTES, Kind, has_extension};
+pub use note::Note;
+pub use refusal::Refusal;
+pub use remark::Remark;
+pub use share::Share;
+pub use sink::{Metadata, TextSink};

@@ -1,0 +1,72 @@
+//! What a caller wants of a file, and the state of reading it.
+
+use super::preview::PreviewedText;
+use super::{Name, TakeGroup};
+use crate::input::encoding::DetectedEncoding;
+use crate::input::source::{ReadAt, Seekable};
+use crate::input::unpack::{Budget, LargeFilePermit, check_size, load_beginning};
+use crate::input::workers::Workers;
+use crate::input::{Note, Refusal, Share, TextSink};
+use encoding_rs::Encoding;
+use std::cell::{Cell, RefCell};
+use std::io::Read;
+use std::sync::Arc;
+
+pub struct Request<'a> {
+    pub encoding: Option<&'static Encoding>,
+    pub column: Option<Name>,
+    pub by_row: bool,
+    /// If set, rows are passed on in groups.
+    pub take_group: Option<TakeGroup<'a>>,
+    pub sheet: Option<Name>,
+    /// Where the tables of the current text go, and how many of their rows.
+    pub preview: Option<(&'a RefCell<PreviewedText>, usize)>,
+    /// The input, if it allows random access.
+    pub file: Option<Arc<dyn ReadAt>>,
+    pub workers: Workers<'a>,
+    pub memory_max: Option<u64>,
+    pub share: Share,
+}
+
+impl Request<'_> {
+    /// The warnings for a file that is read as one text. `others` lists its columns.
+    pub fn unused(&self, is_column_used: bool, others: String, has_sheets: bool) -> Vec<Note> {
+        let column = match &self.column {
+            Some(column) if !is_column_used => Some(Note::ColumnNotUsed { name: column.to_string(), others }),
+            Some(_) if self.by_row && self.preview.is_none() => Some(Note::RowsNotUsed),
+            _ => None,
+        };
+        column
+            .into_iter()
+            .chain((self.sheet.is_some() && !has_sheets).then_some(Note::SheetNotUsed))
+            .collect()
+    }
+
+    pub fn unused_encoding(&self, used: &Cell<Option<DetectedEncoding>>) -> Option<Note> {
+        (self.encoding.is_some() && used.get().is_none()).then_some(Note::EncodingNotUsed)
+    }
+}
+
+/// The state of one call to [`read`](crate::read), shared by all files nested in the input.
+pub struct Reader<'a> {
+    pub request: &'a Request<'a>,
+    pub texts: &'a mut dyn TextSink,
+    pub budget: Budget,
+    /// The number of archives and compression layers around the current file.
+    pub depth: usize,
+    /// Acquired for the first large file, and held until the whole input has been read.
+    pub permit: Option<LargeFilePermit>,
+}
+
+impl Reader<'_> {
+    /// Loads `file`, unless it is the input itself and that allows random access.
+    pub fn seekable(&mut self, file: &mut dyn Read, bytes_max: u64) -> Result<Seekable, Refusal> {
+        let Some(input) = self.request.file.clone().filter(|_| self.depth == 0) else {
+            let bytes = load_beginning(file, &mut self.permit, bytes_max)?;
+            check_size("document", bytes.len(), bytes_max)?;
+            return Ok(bytes.into());
+        };
+        self.budget.credit(input.size());
+        Ok(Seekable::new(input))
+    }
+}
