@@ -33,6 +33,8 @@ export interface Options {
   sheet?: string | number;
   /** With `column`: each row is a text, and its other cells are its fields. */
   rows?: boolean;
+  /** `transcript` leaves out the speakers' labels of interviews and plays, and `prose` keeps them. By default, it is detected. */
+  readAs?: "transcript" | "prose";
   /** For counts and questions, except `compare`: selects texts by names or conditions, such as `year<1815`. */
   documents?: string;
   /** Receives warnings about what was guessed or left out. By default `console.warn`. */

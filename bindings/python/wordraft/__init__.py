@@ -22,6 +22,8 @@ column
     Reads only this column of tables. With ``rows=True``, each row is a text, and its other cells are its fields.
 sheet
     Reads only this sheet of workbooks. `preview` shows the sheets and columns of a file.
+read_as
+    ``"transcript"`` leaves out the speakers' labels of interviews and plays, and ``"prose"`` keeps them. By default, it is detected.
 threads
     By default, one per core.
 

@@ -51,6 +51,7 @@ class Options(TypedDict, total=False):
     column: str | int
     sheet: str | int
     rows: bool
+    read_as: Literal["transcript", "prose"]
     threads: int
 
 

@@ -32,11 +32,12 @@ pub(crate) struct Options {
     pub column: Option<String>,
     pub sheet: Option<String>,
     pub rows: bool,
+    pub read_as: Option<texts::Genre>,
     pub fields: Option<String>,
     pub threads: Option<NonZeroUsize>,
 }
 
-const READING: [&str; 6] = ["encoding", "column", "sheet", "rows", "fields", "threads"];
+const READING: [&str; 7] = ["encoding", "column", "sheet", "rows", "read_as", "fields", "threads"];
 
 /// The options of `count` and `ngrams`.
 #[derive(Serialize, Deserialize)]
@@ -230,8 +231,14 @@ impl Options {
         Ok(Settings { mode, reading: Some(reading), fields, threads: self.threads })
     }
 
-    /// Strings are plain text, so they have no columns.
+    /// Strings are plain text, so they have no columns and no speakers.
     pub fn check(&self, inputs: &[Input]) -> Result<(), Error> {
+        let is_transcript = self.read_as == Some(texts::Genre::Transcript);
+        if let Some(input) = inputs.iter().find(|input| is_transcript && input.is_text()) {
+            let message = format!("{} is a string, which is counted as it is", input.name());
+            return Err(Error::invalid(message, "pass the transcript as a path or as bytes"));
+        }
+
         match inputs.iter().find(|input| (self.column.is_some() || self.sheet.is_some()) && input.is_text()) {
             Some(input) => {
                 let message = format!("{} is a string, which has no columns", input.name());
@@ -243,12 +250,13 @@ impl Options {
 
     /// The first option that applies only to reading files.
     pub fn for_files(&self) -> Option<&'static str> {
-        let Options { encoding, column, sheet, rows, fields, threads, .. } = self;
+        let Options { encoding, column, sheet, rows, read_as, fields, threads, .. } = self;
         let given = [
             encoding.is_some(),
             column.is_some(),
             sheet.is_some(),
             *rows,
+            read_as.is_some(),
             fields.is_some(),
             threads.is_some(),
         ];

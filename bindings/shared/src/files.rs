@@ -110,6 +110,7 @@ impl Call {
         let cancelled = cancelled.clone();
         Ok(Files::new(inputs, self.options.settings(self.common.mode)?)
             .with_sheet(self.options.sheet.clone())
+            .with_genre(self.options.read_as)
             .with_progress(move |_| {
                 if cancelled.load(Ordering::Relaxed) {
                     ControlFlow::Break(())
@@ -163,7 +164,11 @@ impl Call {
             }
         };
         let target = ("a".to_owned(), a.count().map_err(file_error)?.table);
-        let compared = ask.compare(target, ("b".to_owned(), reference), None).map_err(file_error)?;
+        let mut compared = ask.compare(target, ("b".to_owned(), reference), None).map_err(file_error)?;
+
+        let mut readings = local::internal::take_readings(a);
+        readings.merge(b.map(local::internal::take_readings).unwrap_or_default());
+        compared.warn(Vec::from_iter(readings.warning()));
         Ok(Table::of_answer("compare", &compared))
     }
 

@@ -97,6 +97,7 @@ impl<T: Transport> Room<'_, T> {
                 ("encoding", options.encoding.clone()),
                 ("column", options.column.clone()),
                 ("sheet", options.sheet.clone()),
+                ("as", options.read_as.map(|genre| genre.as_str().to_owned())),
                 ("rows", options.rows.then(|| "true".to_owned())),
             ],
         };

@@ -21,7 +21,10 @@ impl Files {
             self.select(selection)?;
             Source::Files(self)
         };
-        ask.answer_in_pages(&corpus, take)
+        ask.answer_in_pages(&corpus, |mut first, more| {
+            first.warn(self.take_warnings());
+            take(first, more)
+        })
     }
 
     /// Counts words or phrases.

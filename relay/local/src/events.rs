@@ -8,7 +8,7 @@ use crate::{Error, HAS_THREADS, Input};
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::mpsc;
-use texts::{Event, Extraction, Metadata, ReadEvent, Refusal, Remark, Task, Workers};
+use texts::{Event, Extraction, Kind, Metadata, ReadEvent, Refusal, Remark, Task, Workers};
 
 /// Starting a thread takes longer than reading an input of this size.
 const AT_ONCE_BYTES_MAX: u64 = 256 << 10;
@@ -29,6 +29,7 @@ pub struct Events {
     ready: VecDeque<Event>,
     /// Those of the current text.
     remarks: Vec<Remark>,
+    kind: Option<Kind>,
 }
 
 /// What the reader says about a text.
@@ -36,6 +37,15 @@ pub struct Events {
 pub struct About {
     pub metadata: Metadata,
     pub remarks: Vec<Remark>,
+    pub kind: Option<Kind>,
+}
+
+impl About {
+    /// `None` for subtitles, which have no labels to count in any case.
+    pub fn is_transcript(&self) -> Option<bool> {
+        let has_labels = self.remarks.iter().any(|remark| remark.labels().is_some());
+        Some(has_labels).filter(|_| has_labels || self.kind != Some(Kind::Subtitles))
+    }
 }
 
 /// The next step within a text.
@@ -108,7 +118,8 @@ impl Events {
         loop {
             match self.ready.pop_front() {
                 Some(Event::Read(event)) => {
-                    if matches!(event, ReadEvent::Begin { .. }) {
+                    if let ReadEvent::Begin { kind, .. } = event {
+                        self.kind = Some(kind);
                         self.remarks.clear();
                     }
                     return Some(Ok(event));
@@ -137,9 +148,11 @@ impl Events {
         Next::End(match self.receive() {
             Some(Err(task)) => return Next::Task(task),
             Some(Ok(ReadEvent::Text(piece))) => return Next::Piece(piece),
-            Some(Ok(ReadEvent::End(about))) => {
-                End::Whole(About { metadata: about, remarks: std::mem::take(&mut self.remarks) })
-            }
+            Some(Ok(ReadEvent::End(about))) => End::Whole(About {
+                metadata: about,
+                remarks: std::mem::take(&mut self.remarks),
+                kind: self.kind,
+            }),
             Some(Ok(ReadEvent::Refused { name, why })) => End::Refused(name, why),
             Some(Ok(ReadEvent::Failed(why))) => End::Failed(why),
             Some(Ok(ReadEvent::Begin { .. })) | None => End::Failed(out_of_order()),

@@ -5,6 +5,7 @@ use crate::pieces::{Buffer, Extracted, Pieces};
 use crate::{Error, ErrorKind, Fields, Files, Input, Note, Refused, document_names, on_threads};
 use base::limits;
 use parking_lot::Mutex;
+use questions::internal::Readings;
 use std::io::Read as _;
 use std::sync::atomic::Ordering;
 use texts::{Evidence, Extraction, Metadata, Preview, ReadEvent, Refusal, Share};
@@ -42,7 +43,7 @@ struct InputResults<T> {
 
 impl<T> InputResults<T> {
     fn one(input: &Input, made: T, notes: Vec<texts::Note>) -> InputResults<T> {
-        let about = About { metadata: Metadata { notes, ..Metadata::default() }, remarks: Vec::new() };
+        let about = About { metadata: Metadata { notes, ..Metadata::default() }, ..About::default() };
         InputResults { made: vec![(input.name().to_owned(), about, made)], refused: Vec::new() }
     }
 }
@@ -99,7 +100,8 @@ impl Files {
     }
 
     pub(crate) fn extraction(&self) -> Option<Extraction> {
-        let extraction = Extraction::new(self.settings.reading.clone()?, self.sheet.clone());
+        let extraction =
+            Extraction::new(self.settings.reading.clone()?, self.sheet.clone()).with_genre(self.genre);
         Some(extraction.with_memory_max(limits::LOCAL_MEMORY_BYTES_MAX))
     }
 
@@ -158,12 +160,16 @@ impl Files {
 
         let mut texts = Vec::new();
         let mut refused = Vec::new();
+        let mut readings = Readings::default();
         for ((input, name), found) in self.inputs.iter().zip(document_names(&self.inputs)).zip(per_input) {
-            let is_one = found.made.len() == 1;
-            let shared_folders = input.name().len() - name.len();
+            let is_one = found.made.len() == 1 && !self.reads_rows();
             for (path, about, value) in found.made {
                 let Some(value) = value else { continue };
-                let name = path.get(shared_folders..).filter(|_| !is_one).unwrap_or(&name).to_owned();
+                let name =
+                    if is_one { &name } else { without_shared_folders(&path, input, &name) }.to_owned();
+                if let Some(is_transcript) = about.is_transcript().filter(|_| !self.reads_rows()) {
+                    readings.add(&name, is_transcript);
+                }
                 texts.push(Text { fields: self.note_and_describe(input, &path, about), path, name, value });
             }
             refused.extend(found.refused);
@@ -174,8 +180,14 @@ impl Files {
             refused.extend_from_slice(&chosen.refused);
         }
         *self.refused.lock() = refused;
+        *self.readings.lock() = readings;
         self.texts_read.store(texts.len(), Ordering::Relaxed);
         Ok(texts)
+    }
+
+    pub(crate) fn reads_rows(&self) -> bool {
+        let column = self.settings.reading.as_ref().and_then(|reading| reading.column.as_ref());
+        column.is_some_and(|column| column.by_row)
     }
 
     /// Records the warnings about a text, and returns its fields.
@@ -183,24 +195,37 @@ impl Files {
         &self,
         input: &Input,
         path: &str,
-        About { metadata: about, remarks }: About,
+        About { metadata: about, remarks, .. }: About,
     ) -> Fields {
-        let (mut notes, name) = (self.notes.lock(), || path.to_owned());
+        // The first row carries the warnings about its table.
+        let mut file = path;
+        if self.reads_rows() {
+            let table = path.rsplit_once(", row ").map_or(path, |(table, _)| table);
+            file = if table.starts_with(input.name()) { table } else { input.name() };
+        }
+        let name = || file.to_owned();
+        let mut notes = self.notes.lock();
         let guess = about.encoding.filter(|found| found.by == Evidence::Guess);
         notes.extend(
             guess.map(|found| Note::GuessedEncoding { name: name(), encoding: found.encoding.name() }),
         );
         notes.extend(about.notes.into_iter().map(|note| Note::Reader { name: name(), note }));
-        notes.extend(remarks.iter().map(|remark| Note::PageParts(format!("{path}: {remark}"))));
+        notes.extend(remarks.iter().map(|remark| Note::PageParts(format!("{file}: {remark}"))));
 
         let named = self.settings.fields.as_ref().map(|pattern| pattern.fields(path));
         if named == Some(None) {
-            notes.push(Note::NoFields(name()));
+            notes.push(Note::NoFields(path.to_owned()));
         }
         let mut fields = input.partition_fields(path);
         fields.extend(about.fields.into_iter().chain(named.flatten().into_iter().flatten()));
         fields
     }
+}
+
+/// Shortens a text's path as its input's was shortened to `short`. A row that one of its cells names has no folders to lose.
+pub(crate) fn without_shared_folders<'a>(path: &'a str, input: &Input, short: &str) -> &'a str {
+    let folders = input.name().strip_suffix(short).unwrap_or_default();
+    path.strip_prefix(folders).unwrap_or(path)
 }
 
 /// Works on the small inputs in parallel, then on each large one with all threads. Returns the results in input order.
@@ -399,5 +424,36 @@ mod tests {
             let files = files(name, &content, by_row, 4).with_progress(|_| ControlFlow::Break(()));
             assert_eq!(files.count().map(drop).unwrap_err().kind, ErrorKind::Cancelled);
         }
+    }
+
+    #[test]
+    fn a_row_keeps_its_whole_name_whatever_folder_its_table_is_in() {
+        let names = |table: &str| -> Vec<String> {
+            files("data/of/2020/notes.csv", table, true, 1)
+                .read()
+                .unwrap()
+                .into_iter()
+                .map(|text| text.name)
+                .collect()
+        };
+        assert_eq!(names("title,text\nHarbour lights,fog\nMate,rain\n"), ["Harbour lights", "Mate"]);
+        assert_eq!(names("title,text\nHarbour lights,fog\n"), ["Harbour lights"]);
+        assert_eq!(names("year,text\n1,fog\n2,rain\n"), ["notes.csv, row 2", "notes.csv, row 3"]);
+    }
+
+    #[test]
+    fn a_count_warns_if_only_some_texts_are_transcripts() {
+        let interview = "Mira: Why this island?\nJon: Herring.\nMira: And now?\nJon: I stay.\n";
+        let warns = |genre, other: &str| {
+            let inputs = vec![Input::bytes("a.txt", interview), Input::bytes("b.txt", other.to_owned())];
+            let files = Files::new(inputs, Settings::default()).with_genre(genre);
+            files.count().unwrap();
+            files.take_notes().iter().any(|note| note.to_string().contains("read differently"))
+        };
+        let doubtful = "[Mira] Why?\n[Jon] Herring.\n";
+        assert!(warns(None, doubtful));
+        assert!(!warns(None, interview));
+        assert!(!warns(Some(texts::Genre::Transcript), doubtful));
+        assert!(!warns(Some(texts::Genre::Prose), doubtful));
     }
 }

@@ -10,7 +10,7 @@ use base::paths::last_part;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use questions::fields::{normalised, value_of};
-use questions::internal::{GroupReader, RowList, Rows, possible_names};
+use questions::internal::{GroupReader, RowList, Rows, nothing_selected, possible_names};
 use questions::selection::Selection;
 use questions::{Corpus, Scan, Spool};
 use search::collation::name_key;
@@ -45,8 +45,8 @@ impl<'a> Tables<'a> {
         let mut rows = vec![true; list.len()];
         if let Some(selection) = selection {
             let mut is_selected;
-            (is_selected, rows) =
-                select(selection, &texts, &list).map(|(texts, rows)| (texts.into_iter(), rows))?;
+            (is_selected, rows) = select(selection, &texts, &list, &mut files.warnings.lock())
+                .map(|(texts, rows)| (texts.into_iter(), rows))?;
             texts.retain(|_| is_selected.next() == Some(true));
         }
         texts.sort_by_cached_key(|text| name_key(&text.name));
@@ -63,6 +63,7 @@ fn select(
     selection: &Selection,
     texts: &[Text<Vec<u8>>],
     list: &RowList,
+    warnings: &mut Vec<String>,
 ) -> Result<(Vec<bool>, Vec<bool>), Error> {
     let listed = |(text, own): (usize, &Text<Vec<u8>>)| Text {
         path: own.path.clone(),
@@ -82,12 +83,14 @@ fn select(
     let named_rows: Vec<Text<Position>> = slots.into_iter().map(row).collect();
 
     let mut selected = [vec![false; texts.len()], vec![false; list.len()]];
-    for TextsOfTerm { texts, rows } in texts_and_rows_of(selection, &all, Some((list, &named_rows)))? {
+    for TextsOfTerm { texts, rows } in
+        texts_and_rows_of(selection, &all, Some((list, &named_rows)), warnings)?
+    {
         texts.iter().for_each(|text| selected[text.input][text.text] = true);
         selected[1].iter_mut().zip(rows).for_each(|(all, own)| *all |= own);
     }
     if !selected.iter().any(|selected| selected.contains(&true)) {
-        return Err(not_found(format!("no text has {}", selection.as_str())));
+        return Err(not_found(nothing_selected(selection.as_str(), &std::mem::take(warnings))));
     }
     Ok(selected.into())
 }

@@ -1,7 +1,18 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
-use crate::{Fields, Input, NamePattern};
+use crate::{Fields, Files, Input, NamePattern};
 use base::ids::Hash;
+use questions::internal::Readings;
+
+/// Removes and returns the warnings that belong to a count, which would otherwise be among the notes.
+pub fn take_warnings(files: &Files) -> Vec<String> {
+    files.take_warnings()
+}
+
+/// The same for how the texts were read, so that one warning can cover both sides of a comparison.
+pub fn take_readings(files: &Files) -> Readings {
+    std::mem::take(&mut files.readings.lock())
+}
 
 /// Identifies a file on disk without telling its path.
 pub fn source_of(input: &Input) -> Option<String> {

@@ -37,6 +37,7 @@ pub use stop_words::{stop_list, stop_list_names, stop_lists, stop_words};
 pub use {questions, texts, words};
 
 use parking_lot::Mutex;
+use questions::internal::Readings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -72,9 +73,14 @@ pub struct Files {
     inputs: Vec<Input>,
     settings: Settings,
     sheet: Option<String>,
+    genre: Option<texts::Genre>,
     threads: usize,
     progress: Box<dyn Fn(u64) -> ControlFlow<()> + Send + Sync>,
     notes: Mutex<Vec<Note>>,
+    /// What selections have guessed or left out. Unlike notes, which are about files, these belong to the answer.
+    warnings: Mutex<Vec<String>>,
+    /// Of the texts that the last call read.
+    readings: Mutex<Readings>,
     refused: Mutex<Vec<Refused>>,
     texts_read: AtomicUsize,
     /// The fields of each text of the last scan.
@@ -91,9 +97,12 @@ impl Files {
             inputs,
             settings,
             sheet: None,
+            genre: None,
             threads: threads.filter(|_| HAS_THREADS).map_or(1, NonZeroUsize::get),
             progress: Box::new(|_| ControlFlow::Continue(())),
             notes: Mutex::default(),
+            warnings: Mutex::default(),
+            readings: Mutex::default(),
             refused: Mutex::default(),
             texts_read: AtomicUsize::new(0),
             fields: Mutex::default(),
@@ -123,12 +132,26 @@ impl Files {
         Files { sheet, ..self }
     }
 
-    /// Removes and returns the warnings so far.
+    /// Reads all files as transcripts or as prose. `None` detects transcripts.
+    pub fn with_genre(self, genre: Option<texts::Genre>) -> Files {
+        Files { genre, ..self }
+    }
+
+    /// Removes and returns the warnings so far. Those that an [answer](Files::answer) has are not among them.
     pub fn take_notes(&self) -> Vec<Note> {
         // A question may read the files twice.
         let (mut notes, mut seen) = (std::mem::take(&mut *self.notes.lock()), BTreeSet::new());
+        notes.extend(self.take_warnings().into_iter().map(Note::PageParts));
         notes.retain(|note| seen.insert(note.to_string()));
         notes
+    }
+
+    fn take_warnings(&self) -> Vec<String> {
+        let mut warnings = std::mem::take(&mut *self.warnings.lock());
+        let mut seen = BTreeSet::new();
+        warnings.retain(|warning| seen.insert(warning.clone()));
+        warnings.extend(std::mem::take(&mut *self.readings.lock()).warning());
+        warnings
     }
 
     /// Removes and returns the files that the last call could not read, and left out.

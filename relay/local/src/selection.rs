@@ -4,7 +4,7 @@ use crate::extract::Position;
 use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
 use base::paths::is_end;
 use questions::fields::normalised;
-use questions::internal::{RoomFields, RowList};
+use questions::internal::{RoomFields, RowList, nothing_selected};
 use questions::selection::{Selection, Term};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,11 +44,16 @@ impl Files {
         self.check_second_pass("a selection needs")?;
         *self.chosen.lock() = None;
         let texts = self.list()?;
+        *self.readings.lock() = Default::default();
 
-        let terms = texts_and_rows_of(selection, &texts, None)?;
+        let mut warnings = Vec::new();
+        let terms = texts_and_rows_of(selection, &texts, None, &mut warnings)?;
         let matches: BTreeSet<Position> = terms.into_iter().flat_map(|term| term.texts).collect();
         if matches.is_empty() {
-            return Err(not_found(format!("no text has {}", selection.as_str())));
+            return Err(not_found(nothing_selected(selection.as_str(), &warnings)));
+        }
+        if wants_matches {
+            self.warnings.lock().append(&mut warnings);
         }
 
         let wanted =
@@ -78,9 +83,10 @@ pub(crate) fn texts_and_rows_of(
     selection: &Selection,
     all: &[Text<Position>],
     rows: Rows<'_>,
+    warnings: &mut Vec<String>,
 ) -> Result<Vec<TextsOfTerm>, Error> {
     let terms = selection.terms(&|name| called(name, all, rows).next().is_some());
-    terms.iter().map(|term| texts_of(term, all, rows)).collect()
+    terms.iter().map(|term| texts_of(term, all, rows, warnings)).collect()
 }
 
 fn called<'a>(
@@ -92,7 +98,12 @@ fn called<'a>(
 }
 
 /// As on a cluster, a whole name comes first, then the end of a path, and then conditions.
-fn texts_of(term: &Term, all: &[Text<Position>], rows: Rows<'_>) -> Result<TextsOfTerm, Error> {
+fn texts_of(
+    term: &Term,
+    all: &[Text<Position>],
+    rows: Rows<'_>,
+    warnings: &mut Vec<String>,
+) -> Result<TextsOfTerm, Error> {
     let name = &term.name;
     let positions = |texts: Vec<&Text<Position>>| texts.iter().map(|text| text.value).collect();
     let mut named: Vec<_> = called(name, all, rows).collect();
@@ -128,7 +139,7 @@ fn texts_of(term: &Term, all: &[Text<Position>], rows: Rows<'_>) -> Result<Texts
             return Err(not_found(format!("no text has the field \"{field}\"")));
         }
         let own: Vec<&Fields> = matching.iter().map(|text| &text.fields).collect();
-        let mut met = all_fields.test(condition, &own, &mut rows)?.into_iter();
+        let mut met = all_fields.test(condition, (&own, &|_| true), &mut rows, warnings)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
     }
     Ok(TextsOfTerm { texts: positions(matching), rows })

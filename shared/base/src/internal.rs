@@ -45,6 +45,9 @@ pub fn from_base32<const N: usize>(text: &str) -> Option<[u8; N]> {
     Base32Unpadded::decode(text.to_ascii_lowercase(), &mut bytes).ok()?.try_into().ok()
 }
 
+/// What a room keeps beside a transcript. That is enough for 10,000 turns with their times, even before compression.
+pub const LABELS_BYTES_MAX: usize = 256 << 10;
+
 #[cfg(test)]
 mod tests {
     use super::*;

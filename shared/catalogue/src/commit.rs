@@ -7,6 +7,7 @@ use crate::{Catalogue, Fields, IndexKey, Texts, TextsMut};
 use base::ids::DocumentId;
 use base::internal::set_of;
 use base::time::Time;
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -82,6 +83,11 @@ pub enum Step {
     FileReturned(String),
     /// Files have new paths, all at once. The texts of a file that one of them overwrites go to the trash.
     FilesMoved(Vec<(String, String)>),
+    /// Keeps a transcript's labels beside it.
+    Label {
+        text: DocumentId,
+        labels: Bytes,
+    },
 }
 
 impl Step {
@@ -96,6 +102,7 @@ impl Step {
             | Step::Trash { text, .. }
             | Step::Recover(text)
             | Step::Erase(text)
+            | Step::Label { text, .. }
             | Step::PartRead { text, .. } => vec![*text],
             Step::KeepTrashFor { .. }
             | Step::Round(_)
@@ -120,6 +127,7 @@ impl Step {
                 | Step::Rename { .. }
                 | Step::Supersede { .. }
                 | Step::Separate(_)
+                | Step::Label { .. }
                 | Step::Place { place: Place::File(_), .. }
         )
     }
@@ -234,6 +242,10 @@ impl Catalogue {
             Step::FilesMoved(moves) => {
                 trash(self, Why::Overwritten);
                 self.move_files(&moves);
+            }
+            Step::Label { text, labels } => {
+                self.entry_mut(text).labels = Some(labels);
+                self.transcripts.insert(text);
             }
         }
         trashed

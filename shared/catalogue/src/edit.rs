@@ -3,6 +3,7 @@
 use crate::records::{Folder, Pupil, Reading, Round, RoundKey, RoundState};
 use crate::{Fields, ROUNDS_MAX, TableVersion, Text};
 use base::ids::{DocumentId, Hash, NodeId};
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 /// Which texts a client may change.
@@ -37,11 +38,13 @@ pub struct Upload {
     pub container: Container,
     /// About how large it will be, if that is known before it is stored.
     pub bytes: Option<u64>,
+    /// See [`Entry::labels`](crate::Entry::labels).
+    pub labels: Option<Bytes>,
 }
 
 impl Upload {
     pub fn new(placement: Placement, fields: Fields) -> Upload {
-        Upload { placement, fields, container: Container::None, bytes: None }
+        Upload { placement, fields, container: Container::None, bytes: None, labels: None }
     }
 }
 

@@ -6,6 +6,7 @@ use crate::released::AUTHOR;
 use crate::{BATCH_MAX, Catalogue, Texts};
 use base::ids::DocumentId;
 use base::time::Time;
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::ops::Bound;
 
@@ -29,6 +30,8 @@ pub enum Query {
     },
     /// The current texts of one of these files.
     TextsOfFile(String),
+    /// What was left out of a transcript.
+    Labels(DocumentId),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -43,6 +46,7 @@ pub enum Answer {
         has_more: bool,
     },
     Texts(Vec<DocumentId>),
+    Labels(Option<Bytes>),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -95,6 +99,7 @@ impl Catalogue {
                     has_more: later.next().is_some(),
                 }
             }
+            Query::Labels(text) => Answer::Labels(self.labels_of(*text).cloned()),
             Query::TextsOfFile(path) => {
                 let sources = self.sources_in_file(path).into_iter();
                 Answer::Texts(

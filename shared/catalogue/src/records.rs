@@ -4,6 +4,7 @@ use crate::texts::digest;
 use crate::{Origin, StoredTable};
 use base::ids::{DocumentId, Hash, NodeId};
 use base::time::Time;
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -17,6 +18,8 @@ pub struct Entry {
     pub trashed: Option<(Time, Why)>,
     /// Set if it is a table.
     pub table: Option<Box<StoredTable>>,
+    /// Set if it is a transcript: what the reader has left out of it, in the reader's encoding.
+    pub labels: Option<Bytes>,
 }
 
 /// Why the program has removed a text.

@@ -5,6 +5,7 @@ use crate::released::{self, Conversion};
 use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};
+use bytes::Bytes;
 use rows::RowEdit;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -24,6 +25,9 @@ pub struct Catalogue {
     /// The entries that are tables.
     #[serde(skip)]
     pub(crate) tables: BTreeSet<DocumentId>,
+    /// The entries that have labels.
+    #[serde(skip)]
+    pub(crate) transcripts: BTreeSet<DocumentId>,
     /// The sources that are not loose.
     #[serde(skip)]
     places: BTreeSet<(Place, SourceId)>,
@@ -63,6 +67,7 @@ impl Catalogue {
         for (id, entry) in self.entries.iter() {
             self.trash.extend(entry.trashed.map(|(since, _)| (since, *id)));
             self.tables.extend(entry.table.as_ref().map(|_| *id));
+            self.transcripts.extend(entry.labels.as_ref().map(|_| *id));
         }
     }
 
@@ -85,6 +90,14 @@ impl Catalogue {
 
     pub fn place_of(&self, text: DocumentId) -> &Place {
         self.source_of(text).map_or(&Place::Loose, |source| &source.place)
+    }
+
+    pub fn transcripts(&self) -> &BTreeSet<DocumentId> {
+        &self.transcripts
+    }
+
+    pub(crate) fn labels_of(&self, text: DocumentId) -> Option<&Bytes> {
+        self.entries.get(&text)?.labels.as_ref()
     }
 
     pub fn why_trashed(&self, text: DocumentId) -> Option<Why> {
@@ -215,7 +228,10 @@ impl Catalogue {
             return entry.source;
         }
         let source = self.new_source(text);
-        self.entries.insert(text, Entry { source, origins: Default::default(), trashed: None, table: None });
+        self.entries.insert(
+            text,
+            Entry { source, origins: Default::default(), trashed: None, table: None, labels: None },
+        );
         source
     }
 
@@ -302,6 +318,7 @@ impl Catalogue {
         }
 
         let Some(Entry { source, trashed, table, .. }) = self.entries.remove(&text) else { return };
+        self.transcripts.remove(&text);
         if let Some(table) = table {
             self.tables.remove(&text);
             self.drop_edits(text, u64::MAX);

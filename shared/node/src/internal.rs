@@ -13,6 +13,7 @@ use catalogue::{Catalogue, Place, StoredTable, TableVersion};
 use rows::RowEdit;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 const FINGERPRINT_DIGITS: usize = 12;
 
@@ -53,6 +54,8 @@ pub struct TableListing {
     /// The cluster's time.
     pub now: Time,
     pub trash_period: Duration,
+    /// The texts that were read as transcripts.
+    pub transcripts: BTreeSet<DocumentId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -89,6 +92,7 @@ impl TableListing {
             last_edit: catalogue.last_edit(),
             now,
             trash_period: catalogue.trash_period(),
+            transcripts: catalogue.transcripts().clone(),
         }
     }
 

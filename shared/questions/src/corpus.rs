@@ -276,7 +276,8 @@ pub(crate) const WORD_BYTES: usize = 128;
 pub(crate) fn check_vocabulary(different_words: u64) -> Result<(), Error> {
     if different_words * WORD_BYTES as u64 > limits::SEARCH_COUNT_BYTES_MAX as u64 {
         let message = "these texts have too many different words for this question";
-        return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local"));
+        return Err(ErrorKind::TooLarge
+            .error(message, "select fewer texts, or ask about the files on your own computer"));
     }
     Ok(())
 }

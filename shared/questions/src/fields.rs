@@ -1,13 +1,14 @@
 //! The order of a field's values, and the groups that they form. Years are often uncertain: `c. 1790`, `1790/91`, `[1790?]`.
 
+pub(crate) mod scale;
 mod typed;
 
 pub(crate) use typed::Field;
 pub use typed::FieldName;
-pub(crate) use typed::spelling_of;
 
-use search::collation::name_key;
 use std::collections::BTreeMap;
+use texts::dates::Interval;
+use texts::internal::{Date, NUMBER_DIGITS_MAX};
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Words that may precede the number in a date. Months count by their first three letters too.
@@ -104,32 +105,42 @@ fn plain_number(value: &str) -> Option<f64> {
 /// Identifies a value, ignoring its case and the spelling of its number. Values with a number come first, by that number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ValueKey {
-    /// An integer that sorts like the number, or the maximum.
-    number: i64,
-    /// Empty for a plain number.
+    place: Place,
+    /// What tells values in one place apart. Empty for a plain number.
     text: String,
+}
+
+/// Where a value stands on its field's [scale](scale::Scale).
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    /// With its nanoseconds and its zone.
+    Date(Interval, [i64; 2]),
+    /// Sorts like its parts.
+    Code(String),
+    /// An integer that sorts like the number.
+    Number(i64),
+    Nowhere,
 }
 
 impl ValueKey {
     /// The key of a value.
     pub fn of(value: &str) -> ValueKey {
         let ordered = |number: f64| number.abs().to_bits().cast_signed() * if number < 0.0 { -1 } else { 1 };
-        let text = if plain_number(value).is_some() { String::new() } else { value.to_lowercase() };
-        ValueKey { number: number_of(value).map_or(i64::MAX, ordered), text }
+        let is_long_id = value.len() > NUMBER_DIGITS_MAX && value.bytes().all(|byte| byte.is_ascii_digit());
+        let is_number = plain_number(value).is_some() && !is_long_id;
+        ValueKey {
+            place: number_of(value).map_or(Place::Nowhere, |number| Place::Number(ordered(number))),
+            text: if is_number { String::new() } else { value.to_lowercase() },
+        }
     }
-}
 
-/// Groups texts by their values: by number, then alphabetically. Texts without a value come last.
-fn group<T>(texts: &[T], values: Vec<Option<String>>) -> Vec<(Option<String>, Vec<&T>)> {
-    let mut groups = BTreeMap::new();
-    for (value, text) in values.into_iter().zip(texts) {
-        groups.entry(value.as_deref().map(ValueKey::of)).or_insert((value, Vec::new())).1.push(text);
+    fn of_date(Date { interval, nanos, offset, words, .. }: Date) -> ValueKey {
+        ValueKey { place: Place::Date(interval, [nanos, offset].map(Option::unwrap_or_default)), text: words }
     }
-    let mut groups = Vec::from_iter(groups);
-    groups.sort_by_cached_key(|(key, _)| {
-        (key.is_none(), key.as_ref().map(|key| (key.number, name_key(&key.text))))
-    });
-    groups.into_iter().map(|(_, group)| group).collect()
+
+    fn date(&self) -> Option<Interval> {
+        if let Place::Date(interval, _) = self.place { Some(interval) } else { None }
+    }
 }
 
 #[cfg(test)]
@@ -137,9 +148,11 @@ mod tests {
     use super::*;
 
     fn grouped(values: &[Option<&str>]) -> Vec<String> {
-        let groups =
-            group(&[1, 2, 3, 4, 5, 6], values.iter().map(|value| value.map(str::to_owned)).collect());
-        groups.into_iter().map(|(value, texts)| format!("{}{texts:?}", value.unwrap_or_default())).collect()
+        let field = Field::plain(values.iter().map(|value| value.map(str::to_owned)).collect());
+        let shown = |(value, texts): (Option<String>, Vec<usize>)| {
+            format!("{}{:?}", value.unwrap_or_default(), texts.iter().map(|at| at + 1).collect::<Vec<_>>())
+        };
+        field.indexes().into_iter().map(shown).collect()
     }
 
     #[test]

@@ -1,15 +1,24 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
 pub use crate::corpus::{in_memory, vocabulary};
+pub use crate::fields::scale::{Scale, compare_codes};
+pub use crate::readings::Readings;
 pub use crate::row_groups::{GroupReader, Item, RowList, Rows, Slot, SourceTable, Standing};
+pub use crate::selection::quoted::{Quoted, equality, quoted_equality, split};
 pub use crate::selection::room::RoomFields;
 
 use crate::selection::Selection;
 
-/// Whether a selection takes a bar for "or", although the field has values with bars.
-pub fn guesses_alternatives(selection: &Selection, all: RoomFields<'_>) -> bool {
+/// If a selection takes texts only by a guess, such as that a bar means "or", says what to write instead.
+pub fn widening_guess(selection: &Selection, all: RoomFields<'_>) -> Option<String> {
     let mut conditions = selection.terms(&|_| false).into_iter().flat_map(|term| term.conditions).flatten();
-    conditions.any(|condition| condition.guesses_alternatives(all))
+    conditions.find_map(|condition| condition.widening_guess(all))
+}
+
+/// The message for a selection without texts. Its `warnings` may say why it has none.
+pub fn nothing_selected(selection: &str, warnings: &[String]) -> String {
+    let reasons = if warnings.is_empty() { String::new() } else { format!(": {}", warnings.join("; ")) };
+    format!("no text has {selection}{reasons}")
 }
 
 /// The names that a selection may have, so that only those rows need to be looked up.

@@ -42,6 +42,7 @@ pub mod matches;
 pub mod mentions;
 pub mod parts;
 pub mod passage;
+mod readings;
 pub mod report;
 mod row_groups;
 pub mod selection;

@@ -188,7 +188,8 @@ impl Division {
             let bytes = held.fetch_add(more, Relaxed) + more;
             if !fits_memory::<C>(bytes) {
                 let message = "these texts are too large to be divided into parts";
-                return Err(ErrorKind::TooLarge.error(message, "select fewer texts, or use --local"));
+                return Err(ErrorKind::TooLarge
+                    .error(message, "select fewer texts, or ask about the files on your own computer"));
             }
             budget.reserve(bytes)
         };

@@ -2,7 +2,9 @@
 //!
 //! Names and values can have commas and operators too, so [parsing](Selection::terms) needs the names of the texts.
 
+mod comparison;
 mod condition;
+pub(crate) mod quoted;
 pub(crate) mod room;
 mod span;
 
@@ -93,8 +95,8 @@ impl Selection {
         }
 
         let mut pieces: Vec<String> = Vec::new();
-        for piece in self.as_str().split(',') {
-            let begins_condition = piece.split('&').next().is_some_and(has_condition);
+        for piece in quoted::split(self.as_str(), ',') {
+            let begins_condition = has_condition(quoted::split(piece, '&')[0]);
             match pieces.last_mut() {
                 Some(before) if has_condition(before) && !begins_condition && !is_text(piece.trim()) => {
                     before.extend([",", piece]);

@@ -10,7 +10,7 @@ mod signs;
 use crate::forms::Groups;
 use crate::{Error, ErrorKind, list};
 use base::limits;
-use operators::{Near, expand, split_near};
+use operators::{Near, split_near};
 use regex::bytes::{Regex, RegexBuilder};
 use search::{Query, QueryError, Sampling, WordTest};
 use serde::{Deserialize, Serialize};
@@ -97,9 +97,17 @@ impl Syntax {
         if self.is_expression(pattern) {
             return self.expression(pattern, forms);
         }
-        let each =
-            expand(pattern)?.iter().map(|one| Query::new(self.mode, one)).collect::<Result<Vec<_>, _>>()?;
+        let each = self
+            .expand(pattern)?
+            .iter()
+            .map(|one| Query::new(self.mode, one))
+            .collect::<Result<Vec<_>, _>>()?;
         Ok(each.into_iter().reduce(Query::or).ok_or(QueryError::NoWord)?.with_forms(forms))
+    }
+
+    fn expand(&self, pattern: &str) -> Result<Vec<String>, Error> {
+        let drops_brackets = signs::is_dropped(self.mode, ":(", '(');
+        if drops_brackets { operators::expand(pattern) } else { operators::expand_with_signs(pattern) }
     }
 
     /// Says which signs of a valid pattern are dropped, or cannot match.
@@ -113,7 +121,8 @@ impl Syntax {
                     words.filter_map(|word| expression::doubt(self.mode, word, self.groups.is_some())),
                 );
             } else {
-                doubts.extend(expand(side).iter().flatten().find_map(|one| signs::doubt(self.mode, one)));
+                doubts
+                    .extend(self.expand(side).iter().flatten().find_map(|one| signs::doubt(self.mode, one)));
             }
         }
         doubts
@@ -269,5 +278,16 @@ mod tests {
         for (pattern, cause) in cases {
             assert!(hits(pattern, "").unwrap_err().message.contains(cause), "{pattern}");
         }
+    }
+
+    #[test]
+    fn brackets_are_found_where_the_word_rules_keep_them() {
+        let finds =
+            |mode: words::Mode, pattern: &str| crate::Syntax::plain(mode).expand(pattern).unwrap().join(" ");
+        assert_eq!(finds(words::Mode::Whitespace, ":(|:)"), ":(|:)");
+        assert_eq!(finds(words::Mode::Whitespace, "no(!|.)"), "no! no. no(!|.)");
+        assert_eq!(finds(words::Mode::Whitespace, r":\(|:\)"), r":\( :\) :( :)");
+        assert_eq!(finds(words::Mode::Whitespace, "it (is|was)"), "it is it was");
+        assert_eq!(finds(words::Mode::Words, "(a|b)'s"), "a's b's");
     }
 }

@@ -8,21 +8,19 @@ use base::ids::DocumentId;
 use base::limits;
 use node::api::ErrorCode;
 use node::sources::is_own_field;
-use questions::fields::{ValueKey, number_of, value_of};
-use questions::internal::{Item, RowList, Slot, is_same_field};
+use questions::fields::{number_of, value_of};
+use questions::internal::{Item, RowList, Scale, Slot, is_same_field};
 use questions::report::thousands;
 use rows::Column;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use texts::dates::{DateTally, Interval, Period, Spelling};
+use texts::dates::{Interval, Period, Spelling};
+use texts::internal::TypeTally;
 use words::Mode;
 
 /// The values of a field that a summary lists in full, and how many it lists of more than that.
 const VALUES_MAX: usize = 5000;
 const FREQUENT_VALUES: usize = 500;
-
-/// So many of a field's values, evenly spread, decide whether it has dates.
-const DATE_SAMPLE: usize = 2000;
 
 /// The rows of one page.
 const PAGE_ROWS_MAX: usize = 1000;
@@ -176,13 +174,10 @@ impl Catalogue {
             [None].into_iter().chain(column.values.iter().map(Some)).chain(of_texts).collect();
 
         // Each value is parsed once, however many rows have it.
-        let spelling = spelling_of(&values.iter().flatten().copied().collect::<Vec<_>>());
+        let scale = scale_of(sort, &values.iter().flatten().copied().collect::<Vec<_>>());
         let mut order: Vec<(usize, &str)> =
             values.iter().enumerate().filter_map(|(at, value)| Some((at, (*value)?))).collect();
-        order.sort_by_cached_key(|(_, value)| match spelling.and_then(|spelling| spelling.read(value)) {
-            Some(date) => Ok(date),
-            None => Err(ValueKey::of(value)),
-        });
+        order.sort_by_cached_key(|(_, value)| scale.key(value));
         let mut ranks = vec![usize::MAX; values.len()];
         for (rank, (at, _)) in order.iter().enumerate() {
             ranks[*at] = if descending { order.len() - rank } else { rank };
@@ -226,12 +221,12 @@ fn summarise_field(name: &str, column: &Column, selected: &[bool]) -> Option<Fie
     let mut summary =
         FieldSummary { name: name.to_owned(), values: Vec::new(), other_values: 0, other_rows: 0 };
     if all.len() > VALUES_MAX {
-        let others = match spelling_of(&all.iter().map(|(value, _)| *value).collect::<Vec<_>>()) {
-            Some(spelling) => {
+        let others = match scale_of(name, &all.iter().map(|(value, _)| *value).collect::<Vec<_>>()) {
+            Scale::Dates(spelling) => {
                 summary.values = take_periods(&mut all, spelling);
                 std::mem::take(&mut all)
             }
-            None => split_off_rare(&mut all),
+            Scale::Codes | Scale::Plain => split_off_rare(&mut all),
         };
         summary.other_values = others.len();
         summary.other_rows = others.iter().map(|(_, rows)| rows).sum();
@@ -241,9 +236,8 @@ fn summarise_field(name: &str, column: &Column, selected: &[bool]) -> Option<Fie
     Some(summary).filter(|summary| !summary.values.is_empty())
 }
 
-fn spelling_of(values: &[&str]) -> Option<Spelling> {
-    let tally = DateTally::of(&mut values.iter().copied().step_by(values.len() / DATE_SAMPLE + 1));
-    tally.are_dates().then(|| tally.spelling())
+fn scale_of(name: &str, values: &[&str]) -> Scale {
+    Scale::of(name, &TypeTally::of(&mut values.iter().map(|value| (*value, 1))))
 }
 
 /// Removes the dates, and counts them by the shortest period that gives few enough values.

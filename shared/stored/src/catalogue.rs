@@ -11,11 +11,13 @@ use node::api::ErrorCode;
 use node::authorship;
 use node::internal::column_of;
 use node::sources::{Sources, TABLE};
-use node::state_machine::{BlockRef, Document, Job, JobKind};
-use questions::internal::is_same_field;
+use node::state_machine::{BlockRef, Document, Job, JobKind, Origin};
+use questions::internal::{Readings, is_same_field};
 use search::collation::name_key;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
+use texts::Kind;
+use texts::internal::MARKS_TRANSCRIPTS_SINCE;
 use words::Mode;
 
 /// All texts of a room, sorted by id, and their fields.
@@ -27,6 +29,8 @@ pub struct Catalogue {
     pub texts: Vec<Document>,
     pub fields: Arc<AllFields>,
     pub tables: Arc<Tables>,
+    /// The texts that were read as transcripts.
+    pub transcripts: BTreeSet<DocumentId>,
     /// `None` if they see the same.
     pub(crate) for_viewers: OnceLock<Option<Arc<Catalogue>>>,
 }
@@ -50,6 +54,26 @@ impl Catalogue {
         let tables = &self.tables;
         let known = self.text(id).or_else(|| Some(&tables.stored[tables.position(id)?].text));
         known.cloned().or_else(|| Some(tables.document(tables.rows.find(id)?)))
+    }
+
+    /// Which of these texts are transcripts. Earlier readers did not say.
+    pub(crate) fn readings(&self, texts: &[Document]) -> Readings {
+        let mut readings = Readings::default();
+        if self.transcripts.is_empty() {
+            return readings;
+        }
+
+        for text in texts {
+            let is_transcript = self.transcripts.contains(&text.id);
+            let is_row = self.fields.get(&text.id).is_some_and(|fields| fields.contains_key(TABLE));
+            let may_lack_labels = |origin: &Origin| {
+                origin.reader < MARKS_TRANSCRIPTS_SINCE || origin.kind == Kind::Subtitles.as_str()
+            };
+            if is_transcript || !is_row && !text.origin.as_ref().is_some_and(may_lack_labels) {
+                readings.add(&text.name, is_transcript);
+            }
+        }
+        readings
     }
 
     /// What a view-only link may see: no cell that is also stored as a text.
@@ -82,6 +106,7 @@ impl Catalogue {
             texts: self.texts.clone(),
             fields: Arc::new(fields),
             tables: Arc::new(self.tables.without_text_columns(&is_text)),
+            transcripts: self.transcripts.clone(),
             for_viewers: OnceLock::from(None),
         })
     }
@@ -130,7 +155,7 @@ impl Catalogue {
             return Err(request_error(
                 ErrorCode::TooLarge,
                 message,
-                "leave out its rarest words, or use --local",
+                "leave out its rarest words, or ask about the files without a cluster",
             ));
         }
         Ok(list)

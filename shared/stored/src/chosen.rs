@@ -11,11 +11,12 @@ use node::internal::may_be_one_table;
 use node::sources::{TABLE, is_own_field};
 use node::state_machine::{Document, TextFields};
 use questions::fields::{normalised, value_of};
-use questions::internal::{RoomFields, Slot, Standing, possible_names};
+use questions::internal::{RoomFields, Slot, Standing, nothing_selected, possible_names};
 use questions::report::counted;
 use questions::selection::{Condition, Selection};
 use rows::Digest;
 use search::collation::name_key;
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
@@ -42,7 +43,7 @@ pub struct Chosen {
     pub rows: Vec<bool>,
     /// The tables that cannot be read, and of which some rows may be meant.
     pub unreadable: Vec<Document>,
-    /// The copies and earlier versions that were left out, and the tables that are incomplete.
+    /// What was guessed or left out, such as values that cannot be compared, copies and earlier versions.
     pub warnings: Vec<String>,
 }
 
@@ -110,17 +111,23 @@ pub fn choose_within(
         texts.retain(|text| choice.texts.contains(&text.id));
     }
 
-    let mut warnings = Vec::new();
+    let mut warnings = choice.warnings;
     if stored == Stored::Once {
-        warnings = keep_each_once(&mut texts, &mut choice.rows, catalogue, &choice.by_id);
-        if texts.is_empty() && !choice.rows.contains(&true) && !warnings.is_empty() {
+        let mut left_out = keep_each_once(&mut texts, &mut choice.rows, catalogue, &choice.by_id);
+        if texts.is_empty() && !choice.rows.contains(&true) && !left_out.is_empty() {
             return Err(refusal(ErrorCode::NotFound, format!("only earlier versions of texts have {which}")));
         }
+        warnings.append(&mut left_out);
     }
+
     texts.sort_by_cached_key(|text| (name_key(&text.name), text.id));
+    let texts: Vec<Document> = texts.into_iter().cloned().collect();
+    if stored == Stored::Once {
+        warnings.extend(catalogue.readings(&texts).warning());
+    }
     let unreadable =
         tables.unreadable.iter().filter(|table| choice.unreadable.contains(&table.id)).cloned().collect();
-    Ok(Chosen { texts: texts.into_iter().cloned().collect(), rows: choice.rows, unreadable, warnings })
+    Ok(Chosen { texts, rows: choice.rows, unreadable, warnings })
 }
 
 fn all_rows(tables: &Tables) -> Vec<bool> {
@@ -222,6 +229,8 @@ struct Choice {
     /// The texts and rows that were named by their id, and so count even if they are copies.
     by_id: BTreeSet<DocumentId>,
     unreadable: BTreeSet<DocumentId>,
+    /// What the conditions have guessed, or could not compare.
+    warnings: Vec<String>,
 }
 
 /// The rows that a selection may name, as texts.
@@ -278,7 +287,7 @@ impl Choice {
                     all.iter().filter(|text| stored != Stored::Once || text.word_list().is_none()).collect();
             } else {
                 let conditions = term.conditions.ok_or_else(|| unknown(&names, &[&term.name]))?;
-                named = matching(catalogue, &conditions, &mut rows, checkpoint)?;
+                named = matching(catalogue, &conditions, &mut rows, &mut choice.warnings, checkpoint)?;
                 if stored == Stored::Once {
                     keep_permanent(&mut named, &mut rows, tables);
                 }
@@ -292,8 +301,10 @@ impl Choice {
             }
         }
 
+        let mut seen = BTreeSet::new();
+        choice.warnings.retain(|warning| seen.insert(warning.clone()));
         if choice.texts.is_empty() && choice.unreadable.is_empty() && !choice.rows.contains(&true) {
-            return Err(refusal(ErrorCode::NotFound, format!("no text has {which}")));
+            return Err(refusal(ErrorCode::NotFound, nothing_selected(which, &choice.warnings)));
         }
         if stored == Stored::WithCopies {
             choice.texts.extend(catalogue.sources().copies_of(&choice.texts).into_keys());
@@ -327,6 +338,7 @@ fn matching<'a>(
     catalogue: &'a Catalogue,
     conditions: &[Condition],
     rows: &mut [bool],
+    warnings: &mut Vec<String>,
     checkpoint: Checkpoint<'_>,
 ) -> ServiceResult<Vec<&'a Document>> {
     let nothing = TextFields::new();
@@ -336,6 +348,7 @@ fn matching<'a>(
     let of_texts: Vec<&TextFields> = catalogue.fields.values().chain(&labels).collect();
     let all = RoomFields { texts: &of_texts, rows: Some(&catalogue.tables.rows) };
     let mut matching: Vec<&Document> = catalogue.texts.iter().collect();
+    let replaced = LazyCell::new(|| catalogue.sources().replaced());
     for condition in conditions {
         checkpoint()?;
 
@@ -357,8 +370,14 @@ fn matching<'a>(
             own.extend(&labels);
         }
         let tested = if is_of_tables { &mut [] } else { &mut *rows };
-        let mut met =
-            all.test(condition, &own, tested).map_err(|error| CorpusError::from(error).0)?.into_iter();
+        // A warning counts neither earlier versions nor word lists, which no question is about.
+        let counts = |at: usize| {
+            matching
+                .get(at)
+                .is_some_and(|text| !replaced.contains_key(&text.id) && text.word_list().is_none())
+        };
+        let met = all.test(condition, (&own, &counts), tested, warnings);
+        let mut met = met.map_err(|error| CorpusError::from(error).0)?.into_iter();
         matching.retain(|_| met.next() == Some(true));
         for (table, _) in met.enumerate().filter(|(_, is_met)| !is_met) {
             rows[tables.rows.slots_of_table(table)].fill(false);
@@ -472,7 +491,7 @@ mod tests {
         assert_eq!(chosen("{2},{1}"), Ok(vec![1, 2]));
         assert_eq!(chosen("author=jane austen"), Ok(vec![1]));
         assert_eq!(chosen("year<1813"), Ok(vec![4]));
-        assert_eq!(chosen("by>1"), Err("no text has by>1".to_owned()), "a name is no number");
+        assert_eq!(chosen("by>1"), Err("no text has by>1: 1 value of by could not be placed before or after 1, such as “Smith & Sons”, and is left out; 4 texts have no by, and are left out".to_owned()));
         assert_eq!(chosen("author=Dickens, Charles & born=Zu\u{308}rich"), Ok(vec![3]));
         assert_eq!(chosen("year>=1813 & author != Dickens, Charles"), Ok(vec![1]));
         assert_eq!(chosen("author=dickens, charles,essay"), Ok(vec![4, 5, 3]));

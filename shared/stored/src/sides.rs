@@ -8,7 +8,7 @@ use node::api::{ErrorCode, RequestError};
 use node::internal::has_read;
 use node::program::Level;
 use node::state_machine::{Document, Job, JobKind, mode_at};
-use questions::internal::Item;
+use questions::internal::{Item, Readings};
 use questions::selection::has_condition;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,6 +20,27 @@ pub const TOP: u32 = 50;
 pub struct Side {
     pub name: String,
     pub counted: Counted,
+    /// What its selection has guessed or left out.
+    pub warnings: Vec<String>,
+}
+
+impl Side {
+    fn texts(&self) -> &[Document] {
+        match &self.counted {
+            Counted::Job(_) => &[],
+            Counted::Texts(texts) => texts,
+            Counted::Rows(texts) => &texts.documents,
+        }
+    }
+}
+
+/// The warnings of both sides, each once.
+pub fn warnings_of([a, b]: &[Side; 2]) -> Vec<String> {
+    a.warnings
+        .iter()
+        .chain(b.warnings.iter().filter(|warning| !a.warnings.contains(warning)))
+        .cloned()
+        .collect()
 }
 
 pub enum Counted {
@@ -74,9 +95,25 @@ pub fn sides(
         return Err(refusal("there is nothing to compare", "name texts, or a finished count"));
     }
     let a = side(checkpoint, catalogue, jobs, a)?;
-    if !b.trim().is_empty() {
-        return Ok([a, side(checkpoint, catalogue, jobs, b)?]);
+    let b = if b.trim().is_empty() {
+        others(checkpoint, catalogue, &a)?
+    } else {
+        side(checkpoint, catalogue, jobs, b)?
+    };
+
+    // One warning about all texts takes the place of those about each side.
+    let mut both = [a, b];
+    let mut readings = Readings::default();
+    for side in &mut both {
+        let own = catalogue.readings(side.texts());
+        side.warnings.retain(|warning| Some(warning) != own.warning().as_ref());
+        readings.merge(own);
     }
+    both[0].warnings.extend(readings.warning());
+    Ok(both)
+}
+
+fn others(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, a: &Side) -> ServiceResult<Side> {
     let (mut named, mut rows): (BTreeSet<DocumentId>, Vec<bool>) = match &a.counted {
         Counted::Job(job) => (job.documents.iter().copied().collect(), rows_of_job(catalogue, job)),
         Counted::Texts(texts) => {
@@ -95,7 +132,7 @@ pub fn sides(
         1 => first_name(catalogue, &others).unwrap_or_default(),
         several => format!("{several} other texts"),
     };
-    Ok([a, Side { name, counted: counted(catalogue, others)? }])
+    Ok(Side { name, counted: counted(catalogue, others)?, warnings: Vec::new() })
 }
 
 fn rows_of_job(catalogue: &Catalogue, job: &Job) -> Vec<bool> {
@@ -155,12 +192,12 @@ fn side(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, jobs: &[Job], named: 
             first.as_ref().map_or("a text that was deleted", |text| &text.name),
             job.documents.len(),
         );
-        return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())) });
+        return Ok(Side { name, counted: Counted::Job(Arc::new(job.clone())), warnings: Vec::new() });
     }
     let texts = choose_within(catalogue, named, Stored::Once, checkpoint)?;
     let first = first_name(catalogue, &texts).ok_or_else(|| refusal("there are no texts", "add some"))?;
     let name = if has_condition(named) { named.trim().to_owned() } else { and_more(&first, texts.len()) };
-    Ok(Side { name, counted: counted(catalogue, texts)? })
+    Ok(Side { name, warnings: texts.warnings.clone(), counted: counted(catalogue, texts)? })
 }
 
 /// `novel.txt and 2 more`.

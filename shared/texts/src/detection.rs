@@ -1,5 +1,6 @@
 //! The top layer: decides what a file is, opens its containers, and passes each file in them to its reader.
 
+mod checks;
 pub mod clutter;
 mod containers;
 mod dispatch;
@@ -7,7 +8,6 @@ pub mod events;
 pub mod extraction;
 mod format;
 mod late_notes;
-mod no_words;
 pub mod plain;
 pub mod room_archive;
 pub mod share;

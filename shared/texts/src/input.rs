@@ -6,6 +6,7 @@ pub mod decode;
 pub mod encoding;
 mod gzip;
 mod kind;
+mod labels;
 pub mod lines;
 mod note;
 pub mod refusal;
@@ -20,8 +21,9 @@ pub mod workers;
 mod zstd;
 
 pub use kind::{HEAD_BYTES, Kind, has_extension};
+pub use labels::Labels;
 pub use note::Note;
 pub use refusal::Refusal;
-pub use remark::Remark;
+pub use remark::{Remark, Speech};
 pub use share::Share;
 pub use sink::{Metadata, TextSink};

@@ -1,14 +1,19 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
+pub use crate::input::{Labels, Speech};
+pub use crate::records::dates::exact::{Date, Doubt};
+pub use crate::records::field_type::{Codes, NUMBER_DIGITS_MAX, TypeTally, is_code};
 pub use crate::records::{RowGroup, TakeGroup};
 
 use crate::detection::events::send_events;
 use crate::detection::extraction::{extract, extract_source};
 use crate::records::Request;
-use crate::records::dates::DateTally;
 use crate::{Event, Extraction, Refusal, Source, TextSink};
 use std::cell::RefCell;
 use std::io;
+
+/// The first [`VERSION`](crate::VERSION) that says which texts are transcripts.
+pub const MARKS_TRANSCRIPTS_SINCE: u16 = 8;
 
 /// Like [`Extraction::read`], but a table that is read by rows is one text, which has groups in place of its content.
 pub fn read_grouped(
@@ -54,13 +59,4 @@ fn with_events(
         false => Err(io::ErrorKind::BrokenPipe.into()),
     };
     send_events(&mut |event| receive.borrow_mut()(event), |texts| read(texts, &take));
-}
-
-/// Like [`DateTally::of`], for different values with their frequencies.
-pub fn tally_dates<'a>(values: &mut (dyn Iterator<Item = (&'a str, usize)> + '_)) -> DateTally {
-    let mut tally = DateTally::default();
-    for (value, times) in values {
-        tally.add_times(value, times);
-    }
-    tally
 }

@@ -32,4 +32,5 @@ pub mod tokens;
 pub mod transcript;
 pub mod translations;
 pub mod turns;
+pub mod unread;
 mod xml;

@@ -8,7 +8,10 @@ use base::limits;
 use bridge::Attachment;
 use bytes::Bytes;
 use js_sys::{Array, Uint8Array};
+use local::texts::internal::Labels;
 use node::api::ErrorCode;
+use node::api::{Reply, Request};
+use node::internal::catalogue::{Answer, Query};
 use node::state_machine::{Job, JobKind};
 use questions::keywords::{Compare, Reference};
 use questions::matches::Listed;
@@ -196,9 +199,10 @@ async fn compare(room: &mut Room, query: &str) -> Outcome {
     let b = if reference_list.is_some() { &a } else { &b };
     let both = sides(&room.catalogue, &jobs, &a, b, &|| Ok(()))?;
     let rules = common_rules(&both, room.mode_in_use(ask.common.mode))?;
+    let mut warnings = stored::sides::warnings_of(&both);
+    warnings.extend(room.warning());
     let [a, b] = both;
 
-    let mut warnings = Vec::from_iter(room.warning());
     let target = (a.name, count(room, a.counted, &jobs, rules, &mut warnings).await?);
     let reference = match reference_list {
         Some(which) => {
@@ -329,9 +333,12 @@ fn browse(room: &Room, Page { documents, search, sort, descending, after, offset
 struct ByteRange {
     start: u64,
     end: u64,
+    /// Whether a transcript's labels are put back. The range must then be all of it.
+    #[serde(default)]
+    labels: bool,
 }
 
-async fn content(room: &Room, id: &str, ByteRange { start, end }: ByteRange) -> Outcome {
+async fn content(room: &Room, id: &str, ByteRange { start, end, labels }: ByteRange) -> Outcome {
     let deleted = || request_error(ErrorCode::NotFound, "there is no such text", "it may have been deleted");
     let id = id.parse().map_err(|_| deleted())?;
 
@@ -352,6 +359,13 @@ async fn content(room: &Room, id: &str, ByteRange { start, end }: ByteRange) -> 
     let mut bytes = Vec::new();
     for (block, part) in parts {
         bytes.extend_from_slice(&blocks::read(block)?[part]);
+    }
+
+    if labels
+        && let Reply::Catalogue(Answer::Labels(Some(labels))) =
+            room.node.ask(Request::ReadCatalogue { query: Query::Labels(id) }).await?
+    {
+        bytes = Labels::restore(&labels, &bytes).unwrap_or(bytes);
     }
     Ok(Attachment::Bytes(bytes[..].into()))
 }

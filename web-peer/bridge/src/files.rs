@@ -22,8 +22,9 @@ pub enum ToFiles {
     WriteSheet(OwnedSheet, Vec<[String; 2]>),
     /// Like `Read`, but the rows of a table arrive as [`FromFiles::Rows`], followed by an empty text.
     ReadGroups { name: String, encoding: Option<String>, choice: Option<String> },
-    /// Asks for [`FromFiles::Progress`] from now on. A tab of an earlier release, which may load this worker, does not know that message.
-    ReportProgress,
+    /// Asks for [`FromFiles::Progress`] and [`FromFiles::Labels`] from now on. A tab of an earlier release, which may load this worker,
+    /// does not know those messages.
+    ReportAll,
 }
 
 /// A [`Sheet`] that can be kept for a later click, and sent to this worker.
@@ -74,6 +75,8 @@ pub enum FromFiles {
     Rows(Group),
     /// So many bytes of a long table have been read for its preview.
     Progress(u64),
+    /// The next text is a transcript, and these are its encoded labels.
+    Labels(Vec<u8>),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -86,6 +89,9 @@ pub struct TextOfFile {
     pub foreign: Vec<String>,
     /// Such as the sender of an e-mail.
     pub fields: TextFields,
+    /// They travel as [`FromFiles::Labels`].
+    #[serde(skip)]
+    pub labels: Option<Vec<u8>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -107,7 +113,7 @@ pub struct TextsOfJob {
     pub characters: Vec<Option<CharacterCounts>>,
 }
 
-/// How the user wants a table to be read. The default is all cells as one text.
+/// How the user wants a table or a transcript to be read. The default is all cells as one text.
 ///
 /// It travels as JSON, so that the page's first download needs no code for it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -119,6 +125,9 @@ pub struct Choice {
     pub left_out: Vec<String>,
     /// If set, no other columns become fields. Further sheets can have columns that the user has not seen.
     pub only: Option<Vec<String>>,
+    /// The name of a `texts::Genre`.
+    #[serde(default)]
+    pub genre: Option<String>,
 }
 
 /// A header as the name of a field. A survey's headers are whole questions.

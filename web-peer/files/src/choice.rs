@@ -2,7 +2,7 @@
 
 use bridge::files::{Choice, field_name};
 use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
-use texts::{Encoding, Extraction, Note, Options, TextColumn};
+use texts::{Encoding, Extraction, Genre, Note, Options, TextColumn};
 
 /// A smaller file is previewed with all its rows, since it may be a table of fields.
 const WHOLE_BYTES_MAX: f64 = 4e6;
@@ -15,6 +15,7 @@ pub fn extraction(choice: &Choice, encoding: Option<&str>) -> Extraction {
     let encoding = encoding.and_then(|label| Encoding::for_label(label.as_bytes()));
     let column = choice.column.clone().map(|name| TextColumn { name, by_row: choice.by_row });
     Extraction::new(Options { encoding, column }, choice.sheet.clone())
+        .with_genre(choice.genre.as_deref().and_then(Genre::named))
 }
 
 /// The wanted fields of a text that the cluster can store.
@@ -51,5 +52,5 @@ pub fn rows_to_preview(file_bytes: f64) -> usize {
 
 /// Whether a text with this warning has columns to choose from.
 pub fn asks_for_column(note: &Note) -> bool {
-    matches!(note, Note::Table | Note::Chat | Note::Annotations | Note::OneColumn { .. })
+    matches!(note, Note::Table | Note::Chat | Note::Annotations | Note::Play | Note::OneColumn { .. })
 }

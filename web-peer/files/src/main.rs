@@ -11,7 +11,8 @@ use node::sources::{self, TableNames};
 use node::state_machine::{FIELDS_MAX, Job, JobState, Origin};
 use std::io::{self, Read};
 use tables::{Format, Sheet};
-use texts::{Evidence, Extraction, Kind, Metadata, Note, Refusal, TextSink};
+use texts::internal::Labels;
+use texts::{Evidence, Extraction, Kind, Metadata, Note, Refusal, Remark, TextSink};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, FileReaderSync, MessageEvent};
 use words::{CountReport, ReportDocument};
@@ -35,14 +36,14 @@ fn main() {
         let _torn_down = post(&target, &FromFiles::Crashed);
     });
     let target = scope.clone();
-    let mut reports_progress = false;
+    let mut reports_all = false;
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         let _torn_down = match from_value(&event.data()) {
             Ok((ToFiles::Read { name, encoding, choice }, Attachment::Blob(blob))) => {
-                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob, reports_progress)
+                read(&target, &name, encoding.as_deref(), choice.as_deref(), blob, reports_all)
             }
-            Ok((ToFiles::ReportProgress, _)) => {
-                reports_progress = true;
+            Ok((ToFiles::ReportAll, _)) => {
+                reports_all = true;
                 Ok(())
             }
             Ok((ToFiles::ReadGroups { name, encoding, choice }, Attachment::Blob(blob))) => {
@@ -75,7 +76,7 @@ fn read(
     encoding: Option<&str>,
     choice: Option<&str>,
     blob: Blob,
-    reports_progress: bool,
+    reports_all: bool,
 ) -> Result<(), JsValue> {
     let chosen = choice::parse(choice);
     let extraction = choice::extraction(&chosen, encoding);
@@ -83,7 +84,7 @@ fn read(
 
     // Extracting the text of a long table would only show that it is one.
     let is_long_table = choice.is_none() && choice::is_long_table(name, blob.size());
-    let watcher = reports_progress.then_some(target);
+    let watcher = reports_all.then_some(target);
     let mut preview = if is_long_table { preview_of(&extraction, name, &blob, watcher) } else { None };
     if preview.is_none() {
         if let Err(why) = extraction.read(name, BlobFile::new(blob.clone()), &mut sink) {
@@ -97,7 +98,12 @@ fn read(
     if let Some(json) = preview {
         sink.messages = vec![(FromFiles::Preview(json), Attachment::None)];
     }
-    for (message, text) in sink.messages {
+    for (mut message, text) in sink.messages {
+        if let FromFiles::Text(text) = &mut message
+            && let Some(labels) = text.labels.take().filter(|_| reports_all)
+        {
+            post(target, &FromFiles::Labels(labels))?;
+        }
         post_with(target, &message, text)?;
     }
     post(target, &FromFiles::Done)
@@ -169,7 +175,7 @@ struct PendingText {
     parts: Array,
     waiting: Vec<u8>,
     foreign: Vec<String>,
-    remarks: Vec<String>,
+    remarks: Vec<Remark>,
     /// In a word processor's document: the number of cells, and of lines.
     cells_and_lines: [usize; 2],
 }
@@ -211,9 +217,9 @@ impl TextSink for PageSink<'_> {
         if text.waiting.len() >= PART_BYTES { text.hand_over() } else { Ok(()) }
     }
 
-    fn remark(&mut self, remark: texts::Remark) -> io::Result<()> {
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
         if let Some(text) = &mut self.text {
-            text.remarks.push(remark.to_string());
+            text.remarks.push(remark);
         }
         Ok(())
     }
@@ -223,7 +229,8 @@ impl TextSink for PageSink<'_> {
         let content = text.content()?;
         // Interviews are often typed into a table.
         let [cells, lines] = text.cells_and_lines;
-        let is_table = cells * 3 > lines * 2 || about.notes.iter().any(choice::asks_for_column);
+        let is_play = text.remarks.contains(&Remark::StageDirections);
+        let is_table = cells * 3 > lines * 2 || is_play || about.notes.iter().any(choice::asks_for_column);
         self.is_table = Some(self.is_table != Some(false) && is_table);
         // The user has been asked about these.
         let notes = about
@@ -231,7 +238,7 @@ impl TextSink for PageSink<'_> {
             .iter()
             .filter(|note| !matches!(note, Note::Annotations | Note::SeveralSheets { .. }))
             .map(ToString::to_string)
-            .chain(text.remarks)
+            .chain(text.remarks.iter().map(Remark::to_string))
             .collect();
         let origin = Origin {
             kind: text.kind.to_string(),
@@ -245,7 +252,8 @@ impl TextSink for PageSink<'_> {
         if let Some(tables) = self.tables.as_mut().filter(|_| fields.len() < FIELDS_MAX) {
             fields.insert(sources::TABLE.to_owned(), tables.of(&text.name));
         }
-        let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields };
+        let labels = text.remarks.iter().find_map(Remark::labels).map(Labels::encode);
+        let extracted = TextOfFile { name: text.name, origin, notes, foreign: text.foreign, fields, labels };
         self.messages.push((FromFiles::Text(extracted), content));
         Ok(())
     }

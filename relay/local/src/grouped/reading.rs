@@ -1,7 +1,7 @@
 //! Reads files into memory, with their tables in groups.
 
 use crate::events::About;
-use crate::extract::for_each_input;
+use crate::extract::{for_each_input, without_shared_folders};
 use crate::{Error, Files, Input, Refused, Text, document_names};
 use base::ids::DocumentId;
 use base::time::Time;
@@ -32,8 +32,7 @@ struct Entry {
 impl Files {
     /// A pattern for names applies to the name of each row, so it needs them one by one.
     pub(crate) fn has_row_groups(&self) -> bool {
-        let column = self.settings.reading.as_ref().and_then(|reading| reading.column.as_ref());
-        column.is_some_and(|column| column.by_row)
+        self.reads_rows()
             && self.settings.fields.is_none()
             && self.inputs.iter().all(|input| !input.is_text() && input.share() == Share::ALL)
     }
@@ -49,9 +48,8 @@ pub fn read(files: &Files) -> Result<Read, Error> {
     let mut read = Read::default();
     let mut all_refused = Vec::new();
     for ((input, short), (entries, refused)) in inputs.iter().zip(document_names(inputs)).zip(per_input) {
-        let shared_folders = input.name().len() - short.len();
         for Entry { path, text, groups, about } in entries {
-            let name = path.get(shared_folders..).unwrap_or(&short).to_owned();
+            let name = without_shared_folders(&path, input, &short).to_owned();
             let fields = files.note_and_describe(input, &path, about);
             if groups.is_empty() {
                 read.texts.push(Text { path, name, fields, value: text });

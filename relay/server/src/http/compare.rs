@@ -97,7 +97,19 @@ async fn answer(access: &Access, mut ask: Ask<Compare>, sides: &Sides) -> ApiRes
 
     // With a list, only one side needs a count.
     let b = if list.is_some() { &sides.a } else { &sides.b };
-    let pair = access.node.pair([&sides.a, b], mode, access.may_read(), access.may_count(mode).await).await?;
+    let may_count = access.may_count(mode).await;
+    let (pair, warnings) = access.node.pair([&sides.a, b], mode, access.may_read(), may_count).await?;
+    let mut answer = compare_pair(access, ask, pair, list).await?;
+    answer.warn(warnings);
+    Ok(answer)
+}
+
+async fn compare_pair(
+    access: &Access,
+    mut ask: Ask<Compare>,
+    pair: Pair,
+    list: Option<StoredList>,
+) -> ApiResult<Answered<Compared>> {
     let [(name, target), (other_name, other)] = match pair {
         Pair::Jobs(jobs) => jobs,
         Pair::Uncounted(sides, mode) => {

@@ -56,7 +56,8 @@ pub struct Parameters {
     column: Option<String>,
     /// Read only this sheet of a workbook, by name or number
     sheet: Option<String>,
-    /// `plain`: use the bytes unchanged, without detecting format or encoding
+    /// `plain`: use the bytes unchanged, without detecting format or encoding. `transcript` or `prose`: leave out the speakers' labels,
+    /// or keep them, whatever is detected
     #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
 }

@@ -33,6 +33,8 @@ use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::sync::Arc;
 use stored::views::Extent;
+use texts::Genre;
+use texts::internal::Labels;
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams)]
@@ -56,7 +58,8 @@ pub struct AddParameters {
     #[param(default = false)]
     #[serde(default)]
     rows: bool,
-    /// `plain`: use the bytes unchanged, without detecting format or encoding
+    /// `plain`: use the bytes unchanged, without detecting format or encoding. `transcript` or `prose`: leave out the speakers' labels,
+    /// or keep them, whatever is detected
     #[param(value_type = Option<TakenAs>, inline)]
     r#as: Option<String>,
     /// Take the place of stored texts, which stay as earlier versions. An equal text is not stored again
@@ -457,7 +460,34 @@ pub async fn content(
     Id(document): Id<DocumentId>,
     Query(range): Query<ByteRange>,
 ) -> ApiResult<Response> {
-    content_of(access.node, document, range).await
+    if range.labels {
+        with_labels(access.node, document, range).await
+    } else {
+        content_of(access.node, document, range).await
+    }
+}
+
+/// It is put together in memory. That is a hundred hours of speech.
+const WITH_LABELS_BYTES_MAX: u64 = 8 << 20;
+
+/// A transcript as it was before its labels were left out. Any other text is the same with and without them.
+async fn with_labels(node: NodeHandle, id: DocumentId, range: ByteRange) -> ApiResult<Response> {
+    let Some(labels) = node.labels_of(id).await? else { return content_of(node, id, range).await };
+    let document = node.document(id).await?;
+    if document.bytes > WITH_LABELS_BYTES_MAX {
+        let error = ApiError::bad_request("this transcript is too long to be sent with its labels");
+        return Err(error.hint("read it without them"));
+    }
+
+    let mut text = Vec::new();
+    for block in &document.blocks {
+        text.extend_from_slice(&node.read_block(*block).await?);
+    }
+    let whole =
+        Labels::restore(&labels, &text).ok_or_else(|| ApiError::defect("the stored labels are damaged"))?;
+    let Range { start, end } = range.within(whole.len() as u64);
+    let content = Bytes::from(whole).slice(start as usize..end as usize);
+    Ok((download_headers(&document.name, end - start), content).into_response())
 }
 
 pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange) -> ApiResult<Response> {
@@ -512,6 +542,10 @@ pub struct ByteRange {
     start: Option<u64>,
     /// Stop before this byte
     end: Option<u64>,
+    /// Put back what was left out of a transcript: its title, its speakers' labels and its stage directions
+    #[param(default = false)]
+    #[serde(default)]
+    labels: bool,
 }
 
 /// A `Content-Disposition` that makes a browser save the response under this name (RFC 6266, RFC 8187).
@@ -523,9 +557,11 @@ pub fn attachment(name: &str) -> HeaderValue {
 /// The values of `as`.
 #[derive(ToSchema)]
 #[schema(rename_all = "lowercase")]
+#[expect(dead_code, reason = "only used for the OpenAPI schema")]
 pub enum TakenAs {
-    #[expect(dead_code, reason = "only used for the OpenAPI schema")]
     Plain,
+    Transcript,
+    Prose,
 }
 
 /// Parses the parameters `encoding`, `column`, `sheet` and `as`. `None`: store the bytes unchanged.
@@ -535,8 +571,10 @@ pub fn read_options(
     sheet: Option<String>,
     taken_as: Option<&str>,
 ) -> ApiResult<Option<Extraction>> {
+    let genre = taken_as.and_then(Genre::named);
     match taken_as {
         None => {}
+        Some(_) if genre.is_some() => {}
         Some("plain") if encoding.is_none() && column.is_none() && sheet.is_none() => return Ok(None),
         Some("plain") => {
             let error = ApiError::bad_request("as=plain cannot be combined with encoding, column or sheet");
@@ -544,7 +582,7 @@ pub fn read_options(
         }
         Some(other) => {
             let error = ApiError::bad_request(format!("a file cannot be read as \"{other}\""));
-            return Err(error.hint("leave `as` out, or send as=plain to use the bytes unchanged"));
+            return Err(error.hint("leave `as` out, or send as=plain, as=transcript or as=prose"));
         }
     }
     let named = |name: &str| {
@@ -553,7 +591,10 @@ pub fn read_options(
         })
     };
     let column = column.map(|name| TextColumn { name, by_row: false });
-    Ok(Some(Extraction::new(Options { encoding: encoding.map(named).transpose()?, column }, sheet)))
+    Ok(Some(
+        Extraction::new(Options { encoding: encoding.map(named).transpose()?, column }, sheet)
+            .with_genre(genre),
+    ))
 }
 
 impl From<Unreadable> for ApiError {

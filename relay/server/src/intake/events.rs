@@ -5,6 +5,7 @@ use bytes::Bytes;
 use node::state_machine::Origin;
 use serde::{Deserialize, Serialize};
 use std::io::Read;
+use texts::Remark;
 use texts::internal::{RowGroup, grouped_stream_events};
 
 /// What to do with a file.
@@ -58,6 +59,8 @@ pub struct Extracted {
     pub notes: Vec<String>,
     /// The other columns, if the text is a table row.
     pub fields: Vec<(String, String)>,
+    /// Those of a transcript, encoded.
+    pub labels: Option<Bytes>,
 }
 
 /// Why a file was not read.
@@ -107,7 +110,7 @@ pub(super) fn read(name: &str, mut file: impl Read, task: Task, mut receive: imp
         let event = match event {
             texts::Event::Read(event) => event,
             texts::Event::Remark(remark) => {
-                remarks.push(remark.to_string());
+                remarks.push(remark);
                 return true;
             }
             texts::Event::Rows(group) => {
@@ -126,7 +129,13 @@ pub(super) fn read(name: &str, mut file: impl Read, task: Task, mut receive: imp
             ReadEvent::Text(piece) => Event::Text(piece),
             ReadEvent::End(about) => Event::End(Extracted {
                 origin: origin(current, &about),
-                notes: about.notes.iter().map(ToString::to_string).chain(remarks.drain(..)).collect(),
+                notes: about
+                    .notes
+                    .iter()
+                    .map(ToString::to_string)
+                    .chain(remarks.iter().map(Remark::to_string))
+                    .collect(),
+                labels: remarks.iter().find_map(Remark::labels).map(|labels| labels.encode().into()),
                 fields: about.fields,
             }),
             ReadEvent::Refused { name, why } => Event::Refused { name, why: why.into() },

@@ -46,19 +46,21 @@ pub struct File {
     encoding: Option<String>,
     column: Option<(String, bool)>,
     sheet: Option<String>,
+    genre: Option<texts::Genre>,
     preview: Option<usize>,
     in_groups: bool,
 }
 
 impl File {
     pub fn new(name: String, Task { extraction, preview, in_groups }: Task) -> File {
-        let Extraction { options: Options { encoding, column }, sheet, .. } = extraction;
+        let Extraction { options: Options { encoding, column }, sheet, genre, .. } = extraction;
         let encoding = encoding.map(|encoding| encoding.name().to_owned());
         File {
             name,
             encoding,
             column: column.map(|TextColumn { name, by_row }| (name, by_row)),
             sheet,
+            genre,
             preview,
             in_groups,
         }
@@ -70,7 +72,7 @@ impl File {
             column: self.column.clone().map(|(name, by_row)| TextColumn { name, by_row }),
         };
         Task {
-            extraction: Extraction::new(options, self.sheet.clone()),
+            extraction: Extraction::new(options, self.sheet.clone()).with_genre(self.genre),
             preview: self.preview,
             in_groups: self.in_groups,
         }

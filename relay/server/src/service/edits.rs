@@ -17,6 +17,14 @@ impl NodeHandle {
         unpack!(self.request(Request::ReadCatalogue { query }).await?, Reply::Catalogue(answer) => answer)
     }
 
+    /// `None` unless the text is a transcript.
+    pub(crate) async fn labels_of(&self, text: DocumentId) -> ServiceResult<Option<bytes::Bytes>> {
+        match self.read_catalogue(Query::Labels(text)).await? {
+            Answer::Labels(labels) => Ok(labels),
+            _ => Err(super::unexpected_reply()),
+        }
+    }
+
     /// A text that is being counted cannot go to the trash. If questions have started those counts, this waits for them.
     pub(crate) async fn edit(&self, edit: Edit, rights: Rights) -> ServiceResult<Report> {
         let may_trash = matches!(edit, Edit::MoveFiles(_) | Edit::MissFiles(_) | Edit::FinishFile(_));

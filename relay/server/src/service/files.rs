@@ -73,7 +73,7 @@ impl Taken {
         let own = own_fields(Some(&fields)).into_iter().collect();
         let mut text = StoredText { document, notes: Vec::new(), fields: own, is_unchanged, row };
 
-        if let Some(Extracted { origin, notes, fields }) = read {
+        if let Some(Extracted { origin, notes, fields, .. }) = read {
             // Report the origin even if the cluster's level is too low to store it.
             text.document.origin = Some(origin);
             text.notes = notes;
@@ -113,7 +113,8 @@ pub struct NewFile {
 impl NewFile {
     /// Temporary texts replace nothing, and make no way for themselves.
     fn details(&self, upload: Upload) -> Option<(Upload, catalogue::Rights)> {
-        let is_needed = self.retention == Retention::Keep || !upload.fields.is_empty();
+        let is_needed =
+            self.retention == Retention::Keep || !upload.fields.is_empty() || upload.labels.is_some();
         Some((upload, self.placing.rights)).filter(|_| is_needed)
     }
 }
@@ -488,7 +489,8 @@ impl NewFile {
     fn about(&self, part: &Part, read: &Extracted) -> About {
         // Plain texts have fields only in a room's download, where someone may have typed them. An e-mail has them from its header.
         let origin = if read.origin.kind == Kind::Plain.as_str() { Origin::Unknown } else { Origin::Read };
-        let upload = self.placing.upload(part, origin.of(tidy(fitting_fields(read))));
+        let mut upload = self.placing.upload(part, origin.of(tidy(fitting_fields(read))));
+        upload.labels.clone_from(&read.labels);
         About { origin: Some(read.origin.clone()), details: self.details(upload) }
     }
 }

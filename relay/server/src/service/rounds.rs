@@ -19,6 +19,7 @@ use tokio::sync::mpsc;
 pub(crate) struct HandIn {
     pieces: Vec<Bytes>,
     origin: Origin,
+    labels: Option<Bytes>,
 }
 
 impl HandIn {
@@ -27,8 +28,12 @@ impl HandIn {
         let is_document = [&b"%PDF-"[..], br"{\rtf"].iter().any(|start| content.starts_with(start));
         let is_text = str::from_utf8(content).is_ok_and(|text| !text.contains('\0')) && !is_document;
         let about = texts::Metadata::default();
-        Some(HandIn { pieces: vec![content.clone()], origin: intake::origin(Kind::Plain, &about) })
-            .filter(|_| is_text)
+        Some(HandIn {
+            pieces: vec![content.clone()],
+            origin: intake::origin(Kind::Plain, &about),
+            labels: None,
+        })
+        .filter(|_| is_text)
     }
 
     fn is_empty(&self) -> bool {
@@ -116,6 +121,7 @@ impl NodeHandle {
             let mut pieces = Vec::new();
             let mut bytes = 0;
             let mut origin = None;
+            let mut labels = None;
             while let Some(event) = events.recv().await {
                 match event {
                     Event::Begin { .. } if origin.is_some() => {
@@ -130,7 +136,7 @@ impl NodeHandle {
                         bytes += piece.len() as u64;
                         pieces.push(piece);
                     }
-                    Event::End(about) => origin = Some(about.origin),
+                    Event::End(about) => (origin, labels) = (Some(about.origin), about.labels),
                     Event::Failed(why) | Event::Refused { why, .. } => return Err(why.into()),
                     Event::Begin { .. } | Event::Preview(_) | Event::Rows(_) => {}
                 }
@@ -140,7 +146,7 @@ impl NodeHandle {
                     return Err(request_error(ErrorCode::TooLarge, message, "hand in a shorter one").into());
                 }
             }
-            Ok(HandIn { pieces, origin: origin.ok_or_else(empty)? })
+            Ok(HandIn { pieces, origin: origin.ok_or_else(empty)?, labels })
         };
         tokio::select! {
             text = read => text,
@@ -160,7 +166,8 @@ impl NodeHandle {
             return Err(empty());
         }
 
-        let upload = Upload::new(Placement::HandIn { round: round.number, pupil }, Default::default());
+        let mut upload = Upload::new(Placement::HandIn { round: round.number, pupil }, Default::default());
+        upload.labels.clone_from(&text.labels);
         let about =
             || About { origin: Some(text.origin.clone()), details: Some((upload.clone(), Rights::All)) };
         let content = stream::iter(text.pieces.clone().into_iter().map(ServiceResult::Ok));

@@ -9,7 +9,9 @@ use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
 use std::sync::Arc;
 use std::time::Duration;
-use stored::sides::{Counted, Side, TOP, common_rules, is_count_of, mode_in_use, refusal, sides};
+use stored::sides::{
+    Counted, Side, TOP, common_rules, is_count_of, mode_in_use, refusal, sides, warnings_of,
+};
 use words::Mode;
 
 const DELETION_TIME: Duration = Duration::from_millis(250);
@@ -23,14 +25,14 @@ pub(crate) enum Pair {
 
 impl NodeHandle {
     /// The counts of what `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts. Missing counts are
-    /// made now, if the client `may_count`.
+    /// made now, if the client `may_count`. Also returns the warnings about the selections.
     pub(crate) async fn pair(
         &self,
         [a, b]: [&str; 2],
         mode: Mode,
         may_read: bool,
         may_count: bool,
-    ) -> ServiceResult<Pair> {
+    ) -> ServiceResult<(Pair, Vec<String>)> {
         let [a, b] = [a, b].map(str::to_owned);
         let select = move |cluster: Blocking| {
             let (catalogue, jobs) =
@@ -41,9 +43,10 @@ impl NodeHandle {
         let mode = self.mode_in_use(mode).await?;
         jobs.retain(|job| !self.damaged_results.contains(job.id));
 
+        let warnings = warnings_of(&sides);
         let (mode, kind) = common_rules(&sides, mode)?;
         if kind == JobKind::Words && sides.iter().any(|side| matches!(side.counted, Counted::Rows(_))) {
-            return Ok(Pair::Uncounted(sides, mode));
+            return Ok((Pair::Uncounted(sides, mode), warnings));
         }
         let [name_a, name_b] = sides.each_ref().map(|side| side.name.clone());
         let [a, b] = sides.map(|side| self.finished(side.counted, &jobs, (mode, kind), may_count));
@@ -54,7 +57,7 @@ impl NodeHandle {
             let message = "only one count has the earlier word rules of protocol level 3";
             return Err(refusal(message, "count the texts of the older one again"));
         }
-        Ok(Pair::Jobs([(name_a, a), (name_b, b)]))
+        Ok((Pair::Jobs([(name_a, a), (name_b, b)]), warnings))
     }
 
     pub(super) async fn mode_in_use(&self, wanted: Mode) -> ServiceResult<Mode> {

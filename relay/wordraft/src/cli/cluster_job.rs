@@ -2,7 +2,7 @@
 
 use super::client::{self, Client, Response};
 use super::corpus::check_selection;
-use super::count::{CountOptions, write_report};
+use super::count::{CountOptions, Omissions, write_report};
 use super::failure::Failure;
 use super::output::{Output, printable};
 use super::shared_options::check_length;
@@ -130,17 +130,20 @@ async fn run_on_cluster(
     let file = arguments.export.open(output)?;
     let mode = ask.common.mode;
 
-    let (documents, refused) = match &ask.common.documents {
+    let mut omissions = Omissions::default();
+    let documents;
+    (documents, omissions.refused) = match &ask.common.documents {
         Some(selection) => {
             arguments.reading.check_unused()?;
             let stored = documents::listed(client, selection.as_str(), Some(false)).await?;
             super::shared_options::print_warnings(&stored.warnings);
+            omissions.warnings = stored.warnings;
             (stored.documents.into_iter().map(|text| text.id).collect(), Vec::new())
         }
         None => upload_files(client, arguments, cleanup).await?,
     };
     if documents.is_empty() {
-        return reading::check_refused(&refused);
+        return reading::check_refused(&omissions.refused);
     }
     check_number(documents.len())?;
 
@@ -181,9 +184,9 @@ async fn run_on_cluster(
             let response = client.send(csv).await.map_err(later)?;
             export(file, &report, response, later)?;
         }
-        write_report(&report, &ask, &refused, output)?;
+        write_report(&report, &ask, &omissions, output)?;
     }
-    reading::check_refused(&refused)
+    reading::check_refused(&omissions.refused)
 }
 
 fn warn_of_other_rules(view: &JobView, wanted: words::Mode) {

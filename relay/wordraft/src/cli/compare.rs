@@ -8,8 +8,10 @@ use super::table_file::{Export, TableFile};
 use super::{Global, answer, client, input, name_fields, report};
 use api::RefusedFile;
 use api::client::Sides;
+use local::internal::{take_readings, take_warnings};
 use local::{Files, Input, NamePattern, read_list};
 use questions::forms::WithForms;
+use questions::internal::Readings;
 use questions::keywords::{Compare, Compared, Reference};
 use questions::selection::Selection;
 use questions::{Answered, Ask};
@@ -82,7 +84,14 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
     let top = if file.is_some() { arguments.top } else { arguments.top.or(Some(TOP_DEFAULT)) };
     ask.limit = top.map(u64::from);
 
-    let mut comparison = Comparison { arguments: &arguments, ask, file, refused: Vec::new() };
+    let mut comparison = Comparison {
+        arguments: &arguments,
+        ask,
+        file,
+        refused: Vec::new(),
+        readings: Readings::default(),
+        warnings: Vec::new(),
+    };
     let compared = if arguments.stored {
         comparison.on_cluster(global, list).await?
     } else {
@@ -108,6 +117,9 @@ struct Comparison<'a> {
     ask: Ask<Compare>,
     file: Option<TableFile>,
     refused: Vec<RefusedFile>,
+    /// Of the files on both sides.
+    readings: Readings,
+    warnings: Vec<String>,
 }
 
 impl Comparison<'_> {
@@ -159,8 +171,7 @@ impl Comparison<'_> {
         let paths =
             if shared.is_empty() { side.into_iter().map(Path::to_owned).collect() } else { shared.clone() };
         let inputs = input::all_or_suggest(paths, "--stored")?;
-        let mut settings = reading.settings(self.ask.common.mode, *threads);
-        settings.0.fields.clone_from(fields);
+        let settings = reading.local(self.ask.common.mode, *threads, fields.clone())?;
 
         let selection = |side: &Path| Selection::from(&*side.to_string_lossy());
         let count = |files: &Files| {
@@ -170,6 +181,8 @@ impl Comparison<'_> {
                 Some(_) => {}
             }
             let table = files.count()?.table;
+            self.readings.merge(take_readings(files));
+            self.warnings.extend(take_warnings(files));
             if let Some(file) = &mut self.file {
                 file.note(label, &files.texts_read());
             }
@@ -188,6 +201,7 @@ impl Comparison<'_> {
 
     fn write(self, mut compared: Answered<Compared>, output: &mut Output) -> Result<(), Failure> {
         let Arguments { question, shared, export, top, .. } = self.arguments;
+        compared.warn(self.warnings.into_iter().chain(self.readings.warning()).collect());
         print_warnings(&compared.warnings);
         compared.warn(reading::left_out(&self.refused));
 

@@ -59,8 +59,7 @@ impl CorpusArguments {
         mode: Mode,
         ask: impl FnOnce(&Files) -> Result<T, local::Error>,
     ) -> Result<(T, Vec<RefusedFile>), Failure> {
-        let mut settings = self.reading.settings(mode, self.threads);
-        settings.0.fields.clone_from(&self.fields);
+        let settings = self.reading.local(mode, self.threads, self.fields.clone())?;
         tokio::task::block_in_place(|| input::read("searching", self.inputs()?, settings, ask))
     }
 

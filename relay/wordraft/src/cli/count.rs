@@ -73,6 +73,13 @@ pub struct CountOptions {
     fields: Option<NamePattern>,
 }
 
+/// What a count has guessed or left out.
+#[derive(Default)]
+pub struct Omissions {
+    pub warnings: Vec<String>,
+    pub refused: Vec<RefusedFile>,
+}
+
 impl CountOptions {
     /// The request for phrases of this length, or words for 1. Prints its warnings.
     pub fn ask(&self, length: u8) -> Result<Ask<Counting>, Failure> {
@@ -95,13 +102,15 @@ impl CountOptions {
     fn locally<T>(
         &self,
         count: impl FnOnce(&Files) -> Result<T, local::Error>,
-    ) -> Result<(Option<T>, Vec<RefusedFile>), Failure> {
-        let mut settings = self.reading.settings(self.shared.common.mode, self.threads);
-        settings.0.fields.clone_from(&self.fields);
-        input::read("counting", input::all(self.files.clone())?, settings, |files| {
-            let counted = count(files)?;
-            Ok(if files.texts_read() > 0 { Some(counted) } else { None })
-        })
+    ) -> Result<(Option<T>, Omissions), Failure> {
+        let settings = self.reading.local(self.shared.common.mode, self.threads, self.fields.clone())?;
+        let ((counted, warnings), refused) =
+            input::read("counting", input::all(self.files.clone())?, settings, |files| {
+                let counted = Some(count(files)?).filter(|_| files.texts_read() > 0);
+                Ok((counted, local::internal::take_warnings(files)))
+            })?;
+        print_warnings(&warnings);
+        Ok((counted, Omissions { warnings, refused }))
     }
 
     /// Returns the number of entries in a report.
@@ -126,33 +135,33 @@ pub fn count_files(options: &CountOptions, length: u8, output: &mut Output) -> R
     let timed = |report| CountReport { seconds: start.elapsed().as_secs_f64(), ..report };
 
     let Some(file) = options.export.open(output)? else {
-        let (report, refused) = options.locally(|files| files.answer_with_report(&ask, options.top()))?;
+        let (report, omissions) = options.locally(|files| files.answer_with_report(&ask, options.top()))?;
         if let Some(report) = report {
-            write_report(&timed(report), &ask, &refused, output)?;
+            write_report(&timed(report), &ask, &omissions, output)?;
         }
-        return reading::check_refused(&refused);
+        return reading::check_refused(&omissions.refused);
     };
 
-    let (counted, refused) = options.locally(|files| files.answer_count(&ask))?;
-    let Some(counted) = counted else { return reading::check_refused(&refused) };
+    let (counted, omissions) = options.locally(|files| files.answer_count(&ask))?;
+    let Some(counted) = counted else { return reading::check_refused(&omissions.refused) };
     if options.export.is_printed() {
         counted.rows(ask.limit, |rows| write_csv(rows, output))??;
     } else {
         let report = timed(counted.report(options.top())?);
         counted.rows(None, |rows| file.write(&report, rows.map(Ok)))??;
-        write_report(&report, &ask, &refused, output)?;
+        write_report(&report, &ask, &omissions, output)?;
     }
-    reading::check_refused(&refused)
+    reading::check_refused(&omissions.refused)
 }
 
 /// Like `wc`: lines, words, bytes.
 fn count_totals(options: &CountOptions, output: &mut Output) -> Result<(), Failure> {
     let common = options.ask(1)?.common;
-    let (texts, refused) = options.locally(|files| {
+    let (texts, omissions) = options.locally(|files| {
         files.select(common.documents.as_ref())?;
         files.sums()
     })?;
-    let Some(texts) = texts else { return reading::check_refused(&refused) };
+    let Some(texts) = texts else { return reading::check_refused(&omissions.refused) };
 
     let mut sums = Sums::default();
     for text in texts {
@@ -167,19 +176,20 @@ fn count_totals(options: &CountOptions, output: &mut Output) -> Result<(), Failu
     } else {
         output.line(format_args!("{lines} {total} {bytes}"))?;
     }
-    reading::check_refused(&refused)
+    reading::check_refused(&omissions.refused)
 }
 
 pub fn write_report(
     report: &CountReport,
     ask: &Ask<Counting>,
-    refused: &[RefusedFile],
+    omissions: &Omissions,
     output: &mut Output,
 ) -> Result<(), Failure> {
     if !output.is_json() {
         return report::write(report, ask.hidden(report.mode).is_empty(), output);
     }
-    let warnings = [ask.option_warnings(), reading::left_out(refused)].concat();
+    let warnings =
+        [ask.option_warnings(), omissions.warnings.clone(), reading::left_out(&omissions.refused)].concat();
     output.json(&Answered::plain(report, warnings))
 }
 

@@ -5,6 +5,7 @@ use super::failure::Failure;
 use super::fields::{Fields, Place};
 use super::output::{Output, printable};
 use super::reading::{Reading, check_refused};
+use super::shared_options::print_warnings;
 use super::size::{counted, thousands};
 use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload, versions};
@@ -17,7 +18,7 @@ use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
 use node::internal::rows::rows_of;
-use questions::internal::{RoomFields, guesses_alternatives};
+use questions::internal::{RoomFields, widening_guess};
 use server::service::{some_of, sort_key};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -67,6 +68,9 @@ enum Command {
         /// Id, name or condition
         #[arg(value_name = "TEXT")]
         which: String,
+        /// Put back what was left out of a transcript: its title, its speakers' labels and its stage directions
+        #[arg(long)]
+        labels: bool,
     },
     /// Rename a text. It keeps its id, fields and results
     Rename {
@@ -120,6 +124,7 @@ impl Storing {
 
     /// Checks the fields that every text would get.
     pub fn check(&self) -> Result<(), Failure> {
+        self.reading.check()?;
         fields::check(&self.fields.all())
     }
 
@@ -166,7 +171,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Command::Describe { which, fields, .. } => {
             describe(&client, which.as_deref().unwrap_or_default(), &fields, output).await
         }
-        Command::Get { which } => get(&client, &which, output).await,
+        Command::Get { which, labels } => get(&client, &which, labels, output).await,
         Command::Rename { which, name } => rename(&client, &which, name, output).await,
         Command::Rm { which, keep_results } => remove(&client, &which, keep_results, output).await,
     }
@@ -200,9 +205,11 @@ pub async fn chosen_once(client: &Client, which: &str) -> Result<Vec<DocumentVie
 }
 
 async fn list(client: &Client, which: Option<&str>, output: &mut Output) -> Result<(), Failure> {
-    let mut documents = chosen(client, which.unwrap_or_default(), None).await?;
+    let DocumentList { mut documents, warnings, .. } =
+        listed(client, which.unwrap_or_default(), None).await?;
+    print_warnings(&warnings);
     if output.is_json() {
-        return output.json(&DocumentList { documents, total: None, warnings: Vec::new() });
+        return output.json(&DocumentList { documents, total: None, warnings });
     }
 
     documents.sort_by_cached_key(|document| sort_key(&document.name));
@@ -358,9 +365,10 @@ async fn rename(client: &Client, which: &str, name: String, output: &mut Output)
     }
 }
 
-async fn get(client: &Client, which: &str, output: &mut Output) -> Result<(), Failure> {
+async fn get(client: &Client, which: &str, has_labels: bool, output: &mut Output) -> Result<(), Failure> {
     let document = only_one(client, which).await?;
-    let request = Request::get(format!("documents/{document}/content"));
+    let request = Request::get(format!("documents/{document}/content"))
+        .query(&[("labels", Some(true).filter(|_| has_labels))]);
     client::copy(client.send(request).await?, output).await
 }
 
@@ -379,14 +387,16 @@ async fn delete_all(
     futures_util::stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE).try_collect().await
 }
 
-/// Once the text with `genre=Action|Comedy` is gone, the same selection must not go on to delete those of both genres.
-fn check_bars(selections: &[String], all: &[DocumentView]) -> Result<(), Failure> {
+/// No guess widens a deletion. Once the text with `genre=Action|Comedy` is gone, the same selection must not delete those of both genres.
+fn check_guesses(selections: &[String], all: &[DocumentView]) -> Result<(), Failure> {
     let fields: Vec<_> = all.iter().map(|text| &text.fields).collect();
-    match selections.iter().find(|which| guesses_alternatives(&which.as_str().into(), RoomFields { texts: &fields, rows: None })) {
-        Some(which) => Err(Failure::conflict(format!("no text has {}", printable(which)))
-            .hint("other values of this field have a bar too. To delete texts with several values, give a selection for each")),
-        None => Ok(()),
+    for which in selections {
+        if let Some(hint) = widening_guess(&which.as_str().into(), RoomFields { texts: &fields, rows: None })
+        {
+            return Err(Failure::conflict(format!("no text has exactly {}", printable(which))).hint(hint));
+        }
     }
+    Ok(())
 }
 
 async fn remove(
@@ -400,14 +410,18 @@ async fn remove(
     for which in which {
         let found = match which.parse() {
             Ok(document) => vec![document],
-            Err(_) => chosen(client, which, None).await?.into_iter().map(|text| text.id).collect(),
+            Err(_) => {
+                let found = listed(client, which, None).await?;
+                print_warnings(&found.warnings);
+                found.documents.into_iter().map(|text| text.id).collect()
+            }
         };
         documents.extend(found.into_iter().filter(|id| seen.insert(*id)));
     }
 
     // Earlier versions would count again. They go first, in case the command is interrupted.
     let all = chosen(client, "", None).await?;
-    check_bars(which, &all)?;
+    check_guesses(which, &all)?;
     let earlier = all
         .iter()
         .filter(|text| text.replaced_by.is_some_and(|id| seen.contains(&id)) && !seen.contains(&text.id));

@@ -2,9 +2,9 @@
 
 use super::failure::{Failure, Kind};
 use super::progress;
-use super::reading::print_notes;
+use super::reading::{Local, print_notes};
 use api::RefusedFile;
-use local::{Disk, Files, Input, Refused, Settings};
+use local::{Disk, Files, Input, Refused};
 use std::collections::HashSet;
 use std::ffi::OsString;
 use std::io::IsTerminal as _;
@@ -45,16 +45,17 @@ pub fn all_or_suggest(paths: Vec<PathBuf>, option: &str) -> Result<Vec<Input>, F
 pub fn read<T>(
     activity: &'static str,
     inputs: Vec<Input>,
-    (settings, sheet): (Settings, Option<String>),
+    Local { settings, sheet, genre }: Local,
     work: impl FnOnce(&Files) -> Result<T, local::Error>,
 ) -> Result<(T, Vec<RefusedFile>), Failure> {
     let total = std::io::stderr().is_terminal().then(|| inputs.iter().map(Input::size).sum());
     let bar = progress::bytes(activity, total.flatten());
     let shown = bar.clone();
-    let files = Files::new(inputs, settings).with_sheet(sheet).with_progress(move |bytes| {
-        shown.inc(bytes);
-        ControlFlow::Continue(())
-    });
+    let files =
+        Files::new(inputs, settings).with_sheet(sheet).with_genre(genre).with_progress(move |bytes| {
+            shown.inc(bytes);
+            ControlFlow::Continue(())
+        });
     let result = work(&files);
     bar.finish_and_clear();
     print_notes(files.take_notes());

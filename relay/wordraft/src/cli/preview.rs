@@ -7,6 +7,7 @@ use super::text_table::{self, left, right, word};
 use super::{input, reading};
 use local::Settings;
 use std::path::PathBuf;
+use texts::Genre;
 use texts::{Annotation, Column, Encoding, Options, Preview, PreviewedText, Table, TextColumn};
 
 /// Fits on a line of a terminal.
@@ -33,16 +34,21 @@ pub struct Arguments {
     /// Encoding of plain texts, such as windows-1251, if it is not detected correctly
     #[arg(long, value_name = "NAME", value_parser = reading::encoding)]
     encoding: Option<&'static Encoding>,
+    /// Show the files as a count would read them with --as transcript or --as prose
+    #[arg(long = "as", value_name = "KIND", value_parser = |name: &str| Genre::named(name).ok_or("use transcript or prose"))]
+    genre: Option<Genre>,
 }
 
 pub fn run(
-    Arguments { files, records, column, sheet, encoding }: Arguments,
+    Arguments { files, records, column, sheet, encoding, genre }: Arguments,
     output: &mut Output,
 ) -> Result<(), Failure> {
     let options = Options { encoding, column: column.map(|name| TextColumn { name, by_row: false }) };
     let settings = Settings { reading: Some(options), ..Settings::default() };
     let (previews, refused) =
-        input::read("reading", input::all(files)?, (settings, sheet), |files| files.preview(records))?;
+        input::read("reading", input::all(files)?, reading::Local { settings, sheet, genre }, |files| {
+            files.preview(records)
+        })?;
     if output.is_json() {
         output.json(&serde_json::json!({ "files": previews }))?;
         return reading::check_refused(&refused);

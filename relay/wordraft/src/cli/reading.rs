@@ -3,28 +3,29 @@
 use super::failure::Failure;
 use super::output::{printable, printable_lines};
 use api::RefusedFile;
-use local::{Note, Settings};
+use local::{NamePattern, Note, Settings};
 use server::intake::{self, ENCODINGS_HINT, Encoding, Options, TextColumn};
 use std::fs::File;
 use std::num::NonZeroUsize;
 use std::path::Path;
+use texts::Genre;
 use words::Mode;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Reading {
     /// Encoding of plain texts, such as windows-1251, if it is not detected correctly
-    #[arg(long, value_name = "NAME", value_parser = encoding, conflicts_with = "taken_as")]
+    #[arg(long, value_name = "NAME", value_parser = encoding)]
     encoding: Option<&'static Encoding>,
     /// Read only this column, by name or number, of tables, chats, transcripts and annotated corpora. `wordraft preview` lists a file's columns
-    #[arg(long, value_name = "NAME", conflicts_with = "taken_as")]
+    #[arg(long, value_name = "NAME")]
     column: Option<String>,
     /// Read only this sheet of workbooks, by name or number
-    #[arg(long, value_name = "NAME", conflicts_with = "taken_as")]
+    #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
     /// Make each row of a table a text, with the other columns as its fields. A column called name, title or id names the text
     #[arg(long, requires = "column")]
     rows: bool,
-    /// Read all files as plain text, without detecting their kind
+    /// Say what all files are, instead of detecting it
     #[arg(long = "as", value_name = "KIND")]
     taken_as: Option<TakenAs>,
 }
@@ -33,6 +34,27 @@ pub struct Reading {
 enum TakenAs {
     /// Plain text, including any markup
     Plain,
+    /// Interviews or plays, of which only the speech is counted
+    Transcript,
+    /// No transcripts, so that speakers' labels are counted too
+    Prose,
+}
+
+impl TakenAs {
+    fn genre(self) -> Option<Genre> {
+        match self {
+            TakenAs::Plain => None,
+            TakenAs::Transcript => Some(Genre::Transcript),
+            TakenAs::Prose => Some(Genre::Prose),
+        }
+    }
+}
+
+/// How files are read in this process.
+pub struct Local {
+    pub settings: Settings,
+    pub sheet: Option<String>,
+    pub genre: Option<Genre>,
 }
 
 pub fn encoding(name: &str) -> Result<&'static Encoding, String> {
@@ -40,11 +62,28 @@ pub fn encoding(name: &str) -> Result<&'static Encoding, String> {
 }
 
 impl Reading {
-    /// The settings for reading in this process, and the sheet.
-    pub fn settings(&self, mode: Mode, threads: Option<NonZeroUsize>) -> (Settings, Option<String>) {
+    pub fn check(&self) -> Result<(), Failure> {
+        match self.parameters()[..] {
+            [(option, _), .., ("as", "plain")] => {
+                Err(Failure::usage(format!("--{option} cannot be used with --as plain"))
+                    .hint("remove one of them"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub fn local(
+        &self,
+        mode: Mode,
+        threads: Option<NonZeroUsize>,
+        fields: Option<NamePattern>,
+    ) -> Result<Local, Failure> {
+        self.check()?;
         let column = self.column.clone().map(|name| TextColumn { name, by_row: self.rows });
-        let reading = self.taken_as.is_none().then_some(Options { encoding: self.encoding, column });
-        (Settings { mode, reading, fields: None, threads }, self.sheet.clone())
+        let reading = Some(Options { encoding: self.encoding, column })
+            .filter(|_| self.taken_as != Some(TakenAs::Plain));
+        let settings = Settings { mode, reading, fields, threads };
+        Ok(Local { settings, sheet: self.sheet.clone(), genre: self.taken_as.and_then(TakenAs::genre) })
     }
 
     /// For a command about stored texts.
@@ -63,7 +102,7 @@ impl Reading {
             .chain(column)
             .chain(self.sheet.as_deref().map(|sheet| ("sheet", sheet)))
             .chain(self.rows.then_some(("rows", "true")))
-            .chain(self.taken_as.map(|TakenAs::Plain| ("as", "plain")))
+            .chain(self.taken_as.map(|kind| ("as", kind.genre().map_or("plain", Genre::as_str))))
             .collect()
     }
 }

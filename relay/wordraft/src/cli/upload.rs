@@ -35,6 +35,7 @@ pub async fn all(
     keep: bool,
     mut stored: impl FnMut(AddedFile) -> Result<(), Failure>,
 ) -> Result<Vec<RefusedFile>, Failure> {
+    reading.check()?;
     inputs.iter().try_for_each(Input::check)?;
     let bar = progress::bytes("sending", inputs.iter().map(Input::size).sum());
     let failure = OnceCell::new();

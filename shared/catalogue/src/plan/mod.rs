@@ -72,6 +72,14 @@ impl<'a> Planner<'a> {
             Placement::HandIn { round, pupil } => self.hand_in(&new, *round, pupil)?,
         };
 
+        // A corrected name changes the labels, but not the text.
+        if let Some(labels) = &upload.labels
+            && self.catalogue.labels_of(stands) != Some(labels)
+            && (stands == text.id || self.text(stands).is_some_and(|stored| self.rights.cover(&stored)))
+        {
+            self.steps.push(Step::Label { text: stands, labels: labels.clone() });
+        }
+
         let fate = if stands == text.id { Fate::Added } else { Fate::Unchanged };
         self.report.upload = Some((stands, fate));
         Ok(self.finish())

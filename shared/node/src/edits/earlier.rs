@@ -176,7 +176,7 @@ fn changes(
             Step::Round(round) => {
                 commands.push_back(Released::Change(Change::Key(key_change(catalogue, &round))))
             }
-            Step::Place { .. } => {}
+            Step::Place { .. } | Step::Label { .. } => {}
             _ => return Err(errors::unsupported_level(env, Level::CATALOGUE)),
         }
     }

@@ -275,6 +275,10 @@ impl StateMachine {
             }
             Step::Rename { name, .. } => check_name(name).map_err(Rejection::Invalid),
             Step::Recover(_) => self.check_document_limit(),
+            Step::Label { labels, .. } if labels.len() > base::internal::LABELS_BYTES_MAX => {
+                Err(Rejection::Invalid("a transcript has too many labels".into()))
+            }
+            Step::Label { .. } => self.sums.check_room(),
             _ => Ok(()),
         }
     }

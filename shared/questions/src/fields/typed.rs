@@ -1,22 +1,28 @@
 //! A field as a question uses it. Its type is decided from its values each time, so nothing about it is stored.
 
-use super::{group, number_of};
+use super::scale::{Scale, doubtful_year, merged};
+use super::{ValueKey, normalised, number_of};
 use crate::report::counted;
 use crate::row_groups::{Item, Rows};
 use crate::{Corpus, Error, ErrorKind};
 use rows::Column;
+use search::collation::name_key;
 use std::collections::BTreeMap;
-use texts::dates::{DateOrder, DateTally, Interval, Period, Spelling};
-use texts::internal::tally_dates;
+use texts::dates::{DateOrder, Interval, Period, Spelling};
+use texts::internal::{Date, TypeTally};
 
 /// More would be mostly empty, as after a mistyped year.
 const PERIODS_MAX: usize = 20_000;
 
-/// Forty years.
+/// Forty years. The texts of one corpus rarely leave such a gap, but a mistyped century does.
 const STRAY_GAP_SECONDS: i64 = 40 * 365 * 24 * 60 * 60;
 /// At most one date in this many is rare.
 const STRAY_RATIO: usize = 20;
+/// Texts are rarely about this year or later ones.
 const FUTURE_YEAR: &str = "2040";
+
+/// The options that state a type. Neither goes with another option.
+const STATED: [(&str, Scale); 2] = [("code", Scale::Codes), ("number", Scale::Plain)];
 
 /// A field's name with its options, as in `date:dmy:month`.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -28,12 +34,14 @@ pub struct FieldName<'a> {
     pub order: Option<DateOrder>,
     /// The period by which its dates are grouped.
     pub period: Option<Period>,
+    /// Set by `:code` and `:number`.
+    pub(crate) stated: Option<Scale>,
 }
 
 impl<'a> FieldName<'a> {
     /// A field that is really called `sent:year` has no option. `exists` says which fields there are.
     pub fn parse(written: &'a str, exists: &dyn Fn(&str) -> bool) -> FieldName<'a> {
-        let mut parsed = FieldName { name: written, order: None, period: None };
+        let mut parsed = FieldName { name: written, order: None, period: None, stated: None };
         while let Some((name, option)) = parsed.name.rsplit_once(':').filter(|_| !exists(parsed.name)) {
             let is_it = |known: &str| known.eq_ignore_ascii_case(option.trim());
             if let Some((_, order)) =
@@ -44,6 +52,10 @@ impl<'a> FieldName<'a> {
                 Period::ALL.iter().find(|(known, _)| parsed.period.is_none() && is_it(known))
             {
                 parsed.period = Some(*period);
+            } else if let Some((_, scale)) =
+                STATED.iter().find(|(known, _)| parsed.name == written && is_it(known))
+            {
+                return FieldName { name, stated: Some(*scale), ..parsed };
             } else {
                 break;
             }
@@ -53,24 +65,15 @@ impl<'a> FieldName<'a> {
     }
 }
 
-/// The selected texts decide. If they cannot, the others may.
-pub fn spelling_of(selected: &DateTally, all: &dyn Fn() -> DateTally) -> Spelling {
-    let own = selected.spelling();
-    if own.rival().is_none() {
-        return own;
-    }
-    let all = all();
-    if all.are_dates() && all.spelling().rival().is_none() { all.spelling() } else { own }
-}
-
 /// Everything is worked out once for each different value. A *code* is the number of one.
 pub struct Field {
     /// Of each text.
     codes: Vec<u32>,
     /// By code, in the order of the first text that has each.
     values: Vec<Value>,
-    /// By code, if it is a field of dates.
-    dates: Option<Vec<Option<Interval>>>,
+    /// By code. `None` stands for the texts without the field, and for those that are in no period.
+    keys: Vec<Option<ValueKey>>,
+    scale: Scale,
     period: Option<Period>,
     /// From the first date to the last.
     periods: Vec<Interval>,
@@ -90,25 +93,32 @@ impl Field {
             && exists(known)
             && !exists(name.name)
         {
-            let hint =
-                "dates can be grouped by day, week, month, quarter or year, and be read as dmy, mdy or ymd";
+            let hint = "dates can be grouped by day, week, month, quarter or year, and be read as dmy, mdy or ymd. Digits can be a code or a number";
             return Err(ErrorKind::Invalid
                 .error(format!("a field has no option \"{option:.40}\""), hint)
                 .into());
         }
 
+        let field = Field::of(name.name, &corpus.field(name.name)?, corpus.rows());
         let everywhere = || {
             let of_texts = corpus.values_everywhere(name.name);
             let of_rows = corpus.rows().and_then(|rows| rows.list.column(name.name)).unwrap_or_default();
-            tally_dates(&mut of_texts.iter().map(|value| (value.as_str(), 1)).chain(of_rows.frequencies()))
+            let known = of_texts.iter().map(|value| (value.as_str(), 1)).chain(of_rows.frequencies());
+            // A corpus need not know its other texts.
+            TypeTally::of(&mut known.chain(field.given().take_while(|_| of_texts.is_empty())))
         };
-        let field = Field::of(name.name, &corpus.field(name.name)?, corpus.rows());
-        Ok(field.typed(name, &everywhere, &|warning| corpus.warn(warning))?)
+
+        let tally = TypeTally::of(&mut field.given());
+        let (scale, guess) = Scale::decide(name, &tally, &everywhere);
+        let warn = |warning| corpus.warn(warning);
+        guess.into_iter().for_each(warn);
+        Ok(field.typed(name, scale, &tally, &warn)?)
     }
 
     #[cfg(test)]
     pub fn plain(values: Vec<Option<String>>) -> Field {
-        Field::of("", &values, None)
+        let name = FieldName::parse("", &|_| true);
+        Field::of("", &values, None).typed(name, Scale::Plain, &TypeTally::default(), &|_| {}).unwrap()
     }
 
     /// `of_texts` has the value of each text that is not a row.
@@ -117,8 +127,14 @@ impl Field {
         let of_rows = rows.and_then(|rows| rows.list.column(name)).unwrap_or_default();
         let columns = [&of_texts, &*of_rows];
 
-        let mut field =
-            Field { codes: Vec::new(), values: Vec::new(), dates: None, period: None, periods: Vec::new() };
+        let mut field = Field {
+            codes: Vec::new(),
+            values: Vec::new(),
+            keys: Vec::new(),
+            scale: Scale::Plain,
+            period: None,
+            periods: Vec::new(),
+        };
         let mut known = columns.map(|column| vec![None; column.values.len() + 1]);
         let mut add = |item: Item| {
             let (side, at) = match item {
@@ -139,31 +155,73 @@ impl Field {
         field
     }
 
-    /// Reads its values as dates, if they are such.
+    /// The values with their frequencies.
+    fn given(&self) -> impl Iterator<Item = (&str, usize)> {
+        self.values.iter().filter_map(|value| Some((value.written.as_deref()?, value.texts)))
+    }
+
+    /// Gives each value its key.
     fn typed(
-        self,
-        FieldName { name, order, period }: FieldName<'_>,
-        everywhere: &dyn Fn() -> DateTally,
+        mut self,
+        field: FieldName<'_>,
+        scale: Scale,
+        tally: &TypeTally,
         warn: &dyn Fn(String),
     ) -> Result<Field, Error> {
-        let values = &self.values;
-        let given = || values.iter().filter_map(|value| Some((value.written.as_deref()?, value.texts)));
-        let tally = tally_dates(&mut given());
-        if !tally.are_dates() && order.is_none() && period.is_none() {
-            return Ok(self);
+        let name = field.name;
+        self.scale = scale;
+        self.period = field.period;
+
+        if let Scale::Dates(spelling) = scale {
+            self.read_dates(field, spelling, warn)?;
+        } else {
+            self.keys = self.values.iter().map(|value| Some(scale.key(value.written.as_ref()?))).collect();
+            let is_unread = |(value, _): &(&str, usize)| tally.dates.spelling().read(value).is_none();
+            if scale == Scale::Plain
+                && tally.has_unread_dates()
+                && let Some((example, _)) = self.given().find(is_unread)
+            {
+                warn(format!(
+                    "the values of {name} could not be placed in time, such as “{example}”. If they are dates, their order is wrong: write them like 2024-03-15"
+                ));
+            }
         }
 
-        let spelling = order.map_or_else(|| spelling_of(&tally, everywhere), Spelling::from);
-        if let Some(warning) = given().find_map(|(value, _)| ambiguity(name, value, spelling)) {
+        if let Some([one, other]) = self.two_spellings() {
+            warn(merged(name, scale, one, other));
+        }
+        Ok(self)
+    }
+
+    fn read_dates(
+        &mut self,
+        field: FieldName<'_>,
+        spelling: Spelling,
+        warn: &dyn Fn(String),
+    ) -> Result<(), Error> {
+        let FieldName { name, order, period, .. } = field;
+        if let Some(warning) = self.given().find_map(|(value, _)| ambiguity(name, value, spelling)) {
             warn(warning);
         }
-        let read = |value: &str| {
-            let date = if order.is_some() { spelling.order.read(value) } else { spelling.read(value) }?;
-            period.map_or(Some(date), |period| period.around(date))
-        };
-        let dates: Vec<_> = values.iter().map(|value| read(value.written.as_ref()?)).collect();
 
-        let unread = values.iter().zip(&dates).filter(|(_, date)| date.is_none());
+        let mut doubt = None;
+        let mut key_of = |value: &str| {
+            // An order that the user has stated is not swapped for single values.
+            let date =
+                Date::read(value, spelling).filter(|_| order.is_none_or(|order| order.read(value).is_some()));
+            let Some(date) = date else { return Some(ValueKey::of(value)).filter(|_| period.is_none()) };
+            if doubt.is_none() {
+                doubt = doubtful_year(field, value, &date);
+            }
+            match period {
+                Some(period) => Some(ValueKey::of_date(period.around(date.interval)?.into())),
+                None => Some(ValueKey::of_date(date)),
+            }
+        };
+        self.keys = self.values.iter().map(|value| key_of(value.written.as_ref()?)).collect();
+        let dates: Vec<_> = self.keys.iter().map(|key| key.as_ref()?.date()).collect();
+
+        let unread = self.values.iter().zip(&dates).filter(|(_, date)| date.is_none());
         let unread: Vec<_> =
             unread.filter_map(|(value, _)| Some((value.written.as_ref()?, value.texts as u64))).collect();
         if let Some((example, _)) = unread.first() {
@@ -177,25 +235,32 @@ impl Field {
             }
             warn(fault);
         }
+        stray(name, &self.values, &dates).or(doubt).into_iter().for_each(warn);
 
-        if let Some(warning) = stray(name, values, &dates) {
-            warn(warning);
-        }
-
-        let Some(period) = period else { return Ok(Field { dates: Some(dates), ..self }) };
-        let mut periods = all_periods(period, &dates);
-        if periods.len() > PERIODS_MAX {
+        self.periods = period.map_or(Vec::new(), |period| all_periods(period, &dates));
+        if self.periods.len() > PERIODS_MAX {
             warn("periods without texts are left out, because there are too many".to_owned());
-            periods.clear();
+            self.periods.clear();
         }
-        Ok(Field { dates: Some(dates), period: Some(period), periods, ..self })
+        Ok(())
+    }
+
+    /// Two values that are the same by their type. Those of a period are meant to be.
+    fn two_spellings(&self) -> Option<[&str; 2]> {
+        let mut seen = BTreeMap::new();
+        let keys = self.keys.iter().take_while(|_| self.period.is_none());
+        keys.zip(&self.values).find_map(|(key, value)| {
+            let value = value.written.as_deref()?;
+            let first = *seen.entry(key).or_insert(value);
+            Some([first, value]).filter(|_| first != value && normalised(first) != normalised(value))
+        })
     }
 
     /// Whether a text has a value. Among dates, nothing else has a place on an axis.
     #[inline]
     pub fn places(&self, text: usize) -> bool {
-        let code = self.codes[text] as usize;
-        self.dates.as_ref().map_or_else(|| self.values[code].written.is_some(), |dates| dates[code].is_some())
+        let key = self.keys[self.codes[text] as usize].as_ref();
+        key.is_some_and(|key| !self.has_dates() || key.date().is_some())
     }
 
     /// Whether this is a value that others follow or precede.
@@ -204,7 +269,7 @@ impl Field {
     }
 
     pub fn has_dates(&self) -> bool {
-        self.dates.is_some()
+        matches!(self.scale, Scale::Dates(_))
     }
 
     pub fn has_periods(&self) -> bool {
@@ -226,25 +291,30 @@ impl Field {
     }
 
     fn groups_of_codes(&self) -> Vec<(Option<String>, Vec<usize>)> {
-        let name = |code: usize, date: Option<Interval>| match self.period {
-            Some(period) => date.map(|date| period.label(date)),
-            None => self.values[code].written.clone(),
-        };
-        let mut dated: BTreeMap<_, _> =
-            self.periods.iter().map(|date| (*date, (name(0, Some(*date)), Vec::new()))).collect();
-        let mut others = Vec::new();
-        for code in 0..self.values.len() {
-            match self.dates.as_ref().and_then(|dates| dates[code]) {
-                Some(date) => {
-                    dated.entry(date).or_insert_with(|| (name(code, Some(date)), Vec::new())).1.push(code)
-                }
-                None => others.push(code),
-            }
+        let periods: Vec<_> =
+            self.periods.iter().map(|date| Some(ValueKey::of_date((*date).into()))).collect();
+        let mut groups: BTreeMap<&Option<ValueKey>, Vec<usize>> =
+            periods.iter().map(|key| (key, Vec::new())).collect();
+        for (code, key) in self.keys.iter().enumerate() {
+            groups.entry(key).or_default().push(code);
         }
 
-        let others = group(&others, others.iter().map(|code| name(*code, None)).collect());
-        let others = others.into_iter().map(|(name, codes)| (name, codes.into_iter().copied().collect()));
-        dated.into_values().chain(others).collect()
+        // Keys compare their words byte by byte, and people alphabetically.
+        let mut groups = Vec::from_iter(groups);
+        let alphabetical =
+            |key: &ValueKey| if key.text.is_empty() { Vec::new() } else { name_key(&key.text) };
+        groups.sort_by_cached_key(|&(key, _)| {
+            (key.is_none(), key.as_ref().map(|key| (&key.place, alphabetical(key))))
+        });
+
+        let named = |(key, codes): (&Option<ValueKey>, Vec<usize>)| {
+            let name = match self.period {
+                Some(period) => key.as_ref().and_then(ValueKey::date).map(|date| period.label(date)),
+                None => self.values[codes[0]].written.clone(),
+            };
+            (name, codes)
+        };
+        groups.into_iter().map(named).collect()
     }
 }
 
@@ -329,5 +399,33 @@ mod tests {
         let (guessed, warning) = steps("key:month", &texts).unwrap();
         assert!(guessed == "2024-03 1/1" && warning.contains("For 2024-04-03, write key:dmy"), "{warning}");
         assert_eq!(steps("key:dmy:month", &texts), Ok(("2024-04 1/1".into(), String::new())));
+    }
+
+    #[test]
+    fn versions_keep_their_order_and_merged_spellings_are_named() {
+        let (versions, warning) = steps("key", &["2.10\tfog", "2.9\tsun", "2.1\tsun"]).unwrap();
+        assert!(
+            versions == "2.1 0/1, 2.9 0/1, 2.10 1/1" && warning.contains("key:number"),
+            "{versions}: {warning}"
+        );
+        let builds = steps("key", &["3.2\tfog", "3.1.1\tsun", "3.1\tsun"]).unwrap();
+        assert_eq!(builds, ("3.1 0/1, 3.1.1 0/1, 3.2 1/1".into(), String::new()));
+
+        let (numbers, warning) = steps("key", &["007\tfog", "7\tfog"]).unwrap();
+        assert!(numbers == "007 2/2" && warning.contains("“007” and “7”"), "{numbers}: {warning}");
+        assert_eq!(steps("key:code", &["007\tfog", "7\tsun"]).unwrap().0, "007 1/1, 7 0/1");
+    }
+
+    #[test]
+    fn dates_that_are_not_read_and_years_that_may_be_wrong_are_reported() {
+        for (value, expected) in [
+            ("17 ตุลาคม 2566", "could not be placed in time"),
+            ("October 17", "could not be placed in time"),
+            ("14-Nov", "may be a day without its year"),
+            ("17/10/66", "is taken for 2066-10"),
+        ] {
+            let (_, warning) = steps("key", &[&format!("{value}\tfog")]).unwrap();
+            assert!(warning.contains(expected), "{value}: {warning}");
+        }
     }
 }

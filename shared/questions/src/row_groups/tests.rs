@@ -302,7 +302,12 @@ fn a_condition_selects_the_same_rows_as_single_texts() {
             let condition =
                 Selection::from(written).terms(&|_| false).remove(0).conditions.unwrap().remove(0);
             let mut rows: Vec<bool> = list.standings().iter().map(|it| *it != Standing::Gone).collect();
-            let tested = RoomFields { texts: &[], rows: Some(list) }.test(&condition, &[], &mut rows);
+            let tested = RoomFields { texts: &[], rows: Some(list) }.test(
+                &condition,
+                (&[], &|_| true),
+                &mut rows,
+                &mut Vec::new(),
+            );
             let met = tested.map(|_| slots.iter().map(|slot| rows[*slot as usize]).collect::<Vec<_>>());
             assert_eq!(met, condition.test(&fields, &fields), "seed {seed}: {written}");
         }

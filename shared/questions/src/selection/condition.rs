@@ -1,22 +1,14 @@
 //! Parses and evaluates conditions on fields, such as `author=Jane Austen & year<1815`.
 
 use super::RoomFields;
-use super::span::Span;
-use crate::fields::{FieldName, normalised, number_of, spelling_of, value_of};
-use crate::{Error, ErrorKind};
-use search::collation::compare_names;
-use std::cmp::Ordering;
+use super::comparison::{Comparison, Relation, Truth, Value};
+use super::quoted::{Quoted, SIGNS, split};
+use crate::Error;
+use crate::fields::{FieldName, normalised, value_of};
 use std::collections::BTreeMap;
-use texts::dates::{DateOrder, DateTally, Interval, Spelling};
-use texts::internal::tally_dates;
+use texts::internal::{Codes, is_code};
 
 pub(super) type Fields = BTreeMap<String, String>;
-
-/// A value of a field, or the lack of one, with the number of texts that it stands for.
-pub(super) type Value<'a> = (Option<&'a str>, usize);
-
-/// The first characters of the operators.
-const SIGNS: [char; 4] = ['=', '!', '<', '>'];
 
 /// Separates the values that a field may have.
 const OR: char = '|';
@@ -29,30 +21,36 @@ pub fn has_condition(which: &str) -> bool {
 /// A comparison of a field with a value.
 #[derive(Debug)]
 pub struct Condition {
+    /// With any quotes, since a field may really have them in its name.
     name: String,
-    sign: &'static str,
-    /// Whether the operator holds for a field that compares like this with `value`.
-    accepts: fn(Ordering) -> bool,
+    operator: Operator,
     value: String,
+    /// The name and the values without their quotes, if all have them.
+    unquoted: Option<(String, Vec<String>)>,
 }
 
-type Operator = (&'static str, fn(Ordering) -> bool);
+#[derive(Clone, Copy, Debug)]
+struct Operator {
+    sign: &'static str,
+    relation: Relation,
+    is_negated: bool,
+}
 
 /// Longer operators first.
 const OPERATORS: [Operator; 6] = [
-    ("!=", Ordering::is_ne),
-    ("<=", Ordering::is_le),
-    (">=", Ordering::is_ge),
-    ("=", Ordering::is_eq),
-    ("<", Ordering::is_lt),
-    (">", Ordering::is_gt),
+    Operator { sign: "!=", relation: Relation::Equal, is_negated: true },
+    Operator { sign: "<=", relation: Relation::AtMost, is_negated: false },
+    Operator { sign: ">=", relation: Relation::Below, is_negated: true },
+    Operator { sign: "=", relation: Relation::Equal, is_negated: false },
+    Operator { sign: "<", relation: Relation::Below, is_negated: false },
+    Operator { sign: ">", relation: Relation::AtMost, is_negated: true },
 ];
 
 impl Condition {
     /// Returns `None` if the text is not a condition.
     pub(super) fn all(text: &str) -> Option<Vec<Condition>> {
         let mut parts: Vec<String> = Vec::new();
-        for part in text.split('&') {
+        for part in split(text, '&') {
             match parts.last_mut() {
                 // It belongs to the value: Smith & Sons, AT&T.
                 Some(before) if Condition::read(part).is_none() => before.extend(["&", part]),
@@ -64,16 +62,25 @@ impl Condition {
 
     fn read(text: &str) -> Option<Condition> {
         let (name, rest) = text.split_at(text.find(SIGNS)?);
-        let (sign, accepts) = OPERATORS.into_iter().find(|(sign, _)| rest.starts_with(sign))?;
+        let operator = OPERATORS.into_iter().find(|operator| rest.starts_with(operator.sign))?;
         if name.trim().is_empty() {
             return None;
         }
+
+        // A range has one bound.
+        let fits = |quoted: &Quoted<'_>| {
+            quoted.sign == operator.sign && (operator.relation == Relation::Equal || quoted.values.len() == 1)
+        };
         Some(Condition {
             name: name.trim().to_owned(),
-            sign,
-            accepts,
-            value: normalised(&rest[sign.len()..]),
+            operator,
+            value: normalised(&rest[operator.sign.len()..]),
+            unquoted: Quoted::read(text).filter(fits).map(|quoted| (quoted.name, quoted.values)),
         })
+    }
+
+    fn unquoted_in(&self, all: RoomFields<'_>) -> Option<&(String, Vec<String>)> {
+        self.unquoted.as_ref().filter(|_| !all.has(&self.name))
     }
 
     /// The field that it compares, given the fields of all texts.
@@ -82,7 +89,8 @@ impl Condition {
     }
 
     pub(super) fn field_in(&self, all: RoomFields<'_>) -> FieldName<'_> {
-        FieldName::parse(&self.name, &|name| all.has(name))
+        let name = self.unquoted_in(all).map_or(&self.name, |(name, _)| name);
+        FieldName::parse(name, &|name| all.has(name))
     }
 
     /// Says for each of some texts whether it meets the condition. Fails if that depends on a guess about dates.
@@ -90,162 +98,137 @@ impl Condition {
         let name = self.field(all).name;
         let values: Vec<Value<'_>> =
             texts.iter().map(|fields| (value_of(fields, name).map(String::as_str), 1)).collect();
-        self.test_values(&values, RoomFields { texts: all, rows: None })
+        let truths = self.test_values(&values, RoomFields { texts: all, rows: None }, &mut Vec::new())?;
+        Ok(truths.into_iter().map(|truth| truth == Some(true)).collect())
     }
 
     /// The same for each of some values of its field.
-    pub(super) fn test_values(&self, values: &[Value<'_>], all: RoomFields<'_>) -> Result<Vec<bool>, Error> {
+    pub(super) fn test_values(
+        &self,
+        values: &[Value<'_>],
+        all: RoomFields<'_>,
+        warnings: &mut Vec<String>,
+    ) -> Result<Vec<Truth>, Error> {
         let field = self.field_in(all);
-        if !self.has_alternatives(all) {
-            return self.test_value(field, values, all);
-        }
+        let mut comparison = Comparison::new(field, self.operator.relation, values, all);
 
-        // `=` needs one of the values, and `!=` none of them.
-        let is_negated = self.sign == "!=";
-        let mut met = vec![is_negated; values.len()];
-        for value in self.value.split(OR) {
-            let one = Condition { name: self.name.clone(), value: normalised(value), ..*self };
-            for (all_so_far, is_met) in met.iter_mut().zip(one.test_value(field, values, all)?) {
-                *all_so_far = if is_negated { *all_so_far && is_met } else { *all_so_far || is_met };
+        // Only `=` and `!=` have several bounds, and they are never unknown.
+        let mut truths = vec![Some(false); values.len()];
+        for bound in self.bounds(all) {
+            for (so_far, own) in truths.iter_mut().zip(comparison.with(&bound)?) {
+                *so_far = if *so_far == Some(true) { Some(true) } else { own };
             }
         }
-        Ok(met)
+
+        warnings.append(&mut comparison.warnings);
+        let has_quotes = self.value.starts_with('"') && self.unquoted_in(all).is_none();
+        if has_quotes && (self.operator.relation != Relation::Equal || !truths.contains(&Some(true))) {
+            warnings.push(quoting_hint(field.name));
+        }
+        Ok(truths.into_iter().map(|truth| Some(truth? != self.operator.is_negated)).collect())
     }
 
-    /// Whether it has several values, as in `rating=1|2`. A bar in a text's own value stays a bar.
+    /// What the field is compared with. A range has one bound.
+    pub(super) fn bounds(&self, all: RoomFields<'_>) -> Vec<String> {
+        match self.unquoted_in(all) {
+            Some((_, values)) => values.iter().map(|value| normalised(value)).collect(),
+            None if self.has_alternatives(all) => self.value.split(OR).map(normalised).collect(),
+            None => vec![self.value.clone()],
+        }
+    }
+
+    /// Whether it has several values without quotes, as in `rating=1|2`. A bar in a text's own value stays a bar.
     fn has_alternatives(&self, all: RoomFields<'_>) -> bool {
-        if !self.sign.ends_with('=') || self.sign.starts_with(['<', '>']) || !self.value.contains(OR) {
+        if self.operator.relation != Relation::Equal
+            || !self.value.contains(OR)
+            || self.unquoted_in(all).is_some()
+        {
             return false;
         }
         let whole = self.value.to_lowercase();
         !all.has_value(self.field_in(all).name, &|value| normalised(value).to_lowercase() == whole)
     }
 
-    /// Whether its alternatives could just as well be one value, because other values of the field have a bar.
-    pub(crate) fn guesses_alternatives(&self, all: RoomFields<'_>) -> bool {
-        self.sign == "="
-            && self.has_alternatives(all)
-            && all.has_value(self.field_in(all).name, &|value| value.contains(OR))
-    }
-
-    fn test_value(
-        &self,
-        field: FieldName<'_>,
-        values: &[Value<'_>],
-        all: RoomFields<'_>,
-    ) -> Result<Vec<bool>, Error> {
-        let FieldName { name, order, period } = field;
-        let given = || values.iter().filter_map(|(value, times)| Some(((*value)?, *times)));
-        let outcome = |dates: Option<(Spelling, Interval)>| -> Vec<bool> {
-            let holds = |value: &str| match dates
-                .and_then(|(spelling, bound)| Some((spelling.read(value)?, bound)))
-            {
-                Some((date, bound)) if period.is_some() => {
-                    self.holds_for_span(Span::of(date), Span::of(bound))
-                }
-                Some((date, bound)) => {
-                    let [date, bound] = Span::as_exact_as_bound((date, value), (bound, &self.value));
-                    self.holds_for_span(date, bound)
-                }
-                // A word or an amount is neither before nor after a date.
-                None if dates.is_some() && number_of(value).is_none_or(|year| year < 100.0) => {
-                    self.sign == "!="
-                }
-                None => self.holds(value),
-            };
-            values.iter().map(|(value, _)| value.map_or(self.sign == "!=", holds)).collect()
-        };
-
-        let own = tally_dates(&mut given());
-        let bound = DateTally::of(&mut [self.value.as_str()].into_iter());
-        let is_range = self.sign.starts_with(['<', '>']);
-        let names_a_date = is_range && bound.are_dates() && self.value.parse::<f64>().is_err();
-        let is_dated = own.are_dates() || own.may_be_dates() && self.compares_a_date_with_a_year();
-        if (!is_dated && !names_a_date || bound.has_versions()) && order.is_none() && period.is_none() {
-            return Ok(outcome(None));
+    /// If it takes other texts only because those that it names are gone, says what to write instead.
+    pub(crate) fn widening_guess(&self, all: RoomFields<'_>) -> Option<String> {
+        let field = self.field_in(all);
+        let name = field.name;
+        if self.operator.sign != "=" {
+            return None;
         }
 
-        // The bound is spelt like the field, unless the field says nothing about the order, as ISO dates do.
-        let mut spelling = order.map_or_else(
-            || spelling_of(&own, &|| all.with_values(name, |values| tally_dates(values))),
-            Spelling::from,
-        );
-        let has_order =
-            |(value, _): (&str, usize)| DateOrder::DayFirst.read(value) != DateOrder::MonthFirst.read(value);
-        if order.is_none() && spelling == DateTally::default().spelling() && !given().any(has_order) {
-            spelling = bound.spelling();
+        if self.has_alternatives(all) && all.has_value(name, &|value| value.contains(OR)) {
+            let hint = "other values of this field have a bar too. To delete texts with several values, give a selection for each";
+            return Some(hint.to_owned());
         }
-        let with = |spelling: Spelling| {
-            let bound = spelling.read(&self.value)?;
-            Some(outcome(Some((spelling, period.and_then(|period| period.around(bound)).unwrap_or(bound)))))
+
+        // Without the last 2.10, a field of versions looks like one of numbers, in which that is 2.1.
+        let makes_codes = |bound: &String| {
+            let mut tally = all.tally(name);
+            let is_open = tally.codes(name) == Codes::Open;
+            tally.add(bound, 1);
+            is_open && tally.codes(name) == Codes::Likely(bound)
         };
-
-        let Some(met) = with(spelling) else {
-            if is_range && self.value.parse::<f64>().is_err() {
-                return Err(ErrorKind::Invalid.error(
-                    format!("\"{:.40}\" is not a date", self.value),
-                    "write 2024, 2024-03 or 2024-03-15",
-                ));
-            }
-            return Ok(outcome(None));
-        };
-        if let Some(rival) = spelling.rival().filter(|rival| with(*rival).is_some_and(|other| other != met)) {
-            let [one, other] = [spelling, rival].map(|it| it.order.as_str());
-            let message =
-                format!("the dates are ambiguous: write {name}:{one} or {name}:{other} instead of {name}");
-            return Err(
-                ErrorKind::Invalid.error(message, "the letters give the order of day, month and year")
-            );
-        }
-        Ok(met)
+        let mut bounds =
+            self.bounds(all).into_iter().filter(|bound| is_code(bound) && field.stated.is_none());
+        let version = bounds.find(makes_codes)?;
+        Some(format!(
+            "{version} may be a version. If it is a decimal number, write {name}:number instead of {name}"
+        ))
     }
+}
 
-    /// Only a field's name tells Unix times, or a spreadsheet's serial days, from amounts.
-    fn compares_a_date_with_a_year(&self) -> bool {
-        let name = self.name.to_lowercase();
-        let is_year = self.value.len() == 4 && self.value.parse::<u16>().is_ok();
-        is_year && ["date", "datum", "created", "timestamp"].iter().any(|word| name.contains(word))
-    }
-
-    /// `>2023` begins after that year, and `<=2023` includes all of it.
-    fn holds_for_span(&self, date: Span, bound: Span) -> bool {
-        match self.sign {
-            ">" => date.start >= bound.end,
-            ">=" => date.start >= bound.start,
-            "<" => date.end <= bound.start,
-            "<=" => date.end <= bound.end,
-            sign => (bound.start <= date.start && date.end <= bound.end) == (sign == "="),
-        }
-    }
-
-    /// Ignores case. In a range of numbers, `c. 1790` counts as 1790, and a name is neither above nor below.
-    fn holds(&self, value: &str) -> bool {
-        let value = normalised(value);
-        let is_range = self.sign.starts_with(['<', '>']);
-        let number = if is_range { number_of(&value) } else { value.parse().ok() };
-
-        let text = value.to_lowercase();
-        let than = self.value.to_lowercase();
-        let order = match (number, than.parse::<f64>()) {
-            (Some(number), Ok(than)) => number.total_cmp(&than),
-            (None, Ok(_)) if is_range => return false,
-            _ if is_range => compare_names(&text, &than).then_with(|| text.cmp(&than)),
-            _ => text.cmp(&than),
-        };
-        (self.accepts)(order)
-    }
+/// For a user who has quoted only the value.
+pub(super) fn quoting_hint(name: &str) -> String {
+    format!("quotes are part of a value, unless the field's name has them too, as in \"{name}\"=\"a, b\"")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::selection::Selection;
+    use crate::selection::quoted::equality;
+    use proptest::prelude::*;
+
+    /// An empty value is a missing one.
+    fn texts_with(values: &str, separator: char) -> Vec<Fields> {
+        let text = |value: &str| {
+            Fields::from_iter(Some(("date".into(), value.into())).filter(|_| !value.is_empty()))
+        };
+        values.split(separator).map(text).collect()
+    }
+
+    /// The texts that meet the only condition of a selection, and the warnings.
+    fn outcome(selection: &str, texts: &[Fields]) -> Result<(String, String), String> {
+        let texts: Vec<&Fields> = texts.iter().collect();
+        let [term] = &Selection::from(selection).terms(&|_| false)[..] else { panic!("{selection}") };
+        let [condition] = term.conditions.as_deref().unwrap() else { panic!("{selection}") };
+
+        let mut warnings = Vec::new();
+        let met = RoomFields { texts: &texts, rows: None }.test(
+            condition,
+            (&texts, &|_| true),
+            &mut [],
+            &mut warnings,
+        );
+        let met =
+            met.map_err(|error| error.message)?.into_iter().map(|is_met| if is_met { 'x' } else { '-' });
+        Ok((met.collect(), warnings.join("\n")))
+    }
 
     fn selected(condition: &str, values: &str) -> Result<String, String> {
-        let texts: Vec<Fields> =
-            values.split('|').map(|value| [("date".into(), value.into())].into()).collect();
-        let texts: Vec<&Fields> = texts.iter().collect();
-        let met = Condition::read(condition).unwrap().test(&texts, &texts).map_err(|error| error.message)?;
-        Ok(met.into_iter().map(|is_met| if is_met { 'x' } else { '-' }).collect())
+        outcome(condition, &texts_with(values, '|')).map(|(met, _)| met)
+    }
+
+    /// An empty `warning` means that there is none.
+    #[track_caller]
+    fn check(condition: &str, values: &str, expected: &str, warning: &str) {
+        let (met, warnings) = outcome(condition, &texts_with(values, '|')).unwrap();
+        assert_eq!(met, expected, "{condition} among {values}");
+        assert!(
+            warnings.contains(warning) && warnings.is_empty() == warning.is_empty(),
+            "{condition}: {warnings}"
+        );
     }
 
     #[test]
@@ -257,21 +240,26 @@ mod tests {
         let texts: Vec<Fields> = ["a|b", "a"].map(|value| [("tags".into(), value.into())].into()).into();
         let texts: Vec<&Fields> = texts.iter().collect();
         assert_eq!(Condition::read("tags=A|b").unwrap().test(&texts, &texts).unwrap(), [true, false]);
-        assert!(
-            !Condition::read("tags=a|b")
-                .unwrap()
-                .guesses_alternatives(RoomFields { texts: &texts, rows: None })
-        );
-        assert!(
-            Condition::read("tags=a|c")
-                .unwrap()
-                .guesses_alternatives(RoomFields { texts: &texts, rows: None })
-        );
-        assert!(
-            !Condition::read("tags=a|c")
-                .unwrap()
-                .guesses_alternatives(RoomFields { texts: &texts[1..], rows: None })
-        );
+    }
+
+    #[test]
+    fn a_deletion_is_not_widened_by_a_guess() {
+        let is_refused = |condition: &str, values: &str| {
+            let texts = texts_with(values, ';');
+            let all = RoomFields { texts: &texts.iter().collect::<Vec<_>>(), rows: None };
+            Condition::read(condition).unwrap().widening_guess(all).is_some()
+        };
+        assert!(is_refused("date=a|c", "a|b;a") && is_refused("date=2.10", "2.1;2.9"));
+        for (condition, values) in [
+            ("date=a|b", "a|b;a"),
+            ("date=a|c", "a"),
+            (r#""date"="a"|"c""#, "a|b;a"),
+            ("date=2.10", "2.1;2.10"),
+            ("date=2.50", "2.5;3.75"),
+            ("date:number=2.10", "2.1;2.9"),
+        ] {
+            assert!(!is_refused(condition, values), "{condition} among {values}");
+        }
     }
 
     #[test]
@@ -325,5 +313,95 @@ mod tests {
         assert!(selected("date>soon", values).unwrap_err().contains("not a date"));
         assert_eq!(selected("date:dmy>=2024-02", values).unwrap(), "x-");
         assert_eq!(selected("date>2023", values).unwrap(), "xx");
+    }
+
+    #[test]
+    fn what_cannot_be_compared_is_left_out_and_counted() {
+        check(
+            "date<1850-06",
+            "1840-01-01|c. 1790|1850|1860-01-01|1861-01-01",
+            "x----",
+            "2 values of date could not be placed before or after 1850-06, such as “c. 1790”",
+        );
+        check("date<1850", "1840-01-01|c. 1790|1860-01-01", "xx-", "");
+        check("date>=3", "2|5|n/a||", "-x---", "2 texts have no date");
+        check("date!=5", "2|5|n/a|", "x-xx", "");
+        check("date>2003", "17 ตุลาคม 2566|3 มกราคม 2567", "--", "2 values");
+        check("date>2024-01", "17/10/2566", "x", "is taken for 2566-10");
+        check("date>2013", "14-Nov|12-Dec", "x-", "may be a day without its year");
+        check("date>3,5", "3|4", "-x", "alphabetically");
+    }
+
+    #[test]
+    fn codes_are_compared_part_by_part() {
+        check("date>=6.30", "6.4.2|6.29.1|6.30|6.30.1|7|6.31-beta", "--xxxx", "");
+        check("date<6.30", "6.4.2|6.29.1|6.30-beta", "xx-", "such as “6.30-beta”");
+        check("date=2.10", "2.1|2.9|2.10", "--x", "taken for versions");
+        check("date:number=2.10", "2.1|2.9|2.10", "x-x", "“2.10” and “2.1”");
+        check("date=1180000000000000002", "1180000000000000001|1180000000000000002", "-x", "");
+        check("date=7", "007|7|8", "xx-", "write date:code");
+        check("date:code=7", "007|7|8", "-x-", "");
+        check("date=7", "007|8", "x-", "");
+    }
+
+    #[test]
+    fn a_bound_that_is_no_real_time_stands_where_it_sorts() {
+        let values = "2023-05-31T23:00:00|2023-06-01T11:30:00|2023-06-01T12:30:00|2023-06-30T23:00:00|2023-07-01T00:00:00";
+        let bounds = "2023-06-31 2023-02-31 0000-00-00 9999-99-99 2023-06-00 2023-13 2023-06-01T12 2023-06-30T24:00:00 2023-06-30T23:59:60";
+        for bound in bounds.split(' ') {
+            let sorted = |is_wanted: fn(&str, &str) -> bool| -> String {
+                values.split('|').map(|value| if is_wanted(value, bound) { 'x' } else { '-' }).collect()
+            };
+            check(&format!("date<={bound}"), values, &sorted(|value, bound| value <= bound), "");
+            check(&format!("date>={bound}"), values, &sorted(|value, bound| value >= bound), "");
+        }
+    }
+
+    #[test]
+    fn a_name_that_begins_with_a_date_is_ordered_by_it_but_keeps_its_identity() {
+        let values = "2023-10-17 Minutes|2023-10-17 Agenda|2023-10-17|17 October 2023, Final Edition";
+        check("date=2023-10-17 minutes", values, "x---", "");
+        check("date=2023-10-17", values, "--xx", "");
+        check("date>2023-09", values, "xxxx", "");
+    }
+
+    #[test]
+    fn quotes_around_a_value_alone_are_part_of_it() {
+        check(r#"date="a""#, r#""a"|a"#, "x-", "");
+        check(r#"date!="a""#, "a|b", "xx", "quotes are part of a value");
+        check(r#""date" != "a" | "b""#, "a|b|c", "--x", "");
+        let texts = [r#""a""#, "a"].map(|value| Fields::from([(r#""by""#.into(), value.into())]));
+        assert_eq!(outcome(r#""by"="a""#, &texts).unwrap().0, "x-");
+    }
+
+    const VALUE: &str = "|[0-9]{1,4}|[0-9][.][0-9]{1,2}([.][0-9])?|20[0-9]{2}(-0[1-9](-[0-3][0-9](T1[0-9]:00:00([.]5)?Z?)?)?)?|\
+        [0-3][0-9]/0[1-9]/20[0-9]{2}|c[.] 19[0-9]{2}|[a-c]{1,2}|1[0-9]-Nov";
+
+    proptest! {
+        #[test]
+        fn a_comparison_its_opposite_and_the_unknown_values_are_all_texts(values in prop::collection::vec(VALUE, 1..12), bound in VALUE) {
+            let texts = texts_with(&values.join("|"), '|');
+            for (sign, opposite) in [("<", ">="), ("<=", ">"), ("=", "!=")] {
+                let [one, other] = [sign, opposite].map(|sign| outcome(&format!("date{sign}{bound}"), &texts));
+                prop_assert_eq!(one.is_ok(), other.is_ok());
+                let (Ok((one, warnings)), Ok((other, other_warnings))) = (one, other) else { continue };
+
+                let left_out = warnings.lines().filter(|line| line.ends_with("left out"));
+                let unknown: usize = left_out.map(|line| line.split(' ').next().unwrap().parse::<usize>().unwrap()).sum();
+                prop_assert!(one.chars().zip(other.chars()).all(|pair| pair != ('x', 'x')));
+                prop_assert_eq!((one + &other).matches('x').count() + unknown, texts.len());
+                prop_assert!(warnings == other_warnings && (sign != "=" || unknown == 0));
+            }
+        }
+
+        #[test]
+        fn any_value_can_be_selected(values in prop::collection::btree_set("[ab,&|=<>!\"]([ ab,&|=<>!\"]{0,6}[ab,&|=<\"])?", 1..5)) {
+            let values = Vec::from_iter(values);
+            let texts = texts_with(&values.join(";"), ';');
+            for (at, value) in values.iter().enumerate() {
+                let (met, _) = outcome(&equality("date", &[value]), &texts).unwrap();
+                prop_assert_eq!((met.find('x'), met.rfind('x')), (Some(at), Some(at)));
+            }
+        }
     }
 }

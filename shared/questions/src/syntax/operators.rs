@@ -1,5 +1,6 @@
 //! The operators of a search pattern: brackets around alternatives, and `NEAR/5`.
 
+use super::signs::is_sign;
 use crate::{Error, ErrorKind, check_range};
 use base::limits;
 use std::ops::Range;
@@ -61,6 +62,32 @@ pub fn expand(pattern: &str) -> Result<Vec<String>, Error> {
     Ok(done)
 }
 
+/// For word rules that keep brackets: the same, and the reading in which they stand for themselves, as in `:(|:)`.
+pub fn expand_with_signs(pattern: &str) -> Result<Vec<String>, Error> {
+    let mut readings = expand(pattern)?;
+    let has_groups = !readings.iter().eq(pattern.split('|'));
+    if has_groups && has_bracket_among_signs(pattern) {
+        // Nobody means `:(|:)` to find every colon.
+        if pattern.contains("(|") && !pattern.contains(char::is_alphanumeric) {
+            readings.clear();
+        }
+        readings.push(pattern.to_owned());
+    }
+
+    // A backslash escapes a bracket, but may also be a sign that is searched for.
+    let unescaped = readings.iter().map(|one| one.replace(r"\(", "(").replace(r"\)", ")"));
+    let unescaped: Vec<String> = unescaped.filter(|one| !readings.contains(one)).collect();
+    Ok([readings, unescaped].concat())
+}
+
+fn has_bracket_among_signs(pattern: &str) -> bool {
+    let is_operator = |sign: char| "()|*?\\".contains(sign);
+    let is_other_sign = |sign: char| is_sign(sign) && !is_operator(sign);
+    let neighbours = pattern.chars().zip(pattern.chars().skip(1));
+    let mut pairs = neighbours.flat_map(|(one, next)| [(one, next), (next, one)]);
+    pairs.any(|(bracket, other)| matches!(bracket, '(' | ')') && is_other_sign(other))
+}
+
 /// A whole pattern or a pair of brackets, with the options that its own bars separate.
 struct Choice {
     whole: Range<usize>,
@@ -76,6 +103,7 @@ impl Choice {
         for (at, sign) in pattern.char_indices() {
             match sign {
                 '|' if !is_escaped => open.last_mut()?.push(at + 1),
+                '(' | ')' if is_escaped => {}
                 '(' => open.push(vec![at + 1]),
                 ')' if open.len() > 1 => {
                     let starts = open.pop()?;

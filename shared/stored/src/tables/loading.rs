@@ -94,6 +94,7 @@ impl Listing {
             texts,
             fields: Arc::new(fields),
             tables: Arc::new(tables),
+            transcripts: listing.transcripts,
             ..Catalogue::default()
         })
     }

@@ -175,7 +175,7 @@ impl Reader<'_> {
         *permit = reader.permit;
         // The last file was refused, so no text can carry the warning.
         if matches!(read, Ok(Some(Note::HardLinks { .. }))) && !texts.holds_text() {
-            let hint = "add the unpacked folder, or pack it with tar --hard-dereference";
+            let hint = "add the unpacked folder";
             texts.refused(name, Refusal::Unread { what: "an archive with hard links", hint })?;
         }
         texts.finish(read.as_ref().ok().cloned().flatten())?;

@@ -17,7 +17,7 @@ use crate::readers::{
     html, json, latex, mail, manuscript, markdown, markup, notebook, office, receipt, rtf, subtitles, tagged,
     tokens, translations,
 };
-use crate::records::{self, FileTexts, Reader, Records};
+use crate::records::{self, FileTexts, Genre, Reader, Records};
 use encoding_rs::Encoding;
 use std::cell::Cell;
 use std::io::Read;
@@ -31,7 +31,10 @@ impl Reader<'_> {
         file: &mut dyn Read,
     ) -> Result<(), Refusal> {
         let (encoding, budget, request) = (&Cell::new(None), self.budget.clone(), self.request);
+        let kind =
+            if kind == Kind::Subtitles && request.genre == Some(Genre::Prose) { Kind::Plain } else { kind };
         let mut output = FileTexts::new(self, name, kind, encoding);
+        let genre = output.genre();
         let may_declare = matches!(kind, Kind::WebPage | Kind::WebTable | Kind::Xml);
         let declared = if may_declare { html::declared_encoding(head) } else { None };
         let mut text = Decoded::new(file, request.encoding, declared).reporting_to(encoding);
@@ -80,7 +83,9 @@ impl Reader<'_> {
                 output.document(|out| office::flat_document(&file[..], out).map(|()| Vec::new()))
             }
             Kind::OpenDocument => output.whole(|out| {
-                with_structure(out, |out| office::flat_document(text.source(), out).map(|()| Vec::new()))
+                with_structure(out, genre, |out| {
+                    office::flat_document(text.source(), out).map(|()| Vec::new())
+                })
             }),
             Kind::Pdf => pdf(output, text.source()),
             Kind::Parquet | Kind::Arrow => columnar(output, text.source()),
@@ -114,10 +119,10 @@ fn annotated(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) ->
 }
 
 fn web_page(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> Result<(), Refusal> {
+    let genre = output.genre();
     match (output.kind == Kind::WebTable, output.wants_records()) {
-        (false, false) => {
-            output.whole(|out| with_structure(out, |out| html::read(&mut text, out).map(|()| Vec::new())))
-        }
+        (false, false) => output
+            .whole(|out| with_structure(out, genre, |out| html::read(&mut text, out).map(|()| Vec::new()))),
         (false, true) => {
             let page = output.load(&mut text)?;
             output.document(|out| html::read(&mut Decoded::of_text(&page), out).map(|()| Vec::new()))
@@ -187,7 +192,7 @@ fn plain(output: FileTexts<'_, '_>, head: &[u8], mut text: Decoded<'_, impl Read
         Some(Layout::Receipt) => return with_lines(output, text, submission),
         Some(Layout::Undecided) => true,
         // A column can be read even if the turns begin too late to be noticed otherwise.
-        None => note.is_none() && output.column().is_some(),
+        None => note.is_none() && output.column().is_some() || output.genre().is_some() && !is_delimited,
     };
 
     if may_have_structure {
@@ -195,8 +200,8 @@ fn plain(output: FileTexts<'_, '_>, head: &[u8], mut text: Decoded<'_, impl Read
         let has_own_column = || {
             output.column().is_some() && delimited::is_table(&sample.text, sample.is_whole, output.column())
         };
-        if let Some(structure) =
-            Structure::of(&crate::input::bytes::lossy(&sample.text)).filter(|_| !has_own_column())
+        if let Some(structure) = Structure::of(&crate::input::bytes::lossy(&sample.text), output.genre())
+            .filter(|_| !has_own_column())
         {
             return structured(output, head, text, &structure);
         }
@@ -276,32 +281,43 @@ fn structured(
         return output.either(
             |records| structure.records(Lines::Stream(&mut &text[..]), records),
             |out| {
-                if !structure.is_play() {
-                    return Ok(vec![structure.text(Lines::Stream(&mut &text[..]), out)?]);
-                }
+                let Some((notes, remark)) = structure.warnings_if_whole() else {
+                    return structure.text(Lines::Stream(&mut &text[..]), out);
+                };
+                remark.map_or(Ok(()), |remark| out.remark(remark))?;
                 out.push(&crate::input::bytes::lossy(&text))?;
-                Ok(vec![Note::Play])
+                Ok(notes)
             },
         );
     }
 
     if has_column {
         output.records(|records| structure.records(Lines::Stream(&mut text), records))
-    } else if structure.is_play() {
-        unchanged(output, head, text, None, vec![Note::Play])
+    } else if let Some((notes, remark)) = structure.warnings_if_whole() {
+        unchanged_with(output, head, text, None, (notes, remark))
     } else {
         // For the warning about another column, which lists these.
         output.finds(|records| structure.records(Lines::Document(""), records));
-        output.whole(|out| Ok(vec![structure.text(Lines::Stream(&mut text), out)?]))
+        output.whole(|out| structure.text(Lines::Stream(&mut text), out))
     }
 }
 
 pub fn unchanged(
     output: FileTexts<'_, '_>,
     head: &[u8],
+    text: Decoded<'_, impl Read>,
+    separator: Option<CellSeparator>,
+    notes: Vec<Note>,
+) -> Result<(), Refusal> {
+    unchanged_with(output, head, text, separator, (notes, None))
+}
+
+fn unchanged_with(
+    output: FileTexts<'_, '_>,
+    head: &[u8],
     mut text: Decoded<'_, impl Read>,
     mut separator: Option<CellSeparator>,
-    mut notes: Vec<Note>,
+    (mut notes, remark): (Vec<Note>, Option<Remark>),
 ) -> Result<(), Refusal> {
     let is_book = separator.is_none() && mentions_gutenberg(head);
     let (to, unused) = output.into_destination();
@@ -314,5 +330,6 @@ pub fn unchanged(
         }
     }
     notes.extend(unused);
+    remark.map_or(Ok(()), |remark| texts.remark(remark))?;
     Ok(texts.end(Metadata { encoding: text.found(), notes, fields: Vec::new() })?)
 }

@@ -1,7 +1,7 @@
 //! The options of a caller, and the ways to start reading a file.
 
+use super::checks::Checks;
 use super::events::{contain_panic, send_events, without_remarks};
-use super::no_words::WordCheck;
 use crate::detection::events::{Event, ReadEvent};
 use crate::input::source::{Seekable, Source};
 use crate::input::unpack::{Bomb, Budget};
@@ -9,7 +9,7 @@ use crate::input::workers::Workers;
 use crate::input::{Kind, Refusal, Share, TextSink};
 use crate::readers::gutenberg::WithoutLicence;
 use crate::records::preview::{Preview, Previewer};
-use crate::records::{Name, Reader, Request};
+use crate::records::{Genre, Name, Reader, Request};
 use base::limits;
 use encoding_rs::Encoding;
 use std::cell::RefCell;
@@ -68,6 +68,8 @@ pub struct Extraction {
     pub memory_max: Option<u64>,
     /// Reads only this part of a [`Source::File`]. If it [cannot be divided](Extraction::can_divide), the first share has all of it.
     pub share: Share,
+    /// `None` detects transcripts.
+    pub genre: Option<Genre>,
 }
 
 impl Extraction {
@@ -86,11 +88,17 @@ impl Extraction {
         Extraction { share, ..self }
     }
 
+    /// Sets [`Extraction::genre`].
+    pub fn with_genre(self, genre: Option<Genre>) -> Extraction {
+        Extraction { genre, ..self }
+    }
+
     /// Whether no option is set that changes the text.
     pub fn is_default(&self) -> bool {
         self.options.encoding.is_none()
             && self.options.column.is_none()
             && self.sheet.is_none()
+            && self.genre.is_none()
             && self.share == Share::ALL
     }
 
@@ -175,6 +183,7 @@ impl Extraction {
             column: column.as_ref().map(|column| Name::new(&column.name)),
             by_row: column.as_ref().is_some_and(|column| column.by_row),
             sheet: self.sheet.as_deref().map(Name::new),
+            genre: self.genre,
             preview: None,
             take_group: None,
             file: None,
@@ -217,7 +226,7 @@ pub fn extract(
     read: impl FnOnce(&mut Reader<'_>) -> Result<(), Refusal>,
 ) -> Result<(), Refusal> {
     let are_parts = request.by_row || request.share != Share::ALL;
-    let mut texts = WordCheck { texts, has_words: false, are_parts };
+    let mut texts = Checks::new(texts, are_parts, request.genre == Some(Genre::Transcript));
     let texts = &mut WithoutLicence::new(&mut texts, &[Kind::WebPage, Kind::WebArchive, Kind::Book]);
     let budget = Budget::new(request.memory_max);
     read(&mut Reader { request, texts, budget, depth: 0, permit: None }).map_err(|refusal| {

@@ -1,7 +1,7 @@
 //! Finds the files that need no reader. The page runs this without loading the readers.
 
+use super::checks;
 use super::format::{self, Format};
-use super::no_words;
 use crate::input::bytes::{count_if, lossy};
 use crate::input::{Kind, Note, has_extension};
 use crate::readers::gutenberg::mentions_gutenberg;
@@ -38,7 +38,7 @@ pub fn notes_if_plain(name: &str, head: &[u8]) -> Option<Vec<Note>> {
         && count_if(head, |byte| (byte < b'\t') | (byte == 0x1B)) == 0
         && !records::is_table(name)
         && !mentions_gutenberg(head)
-        && no_words::has_words(head);
+        && checks::has_words(head);
     let note = is_unchanged.then(|| plain_note(name, head))?;
     format::layout(name, head, note.is_some()).is_none().then(|| Vec::from_iter(note))
 }

@@ -27,10 +27,11 @@ enum Division {
 }
 
 impl Division {
-    fn of(name: &str, head: &[u8], column: Option<&str>, by_row: bool) -> Option<Division> {
+    /// Rows are numbered and transcripts are judged from the start of a file, so each `needs_all` of it.
+    fn of(name: &str, head: &[u8], column: Option<&str>, needs_all: bool) -> Option<Division> {
         let is_named = column.is_some_and(|column| column.trim().parse::<usize>().is_err());
         match format::detect(name, head) {
-            _ if by_row => None,
+            _ if needs_all => None,
             Format::Text(Kind::Parquet | Kind::Arrow) => Some(Division::Batches),
             Format::Text(Kind::Json) if is_named && has_extension(name, "jsonl ndjson") => {
                 // Later shares may lack the column, so the first has to show that it exists.
@@ -84,7 +85,8 @@ impl Extraction {
     pub fn can_divide(&self, name: &str, head: &[u8]) -> bool {
         let column = self.options.column.as_ref();
         let by_row = column.is_some_and(|column| column.by_row);
-        Division::of(name, head, column.map(|column| column.name.as_str()), by_row).is_some()
+        Division::of(name, head, column.map(|column| column.name.as_str()), by_row || self.genre.is_some())
+            .is_some()
     }
 }
 
@@ -94,7 +96,8 @@ impl Reader<'_> {
         let request = self.request;
         let head = file.range(0, file.size().min(HEAD_BYTES as u64) as usize)?;
         let column = request.column.as_ref().map(ToString::to_string);
-        let division = Division::of(name, &head, column.as_deref(), request.by_row);
+        let division =
+            Division::of(name, &head, column.as_deref(), request.by_row || request.genre.is_some());
         let range = match division {
             Some(Division::Batches) => return self.input(name, &mut file.at(0)),
             None if request.share.is_first() => return self.input(name, &mut file.at(0)),

@@ -44,7 +44,7 @@ pub fn normalize_newlines(text: &[u8]) -> Cow<'_, str> {
 }
 
 /// The lines that are not blank, with any kind of line end.
-pub fn filled_lines(text: &str) -> impl Iterator<Item = &str> {
+pub fn filled_lines(text: &str) -> impl Iterator<Item = &str> + Clone {
     let (mut start, ends) = (0, memchr::memchr2_iter(b'\n', b'\r', text.as_bytes()).chain([text.len()]));
     ends.map(move |end| &text[std::mem::replace(&mut start, end + 1)..end])
         .filter(|line| !line.trim_start().is_empty())

@@ -46,7 +46,7 @@ pub enum Note {
     GutenbergLicence,
     /// A play was read as a whole.
     #[error(
-        "speakers' names and stage directions are counted too; on the command line, --column speech leaves them out"
+        "it is a play, so speakers' names and stage directions are counted too; the column \"speech\" has only what is said"
     )]
     Play,
     /// Only the words of a CoNLL-U or vertical file were read.
@@ -62,9 +62,7 @@ pub enum Note {
     #[error("no subtitle times were recognised, so all its lines are counted")]
     NoTimings,
     /// A tar archive has hard links to files that came earlier.
-    #[error(
-        "the archive's hard links ({count}) are left out; to count them, pack it with tar --hard-dereference"
-    )]
+    #[error("the archive's hard links ({count}) are left out; to count them, add the unpacked folder")]
     HardLinks {
         /// The number of links.
         count: usize,

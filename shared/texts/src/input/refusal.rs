@@ -100,10 +100,10 @@ impl Refusal {
             }
             Refusal::TooLarge { what: "file", .. } => "unpack it yourself, and add the texts that you need",
             Refusal::TooLarge { what: crate::input::unpack::WINDOW, .. } => {
-                "unpack it first, or count it with --local, where the limit is higher"
+                "unpack it first, or count it on your own computer, where the limit is higher"
             }
             Refusal::TooLarge { what: "Parquet page" | "batch of rows", .. } => {
-                "save it with fewer rows in each row group or batch, or count it with --local, where the limit is higher"
+                "save it with fewer rows in each row group or batch, or count it on your own computer, where the limit is higher"
             }
             Refusal::TooLarge { .. } => {
                 "split it into smaller files. For an archive, add the unpacked folder"

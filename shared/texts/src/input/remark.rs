@@ -1,5 +1,7 @@
 //! Further warnings for users. [`Note`](crate::Note) is a released enum, so it cannot gain variants.
 
+use super::Labels;
+
 /// A warning about a text, which follows the name of its file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -40,4 +42,61 @@ pub enum Remark {
         "it is a learning platform's receipt, so only the text that was typed into the submission is counted"
     )]
     Receipt,
+    /// The text was read as a transcript.
+    #[error("its speakers are {}", .0.speakers)]
+    #[doc(hidden)]
+    Speech(Speech),
+    /// Lines of a transcript begin with what may be a speaker's name.
+    #[error("these labels are counted as speech, but may be speakers: {examples}")]
+    #[non_exhaustive]
+    DoubtfulLabels {
+        /// The first of them.
+        examples: String,
+    },
+    /// A transcript has more labels than are kept beside its text.
+    #[error("it has too many labels to keep all beside the speech, so keep the file too")]
+    TooManyLabels,
+    /// A play was read as a transcript.
+    #[error("it is a play, so its stage directions are left out")]
+    StageDirections,
+    /// The file was to be read as a transcript, but is none.
+    #[error("no speakers' labels were found in it, so it is not read as a transcript")]
+    NoSpeakers,
+    /// Publishers' notices were taken out of abstracts.
+    #[error(
+        "publishers' notices are left out of {count} of the abstracts; the column \"copyright\" has them"
+    )]
+    #[non_exhaustive]
+    Notices {
+        /// The number of those abstracts.
+        count: usize,
+    },
+    /// The file is an export for which there is no reader.
+    #[error(
+        "it is an export of {vendor} in a form that is not supported, so its labels are counted too; {hint}"
+    )]
+    #[non_exhaustive]
+    UnreadExport {
+        /// The database.
+        vendor: &'static str,
+        /// What to do instead.
+        hint: &'static str,
+    },
+}
+
+impl Remark {
+    /// If it says that the text is a transcript: what was left out of that.
+    #[doc(hidden)]
+    pub fn labels(&self) -> Option<&Labels> {
+        if let Remark::Speech(speech) = self { Some(&speech.labels) } else { None }
+    }
+}
+
+/// Who speaks in a transcript, and what is left out of its text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Speech {
+    /// The first names, separated by commas.
+    pub speakers: String,
+    /// Empty if a column was read.
+    pub labels: Labels,
 }

@@ -160,3 +160,8 @@ pub fn mentions_gutenberg(head: &[u8]) -> bool {
     memchr::memchr2_iter(b'j', b'J', &text)
         .any(|at| at >= 3 && has_start(&text[at - 3..], b"project gutenberg"))
 }
+
+/// If a line is a marker: whether the book starts there.
+pub fn marker_in(line: &str) -> Option<bool> {
+    marker(line.trim_start().as_bytes()).map(|(is_start, _)| is_start)
+}

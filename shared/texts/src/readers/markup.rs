@@ -2,6 +2,7 @@
 
 mod dialect;
 mod elan;
+mod header;
 mod page;
 mod parser;
 mod play;
@@ -20,8 +21,9 @@ use crate::readers::sheets;
 use crate::readers::turns::Turns;
 use crate::records::preview::{Annotations, Tables};
 use crate::records::writer::TextWriter;
-use crate::records::{FileTexts, Name, Records};
+use crate::records::{FileTexts, Genre, Name, Records};
 use dialect::Dialect;
+use header::Header;
 use parser::{Element, Node, Parser};
 use play::Speeches;
 use std::io::Read;
@@ -56,6 +58,8 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
         notes.extend(annotations.0.first().map(|_| Note::Annotations));
         output.preview_annotations(|| Ok(annotations))?;
     }
+
+    let is_to_be_speech = output.genre() == Some(Genre::Transcript) && output.column().is_none();
     match document.dialect {
         Dialect::Workbook => {
             return sheets::read(output, |table| workbook::read(&mut document.parser, table));
@@ -82,6 +86,12 @@ pub fn read(mut output: FileTexts<'_, '_>, mut text: Decoded<'_, impl Read>) -> 
         }
         _ if output.column().is_some() && output.finds(in_sample) => {
             return output.records(|records| document.records(records));
+        }
+        Dialect::Tei
+            if is_to_be_speech
+                && output.probe(in_sample).columns.iter().any(|name| name == play::SPEECH_COLUMN) =>
+        {
+            return output.whole(|out| document.speech(out).map(|()| Vec::new()));
         }
         Dialect::Tei | Dialect::Ttml | Dialect::Feed if output.is_preview() && output.column().is_none() => {
             let tables = |records: &mut Records<'_>| {
@@ -138,7 +148,24 @@ impl<'a> Document<'a> {
         found
     }
 
+    /// A header that is damaged or cut off has no title. The reader of the text then says what is wrong.
+    fn header(&self) -> Header {
+        if self.dialect != Dialect::Tei {
+            return Header::default();
+        }
+        let mut parser = Parser::new(Box::new(self.sample), self.parser.budget());
+        Header::read(&mut parser).unwrap_or_default()
+    }
+
+    fn speech(self, out: &mut TextWriter<'_>) -> Result<(), Refusal> {
+        out.fields = self.header().fields();
+        let mut speeches = Speeches::as_text(out);
+        prose::read(self, None, &mut speeches)?;
+        speeches.finish()
+    }
+
     fn text(mut self, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
+        out.fields = self.header().fields();
         let note = match self.dialect {
             Dialect::Svg => svg::read(&self.root, &mut self.parser, out).map(|()| None)?,
             Dialect::Ttml => ttml::read(&mut self.parser, Turns::as_text(out)).map(|()| None)?,
@@ -159,7 +186,11 @@ impl<'a> Document<'a> {
 
     fn records(mut self, records: &mut Records<'_>) -> Result<(), Refusal> {
         match self.dialect {
-            Dialect::Tei => prose::read(self, None, &mut Speeches::new(records)).map(drop),
+            Dialect::Tei => {
+                let mut speeches = Speeches::as_records(records, self.header());
+                prose::read(self, None, &mut speeches)?;
+                speeches.finish()
+            }
             Dialect::Ttml => ttml::read(&mut self.parser, Turns::as_records(records)),
             Dialect::Translations => translations::read(&mut self.parser, records),
             Dialect::Elan => elan::read(&mut self.parser, records),

@@ -66,20 +66,25 @@ pub fn records(vendor: Vendor, lines: Lines<'_>, records: &mut Records<'_>) -> R
     })
 }
 
-/// Writes the text of each article, and returns the warning about the other columns.
-pub fn bodies(vendor: Vendor, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Result<Note, Refusal> {
+/// Writes the text of each article, and returns the warnings about the other columns and the articles without one.
+pub fn bodies(vendor: Vendor, lines: Lines<'_>, out: &mut TextWriter<'_>) -> Result<Vec<Note>, Refusal> {
     let mut others: Vec<String> = Vec::new();
+    let mut empty = 0;
     for_each_article(vendor, lines, |entry| {
         for name in entry.names() {
             if name != TEXT && !others.contains(name) {
                 others.push(name.clone());
             }
         }
+        empty += usize::from(entry.get(TEXT).is_none());
         out.push(entry.get(TEXT).unwrap_or_default())?;
         out.end_record();
         Ok(out.end_line()?)
     })?;
-    Ok(Note::OneColumn { name: TEXT.to_owned(), others: records::list(&others) })
+
+    let mut notes = vec![Note::OneColumn { name: TEXT.to_owned(), others: records::list(&others) }];
+    notes.extend((empty > 0).then_some(Note::RowsWithoutText { empty }));
+    Ok(notes)
 }
 
 fn for_each_article(

@@ -8,7 +8,7 @@ use crate::input::{Note, Refusal};
 use crate::readers::transcript::{self, Speakers, may_be_title};
 use crate::readers::turns::{self, Turns};
 use crate::records::markup::entity;
-use captions::{heading, stamp};
+use captions::{heading, is_timing, stamp};
 use repeats::Repeats;
 use std::collections::BTreeMap;
 
@@ -108,6 +108,9 @@ fn cues(text: &str, visit: Visit<'_>) -> Result<(), Refusal> {
     // The first transcripts of Teams write times without leading zeros, and the speaker on a line of its own.
     let has_name_lines = text.starts_with("0:0:");
     let (mut is_in_cue, mut is_after_blank, mut cue) = (false, false, Cue::default());
+    // What precedes the first cue is left out, unless it is a preface.
+    let mut before = text.lines().map(str::trim).take_while(|line| !is_timing(line));
+    is_in_cue |= !is_webvtt && !before.all(may_be_title);
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
         let content = line.trim().trim_start_matches('\u{FEFF}');
@@ -207,23 +210,6 @@ fn after_frames(line: &str) -> Option<&str> {
     (0..2).try_fold(line, |rest, _| {
         rest.strip_prefix(['{', '['])?.trim_start_matches(char::is_numeric).strip_prefix(['}', ']'])
     })
-}
-
-/// `00:00:01,000 --> 00:00:03,500`, or `0:00:01.000,0:00:03.500`. Machine translation adds spaces and changes the arrow.
-fn is_timing(line: &str) -> bool {
-    let in_timestamp =
-        |letter: char| letter.is_numeric() || letter.is_whitespace() || ":.,-：，،".contains(letter);
-    let is_timestamp = |text: &str| text.contains([':', '：']) && text.chars().all(in_timestamp);
-    match line.split_once(['>', '→']) {
-        // Cue settings may follow the end time.
-        Some((from, to)) => {
-            is_timestamp(from.trim_end_matches(['–', '—', ' ']))
-                && to.split(|letter| !in_timestamp(letter)).next().is_some_and(is_timestamp)
-        }
-        None => line.split_once(',').is_some_and(|(from, to)| {
-            [from, to].iter().all(|timestamp| is_timestamp(timestamp) && timestamp.contains('.'))
-        }),
-    }
 }
 
 /// Strips tags such as `<i>` and `{\an8}`, and decodes character references.

@@ -4,13 +4,14 @@
 
 mod bibtex;
 pub mod dialect;
+mod notices;
 #[cfg(test)]
 mod tests;
 
-use crate::input::Refusal;
 use crate::input::decode::Decoded;
 use crate::input::lines::Lines;
 use crate::input::unpack::Budget;
+use crate::input::{Refusal, Remark};
 use crate::readers::delimited;
 use crate::records::{Entry, FileTexts, Records};
 use dialect::Dialect;
@@ -85,17 +86,23 @@ impl Tags {
         self.summary.split(' ').next().unwrap_or_default()
     }
 
-    /// Puts the common columns first, since a stored text keeps only its first fields.
-    fn complete(&self, entry: Entry) -> Entry {
+    /// Puts the common columns first, since a stored text keeps only its first fields. Also returns whether the abstract had a notice.
+    fn complete(&self, entry: Entry) -> Result<(Entry, bool), Refusal> {
         let first = |tags: &str| tags.split(' ').find_map(|tag| entry.get(tag)).unwrap_or_default();
         let mut complete = Entry::default();
         complete.add(TITLE, first(self.title));
         complete.add(YEAR, year_in(first(self.year)));
         complete.add("author", first(self.author));
         complete.add("journal", first(self.journal));
-        complete.add(self.summary_tag(), first(self.summary));
+
+        let (summary, notice) = notices::split(first(self.summary));
+        let notice = notice.to_owned();
+        complete.add(self.summary_tag(), summary);
         complete.fill_from(entry);
-        complete
+        if !notice.is_empty() {
+            complete.append("copyright", " ", &notice)?;
+        }
+        Ok((complete, !notice.is_empty()))
     }
 
     fn label(&self, tag: &str) -> &'static str {
@@ -136,10 +143,18 @@ pub fn read(
     let default = if has_abstracts { tags.summary_tag() } else { TITLE };
     output.one_column(default, |records: &mut Records<'_>| {
         let mut number = 0;
+        let mut with_notices = 0;
         for_each_entry(dialect, &mut text, &budget, &mut |entry| {
             number += 1;
-            records.entry(number, &tags.complete(entry), |tag| tags.label(tag))
-        })
+            let (entry, has_notice) = tags.complete(entry)?;
+            with_notices += usize::from(has_notice);
+            records.entry(number, &entry, |tag| tags.label(tag))
+        })?;
+
+        if with_notices > 0 && records.columns_read().iter().any(|name| name == tags.summary_tag()) {
+            records.remark(Remark::Notices { count: with_notices });
+        }
+        Ok(())
     })
 }
 
@@ -156,7 +171,9 @@ fn for_each_entry(
     // `None` between records, where databases put links and numbers.
     let mut entry: Option<Entry> = None;
     let mut last_tag = String::new();
+    let mut is_after_blank = false;
     Lines::Stream(text).for_each(|line| {
+        let begins_paragraph = std::mem::replace(&mut is_after_blank, line.trim().is_empty());
         let Some((tag, value)) = dialect.split(line) else {
             let is_item = dialect == Dialect::WebOfScience && LISTS.contains(&last_tag.as_str());
             return entry.as_mut().map_or(Ok(()), |entry| {
@@ -165,7 +182,7 @@ fn for_each_entry(
         };
 
         let is_end = tag == "ER" && dialect != Dialect::Medline;
-        if is_end || tag == dialect.first_tag() {
+        if is_end || entry.as_ref().is_some_and(|entry| begins_next(dialect, entry, tag, begins_paragraph)) {
             entry.take().map_or(Ok(()), &mut *visit)?;
         }
         let is_about_file = dialect == Dialect::WebOfScience && matches!(tag, "FN" | "VR" | "EF");
@@ -176,4 +193,12 @@ fn for_each_entry(
         entry.get_or_insert_default().append(tag, "; ", value)
     })?;
     entry.map_or(Ok(()), visit)
+}
+
+/// Whether a tag begins the record after `entry`, which has no end mark.
+fn begins_next(dialect: Dialect, entry: &Entry, tag: &str, begins_paragraph: bool) -> bool {
+    let is_repeated = dialect.single_tags().contains(&tag) && entry.names().iter().any(|own| own == tag);
+    let has_end_marks = !matches!(dialect, Dialect::Medline | Dialect::EndNote);
+    let begins_alike = begins_paragraph && entry.names().first().is_some_and(|first| first == tag);
+    is_repeated || begins_alike && !has_end_marks
 }

@@ -1,12 +1,14 @@
 //! Reads transcripts: texts in which a few labels recur at the starts of paragraphs. Times are optional.
 //!
-//! [`opening()`] parses a line, and [`speakers`] judges the text. No rule belongs to a single program, apart from its notices.
+//! [`opening`] parses a line, [`speakers`] judges the text, and [`labels`] each label in it. No rule belongs to a single program, apart from its notices.
 
 mod candidates;
+mod labels;
 mod names;
 mod opening;
 mod signs;
 mod speakers;
+mod stage;
 #[cfg(test)]
 mod tests;
 
@@ -14,13 +16,20 @@ pub use opening::{is_early, is_time};
 pub use signs::is_in_time;
 pub use speakers::Speakers;
 
-use crate::input::Refusal;
 use crate::input::lines::Lines;
+use crate::input::{Refusal, Remark};
+use crate::readers::gutenberg;
 use crate::readers::turns::{Turns, ends_sentence, is_name, label};
+use crate::records::{list, remember};
 use base::headings::Heading;
-use opening::{Form, leading_time, opening};
+use labels::{Position, Verdict};
+use opening::{Form, Opening, leading_time};
+use stage::Division;
 use std::borrow::Cow;
+use std::ops::RangeInclusive;
 
+/// Editors and typesetters wrap lines at such a length. A shorter or longer line ends its paragraph.
+const WRAPPED_BYTES: RangeInclusive<usize> = 50..=110;
 /// Otter has keywords and the speakers' names before the first turn.
 pub const TITLE_BYTES_MAX: usize = 500;
 /// A longer line is prose even without a full stop. A list has commas.
@@ -47,50 +56,179 @@ struct TranscriptReader<'a, 'b, 'c> {
     turns: Turns<'b, 'c>,
     /// The lines before the first turn, for as long as they may be a title.
     title: Option<String>,
-    is_after_sentence: bool,
+    /// Where the next line stands.
+    position: Position,
+    /// Whether anybody is speaking. In a play, nobody is at the start of a scene.
+    has_speaker: bool,
     /// The opening of the current turn, if nothing has followed it yet.
     unanswered: Option<Form>,
+    /// A line with only a name that has not recurred. It is a heading if another name follows it.
+    waiting: Option<String>,
+    is_in_licence: bool,
+    /// The first names of each kind, for the notes.
+    heard: Vec<String>,
+    doubtful: Vec<String>,
 }
 
 pub fn read(speakers: &Speakers, lines: Lines<'_>, turns: Turns<'_, '_>) -> Result<(), Refusal> {
-    let title = Some(String::new());
-    let mut reader = TranscriptReader { speakers, turns, title, is_after_sentence: true, unanswered: None };
+    let mut reader = TranscriptReader {
+        speakers,
+        turns,
+        title: Some(String::new()),
+        position: Position::BeforeFirstTurn,
+        has_speaker: false,
+        unanswered: None,
+        waiting: None,
+        is_in_licence: speakers.has_licence,
+        heard: Vec::new(),
+        doubtful: Vec::new(),
+    };
     lines.for_each(|line| reader.line(line))?;
-    reader.turns.finish()
+    reader.finish()
 }
 
 impl TranscriptReader<'_, '_, '_> {
     fn line(&mut self, marked: &str) -> Result<(), Refusal> {
         let line = marked.trim();
-        if line.is_empty() || is_notice(line) {
+        if let Some(is_start) = gutenberg::marker_in(line).filter(|_| self.speakers.has_licence) {
+            self.is_in_licence = !is_start;
             return Ok(());
         }
+        if line.is_empty() || self.is_in_licence {
+            self.end_paragraph();
+            return Ok(());
+        }
+
         // `10:30` can also be an answer.
         let may_be_answer =
             self.unanswered.is_some_and(|form| form != Form::Bare) && line.len() <= "10:30".len();
         if let Some((time, "")) = leading_time(line).filter(|_| !may_be_answer) {
             self.turns.begin_caption(time);
+            self.leave_out(line);
+            return Ok(());
+        }
+        if is_notice(line) || self.is_direction(line) {
+            self.end_paragraph();
+            self.leave_out(line);
+            return Ok(());
+        }
+        if self.speakers.is_play && self.begin_scene(marked)? {
             return Ok(());
         }
 
-        // Before the first turn, `Narrator: Jon Reed` is part of the title.
-        let is_in_title = self.title.is_some();
-        let opening = opening(line).filter(|opening| {
-            let is_field =
-                is_in_title && names::is_field(opening.name) && !self.speakers.is_known(opening.name);
-            let is_answer = self.unanswered.is_some() && opening.form == Form::Bare;
-            !is_field && !is_answer && self.speakers.has(opening, self.is_after_sentence || is_in_title)
-        });
-        let Some(opening) = opening else { return self.text(marked) };
+        let Some(opening) = self.opening(line) else {
+            if let Some(name) = self.waiting.take() {
+                self.begin_turn(
+                    &name,
+                    &Opening { form: Form::Bare, name: name.trim(), time: None, said: "" },
+                )?;
+            }
+            return self.text(marked);
+        };
+        self.take_waiting_as_text()?;
+        if opening.form == Form::Bare && !self.speakers.is_known(opening.name) {
+            self.waiting = Some(marked.to_owned());
+            return Ok(());
+        }
+        self.begin_turn(line, &opening)
+    }
 
-        self.title = None;
-        self.turns.begin_turn(&names::spaced(opening.name))?;
+    /// The opening of a turn, if the line has one.
+    fn opening<'a>(&mut self, line: &'a str) -> Option<Opening<'a>> {
+        let opening = self.speakers.form.opening(line)?;
+        let is_known = self.speakers.is_known(opening.name);
+
+        // Before the first turn, `Narrator: Jon Reed` is part of the title. After a name, `Jon` is the answer, but `JON` speaks too.
+        let is_field =
+            self.position == Position::BeforeFirstTurn && names::is_field(opening.name) && !is_known;
+        let awaits_speech = self.unanswered.is_some() || self.waiting.is_some() && !is_known;
+        let is_answer = awaits_speech
+            && opening.said.is_empty()
+            && matches!(opening.form, Form::Bare | Form::Dotted)
+            && !(is_known && stage::is_in_capitals(opening.name));
+        if is_field || is_answer {
+            return None;
+        }
+
+        match labels::judge(self.speakers, &opening, self.position) {
+            Verdict::Turn => Some(opening),
+            Verdict::Speech => None,
+            Verdict::Doubtful => {
+                remember(&mut self.doubtful, opening.name);
+                None
+            }
+        }
+    }
+
+    fn begin_turn(&mut self, line: &str, opening: &Opening<'_>) -> Result<(), Refusal> {
+        if let Some(title) = self.title.take().filter(|title| !title.is_empty()) {
+            self.turns.leave_out(&title);
+        }
+        let label = &line[..line.len() - opening.said.len()];
+        self.turns.leave_out(&[label, if opening.said.is_empty() { "\n" } else { "" }].concat());
+
+        // `Ada (laughing)` is Ada.
+        let short = opening.name.split(" (").next().filter(|short| self.speakers.is_known(short));
+        let name = names::spaced(short.unwrap_or(opening.name));
+        remember(&mut self.heard, &name);
+        self.turns.begin_turn(&name)?;
         if let Some(time) = opening.time {
             self.turns.begin_caption(time);
         }
+
+        self.has_speaker = true;
         self.unanswered = Some(opening.form);
-        self.is_after_sentence = false;
+        self.position = Position::InParagraph;
         self.text(opening.said)
+    }
+
+    fn end_paragraph(&mut self) {
+        if self.position == Position::InParagraph {
+            self.position = Position::StartOfParagraph;
+        }
+    }
+
+    fn leave_out(&mut self, line: &str) {
+        match &mut self.title {
+            Some(title) if title.len() + line.len() <= TITLE_BYTES_MAX => title.extend([line, "\n"]),
+            _ => self.turns.leave_out(&[line, "\n"].concat()),
+        }
+    }
+
+    /// Nobody says a name in capitals, so a line that has one says what that character does.
+    fn is_direction(&self, line: &str) -> bool {
+        if !self.speakers.is_play || self.speakers.is_known(line) {
+            return false;
+        }
+        let is_character =
+            |word: &str| word.len() > 2 && stage::is_in_capitals(word) && self.speakers.is_known(word);
+        let names_character =
+            || line.contains(char::is_lowercase) && line.split([' ', ',', '.']).any(is_character);
+        stage::is_direction(line)
+            || self.speakers.form == Form::Bare && !line.contains(':') && names_character()
+    }
+
+    /// Returns whether the line is the heading of an act or a scene.
+    fn begin_scene(&mut self, marked: &str) -> Result<bool, Refusal> {
+        let divisions = stage::divisions(marked.trim());
+        if divisions.is_empty() {
+            return Ok(false);
+        }
+
+        self.take_waiting_as_text()?;
+        let number = |wanted| divisions.iter().find(|(kind, _)| *kind == wanted).map(|(_, number)| *number);
+        self.turns.begin_scene(number(Division::Act), number(Division::Scene))?;
+        self.has_speaker = false;
+        self.text(marked).map(|()| true)
+    }
+
+    fn take_waiting_as_text(&mut self) -> Result<(), Refusal> {
+        match self.waiting.take() {
+            Some(line) if self.speakers.is_play => self.leave_out(&line),
+            Some(line) => self.text(&line)?,
+            None => {}
+        }
+        Ok(())
     }
 
     fn text(&mut self, marked: &str) -> Result<(), Refusal> {
@@ -100,7 +238,14 @@ impl TranscriptReader<'_, '_, '_> {
                 return Ok(());
             }
             for line in self.title.take().unwrap_or_default().split('\n') {
-                self.text(line)?;
+                if is_notice(line)
+                    || leading_time(line).is_some_and(|(_, rest)| rest.is_empty())
+                    || self.is_direction(line)
+                {
+                    self.leave_out(line);
+                } else {
+                    self.text(line)?;
+                }
             }
         }
 
@@ -109,9 +254,29 @@ impl TranscriptReader<'_, '_, '_> {
             return Ok(());
         }
         let heading = Heading::read(marked.as_bytes());
-        self.is_after_sentence = ends_sentence(&said) || heading.is_some();
         self.unanswered = None;
-        self.turns.say(&said, heading)
+        if self.position != Position::BeforeFirstTurn {
+            let is_wrapped =
+                WRAPPED_BYTES.contains(&marked.len()) && !ends_sentence(&said) && heading.is_none();
+            self.position = if is_wrapped { Position::InParagraph } else { Position::StartOfParagraph };
+        }
+
+        if self.speakers.is_play && !self.has_speaker {
+            self.turns.show(&said, heading)
+        } else {
+            self.turns.say(&said, heading)
+        }
+    }
+
+    fn finish(mut self) -> Result<(), Refusal> {
+        self.take_waiting_as_text()?;
+        if self.speakers.is_play {
+            self.turns.remark(Remark::StageDirections)?;
+        }
+        if !self.doubtful.is_empty() {
+            self.turns.remark(Remark::DoubtfulLabels { examples: list(&self.doubtful) })?;
+        }
+        if self.heard.is_empty() { self.turns.finish() } else { self.turns.finish_speech(list(&self.heard)) }
     }
 }
 

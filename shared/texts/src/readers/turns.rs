@@ -3,15 +3,17 @@
 //! A name or a dash marks a new turn. Most files mark none between captions, so a caption without a name also starts a turn
 //! if the one before it ended a sentence.
 
-use crate::input::Refusal;
+use crate::input::{Labels, Refusal, Remark, Speech};
 use crate::records::writer::TextWriter;
 use crate::records::{Layout as _, Name, Records};
 use base::headings::Heading;
 use base::limits;
 use std::collections::BTreeSet;
 
-const COLUMNS: [&str; 3] = ["start", "speaker", "text"];
+/// Only a play has the last two.
+const COLUMNS: [&str; 5] = ["start", "speaker", "text", "act", "scene"];
 const LABELS: [&str; 3] = ["time", "sender", "speech"];
+/// A name with a title, or a role with its description. A longer line before a colon is a sentence.
 pub const LABEL_BYTES_MAX: usize = 60;
 
 enum Target<'a, 'b> {
@@ -25,7 +27,12 @@ pub struct Turns<'a, 'b> {
     /// The names before the colons, if many captions begin with one.
     pub speakers: BTreeSet<String>,
     /// The cells of the current turn.
-    turn: [String; 3],
+    turn: [String; 5],
+    /// The number of those that are columns.
+    columns: usize,
+    /// The lines of text so far, and what was left out of them.
+    lines: usize,
+    labels: Labels,
     count: usize,
     /// The start of a caption that has no line yet.
     new_caption: Option<String>,
@@ -68,8 +75,11 @@ pub fn ends_sentence(line: &str) -> bool {
 }
 
 impl<'a, 'b> Turns<'a, 'b> {
-    pub fn has_column(name: &Name) -> bool {
-        !name.select(&COLUMNS.map(String::from), &LABELS.map(String::from)).is_empty()
+    pub fn has_column(name: &Name, is_play: bool) -> bool {
+        let columns = COLUMNS.map(String::from);
+        !name
+            .select(if is_play { &columns } else { &columns[..LABELS.len()] }, &LABELS.map(String::from))
+            .is_empty()
     }
 
     pub fn as_text(out: &'a mut TextWriter<'b>) -> Self {
@@ -77,8 +87,13 @@ impl<'a, 'b> Turns<'a, 'b> {
     }
 
     pub fn as_records(records: &'a mut Records<'b>) -> Self {
-        records.columns(&COLUMNS, &LABELS.map(String::from));
+        records.columns(&COLUMNS[..LABELS.len()], &LABELS.map(String::from));
         Turns::new(Target::Records(records))
+    }
+
+    pub fn as_records_of_play(records: &'a mut Records<'b>) -> Self {
+        records.columns(&COLUMNS, &LABELS.map(String::from));
+        Turns { columns: COLUMNS.len(), ..Turns::new(Target::Records(records)) }
     }
 
     fn new(to: Target<'a, 'b>) -> Self {
@@ -86,6 +101,9 @@ impl<'a, 'b> Turns<'a, 'b> {
             to,
             speakers: BTreeSet::new(),
             turn: Default::default(),
+            columns: LABELS.len(),
+            lines: 0,
+            labels: Labels::default(),
             count: 0,
             new_caption: None,
             is_after_sentence: false,
@@ -135,6 +153,37 @@ impl<'a, 'b> Turns<'a, 'b> {
         Ok(())
     }
 
+    /// Ends the turn. A new act begins without a scene.
+    pub fn begin_scene(&mut self, act: Option<u32>, scene: Option<u32>) -> Result<(), Refusal> {
+        self.begin_turn("")?;
+        let [.., own_act, own_scene] = &mut self.turn;
+        *own_scene = scene.map_or(String::new(), |scene| scene.to_string());
+        if let Some(act) = act {
+            *own_act = act.to_string();
+        }
+        Ok(())
+    }
+
+    /// Keeps what stands before the next line beside the text.
+    pub fn leave_out(&mut self, label: &str) {
+        if matches!(self.to, Target::Text(_)) {
+            self.labels.push(self.lines, label);
+        }
+    }
+
+    /// Adds a line that nobody says, such as a heading. It is part of the text, but of no turn.
+    pub fn show(&mut self, line: &str, heading: Option<Heading>) -> Result<(), Refusal> {
+        if matches!(self.to, Target::Text(_)) { self.say(line, heading) } else { Ok(()) }
+    }
+
+    pub fn remark(&mut self, remark: Remark) -> Result<(), Refusal> {
+        match &mut self.to {
+            Target::Text(out) => out.remark(remark)?,
+            Target::Records(records) => records.remark(remark),
+        }
+        Ok(())
+    }
+
     /// Adds a line to the current turn as it is.
     pub fn say(&mut self, said: &str, heading: Option<Heading>) -> Result<(), Refusal> {
         let start = self.new_caption.take();
@@ -145,9 +194,10 @@ impl<'a, 'b> Turns<'a, 'b> {
                     out.heading(heading);
                 }
                 out.push(said)?;
+                self.lines += 1 + memchr::memchr_iter(base::RECORD_BOUNDARY, said.as_bytes()).count();
             }
             Target::Records(_) => {
-                let [time, _, text] = &mut self.turn;
+                let [time, _, text, ..] = &mut self.turn;
                 if let Some(start) = start.filter(|_| text.is_empty()) {
                     *time = start;
                 }
@@ -174,11 +224,21 @@ impl<'a, 'b> Turns<'a, 'b> {
             Target::Records(_) if self.turn[2].is_empty() => {}
             Target::Records(records) => {
                 self.count += 1;
-                records.record(self.count, &self.turn)?;
+                records.record(self.count, &self.turn[..self.columns])?;
                 self.turn[2].clear();
             }
         }
         Ok(())
+    }
+
+    /// Ends a transcript, and passes on what was left out of it.
+    pub fn finish_speech(mut self, speakers: String) -> Result<(), Refusal> {
+        let labels = std::mem::take(&mut self.labels);
+        if labels.is_cut() {
+            self.remark(Remark::TooManyLabels)?;
+        }
+        self.remark(Remark::Speech(Speech { speakers, labels }))?;
+        self.finish()
     }
 
     pub fn finish(mut self) -> Result<(), Refusal> {

@@ -2,14 +2,20 @@
 //!
 //! A time zone is ignored: a review that was written on a Monday counts for that Monday.
 
+mod clock;
+pub(crate) mod exact;
 mod parse;
 #[cfg(test)]
 mod tests;
+mod words;
 
 use time::{Date, Duration, Month};
 
-/// Among this many dates, one value like `2.0.1` is a mistake.
+/// Among this many dates, one value like `2.0.1` is a mistake. Among fewer, it shows that `1.2.10` is a version too.
 const VERSION_RATIO: usize = 20;
+
+/// Days that are taken for years spread over up to three decades. A reading that needs this much less time is the likelier one.
+const DENSITY_RATIO: i64 = 4;
 
 const DAY_SECONDS: i64 = 24 * 60 * 60;
 
@@ -164,7 +170,10 @@ impl From<DateOrder> for Spelling {
 impl Spelling {
     /// A value that fits only the other order of day and month is read in that.
     pub fn read(self, value: &str) -> Option<Interval> {
-        let written = parse::Written::of(value)?;
+        self.interval(&parse::Written::of(value)?)
+    }
+
+    fn interval(self, written: &parse::Written) -> Option<Interval> {
         written.interval(self.order).or_else(|| written.interval(self.order.swapped()))
     }
 
@@ -180,6 +189,8 @@ pub struct DateTally {
     values: usize,
     /// Those that are more than a year or a plain number.
     dates: usize,
+    /// Those that look like dates, but cannot be read.
+    lookalikes: usize,
     /// Plain numbers that can be read as dates.
     serials: usize,
     /// These show that `1.2.10` is no date either.
@@ -230,10 +241,16 @@ impl DateTally {
         // Words for a missing date, such as `unknown`, may be the majority.
         self.values += times
             * usize::from(value.bytes().any(|byte| byte.is_ascii_digit()) || value.len() > "unknown".len());
-        let Some(written) = written else { return };
+        let Some(written) = written else {
+            self.lookalikes += times * usize::from(parse::resembles_date(value));
+            return;
+        };
         self.versions += times * usize::from(written.is_version());
         let dates: [_; 3] = std::array::from_fn(|order| written.interval(DateOrder::ALL[order].1));
-        let Some(any) = dates.iter().flatten().next() else { return };
+        let Some(any) = dates.iter().flatten().next() else {
+            self.lookalikes += times * usize::from(written.has_month() || parse::resembles_date(value));
+            return;
+        };
 
         self.dates += times * usize::from(any.is_within_a_year() && !written.is_serial());
         self.serials += times * usize::from(written.is_serial());
@@ -254,6 +271,10 @@ impl DateTally {
     /// Whether most values are dates. Years and Unix times are numbers, although they can be read as dates.
     pub fn are_dates(&self) -> bool {
         2 * self.dates > self.values && VERSION_RATIO * self.versions < self.dates
+    }
+
+    pub(crate) fn has_unread_dates(&self) -> bool {
+        !self.are_dates() && 2 * (self.dates + self.lookalikes) > self.values && self.lookalikes > 0
     }
 
     /// Whether a value is like `2.0.1`.
@@ -277,8 +298,8 @@ impl DateTally {
         if year_first.misfits < of(order).misfits {
             return DateOrder::YearFirst.into();
         }
-        let is_denser =
-            year_first.misfits == of(order).misfits && 4 * year_first.seconds() < of(order).seconds();
+        let is_denser = year_first.misfits == of(order).misfits
+            && DENSITY_RATIO * year_first.seconds() < of(order).seconds();
         if is_denser && !self.has_dots {
             return Spelling { order: DateOrder::YearFirst, rival: Some(order) };
         }

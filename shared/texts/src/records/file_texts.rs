@@ -2,10 +2,10 @@
 
 use crate::input::encoding::DetectedEncoding;
 use crate::input::unpack::{Budget, LargeFilePermit};
-use crate::input::{Kind, Metadata, Note, Refusal, TextSink};
+use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
 use crate::records::preview::{Annotations, Tables};
 use crate::records::writer::{self, TextWriter};
-use crate::records::{self, Findings, Groups, Name, OneText, Output, Reader, Records, Request, Rows};
+use crate::records::{self, Findings, Genre, Groups, Name, OneText, Output, Reader, Records, Request, Rows};
 use base::limits;
 use std::cell::Cell;
 use std::io::Read;
@@ -20,6 +20,14 @@ pub struct Destination<'a> {
     /// The file's encoding, as far as it has been read.
     pub encoding: &'a Cell<Option<DetectedEncoding>>,
     pub texts: &'a mut dyn TextSink,
+}
+
+impl Destination<'_> {
+    /// Ends the current text.
+    pub fn end(&mut self, remarks: Vec<Remark>, metadata: Metadata) -> Result<(), Refusal> {
+        remarks.into_iter().try_for_each(|remark| self.texts.remark(remark))?;
+        Ok(self.texts.end(metadata)?)
+    }
 }
 
 /// Begins and ends the texts of one file.
@@ -53,6 +61,12 @@ impl<'a, 'b> FileTexts<'a, 'b> {
 
     pub fn sheet(&self) -> Option<&'b Name> {
         self.reader.request.sheet.as_ref()
+    }
+
+    /// Whoever asks for the speech of a text takes it for a transcript.
+    pub fn genre(&self) -> Option<Genre> {
+        let is_of_speech = self.column().is_some_and(|column| column.is("speech") || column.is("speaker"));
+        self.reader.request.genre.or(is_of_speech.then_some(Genre::Transcript))
     }
 
     pub fn is_preview(&self) -> bool {
@@ -166,8 +180,9 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         let mut out = TextWriter::new(*texts);
         let mut notes = read(&mut out, permit)?;
         out.flush()?;
+        let fields = out.fields;
         notes.extend(unused.into_iter().chain(request.unused_encoding(self.encoding)));
-        Ok(texts.end(Metadata { encoding: self.encoding.get(), notes, fields: Vec::new() })?)
+        Ok(texts.end(Metadata { encoding: self.encoding.get(), notes, fields })?)
     }
 
     /// Reads a table. Fails if it lacks the wanted column.
@@ -248,26 +263,27 @@ impl<'a, 'b> FileTexts<'a, 'b> {
         let to = Destination { name: self.name, kind: self.kind, encoding, texts: *texts };
         if let Some((found, rows_max)) = preview {
             let mut tables = Tables::new(*rows_max);
-            let Findings { notes, sheets, .. } = run(&mut tables)?;
+            let Findings { notes, remarks, sheets, .. } = run(&mut tables)?;
             let found = &mut *found.borrow_mut();
+            found.notes.extend(remarks.iter().map(ToString::to_string));
             (found.tables, found.sheets) = (tables.finish(&sheets), sheets);
             return Ok(Some(notes));
         }
         if let Some(take) = request.take_group.filter(|_| *by_row) {
             let mut groups = Groups::new(to, take);
             let findings = run(&mut groups)?;
-            groups.finish(findings.notes)?;
+            groups.finish(findings)?;
         } else if *by_row {
             // A room stores these rows one by one. Without one, only memory limits them.
             let rows_max =
                 if request.memory_max.is_some() { limits::TABLE_ROWS_MAX } else { limits::TABLE_TEXTS_MAX };
             let mut rows = Rows::new(to, rows_max);
             let read = run(&mut rows);
-            rows.finish(read.map(|findings| findings.notes))?;
+            rows.finish(read)?;
         } else {
             let mut text = OneText::new(to);
             let findings = run(&mut text)?;
-            text.finish(findings.notes)?;
+            text.finish(findings)?;
         }
         Ok(None)
     }

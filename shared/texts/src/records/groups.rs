@@ -1,7 +1,7 @@
 //! The rows of a table in [groups](rows), which allocate nothing for a row. They are the same as those of [`Rows`](super::Rows).
 
 use super::rows::{NAMES, as_name, field_value, parents_of, text_of};
-use super::{Output, Record};
+use super::{Findings, Output, Record};
 use crate::input::{Metadata, Note, Refusal};
 use crate::records::Destination;
 use base::limits;
@@ -67,12 +67,12 @@ impl<'a> Groups<'a> {
         }
     }
 
-    pub fn finish(mut self, mut notes: Vec<Note>) -> Result<(), Refusal> {
+    pub fn finish(mut self, Findings { mut notes, remarks, .. }: Findings) -> Result<(), Refusal> {
         let last = self.builder.finish().ok_or(Refusal::EmptyColumn)?;
         self.pass_on(last)?;
 
         notes.extend((self.empty > 0).then_some(Note::RowsWithoutText { empty: self.empty }));
-        Ok(self.to.texts.end(Metadata { encoding: self.to.encoding.get(), notes, fields: Vec::new() })?)
+        self.to.end(remarks, Metadata { encoding: self.to.encoding.get(), notes, fields: Vec::new() })
     }
 
     fn pass_on(&mut self, rows: NewGroup) -> Result<(), Refusal> {

@@ -59,6 +59,7 @@ impl Records<'_> {
         findings.notes.into_iter().for_each(|note| self.note(note));
         findings.columns_read.iter().for_each(|name| remember(&mut self.findings.columns_read, name));
         self.findings.cells_with_html += findings.cells_with_html;
+        self.findings.empty_records += findings.empty_records;
         self.out.append(text)
     }
 

@@ -137,7 +137,7 @@ pub struct Column {
     pub filled: usize,
     /// Its first distinct values.
     pub examples: Vec<String>,
-    /// What most of its values are: `date`, `number`, `category` or `text`.
+    /// What most of its values are: `date`, `number`, `code`, `category` or `text`.
     #[cfg_attr(feature = "schema", schema(value_type = String))]
     #[serde(default, rename = "type")]
     pub field_type: FieldType,
@@ -211,7 +211,7 @@ impl Tables {
             // references.
             let has_target = seen.iter().any(|seen| seen.header == TARGET);
             let score = |seen: &Seen| match &*seen.header.to_lowercase() {
-                "text" | "message" | "ab" | "abstract" => seen.score * 8,
+                "text" | "speech" | "message" | "ab" | "abstract" => seen.score * 8,
                 SOURCE if has_target => seen.score * 8,
                 _ => seen.score,
             };
@@ -219,9 +219,9 @@ impl Tables {
             table.text_column = best.filter(|at| seen[*at].score > 0);
             table.rows.iter_mut().for_each(|row| row.resize(seen.len(), String::new()));
             for (column, seen) in table.columns.iter_mut().zip(&seen) {
-                column.field_type = seen.types.field_type(seen.values.len());
+                column.field_type = seen.types.field_type(&seen.header, seen.values.len());
                 column.is_ambiguous =
-                    seen.types.dates.are_dates() && seen.types.dates.spelling().rival().is_some();
+                    column.field_type == FieldType::Date && seen.types.dates.spelling().rival().is_some();
             }
             let is_hidden = sheets.iter().any(|sheet| sheet.is_hidden && sheet.name == table.name);
             scored.push(((is_hidden, std::cmp::Reverse(best.map_or(0, |at| score(&seen[at])))), table));
@@ -271,7 +271,7 @@ impl Output for Tables {
             let Some(column) = table.columns.get_mut(*at) else { continue };
             column.filled += 1;
             if column.filled <= VALUES_TYPED || column.filled % SAMPLE_STEP == 0 {
-                seen[*at].types.add(cell.trim());
+                seen[*at].types.add(cell.trim(), 1);
             }
             if seen[*at].add(cell.trim()) && column.examples.len() < EXAMPLES {
                 column.examples.push(excerpt(cell, CELL_CHARACTERS));
@@ -311,7 +311,9 @@ impl TextSink for Previewer<'_> {
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {
-        self.found.borrow_mut().notes.push(remark.to_string());
+        // A transcript is read twice, as a table and as a text.
+        let notes = &mut self.found.borrow_mut().notes;
+        notes.extend(Some(remark.to_string()).filter(|note| !notes.contains(note)));
         Ok(())
     }
 

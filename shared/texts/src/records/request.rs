@@ -12,10 +12,37 @@ use std::cell::{Cell, RefCell};
 use std::io::Read;
 use std::sync::Arc;
 
+/// What a user says a text is, where the readers would otherwise guess.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Genre {
+    /// An interview or a play. Only its speech is counted, however its speakers are labelled.
+    Transcript,
+    /// No transcript. Its labels and times are counted too.
+    Prose,
+}
+
+impl Genre {
+    /// Its name in options and parameters.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Genre::Transcript => "transcript",
+            Genre::Prose => "prose",
+        }
+    }
+
+    /// The one with this name.
+    pub fn named(name: &str) -> Option<Genre> {
+        [Genre::Transcript, Genre::Prose].into_iter().find(|genre| genre.as_str() == name)
+    }
+}
+
 pub struct Request<'a> {
     pub encoding: Option<&'static Encoding>,
     pub column: Option<Name>,
     pub by_row: bool,
+    pub genre: Option<Genre>,
     /// If set, rows are passed on in groups.
     pub take_group: Option<TakeGroup<'a>>,
     pub sheet: Option<Name>,

@@ -30,7 +30,9 @@ pub struct TextWriter<'a> {
     target: Target<'a>,
     /// The text is held back up to this size, in case it has a structure.
     held_bytes_max: usize,
-    has_structure: fn(&str) -> bool,
+    has_structure: Box<dyn Fn(&str) -> bool>,
+    /// Those that the document gives itself, such as its title.
+    pub fields: Vec<(String, String)>,
     piece: String,
     /// The text since the last call to `end_line`, without the spaces of collapsed text.
     line_bytes: usize,
@@ -73,7 +75,8 @@ impl<'a> TextWriter<'a> {
         TextWriter {
             target,
             held_bytes_max: 0,
-            has_structure: |_| false,
+            has_structure: Box::new(|_| false),
+            fields: Vec::new(),
             piece: String::new(),
             line_bytes: 0,
             has_record: false,
@@ -83,9 +86,9 @@ impl<'a> TextWriter<'a> {
     }
 
     /// Holds back the beginning of the text, and all of it if that `has_structure`.
-    pub fn hold(&mut self, has_structure: fn(&str) -> bool) {
+    pub fn hold(&mut self, has_structure: impl Fn(&str) -> bool + 'static) {
         self.held_bytes_max = SAMPLE_BYTES;
-        self.has_structure = has_structure;
+        self.has_structure = Box::new(has_structure);
     }
 
     /// Stops holding back. Returns the text so far, unless some of it had to be passed on.

@@ -161,6 +161,7 @@ async fn read_utf8(file: &InputFile, blob: &Blob, is_plain: IsPlain) -> Result<O
         notes: Vec::new(),
         foreign: Vec::new(),
         fields: Default::default(),
+        labels: None,
     };
     let without_mark = match content {
         Attachment::Bytes(bytes) => Attachment::Bytes(bytes.subarray(mark as u32, bytes.length())),
@@ -267,16 +268,20 @@ async fn read(
     on_progress: Option<&dyn Fn(UploadProgress)>,
 ) -> Option<Vec<Found>> {
     if on_progress.is_some() {
-        files.send(&ToFiles::ReportProgress, Attachment::None);
+        files.send(&ToFiles::ReportAll, Attachment::None);
     }
     let InputFile { name, encoding, choice, .. } = file.clone();
     if !files.ask(&ToFiles::Read { name, encoding, choice }, blob) {
         return None;
     }
     let mut texts = Vec::new();
+    let mut labels = None;
     loop {
         match files.hear().await? {
-            (FromFiles::Text(text), content) => texts.push(Found::Text((text, content))),
+            (FromFiles::Labels(encoded), _) => labels = Some(encoded),
+            (FromFiles::Text(text), content) => {
+                texts.push(Found::Text((TextOfFile { labels: labels.take(), ..text }, content)))
+            }
             (FromFiles::Refused(refused), _) => texts.push(Found::Refused(refused)),
             (FromFiles::Preview(json), _) => texts.push(Found::Table(json)),
             (FromFiles::Progress(read), _) => {

@@ -2,7 +2,7 @@
 
 use super::fields::{VALUES_MAX, Value};
 use std::collections::BTreeMap;
-use texts::dates::{DateOrder, DateTally, Interval, Period, Spelling};
+use texts::dates::{DateOrder, Interval, Period, Spelling};
 
 /// A trend begins with the shortest period that has no more steps.
 const STEPS_MAX: i64 = 100;
@@ -22,12 +22,7 @@ pub struct Dates {
 }
 
 impl Dates {
-    pub fn of(values: &[Value]) -> Option<Dates> {
-        let tally = DateTally::of(&mut values.iter().map(|value| value.label.as_str()));
-        if !tally.are_dates() {
-            return None;
-        }
-        let spelling = tally.spelling();
+    pub fn of(values: &[Value], spelling: Spelling) -> Option<Dates> {
         let dates: Vec<Interval> = values.iter().filter_map(|value| spelling.read(&value.label)).collect();
         Some(Dates { spelling, first: *dates.iter().min()?, last: *dates.iter().max()? })
     }

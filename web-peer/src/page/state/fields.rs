@@ -13,9 +13,11 @@ use node::internal::is_table;
 use node::sources::{TABLE, is_own_field};
 use node::state_machine::{Document, TextFields};
 use questions::fields::{ValueKey, number_of};
+use questions::internal::{Scale, equality, quoted_equality};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
+use texts::internal::{TypeTally, is_code};
 
 pub type AllFields = BTreeMap<DocumentId, TextFields>;
 
@@ -37,6 +39,8 @@ pub struct Field {
     unlisted: Vec<Value>,
     /// Decades or centuries, where there are many years. Years and months, where there are many dates.
     pub spans: Vec<Value>,
+    /// Which values are the same, and in which order they come.
+    pub scale: Scale,
     pub dates: Option<Dates>,
     /// The values that the summary of the tables has left out.
     pub omitted: Omitted,
@@ -90,14 +94,14 @@ impl Field {
         if self.is_table() { table_title(label) } else { label }
     }
 
-    /// Whether nearly all values are numbers, and enough of them for a range. They sort first.
+    /// Whether nearly all values are numbers or codes, and enough of them for a range. They sort first.
     pub fn is_numeric(&self) -> bool {
         let numbers = self.numbers().len();
         self.dates.is_none() && numbers > 2 && 10 * numbers >= 9 * self.every().len()
     }
 
     fn numbers(&self) -> &[Value] {
-        &self.every()[..self.every().partition_point(|value| number_of(&value.label).is_some())]
+        &self.every()[..self.every().partition_point(|value| is_ordered(self.scale, value))]
     }
 
     /// Whether it has dates or years, which need no name next to them.
@@ -132,17 +136,17 @@ impl Field {
         };
         let label = labels.join(" or ");
 
-        let written = values.iter().map(|value| &*value.label).collect::<Vec<_>>().join("|");
-        // If any value has a bar, a condition takes it literally.
-        let may_join = values.len() == 1 || self.values.iter().all(|value| !value.label.contains('|'));
-        let rows = values.iter().map(|value| value.rows).sum();
-        let is_clear = rows > 0 || may_join && values.iter().all(|value| value.condition.is_some());
+        let written: Vec<&str> = values.iter().map(|value| &*value.label).collect();
+        // If any value has a bar, a condition without quotes takes it literally.
+        let has_bars = values.len() > 1 && self.values.iter().any(|value| value.label.contains('|'));
+        let condition =
+            if has_bars { quoted_equality(&self.name, &written) } else { equality(&self.name, &written) };
         Value {
             // The name can be a long question, and labels are cut off at their end.
             label: if labels.iter().all(is_telling) { label } else { format!("{label} ({})", self.name) },
-            condition: is_clear.then(|| format!("{}={written}", self.name)),
+            condition: Some(condition),
             texts: values.iter().flat_map(|value| value.texts.iter().copied()).collect(),
-            rows,
+            rows: values.iter().map(|value| value.rows).sum(),
         }
     }
 
@@ -153,7 +157,7 @@ impl Field {
         };
         let is_shared = self.values.iter().map(Value::len).sum::<usize>() >= 3 * self.values.len();
         let [one, two, .., last_but_one, last] = &self.values[..] else { return None };
-        (is_shared && self.values.iter().all(is_point))
+        (self.scale == Scale::Plain && is_shared && self.values.iter().all(is_point))
             .then(|| [self.union(&[one, two]), self.union(&[last_but_one, last])])
     }
 }
@@ -162,7 +166,7 @@ impl Field {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Value {
     pub label: String,
-    /// Such as `author=Jane Austen`. `None` if the value's characters would make the condition ambiguous, and its texts can be listed instead.
+    /// Such as `author=Jane Austen`. `None` if no condition selects its texts, so that they have to be listed.
     pub condition: Option<String>,
     /// Those that are stored one by one.
     pub texts: BTreeSet<DocumentId>,
@@ -228,24 +232,22 @@ pub fn fields_of(texts: &[Rc<Document>], said: &AllFields, summary: Option<&Tabl
         written.entry(name).or_default().entry(value).or_default().1 += rows;
     }
 
-    let mut fields: BTreeMap<String, (&str, BTreeMap<ValueKey, Value>)> = BTreeMap::new();
+    let mut fields: BTreeMap<String, (&str, Vec<Value>)> = BTreeMap::new();
     for (name, labels) in written {
-        let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, BTreeMap::new()));
+        let (_, values) = fields.entry(name.to_lowercase()).or_insert((name, Vec::new()));
         for (label, (ids, rows)) in labels {
-            let new = || Value { label: label.to_owned(), ..Value::default() };
-            let value = values.entry(ValueKey::of(label)).or_insert_with(new);
+            let mut value = Value { label: label.to_owned(), rows, ..Value::default() };
             value.texts.extend(ids);
-            value.rows += rows;
+            values.push(value);
         }
     }
 
     let all = singles.count() + tables.map(|table| table.rows).sum::<usize>();
-    let names: BTreeSet<&str> = texts.iter().map(|text| &*text.name).collect();
     let fields = fields.into_iter().map(|(key, (name, values))| {
         let of_rows = summarised.clone().find(|field| field.name.to_lowercase() == key);
         let omitted =
             of_rows.map(|it| Omitted { values: it.other_values, rows: it.other_rows }).unwrap_or_default();
-        field(name, values.into_values().collect(), omitted, &names)
+        field(name, values, omitted)
     });
     let tells_apart = |field: &Field| {
         let has_rows = field.every().iter().any(|table| table.len() > 1);
@@ -254,35 +256,37 @@ pub fn fields_of(texts: &[Rc<Document>], said: &AllFields, summary: Option<&Tabl
     usefulness::sort(fields.filter(|field| !field.is_table() || tells_apart(field)).collect(), all)
 }
 
-/// `values` are in the order of their keys.
-fn field(name: &str, mut values: Vec<Value>, omitted: Omitted, texts: &BTreeSet<&str>) -> Field {
-    for value in values.iter_mut().filter(|value| value.rows > 0 || is_plain(&value.label, texts)) {
-        value.condition = Some(format!("{name}={}", value.label));
+/// Merges the `spellings` that are the same by the field's type.
+fn field(name: &str, spellings: Vec<Value>, omitted: Omitted) -> Field {
+    let scale =
+        Scale::of(name, &TypeTally::of(&mut spellings.iter().map(|value| (&*value.label, value.len()))));
+    let mut merged = BTreeMap::<ValueKey, Value>::new();
+    for value in spellings {
+        let condition = Some(equality(name, &[&value.label]));
+        let new = || Value { label: value.label.clone(), condition, ..Value::default() };
+        merged.entry(scale.key(&value.label)).or_insert_with(new).add(&value);
     }
 
-    let dates = Dates::of(&values);
+    let mut values: Vec<Value> = merged.into_values().collect();
+    let dates = if let Scale::Dates(spelling) = scale { Dates::of(&values, spelling) } else { None };
     let is_listed = values.len() <= if dates.is_some() { NUMBERS_MAX } else { VALUES_MAX };
     let spans = match &dates {
         Some(dates) if !is_listed => dates.spans(name, &values),
-        _ if omitted.values > 0 => Vec::new(),
+        _ if omitted.values > 0 || scale == Scale::Codes => Vec::new(),
         _ => spans(name, &values),
     };
 
-    if let Some(dates) = &dates {
-        values.sort_by_cached_key(|value| (dates.read(value).is_none(), dates.read(value)));
-    } else if is_listed {
-        let numbers = values.partition_point(|value| number_of(&value.label).is_some());
+    if is_listed && dates.is_none() {
+        let numbers = values.partition_point(|value| is_ordered(scale, value));
         sort_by_name(&mut values[numbers..], |value| &value.label);
     }
     let unlisted = if is_listed { Vec::new() } else { std::mem::take(&mut values) };
-    Field { name: name.to_owned(), values, unlisted, spans, dates, omitted }
+    Field { name: name.to_owned(), values, unlisted, spans, scale, dates, omitted }
 }
 
-/// Whether a value is unambiguous in a condition. `,` and `&` act as separators only before another selector.
-fn is_plain(value: &str, texts: &BTreeSet<&str>) -> bool {
-    let is_text = |part: &str| texts.contains(part.trim());
-    let is_one = || !value.contains(['=', '!', '<', '>']) && !value.split(',').skip(1).any(is_text);
-    value.trim() == value && (!value.contains([',', '&']) || is_one())
+/// Whether it has a place among the numbers or the codes.
+fn is_ordered(scale: Scale, value: &Value) -> bool {
+    if scale == Scale::Codes { is_code(&value.label) } else { number_of(&value.label).is_some() }
 }
 
 /// Decades, centuries and so on, if these are many whole numbers.
@@ -380,11 +384,18 @@ pub mod tests {
     }
 
     #[wasm_bindgen_test]
-    fn ambiguous_names_are_written_as_ids() {
-        let values = ["Dickens, Anne", "Smith & Sons", "Dickens, Charles", "a & b=c", " padded"];
-        let is_plain = |value: &&str| fields(&[(1, "by", value)])[0].values[0].condition.is_some();
-        assert_eq!(values.iter().map(is_plain).collect::<Vec<_>>(), [true, true, false, false, false]);
-        assert_eq!(fields(&[(1, "by", " padded")])[0].values[0].written(), text(1, "").id.to_string());
+    fn an_ambiguous_value_is_quoted() {
+        let written = |value| fields(&[(1, "by", value)])[0].values[0].written();
+        assert_eq!(written("Smith & Sons"), "by=Smith & Sons");
+        assert_eq!(written("Dickens, Charles"), r#""by"="Dickens, Charles""#);
+        assert_eq!(written("a & b=c"), r#""by"="a & b=c""#);
+    }
+
+    #[wasm_bindgen_test]
+    fn versions_stay_apart_and_in_order() {
+        let fields = fields_of_rows("version", &["2.10", "2.9", "2.1", "2.10"]);
+        assert_eq!(shown(&fields[0].values), [("2.1", 1), ("2.9", 1), ("2.10", 2)]);
+        assert_eq!(filter::read("version>=2.9", &fields).unwrap()[0].value.len(), 3);
     }
 
     #[wasm_bindgen_test]

@@ -4,7 +4,10 @@
 use super::fields::{Field, Value, written};
 use base::ids::DocumentId;
 use questions::fields::number_of;
+use questions::internal::{Quoted, Scale, compare_codes, split};
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
+use texts::internal::is_code;
 
 const AND: &str = " & ";
 
@@ -50,7 +53,7 @@ impl<'a> Clause<'a> {
         match &self.test {
             Test::OneOf(labels) => labels.contains(&value.label),
             Test::Range { from, to } => {
-                bounds(self.field, from, to).is_some_and(|bounds| is_within(self.field, bounds, value))
+                bounds(self.field, from, to).is_some_and(|bounds| bounds.admit(self.field, value))
             }
         }
     }
@@ -71,20 +74,42 @@ fn interval(field: &Field, text: &str, is_bound: bool) -> Option<[f64; 2]> {
     }
 }
 
-fn bounds(field: &Field, from: &str, to: &str) -> Option<[f64; 2]> {
-    let start = if from.is_empty() { f64::MIN } else { interval(field, from, true)?[0] };
-    let end = if to.is_empty() { f64::MAX } else { interval(field, to, true)?[1] };
-    Some([start, end])
+#[derive(Clone, Copy)]
+enum Bounds<'a> {
+    Numbers([f64; 2]),
+    Codes([&'a str; 2]),
 }
 
-fn is_within(field: &Field, [start, end]: [f64; 2], value: &Value) -> bool {
-    interval(field, &value.label, false).is_some_and(|it| start <= it[0] && it[1] <= end)
+fn bounds<'a>(field: &Field, from: &'a str, to: &'a str) -> Option<Bounds<'a>> {
+    if field.scale == Scale::Codes {
+        return [from, to]
+            .iter()
+            .all(|end| end.is_empty() || is_code(end))
+            .then_some(Bounds::Codes([from, to]));
+    }
+    let start = if from.is_empty() { f64::MIN } else { interval(field, from, true)?[0] };
+    let end = if to.is_empty() { f64::MAX } else { interval(field, to, true)?[1] };
+    Some(Bounds::Numbers([start, end]))
+}
+
+impl Bounds<'_> {
+    fn admit(self, field: &Field, Value { label, .. }: &Value) -> bool {
+        let is_not = |beyond: Ordering, end: &str| {
+            end.is_empty() || compare_codes(label, end).is_some_and(|order| order != beyond)
+        };
+        match self {
+            Bounds::Numbers([start, end]) => {
+                interval(field, label, false).is_some_and(|it| start <= it[0] && it[1] <= end)
+            }
+            Bounds::Codes([from, to]) => is_not(Ordering::Less, from) && is_not(Ordering::Greater, to),
+        }
+    }
 }
 
 fn range(field: &Field, from: &str, to: &str) -> Option<Value> {
     let bounds = bounds(field, from, to)?;
     let mut within = Value::default();
-    for value in field.every().iter().filter(|value| is_within(field, bounds, value)) {
+    for value in field.every().iter().filter(|value| bounds.admit(field, value)) {
         within.add(value);
     }
 
@@ -115,15 +140,24 @@ fn condition_in<'a, 'b>(text: &'b str, fields: &'a [Field]) -> Option<(&'a Field
 pub fn read<'a>(selection: &str, fields: &'a [Field]) -> Option<Vec<Clause<'a>>> {
     // Smith & Sons are one value.
     let mut conditions: Vec<String> = Vec::new();
-    for part in selection.split(AND) {
+    for part in split(selection, '&') {
         match conditions.last_mut() {
-            Some(before) if !part.contains(['=', '<', '>']) => before.extend([AND, part]),
+            Some(before) if !part.contains(['=', '<', '>']) => before.extend(["&", part]),
             _ => conditions.push(part.to_owned()),
         }
     }
 
     let mut tests: Vec<(&Field, Test)> = Vec::new();
-    for condition in &conditions {
+    for condition in conditions.iter().map(|condition| condition.trim()) {
+        if let Some(Quoted { name, sign, values }) = Quoted::read(condition) {
+            let is_new = tests.iter().all(|(other, _)| other.name != name);
+            tests.push((
+                fields.iter().find(|field| field.name == name && sign == "=" && is_new)?,
+                Test::OneOf(values),
+            ));
+            continue;
+        }
+
         let (field, sign, value) = condition_in(condition, fields)?;
         let known = tests.iter_mut().find(|(other, _)| other.name == field.name).map(|(_, test)| test);
         match (known, sign) {
@@ -142,7 +176,7 @@ fn equality(field: &Field, value: &str, is_alone: bool) -> Option<Test> {
     let repeated = format!(",{}=", field.name);
     let readings =
         [vec![value], value.split('|').collect(), value.split(&repeated).filter(|_| is_alone).collect()];
-    let is_known = |label: &&str| field.value(label).is_some_and(|value| value.condition.is_some());
+    let is_known = |label: &&str| field.value(label).is_some();
     match readings.into_iter().find(|labels| !labels.is_empty() && labels.iter().all(is_known)) {
         Some(labels) => Some(Test::OneOf(labels.into_iter().map(str::to_owned).collect())),
         // A period, such as `date=2024-03`.
@@ -192,7 +226,8 @@ mod tests {
         };
         check("by=Smith", "", &[0]);
         check("by=Smith & Sons & stars=1|2", "", &[1]);
-        check("by=a|b", "", &[3]);
+        check("by=a|b", r#""by"="a|b""#, &[3]);
+        check(r#""by"="Smith"|"a|b" & stars=1"#, "", &[0, 3]);
         check("stars=1,stars=5", "stars=1|5", &[0, 2, 3]);
         check("stars>=2 & stars<=4.5", "", &[1]);
         check("date>=2024-02 & date<=2024 & stars<=2", "", &[1]);

@@ -1,20 +1,26 @@
-//! Shortens the names of texts by the folder, or the table, that all of them share.
+//! Shortens the names of texts by the folder, or the table, that all of them share. A TEI document is shown by its title.
 
+use super::fields::AllFields;
 use node::internal::is_table;
 use node::state_machine::Document;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// A folder with its final slash, the `survey.csv, ` before the numbers of rows, or nothing.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Folder(AttrValue);
+pub struct Folder {
+    /// A folder with its final slash, the `survey.csv, ` before the numbers of rows, or nothing.
+    shared: AttrValue,
+    /// By the names of their texts.
+    titles: Rc<BTreeMap<String, String>>,
+}
 
 impl Folder {
     pub fn of<'a>(texts: impl Iterator<Item = &'a Rc<Document>> + Clone) -> Folder {
         if let Some(table) =
             texts.clone().next().filter(|only| is_table(only) && texts.clone().nth(1).is_none())
         {
-            return Folder(format!("{}, ", table.name).into());
+            return Folder { shared: format!("{}, ", table.name).into(), ..Folder::default() };
         }
 
         let first = texts.clone().next().map_or("", |text| &text.name);
@@ -23,15 +29,40 @@ impl Folder {
         let has_all = |folder: &&str| {
             texts.clone().all(|text| text.name.len() > folder.len() && text.name.starts_with(folder))
         };
-        Folder(folders.find(has_all).unwrap_or_default().to_owned().into())
+        Folder { shared: folders.find(has_all).unwrap_or_default().to_owned().into(), ..Folder::default() }
+    }
+
+    /// Lets the title of a TEI document stand for its name, unless another has the same.
+    pub fn with_titles<'a>(
+        self,
+        texts: impl Iterator<Item = &'a Rc<Document>>,
+        fields: &AllFields,
+    ) -> Folder {
+        let mut names = BTreeMap::<&str, Option<&str>>::new();
+        for text in texts.filter(|text| text.name.ends_with(".xml") || text.name.ends_with(".tei")) {
+            if let Some(title) = fields.get(&text.id).and_then(|fields| fields.get("title")) {
+                names.entry(title).or_insert(Some(&text.name)).take_if(|name| *name != text.name);
+            }
+        }
+
+        let mut titles = BTreeMap::new();
+        for (title, name) in names {
+            name.and_then(|name| titles.insert(name.to_owned(), title.to_owned()));
+        }
+        Folder { titles: Rc::new(titles), ..self }
+    }
+
+    pub fn has_title(&self, name: &str) -> bool {
+        self.titles.contains_key(name)
     }
 
     pub fn name(&self) -> Option<&str> {
-        self.0.strip_suffix('/').or(self.0.strip_suffix(", "))
+        self.shared.strip_suffix('/').or(self.shared.strip_suffix(", "))
     }
 
     pub fn shorten(&self, name: &str) -> String {
-        name.strip_prefix(self.0.as_str()).unwrap_or(name).to_owned()
+        let short = name.strip_prefix(self.shared.as_str()).unwrap_or(name);
+        self.titles.get(name).map_or(short, String::as_str).to_owned()
     }
 }
 

@@ -19,6 +19,7 @@ pub mod own_answers;
 pub mod preloading;
 pub mod question;
 pub mod request;
+pub mod rereading;
 pub mod room;
 mod row_tasks;
 pub mod rows;

@@ -104,7 +104,8 @@ fn details_of(
         let file = Some(file_in_download(&text.name, 0)).filter(|_| container == Container::Download);
         let placement =
             if may_collide { Placement::New { file: None } } else { Placement::Namesake { file } };
-        Some(Box::new(Details { placement, fields, container, bytes: Some(content.size()) }))
+        let labels = text.labels.clone().map(Into::into);
+        Some(Box::new(Details { placement, fields, container, bytes: Some(content.size()), labels }))
     };
     found.iter().map(details).collect()
 }
@@ -201,7 +202,7 @@ impl Controller {
         let stored = read.flatten().map(|(file, text, details)| async move {
             match text {
                 Found::Text(mut text) => {
-                    if let InputFile { title: Some(title), choice: None, .. } = &files[file] {
+                    if let Some(title) = files[file].title.as_ref().filter(|_| details.is_some()) {
                         text.0.name.clone_from(title);
                     }
                     self.store(client, file, text, details).await

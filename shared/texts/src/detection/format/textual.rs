@@ -9,6 +9,7 @@ use crate::readers::news::Vendor;
 use crate::readers::subtitles::captions;
 use crate::readers::tagged::dialect::Dialect;
 use crate::readers::transcript::Speakers;
+use crate::readers::unread;
 use std::sync::LazyLock;
 
 /// Formats whose extension is enough.
@@ -180,7 +181,7 @@ fn is_jats(root: &[u8]) -> bool {
 pub enum Layout {
     Tagged(Dialect),
     Receipt,
-    /// It may be a transcript or a file of news articles, which takes a longer sample to decide.
+    /// It may be a transcript or an export of articles, which takes a longer sample to decide.
     Undecided,
 }
 
@@ -198,7 +199,9 @@ pub fn layout(name: &str, head: &[u8], has_markup: bool) -> Option<Layout> {
     let is_whole = head.len() < HEAD_BYTES && str::from_utf8(head).is_ok();
     let is_undecided = !has_markup
         && !has_extension(name, "log")
-        && (Vendor::may_follow(&text, is_whole) || Speakers::may_follow(&text, is_whole));
+        && (Vendor::may_follow(&text, is_whole)
+            || Speakers::may_follow(&text, is_whole)
+            || unread::export_in(&text).is_some());
     is_undecided.then_some(Layout::Undecided)
 }
 

@@ -73,6 +73,10 @@ impl<'a> Parser<'a> {
         Parser { reader, buffer: Vec::new(), depth: 0, entities: BTreeMap::new(), budget }
     }
 
+    pub fn budget(&self) -> Budget {
+        self.budget.clone()
+    }
+
     pub fn next(&mut self) -> Result<Option<Node>, Refusal> {
         loop {
             let event = xml::next_event(

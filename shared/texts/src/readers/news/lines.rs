@@ -1,10 +1,12 @@
 //! The lines that Nexis and Factiva put around an article, in the languages of their interfaces.
 
-const WORDS: [&str; 9] =
-    ["words", "wörter", "mots", "palabras", "parole", "palavras", "woorden", "слов", "word"];
+const WORDS: [&str; 13] = [
+    "words", "wörter", "woerter", "mots", "palabras", "parole", "palavras", "woorden", "слов", "word", "字",
+    "語", "단어",
+];
 const ENDS: [&str; 4] = ["End of Document", "Ende des Dokuments", "Fin du document", "Fin del documento"];
 const BODIES: [&str; 4] = ["Body", "Textkörper", "Corps", "Cuerpo"];
-const LENGTHS: [&str; 3] = ["length", "longueur", "länge"];
+const LENGTHS: [&str; 5] = ["length", "longueur", "länge", "laenge", "lengte"];
 const COVERS: [&str; 7] =
     ["Factiva", "Dow Jones", "Nexis", "Job Number", "Client/Matter", "Download Request", "Auftrag"];
 /// The most that a header has on either side of the length.
@@ -107,7 +109,7 @@ pub fn id_in(line: &str) -> Option<&str> {
     let is_id = id.len() == ID_BYTES
         && id.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && id.as_bytes()[8..16].iter().all(u8::is_ascii_digit);
-    (is_id && word.starts_with(['D', 'Д'])).then_some(id)
+    (is_id && word.starts_with(['D', 'Д', '文', '문'])).then_some(id)
 }
 
 pub fn is_copyright(line: &str) -> bool {

@@ -62,3 +62,21 @@ fn an_essay_that_states_its_length_is_no_export() {
         []
     );
 }
+
+#[test]
+fn the_edition_is_no_part_of_the_date() {
+    let export = "Ferries\nThe Post\nJuly 9, 2004 Friday, Final Edition\nLength: 2 words\nBody\nThey run.\nEnd of Document\n";
+    let row = &fields("a.txt", export, "text")[0];
+    assert!(row.contains("date=July 9, 2004 Friday ") && row.contains("edition=Final Edition"), "{row}");
+}
+
+#[test]
+fn a_body_is_found_before_the_fields_after_a_mark_and_without_a_length() {
+    let export = "1 of 4 DOCUMENTS\nThe Post\nMay 1, 2020\nFerries\nThey run.\nAt 9.\nSECTION: News\nLENGTH: 4 words\nLANGUAGE: ENGLISH\n\
+        2 of 4 DOCUMENTS\nDe Post\n2 mei 2020\nLENGTE: 2 words\nKOP: Piers\nTEKST:\nThey rot.\nTAAL: Dutch\n\
+        3 of 4 DOCUMENTS\nThe Post\nMay 3, 2020\nFog\nSECTION: News\nIt stays.\nLANGUAGE: ENGLISH\n\
+        4 of 4 DOCUMENTS\nThe Post\nMay 4, 2020\nA picture\nSECTION: News\nLANGUAGE: ENGLISH\n";
+    let notes = check("a.txt", export, "", "They run. At 9.|They rot.|It stays.");
+    assert!(notes.contains(&Note::RowsWithoutText { empty: 1 }), "{notes:?}");
+    check("a.txt", export, "title", "Ferries|Piers|Fog|A picture");
+}

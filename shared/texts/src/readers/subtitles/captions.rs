@@ -2,6 +2,9 @@
 
 use crate::readers::transcript::{Speakers, TITLE_BYTES_MAX, is_early, is_in_time, is_time};
 
+/// A number, the times and two lines of text, and one line to spare.
+const LINES_PER_CUE_MAX: usize = 5;
+
 /// A line that has only a time, as YouTube writes before each caption.
 pub fn heading(line: &str) -> Option<&str> {
     Some(line.trim()).filter(|line| is_time(line))
@@ -31,6 +34,12 @@ pub fn has_times(head: &str) -> bool {
     }
 
     let lines: Vec<&str> = crate::input::bytes::filled_lines(head).collect();
+    // Whisper and others save cues without the line `WEBVTT`. A manual that shows a few cues has more around them.
+    let cues = lines.iter().filter(|line| is_timing(line.trim()) && line.contains("-->")).count();
+    if cues > 1 && cues * LINES_PER_CUE_MAX >= lines.len() {
+        return true;
+    }
+
     let stamps: Vec<(&str, &&str)> = lines.iter().filter_map(|line| Some((stamp(line)?.0, line))).collect();
     if let Some((time, line)) = stamps.first().filter(|_| stamps.len() * 2 > lines.len()) {
         return line.contains("->") || stamps.len() > 2 && is_early(time) && Speakers::of(head).is_none();
@@ -47,4 +56,21 @@ pub fn has_times(head: &str) -> bool {
         && captions + 1 >= headings
         && lines[..first].concat().len() <= TITLE_BYTES_MAX
         && Speakers::of(head).is_none()
+}
+
+/// `00:00:01,000 --> 00:00:03,500`, or `0:00:01.000,0:00:03.500`. Machine translation adds spaces and changes the arrow.
+pub fn is_timing(line: &str) -> bool {
+    let in_timestamp =
+        |letter: char| letter.is_numeric() || letter.is_whitespace() || ":.,-：，،".contains(letter);
+    let is_timestamp = |text: &str| text.contains([':', '：']) && text.chars().all(in_timestamp);
+    match line.split_once(['>', '→']) {
+        // Cue settings may follow the end time.
+        Some((from, to)) => {
+            is_timestamp(from.trim_end_matches(['–', '—', ' ']))
+                && to.split(|letter| !in_timestamp(letter)).next().is_some_and(is_timestamp)
+        }
+        None => line.split_once(',').is_some_and(|(from, to)| {
+            [from, to].iter().all(|timestamp| is_timestamp(timestamp) && timestamp.contains('.'))
+        }),
+    }
 }

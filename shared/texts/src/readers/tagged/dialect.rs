@@ -4,6 +4,10 @@ use crate::input::has_extension;
 
 /// Databases put their name, the date or a record's number before the first record.
 const PREFACE_BYTES_MAX: usize = 300;
+/// The lines by which a dialect is recognised. They reach past a long list of authors.
+const FIRST_LINES: usize = 60;
+/// PsycNet writes words such as `DESCRIPTORS`.
+const TAG_BYTES_MAX: usize = 20;
 /// Word turns a hyphen between spaces into a dash.
 const DASHES: [char; 2] = ['-', '–'];
 
@@ -40,8 +44,11 @@ impl Dialect {
             }
             let dialects =
                 [Dialect::Ris, Dialect::NarrowRis, Dialect::Medline, Dialect::WebOfScience, Dialect::EndNote];
-            if let Some(dialect) = dialects.into_iter().find(|dialect| dialect.begins_file(line)) {
-                return lines.next().and_then(|line| dialect.split(line)).map(|_| dialect);
+            let first_lines = || std::iter::once(line).chain(lines.clone()).take(FIRST_LINES);
+            let begins_record =
+                |dialect: &Dialect| dialect.split(line).is_some() && dialect.is_record(first_lines());
+            if let Some(dialect) = dialects.into_iter().find(begins_record) {
+                return Some(dialect);
             }
 
             preface_bytes += if is_bib || line.starts_with('%') { 0 } else { line.len() };
@@ -52,29 +59,37 @@ impl Dialect {
         None
     }
 
-    /// `PT session notes` is no record.
-    fn begins_file(self, line: &str) -> bool {
-        let Some((_, value)) = self.split(line).filter(|(tag, _)| *tag == self.first_tag()) else {
+    /// Whether lines that begin with a tag are a record. It has the dialect's own tag, though not always first. Most lines up to
+    /// that have tags, unless they are indented to continue a value, and so has a line next to it.
+    fn is_record<'a>(self, lines: impl Iterator<Item = &'a str>) -> bool {
+        let tags: Vec<_> =
+            lines.filter(|line| !line.starts_with([' ', '\t'])).map(|line| self.split(line)).collect();
+        let Some(own) = tags.iter().position(|it| it.is_some_and(|(tag, value)| self.is_own(tag, value)))
+        else {
             return false;
         };
-        match self {
-            Dialect::WebOfScience => value.len() == 1,
-            Dialect::Medline => value.parse::<u64>().is_ok(),
-            Dialect::Ris
-            | Dialect::NarrowRis
-            | Dialect::EndNote
-            | Dialect::BibTex
-            | Dialect::TabSeparated => true,
+        let tagged = tags.iter().take(own + 2).flatten().count();
+        tagged > 1 && 2 * tagged > own + 2
+    }
+
+    /// Whether only this dialect has such a line. `PT session notes` is no record.
+    fn is_own(self, tag: &str, value: &str) -> bool {
+        match (self, tag) {
+            (Dialect::Ris | Dialect::NarrowRis, "TY") | (Dialect::EndNote, "%0") => true,
+            (Dialect::WebOfScience, "PT") => value.len() == 1,
+            (Dialect::Medline, "PMID") => value.parse::<u64>().is_ok(),
+            (Dialect::Medline, "OWN") => value == "ERIC",
+            _ => false,
         }
     }
 
-    /// The tag that begins a record.
-    pub fn first_tag(self) -> &'static str {
+    /// The tags of which a record has only one, so that a second begins the next record.
+    pub fn single_tags(self) -> &'static [&'static str] {
         match self {
-            Dialect::Ris | Dialect::NarrowRis => "TY",
-            Dialect::Medline => "PMID",
-            Dialect::EndNote => "%0",
-            Dialect::WebOfScience | Dialect::TabSeparated | Dialect::BibTex => "PT",
+            Dialect::Ris | Dialect::NarrowRis => &["TY"],
+            Dialect::Medline => &["PMID", "OWN"],
+            Dialect::EndNote => &["%0", "%T"],
+            Dialect::WebOfScience | Dialect::TabSeparated | Dialect::BibTex => &["PT"],
         }
     }
 
@@ -92,7 +107,9 @@ impl Dialect {
         let (tag, rest) = line.split_at(length);
         let spaces = rest.chars().take_while(|letter| letter.is_whitespace()).count();
         let value = match self {
-            Dialect::Ris if length == 2 && spaces > 1 => rest.trim_start().strip_prefix(DASHES)?,
+            Dialect::Ris if (2..=TAG_BYTES_MAX).contains(&length) && spaces > 1 => {
+                rest.trim_start().strip_prefix(DASHES)?
+            }
             Dialect::NarrowRis if length == 2 && spaces > 0 => rest.trim_start().strip_prefix(DASHES)?,
             Dialect::Medline if length <= 4 => rest.trim_start().strip_prefix(DASHES)?,
             Dialect::WebOfScience | Dialect::EndNote if length == 2 => rest,

@@ -125,3 +125,23 @@ fn jats_is_xml_under_any_name() {
         }
     }
 }
+
+#[test]
+fn records_are_found_whichever_tag_comes_first() {
+    for export in [
+        "DB  - Local\nAB  - Fog\nTY  - JOUR\nPY  - 2021\nER  - \n\nDB  - Local\nAB  - Tides\nTY  - JOUR\nPY  - 2022\nER  - \n",
+        "TY  - JOUR\nDESCRIPTORS  - *Sea\nY1  - 2021\nN2  - Fog\nER  - \nTY  - JOUR\nPMID  - 1\nY1  - 2022\nN2  - Tides\nER  - \n",
+        "OWN - ERIC\nDP  - 2021\nAB  - Fog\nISSN - 1\n\nOWN - ERIC\nDP  - 2022\nAB  - Tides\n",
+        "%T One\n%0 Book\n%D 2021\n%X Fog\n\n%T Two\n%D 2022\n%X Tides\n",
+    ] {
+        check("a.txt", export, "", "Fog|Tides");
+        check("a.txt", export, "year", "2021|2022");
+    }
+}
+
+#[test]
+fn a_publishers_notice_has_its_own_column() {
+    let export = "TY  - JOUR\nAB  - Fog. © 2021 Holt\nER  - \n";
+    check("a.ris", export, "", "Fog.");
+    check("a.ris", export, "copyright", "© 2021 Holt");
+}

@@ -2,6 +2,7 @@
 
 use super::names::may_be_name;
 use super::opening::{Form, Opening, leading_time, opening};
+use super::stage::{self, Division};
 use crate::readers::turns::ends_sentence;
 use std::collections::BTreeMap;
 
@@ -61,10 +62,17 @@ pub struct Candidates<'a> {
     pub cells: usize,
     /// The first line that has only a time.
     pub time_mark: Option<&'a str>,
+    /// The headings of scenes, and the directions that say who enters or leaves.
+    pub scenes: usize,
+    pub movements: usize,
 }
 
 impl<'a> Candidates<'a> {
     pub fn of(sample: &'a str) -> Self {
+        Candidates::with(sample, |line| opening(line).filter(may_be_name))
+    }
+
+    pub fn with(sample: &'a str, opening: impl Fn(&'a str) -> Option<Opening<'a>>) -> Self {
         let mut found = Candidates::default();
         for line in crate::input::bytes::filled_lines(sample) {
             found.lines += 1;
@@ -76,10 +84,15 @@ impl<'a> Candidates<'a> {
             }
 
             found.bytes += line.len();
+            let is_movement = stage::is_movement(line);
+            let divisions = stage::divisions(line);
+            found.movements += usize::from(is_movement);
+            found.scenes += usize::from(divisions.iter().any(|(kind, _)| *kind == Division::Scene));
+            let may_open = !is_movement && divisions.is_empty();
+
             // A word on the line after a name is the answer.
             let awaits_speech = found.turns.last().is_some_and(|turn| turn.text.bytes == 0);
-            let opening =
-                opening(line).filter(|it| !(awaits_speech && it.form == Form::Bare) && may_be_name(it));
+            let opening = opening(line).filter(|it| may_open && !(awaits_speech && it.form == Form::Bare));
             if let Some(opening) = opening {
                 found.turns.push(Turn { text: Speech::of(opening.said), opening });
             } else if let Some(turn) = found.turns.last_mut() {

@@ -17,6 +17,9 @@ const NO_NAMES: &str = "note notes nb ps example examples tip hint warning cauti
     act scene info debug error warn trace fatal todo try except else finally monday tuesday wednesday thursday friday saturday sunday \
     yes no true false okay ja nein oui non remember look listen first second again my our hinweis beispiel lösung aufgabe remarque \
     exemple nota ejemplo";
+/// Pronouns and verbs that no label has, in English, German, French and Spanish.
+const CLAUSE_WORDS: &str = "i you he she it we they this that these those here there what which my our your is are was were said says \
+    asked told means ich er sie wir ist war sagte je il elle nous est dit yo es dijo";
 const MONTHS: &str = "jan feb mar apr may jun jul aug sep oct nov dec";
 /// Programs number the speakers whom they cannot name.
 const NUMBERED: &str = "speaker sprecher locuteur intervenant orador hablante";
@@ -40,7 +43,7 @@ pub fn spaced(name: &str) -> Cow<'_, str> {
     if name.is_ascii() { name.into() } else { name.split_whitespace().collect::<Vec<_>>().join(" ").into() }
 }
 
-/// Whether it could be a speaker's name, if it recurs.
+/// Whether it could be a speaker's name, if it recurs. Other labels do not show that a text is a transcript, but may begin a turn in one.
 pub fn may_be_name(opening: &Opening<'_>) -> bool {
     let Opening { form, name, time, said } = *opening;
     // In a meeting, people call themselves what they like.
@@ -69,11 +72,9 @@ pub fn is_interviewer(name: &str) -> bool {
     is_among(INTERVIEWERS, name.trim_end_matches(char::is_numeric).trim_end())
 }
 
-/// Whether a name that occurs once is written like a `known` one. In a script without capitals, any few words would be.
-pub fn is_like(name: &str, known: &str) -> bool {
-    let stem = |name| str::trim_end_matches(name, char::is_numeric);
-    let initials: String = name.split(' ').filter_map(|word| word.chars().next()).collect();
-    let form = |name: &str| (name.contains(' '), name.contains(char::is_lowercase));
-    let has_capital = name.starts_with(char::is_uppercase) && is_name(name);
-    stem(name) == stem(known) || has_capital && (initials == known || form(name) == form(known))
+/// Whether it is the start of a sentence, as in `The point is this:` or `She said:`.
+pub fn is_clause(label: &str) -> bool {
+    let mut words = label.split([' ', ',', '\'', '’']);
+    label.contains([' ', '\'', '’'])
+        && words.any(|word| is_among(CLAUSE_WORDS, word) && (word != "I" || label.starts_with('I')))
 }

@@ -7,6 +7,9 @@ const HEAD_BYTES_MAX: usize = LABEL_BYTES_MAX + 40;
 /// A name on a line of its own.
 const BARE_BYTES_MAX: usize = 40;
 
+/// Somebody speaks in the first three minutes of a recording.
+const FIRST_TURN_SECONDS_MAX: u32 = 180;
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Form {
     /// `Mira: Yes`, or `Mira [0:03]: Yes`.
@@ -21,6 +24,12 @@ pub enum Form {
     Loose,
     /// A line that has only a name.
     Bare,
+    /// `MIRA. Yes`, as in printed plays. This and the next two are too common in prose to show that a text is a transcript.
+    Dotted,
+    /// `[Mira] Yes` or `{Mira} Yes`.
+    Bracketed,
+    /// `Mira - Yes`.
+    Dashed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -30,6 +39,17 @@ pub struct Opening<'a> {
     pub time: Option<&'a str>,
     /// The rest of the line.
     pub said: &'a str,
+}
+
+impl Form {
+    /// Parses a line of a transcript that has this form.
+    pub fn opening(self, line: &str) -> Option<Opening<'_>> {
+        if matches!(self, Form::Dotted | Form::Bracketed | Form::Dashed) {
+            unusual_opening(line)
+        } else {
+            opening(line)
+        }
+    }
 }
 
 /// `1:02`, `00:01:02` or `00:01:02.500`. f4 and MAXQDA write `00:01:02-5`, and Premiere adds the frame.
@@ -53,7 +73,7 @@ pub fn seconds(time: &str) -> Option<u32> {
 /// Whether a time is that of a recording, unlike the `09:12` of a chat or a log. Video editors begin at one hour.
 pub fn is_early(time: &str) -> bool {
     let has_hours = time.matches(':').count() > 1;
-    seconds(time).is_some_and(|seconds| seconds < if has_hours { 3600 + 180 } else { 180 })
+    seconds(time).is_some_and(|seconds| seconds < FIRST_TURN_SECONDS_MAX + if has_hours { 3600 } else { 0 })
 }
 
 /// Splits off a time at the start, with its brackets and the end of a range.
@@ -113,6 +133,29 @@ pub fn opening(line: &str) -> Option<Opening<'_>> {
     let alone = || is_bare(rest.trim_end_matches(')')).then_some((rest, ""));
     let (name, said) = labelled(rest).map(|opening| (opening.name, opening.said)).or_else(alone)?;
     Some(Opening { form: Form::Stamped, name, time: Some(time), said })
+}
+
+/// Like [`opening`], for the forms that only a known transcript has.
+fn unusual_opening(line: &str) -> Option<Opening<'_>> {
+    const TITLES: [&str; 7] = ["mr", "mrs", "ms", "dr", "st", "sr", "sra"];
+    let head = &line[..line.floor_char_boundary(BARE_BYTES_MAX + " — ".len())];
+
+    let (form, start, length) = if let Some(inside) = head.strip_prefix(['[', '{', '<']) {
+        (Form::Bracketed, 1, inside.find([']', '}', '>'])?)
+    } else {
+        let is_title = |at: usize| TITLES.iter().any(|title| title.eq_ignore_ascii_case(&head[..at]));
+        let ends_name = |(at, sign): &(usize, &str)| match *sign {
+            "." => !is_title(*at) && !line[at + 1..].starts_with(char::is_alphanumeric),
+            _ => head[..*at].ends_with(' ') && !line[at + sign.len()..].starts_with(char::is_alphanumeric),
+        };
+        let (at, sign) = head.match_indices(['.', '-', '–', '—']).find(ends_name)?;
+        (if sign == "." { Form::Dotted } else { Form::Dashed }, 0, at)
+    };
+
+    let name = line[start..start + length].trim();
+    let after_sign = line[start + length..].strip_prefix(|_| true)?;
+    let said = after_sign.trim_start_matches([' ', '\t', ':', '-', '–', '—']);
+    name.starts_with(char::is_alphabetic).then_some(Opening { form, name, time: None, said })
 }
 
 fn is_bare(line: &str) -> bool {

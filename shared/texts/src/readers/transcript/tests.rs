@@ -1,7 +1,11 @@
 //! Interviews as people type them and programs export them. `|` stands for a record boundary.
 
+use crate::input::Labels;
+use crate::records::tests::records;
 use crate::records::tests::{check, extract, fields, preview};
+use crate::testing::Collected;
 use crate::testing::zip_of;
+use crate::{Extraction, Genre, Remark};
 use crate::{Note, is_plain};
 
 const TURNS: [(&str, &str); 4] = [
@@ -158,16 +162,14 @@ fn a_preview_shows_the_turns_and_another_column_is_reported() {
 }
 
 #[test]
-fn an_unknown_label_is_a_speaker_only_if_it_is_written_like_the_others() {
+fn a_label_that_occurs_once_begins_a_turn() {
     let text = interview("~: S")
-        + "Ada Ng: Tea?\nHerring: That was all.\nMy Father: He fished.\nقال أبي: لا.\nMeeting ended after tea.\n";
+        + "Ada Ng: Tea?\nSecond Daughter: That was all.\nMy Father: He fished.\nقال أبي: لا.\nMeeting ended after tea.\n";
     check(
         "a.txt",
         text,
         "",
-        &format!(
-            "{SPEECH}|Tea? Herring: That was all. My Father: He fished. قال أبي: لا. Meeting ended after tea."
-        ),
+        &format!("{SPEECH}|Tea?|That was all. My Father: He fished. قال أبي: لا. Meeting ended after tea."),
     );
     check(
         "a.txt",
@@ -184,4 +186,82 @@ fn an_answer_that_recurs_is_no_name() {
     let text = "Mira\nDid you fish there?\nJon\nSure\nMira\nWas it cold at sea?\nJon\nIt was cold at sea.\n"
         .repeat(4);
     assert_eq!(extract("a.txt", text, "", false, None).unwrap().all().matches("Sure").count(), 4);
+}
+
+const SCENE: &str = "ACT I\nSCENE II. A pier.\nEnter MIRA and JON\nMIRA\nWhat boat is that?\nJON\nThe ferry, madam.\nFirst Sailor\nShe is late.\n\
+    Exit Sailor\nMIRA\nAnd why so late?\nJON\nThe fog is thick.\nExeunt\n";
+const PLAY: &str = r##"<TEI><teiHeader><fileDesc><titleStmt><title>Fog : ELTeC edition</title><title type="sub">A farce</title>
+    <author><persName><forename>Mira</forename><surname>Holt</surname></persName><idno>Q1</idno></author></titleStmt></fileDesc></teiHeader>
+    <text><body><div type="act"><sp><speaker>ADA.</speaker><stage>Aside</stage><p>Why?</p></sp><sp who="#jon"><p>Fog.</p></sp></div></body></text></TEI>"##;
+
+fn read_as(genre: Option<Genre>, name: &str, file: &str) -> Collected {
+    let mut texts = Collected::default();
+    Extraction::default().with_genre(genre).read(name, file.as_bytes(), &mut texts).unwrap();
+    texts
+}
+
+fn restored(texts: &Collected) -> String {
+    let labels = texts.remarks.iter().find_map(Remark::labels);
+    let whole = Labels::restore(&labels.unwrap().encode(), texts.all().as_bytes()).unwrap();
+    String::from_utf8(whole).unwrap().replace(char::from(base::RECORD_BOUNDARY), "")
+}
+
+#[test]
+fn each_speech_of_a_play_has_its_speaker_act_and_scene() {
+    check(
+        "a.txt",
+        SCENE,
+        "speech",
+        "What boat is that?|The ferry, madam.|She is late.|And why so late?|The fog is thick.",
+    );
+    assert_eq!(fields("a.txt", SCENE, "speech")[2], "speaker=First Sailor act=1 scene=2");
+}
+
+#[test]
+fn the_labels_and_the_speech_together_are_the_file() {
+    for file in
+        [SCENE, &format!("Island voices\n{}", interview("~: S")), &interview("~: S\n").replace("\n\n", "\n")]
+    {
+        assert_eq!(restored(&read_as(None, "a.txt", file)), file);
+    }
+}
+
+#[test]
+fn the_user_can_say_whether_a_text_is_a_transcript() {
+    for layout in ["[~] S", "{~} S", "~ - S"] {
+        let file = interview(layout);
+        assert_eq!(read_as(None, "a.txt", &file).all(), file);
+        assert_eq!(records(&read_as(Some(Genre::Transcript), "a.txt", &file)), SPEECH, "{layout}");
+    }
+
+    let file = interview("~: S");
+    assert_eq!(read_as(Some(Genre::Prose), "a.txt", &file).all(), file);
+    assert_eq!(
+        read_as(Some(Genre::Transcript), "a.txt", "The ferry was late.\n").remarks,
+        [Remark::NoSpeakers]
+    );
+}
+
+#[test]
+fn a_tei_play_has_its_title_and_author_and_can_be_read_as_speech() {
+    let expected =
+        [("title", "Fog"), ("author", "Mira Holt")].map(|(name, value)| (name.to_owned(), value.to_owned()));
+    assert_eq!(read_as(None, "a.xml", PLAY).metadata.fields, expected);
+    assert_eq!(fields("a.xml", PLAY, "speech")[1], "speaker=jon who=jon act=1 play=Fog author=Mira Holt");
+
+    let speech = read_as(Some(Genre::Transcript), "a.xml", PLAY);
+    assert_eq!(speech.metadata.fields, expected);
+    assert!(
+        !speech.all().contains("ADA") && restored(&speech).ends_with("ADA [Aside]: Why?\njon: Fog.\n"),
+        "{:?}",
+        restored(&speech)
+    );
+}
+
+#[test]
+fn cues_need_no_first_line_that_names_their_format() {
+    let cues = "00:00.000 --> 00:02.000\nWhy this island?\n\n00:02.000 --> 00:04.000\nHerring.\n";
+    for name in ["a.txt", "a.md"] {
+        check(name, cues, "", "Why this island?|Herring.");
+    }
 }

@@ -1,32 +1,19 @@
 //! Splits a date into its numbers, the name of its month and its time, whatever stands between them.
 
-use super::{DateOrder, Interval};
+use super::clock::{Clock, Number};
+use super::exact::{self, Doubt};
+use super::{DateOrder, Interval, words};
 use std::ops::RangeInclusive;
 use time::{Date, Duration, Month, Weekday};
 
 /// JavaScript writes the name of the time zone in full.
-const BYTES_MAX: usize = 80;
-
-/// In English, German, French, Spanish, Italian, Portuguese, Dutch, Russian, Polish and Turkish. Three letters are enough.
-const MONTHS: [&str; 12] = [
-    "january jänner janvier enero gennaio janeiro januari января январь stycznia ocak",
-    "february février fevrier febrero febbraio fevereiro februari февраля февраль lutego şubat",
-    "march märz mrz mars marzo março maart mrt марта marca mart",
-    "aprile avril abril апреля апрель kwietnia nisan",
-    "mayo maio maggio mei мая май maja mayıs",
-    "june junio juin giugno junho июня июнь czerwca haziran",
-    "july julio juillet luglio julho июля июль lipca temmuz",
-    "augustus août aout agosto августа sierpnia ağustos",
-    "september septembre septiembre settembre setembro сентября сентябрь września eylül",
-    "october oktober octobre octubre ottobre outubro октября октябрь października ekim",
-    "november novembre noviembre novembro ноября ноябрь listopada kasım",
-    "december dezember décembre decembre diciembre dicembre dezembro декабря декабрь grudnia aralık",
-];
-
-/// Words that say nothing about the date. They can be shortened too.
-const FILLERS: &str = "monday tuesday wednesday thursday friday saturday sunday montag dienstag mittwoch donnerstag freitag samstag \
-    sonntag lundi mardi mercredi jeudi vendredi samedi dimanche lunes martes miércoles jueves viernes sábado domingo \
-    the st nd rd of at um à er de le года 年 月 日 년 월 일";
+const BYTES_MAX: usize = 100;
+/// Enough for a newspaper's edition. More words make a value a title that has a date.
+const OTHER_WORDS_BYTES_MAX: usize = 40;
+/// A weekday has two words in Portuguese, Danish and Hebrew.
+const LEADING_WORDS_MAX: usize = 2;
+/// Up to this length, a word after a date is taken for a short weekday or for "year".
+const SHORT_WORD_LETTERS: usize = 3;
 
 /// Eight digits in other years are more likely an id.
 const COMPACT_YEARS: RangeInclusive<i64> = 1500..=2100;
@@ -34,29 +21,21 @@ const COMPACT_YEARS: RangeInclusive<i64> = 1500..=2100;
 const SERIAL_DAYS: RangeInclusive<i64> = 10_000..=80_000;
 /// As in POSIX, `68` is 2068 and `69` is 1969.
 const FIRST_SHORT_YEAR: i64 = 1969;
+/// Few texts are about these years, so two digits more likely mean the last century.
+const FUTURE_YEARS: RangeInclusive<i32> = 2040..=2068;
+/// The years 1857 to 2157 in Thailand's calendar.
+const BUDDHIST_YEARS: RangeInclusive<i32> = 2400..=2700;
 
-#[derive(Clone, Copy)]
-struct Number {
-    value: i64,
-    digits: usize,
-}
-
-impl Number {
-    fn year(self) -> Option<i32> {
-        match self.digits {
-            2 => Some((FIRST_SHORT_YEAR + (self.value - FIRST_SHORT_YEAR).rem_euclid(100)) as i32),
-            4 => Some(self.value as i32),
-            _ => None,
-        }
-    }
-
-    fn small(self) -> Option<u8> {
-        (self.digits <= 2).then_some(self.value as u8)
+fn year_of(number: Number) -> Option<i32> {
+    match number.digits {
+        2 => Some((FIRST_SHORT_YEAR + (number.value - FIRST_SHORT_YEAR).rem_euclid(100)) as i32),
+        4 => Some(number.value as i32),
+        _ => None,
     }
 }
 
 /// What a word says about the numbers.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, PartialEq)]
 enum Unit {
     #[default]
     Unnamed,
@@ -69,51 +48,19 @@ enum Unit {
 pub struct Written {
     numbers: Vec<Number>,
     unit: Unit,
-    /// From midnight.
-    time: Option<Interval>,
+    clock: Option<Clock>,
+    /// Whether dots separate its numbers, as they do where the day comes first.
     pub has_dots: bool,
     /// Whether there is nothing but letters, digits and spaces.
     is_spaced: bool,
-}
-
-fn take_number(rest: &mut &str) -> Option<Number> {
-    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-    let value = rest[..digits].parse().ok()?;
-    *rest = &rest[digits..];
-    Some(Number { value, digits })
-}
-
-/// Judges what follows a number.
-fn is_time(rest: &str) -> bool {
-    rest.starts_with(':') || ["am", "pm"].contains(&rest.trim())
-}
-
-/// Takes what follows the hour, up to and including an offset such as `+02:00`.
-fn take_time(hour: Number, rest: &mut &str) -> Option<Interval> {
-    let mut length = 3600;
-    let mut within_hour = 0;
-    while length > 1
-        && let Some(after) = rest.strip_prefix(':')
-    {
-        *rest = after;
-        length /= 60;
-        within_hour += length * i64::from(take_number(rest)?.small().filter(|value| *value < 60)?);
-    }
-    *rest = rest.trim_start_matches(|sign: char| sign == '.' || sign.is_ascii_digit()).trim_start();
-
-    let mut hour = i64::from(hour.small().filter(|hour| *hour < 24)?);
-    for (name, first_hour) in [("am", 0), ("a.m", 0), ("pm", 12), ("p.m", 12)] {
-        if rest.starts_with(name) {
-            hour = hour % 12 + first_hour;
-        }
-    }
-    if let Some(offset) =
-        rest.trim_start_matches(|it: char| it.is_alphabetic() || it == ' ').strip_prefix(['+', '-'])
-    {
-        *rest = offset.trim_start_matches(|sign: char| sign == ':' || sign.is_ascii_digit());
-    }
-    let start = hour * 3600 + within_hour;
-    Some(Interval { start, end: start + length })
+    /// Whether a number stands before the name of the month.
+    is_number_first: bool,
+    /// Those that were not understood, before or after a complete date.
+    other_words: String,
+    /// The number of those before it.
+    leading_words: usize,
+    /// Whether one of them is too long for a short weekday, and is no weekday that we know.
+    has_name: bool,
 }
 
 fn day(year: Option<i32>, month: Option<u8>, day: Option<u8>) -> Option<Interval> {
@@ -121,57 +68,183 @@ fn day(year: Option<i32>, month: Option<u8>, day: Option<u8>) -> Option<Interval
     Some(Interval::of_days(date, 1))
 }
 
+/// Whether a value that cannot be read is like a date: it has a year, and a day or month.
+pub fn resembles_date(value: &str) -> bool {
+    let runs = value.split(|sign: char| !sign.is_numeric()).filter(|run| !run.is_empty());
+    let has = |digits: RangeInclusive<usize>| runs.clone().any(|run| digits.contains(&run.chars().count()));
+    value.len() <= BYTES_MAX
+        && has(4..=4)
+        && has(1..=2)
+        && (runs.clone().count() > 2 || value.contains(char::is_alphabetic))
+}
+
 impl Written {
     pub fn of(value: &str) -> Option<Written> {
         // Amazon writes `Reviewed in Canada on October 17, 2023`.
         let value =
             value.strip_prefix("Reviewed in ").and_then(|it| it.split_once(" on ")).map_or(value, |it| it.1);
-        if value.len() > BYTES_MAX
-            || value.starts_with(['-', '<', '>'])
-            || !value.bytes().any(|byte| byte.is_ascii_digit())
+        if value.len() > BYTES_MAX || value.starts_with(['-', '<', '>']) || !value.contains(char::is_numeric)
         {
             return None;
         }
 
-        let lower = value.to_lowercase();
-        let mut rest = lower.as_str();
+        let mut lower = value.to_lowercase();
+        if !lower.is_ascii() {
+            lower = lower.chars().map(words::in_ascii_digits).collect();
+        }
         let is_spaced = value.chars().all(|sign| sign.is_alphanumeric() || sign == ' ');
         let mut written = Written { is_spaced, ..Written::default() };
-        while let Some(start) = rest.find(char::is_alphanumeric) {
-            written.has_dots |= rest[..start].contains('.') && written.time.is_none();
-            rest = &rest[start..];
-            match take_number(&mut rest) {
-                Some(hour) if is_time(rest) && hour.digits <= 2 => {
-                    written.time = Some(take_time(hour, &mut rest)?)
-                }
-                Some(number) => written.numbers.push(number),
-                None => {
-                    let after = rest.trim_start_matches(char::is_alphabetic);
-                    written.add_word(&rest[..rest.len() - after.len()])?;
-                    rest = after;
-                }
-            }
+        written.take_all(&lower)?;
+
+        // In French, Spanish and Italian, `mar` before three numbers is a Tuesday.
+        if written.unit == Unit::Month(3) && written.numbers.len() == 3 && !is_spaced {
+            written.unit = Unit::Unnamed;
         }
+        // Korean's `23. 10. 17.` begins with the year.
+        written.has_dots &= !matches!(
+            lower.as_bytes(),
+            [_, _, b'.', b' ', .., b' ', _, b'.'] | [_, _, b'.', b' ', .., b' ', _, _, b'.']
+        );
 
         // `1200,10` and `1200.10` are prices.
         let is_decimal = value.contains(['.', ','])
             && matches!((written.unit, &written.numbers[..]), (Unit::Unnamed, [whole, _]) if whole.digits != 2 && !written.is_serial());
-        (!is_decimal).then_some(written)
+        (!is_decimal && written.can_have_other_words()).then_some(written)
     }
 
-    fn add_word(&mut self, word: &str) -> Option<()> {
-        let is_in = |names: &str| names.split(' ').any(|name| name.starts_with(word));
-        let month = MONTHS.iter().position(|names| word.chars().count() >= 3 && is_in(names));
-        match (word, month) {
-            ("", _) => return None,
-            ("q", _) => self.unit = Unit::Quarter,
-            ("w", _) => self.unit = Unit::Week,
-            (_, Some(month)) => self.unit = Unit::Month(month as u8 + 1),
-            // After a time, it is the name of a zone.
-            _ if self.time.is_some() || is_in(FILLERS) => {}
-            _ => return None,
+    fn take_all(&mut self, value: &str) -> Option<()> {
+        // Croatian puts a dot after the day and after the year.
+        let has_dot_after = |digits: usize| {
+            value
+                .split('.')
+                .rev()
+                .skip(1)
+                .any(|part| part.bytes().rev().take_while(u8::is_ascii_digit).count() == digits)
+        };
+
+        let mut rest = value;
+        let mut last_word = "";
+        while let Some(start) = rest.find(char::is_alphanumeric) {
+            let gap = &rest[..start];
+            self.has_dots |= gap.contains('.') && self.clock.is_none() && !self.has_day();
+            rest = &rest[start..];
+
+            if let Some(number) = Number::take(&mut rest) {
+                // The fourth number of `10.11.12.13.14` is no hour.
+                let follows_date = self.has_day() && gap != ".";
+                if number.digits <= 2 && Clock::continues(rest, follows_date) {
+                    let half = words::half_of_day(last_word).filter(|_| last_word != "am" || self.has_day());
+                    self.clock = Some(Clock::take(number, half, follows_date, &mut rest)?);
+                } else {
+                    self.add_number(number, last_word)?;
+                }
+                last_word = "";
+            } else {
+                let after = rest.trim_start_matches(words::is_letter);
+                last_word = rest.get(..rest.len() - after.len()).filter(|word| !word.is_empty())?;
+                rest = after;
+                self.add_word(
+                    last_word,
+                    last_word.len() > 2 && has_dot_after(4) && (has_dot_after(1) || has_dot_after(2)),
+                )?;
+            }
         }
         Some(())
+    }
+
+    /// Whether it has a year, a month and a day so far.
+    fn has_day(&self) -> bool {
+        matches!((self.unit, self.numbers.len()), (Unit::Unnamed, 3) | (Unit::Month(_), 2))
+    }
+
+    fn add_number(&mut self, number: Number, last_word: &str) -> Option<()> {
+        if words::announces_month(last_word) {
+            self.unit = Unit::Month(number.small().filter(|month| (1..=12).contains(month))?);
+        } else if self.has_day() && !last_word.is_empty() && number.digits != 4 && self.has_full_year() {
+            // `Edition 2` is no part of the date. A second year would make it a range.
+            self.other_words += &format!("{} ", number.value);
+        } else {
+            self.numbers.push(number);
+        }
+        Some(())
+    }
+
+    fn add_word(&mut self, word: &str, is_croatian: bool) -> Option<()> {
+        if !self.has_day() {
+            let unit = match word {
+                "q" => Some(Unit::Quarter),
+                "w" => Some(Unit::Week),
+                _ => words::month(word, is_croatian).map(Unit::Month),
+            };
+            if let Some(unit) = unit {
+                self.unit = unit;
+                self.is_number_first = !self.numbers.is_empty();
+                return Some(());
+            }
+        }
+
+        // After a time, it is the name of a zone.
+        let is_understood = self.clock.is_some()
+            || words::is_filler(word)
+            || words::announces_month(word)
+            || self.has_day() && words::half_of_day(word).is_some()
+            || !self.numbers.is_empty() && words::is_joint(word);
+        if is_understood {
+            return Some(());
+        }
+
+        let is_leading = self.numbers.is_empty();
+        if !is_leading && !self.has_day() || is_leading && words::is_qualifier(word) {
+            return None;
+        }
+        self.leading_words += usize::from(is_leading);
+        self.has_name |=
+            !words::is_weekday(word) && (is_leading || word.chars().count() > SHORT_WORD_LETTERS);
+        self.other_words.extend([word, " "]);
+        Some(())
+    }
+
+    fn has_full_year(&self) -> bool {
+        self.numbers.iter().any(|number| number.digits == 4)
+    }
+
+    /// Unknown words are accepted only around what is surely a date: not in `1.2.10 beta` or `Invoice 12-03-2023`.
+    fn can_have_other_words(&self) -> bool {
+        if self.other_words.is_empty() {
+            return true;
+        }
+        let may_lead =
+            self.leading_words <= LEADING_WORDS_MAX && (self.unit != Unit::Unnamed || !self.has_name);
+        self.has_day()
+            && self.other_words.len() <= OTHER_WORDS_BYTES_MAX
+            && (self.has_full_year() || self.clock.is_some())
+            && (self.leading_words == 0 || may_lead)
+    }
+
+    /// `interval` is what it has been read as.
+    pub fn into_date(self, interval: Interval) -> exact::Date {
+        let year = super::day_of(interval.start).map_or(0, Date::year);
+        let has_short_year = !self.has_full_year() && self.numbers.iter().all(|number| number.digits <= 2);
+        let doubt = match (self.unit, &self.numbers[..]) {
+            (Unit::Month(_), [only]) if self.is_number_first && only.value <= 31 => Some(Doubt::MayBeDay),
+            _ if BUDDHIST_YEARS.contains(&year) || has_short_year && FUTURE_YEARS.contains(&year) => {
+                Some(Doubt::Future)
+            }
+            _ => None,
+        };
+        exact::Date {
+            interval,
+            nanos: self.clock.and_then(|clock| clock.nanos),
+            offset: self.clock.and_then(|clock| clock.offset),
+            begins_name: self.has_name && self.unit == Unit::Unnamed && self.clock.is_none(),
+            words: self.other_words,
+            doubt,
+        }
+    }
+
+    /// Whether it names a month, as `October 17` does without being a date.
+    pub fn has_month(&self) -> bool {
+        matches!(self.unit, Unit::Month(_))
     }
 
     /// Whether it could be the days or seconds since an epoch, or a month such as `202310`. These may as well be amounts or ids.
@@ -223,10 +296,8 @@ impl Written {
         }
 
         let date = self.date(order)?;
-        Some(
-            self.time
-                .map_or(date, |time| Interval { start: date.start + time.start, end: date.start + time.end }),
-        )
+        let Some(Clock { seconds, .. }) = self.clock else { return Some(date) };
+        Some(Interval { start: date.start + seconds.start, end: date.start + seconds.end })
     }
 
     fn date(&self, order: DateOrder) -> Option<Interval> {
@@ -236,29 +307,36 @@ impl Written {
         let (year, other) = if is_year_first { (first, last) } else { (last, first) };
 
         match (self.unit, &self.numbers[..]) {
-            (Unit::Unnamed, [Number { digits: 4, .. }]) => Interval::of_months(year.year()?, 1, 12),
+            (Unit::Unnamed, [Number { digits: 4, .. }]) => Interval::of_months(year_of(year)?, 1, 12),
             (Unit::Unnamed, [Number { digits: 8, value }]) if COMPACT_YEARS.contains(&(value / 10_000)) => {
                 day(Some((value / 10_000) as i32), Some((value / 100 % 100) as u8), Some((value % 100) as u8))
             }
             (Unit::Unnamed, [_, _]) if year.digits == 4 => {
-                Interval::of_months(year.year()?, other.small()?, 1)
+                Interval::of_months(year_of(year)?, other.small()?, 1)
+            }
+            // Databases and genealogists write zeros for what they do not know.
+            (Unit::Unnamed, [Number { digits: 4, value: 1.. }, month, Number { digits: 2, value: 0 }]) => {
+                match month.small()? {
+                    0 => Interval::of_months(year_of(year)?, 1, 12),
+                    month => Interval::of_months(year_of(year)?, month, 1),
+                }
             }
             (Unit::Unnamed, [_, middle, _]) if is_year_first || order == DateOrder::DayFirst => {
-                day(year.year(), middle.small(), other.small())
+                day(year_of(year), middle.small(), other.small())
             }
             (Unit::Unnamed, [_, middle, _]) if order == DateOrder::MonthFirst => {
-                day(year.year(), other.small(), middle.small())
+                day(year_of(year), other.small(), middle.small())
             }
             // `October 17` is a day without its year.
             (Unit::Month(_), [only]) if self.is_spaced && only.value <= 31 => None,
             // Excel writes May 2020 as `May-20` or `20-May`.
-            (Unit::Month(month), [_]) => Interval::of_months(year.year()?, month, 1),
-            (Unit::Month(month), [_, _]) => day(year.year(), Some(month), other.small()),
+            (Unit::Month(month), [_]) => Interval::of_months(year_of(year)?, month, 1),
+            (Unit::Month(month), [_, _]) => day(year_of(year), Some(month), other.small()),
             (Unit::Quarter, [_, _]) if year.digits == 4 && (1..=4).contains(&other.value) => {
-                Interval::of_months(year.year()?, other.small()? * 3 - 2, 3)
+                Interval::of_months(year_of(year)?, other.small()? * 3 - 2, 3)
             }
             (Unit::Week, [_, _]) if year.digits == 4 => Some(Interval::of_days(
-                Date::from_iso_week_date(year.year()?, other.small()?, Weekday::Monday).ok()?,
+                Date::from_iso_week_date(year_of(year)?, other.small()?, Weekday::Monday).ok()?,
                 7,
             )),
             _ => None,

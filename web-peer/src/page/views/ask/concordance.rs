@@ -150,6 +150,9 @@ fn quotation(line: &LineView) -> Option<Quotation> {
 
 /// The text's short name, after its year if that is not part of the name.
 fn source(line: &LineView, folder: &Folder) -> String {
+    if let Some((play, speaker)) = line.fields.get("play").zip(line.fields.get("speaker")) {
+        return format!("{play}: {speaker}");
+    }
     let name = folder.shorten(&line.name);
     let year = line.fields.get("year").filter(|year| !name.contains(*year));
     year.map_or_else(|| name.clone(), |year| format!("{year} {name}"))
@@ -193,7 +196,10 @@ pub fn Concordance(props: &Props) -> Html {
             let opened = opened.clone();
             move |_: MouseEvent| opened.set((!is_open).then_some(at))
         };
-        let is_signed = line.document.parse().is_ok_and(|id| model.labels().contains_key(&id));
+        // A narrow screen leaves out the names of files, but not these.
+        let is_signed = line.document.parse().is_ok_and(|id| model.labels().contains_key(&id))
+            || line.fields.contains_key("play")
+            || folder.has_title(&line.name);
         let is_stored = |id: &_| model.documents.contains_key(id) || model.table_of(*id).is_some();
         let document = line.document.parse().ok().filter(|id| is_open && is_stored(id));
         html! {

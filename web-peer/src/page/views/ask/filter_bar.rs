@@ -299,7 +299,7 @@ fn use_rows_by_value(field: &Field, selection: &str) -> Rc<Option<BTreeMap<Value
             let values = summary.fields.iter().flat_map(|field| &field.values).map(|it| (&it.value, it.rows));
             let tables = summary.tables.iter().filter(|_| field.is_table()).map(|it| (&it.label, it.rows));
             for (value, times) in values.chain(tables) {
-                *rows.entry(ValueKey::of(value)).or_default() += times;
+                *rows.entry(field.scale.key(value)).or_default() += times;
             }
         }
         Some(rows)
@@ -319,7 +319,7 @@ fn Values(props: &ControlProps) -> Html {
         let rows = rows_among
             .as_ref()
             .as_ref()
-            .map_or(value.rows, |rows| rows.get(&ValueKey::of(&value.label)).copied().unwrap_or(0));
+            .map_or(value.rows, |rows| rows.get(&field.scale.key(&value.label)).copied().unwrap_or(0));
         match &props.among {
             Some(among) => rows + value.texts.iter().filter(|id| among.contains(id)).count(),
             None => value.len(),

@@ -26,6 +26,7 @@ use node::program::Level;
 use questions::Analysis;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
+use questions::internal::equality;
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
 use questions::trend::TrendPoint;
@@ -341,7 +342,7 @@ fn texts_of(
 
     let condition = |by: &str, value: &str| {
         let has_period = fields.iter().all(|field| field.name != by);
-        format!("{}={value}", by.rsplit_once(':').filter(|_| has_period).map_or(by, |(field, _)| field))
+        equality(by.rsplit_once(':').filter(|_| has_period).map_or(by, |(field, _)| field), &[value])
     };
     let mut conditions = vec![condition(table.by.as_ref()?, &table.steps[point.step])];
     conditions.extend(
@@ -417,8 +418,7 @@ fn chart(table: &TrendTable, is_smooth: bool, is_share: bool, folder: &Folder) -
             }
         });
         // A period without texts keeps its place on the axis, but has no rate.
-        let mut marks: Vec<Mark> =
-            marks.skip(usize::from(has_title_page(table))).filter(|mark| mark.weight > 0.0).collect();
+        let mut marks: Vec<Mark> = marks.skip(front_parts(table)).filter(|mark| mark.weight > 0.0).collect();
         if !ordered {
             marks.sort_by(|one, other| other.value.total_cmp(&one.value));
             marks.truncate(BARS_MAX);
@@ -450,10 +450,18 @@ fn title(table: &TrendTable) -> String {
     format!("Frequency of {}", shorten(&words.join(", "), 80))
 }
 
-/// One hit on a title page would be the highest rate.
-fn has_title_page(TrendTable { steps, points, .. }: &TrendTable) -> bool {
-    steps.first().is_some_and(|name| name == FRONT_MATTER)
-        && 50 * points[0].total < points.iter().map(|point| point.total).sum()
+/// The number of parts before the text itself. One hit on a title page or in a cast list would be the highest rate.
+fn front_parts(TrendTable { by, ordered, steps, points, .. }: &TrendTable) -> usize {
+    let mut sizes: Vec<u64> = points.iter().map(|point| point.total).collect();
+    let Some(median) = sizes.len().checked_sub(1).map(|last| *sizes.select_nth_unstable(last.div_ceil(2)).1)
+    else {
+        return 0;
+    };
+    let is_front = |point: &&TrendPoint| {
+        let is_tiny = *ordered && by.is_none() && 10 * point.total < median;
+        50 * point.total < sizes.iter().sum() && (is_tiny || steps[point.step] == FRONT_MATTER)
+    };
+    points.iter().take_while(is_front).count()
 }
 
 fn caption(table: &TrendTable, kind: Kind, is_share: bool, panels: &[Panel]) -> String {
@@ -477,7 +485,7 @@ fn caption(table: &TrendTable, kind: Kind, is_share: bool, panels: &[Panel]) -> 
             .then(|| "Each chart has its own scale.".to_owned()),
         (!ordered && points.len() > BARS_MAX)
             .then(|| format!("The highest {BARS_MAX} of {}.", count(points.len() as u64))),
-        has_title_page(table).then(|| "The front matter is not shown.".to_owned()),
+        (front_parts(table) > 0).then(|| "The front matter is not shown.".to_owned()),
         (table.left_out > 0)
             .then(|| format!("Left out: {} without words or without the field.", count(table.left_out))),
     ];

@@ -1,16 +1,19 @@
 //! Asks which column of a table has the text.
 
-use super::{Dialog, Props, beginning_with, interrupted, more_files, previewed, sample, use_add, waiting};
+use super::{
+    Add, Dialog, Props, beginning_with, interrupted, more_files, previewed, sample, use_add, waiting,
+};
 use crate::page::browser::format::{capitalised, count, plural, shorten};
 use crate::page::state::group_import;
 use crate::page::state::model::Model;
+use crate::page::state::rereading::reading_as;
 use crate::page::widgets::markup::value_of;
 use base::limits;
 use bridge::files::Choice;
 use node::program::Level;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
 use std::collections::BTreeSet;
-use texts::{Column, PreviewedText, Table};
+use texts::{Column, Genre, PreviewedText, Table};
 use yew::prelude::*;
 
 const TITLE_CHARS_MAX: usize = 90;
@@ -31,8 +34,11 @@ impl Chosen {
     fn new(text: &PreviewedText, at: usize, column: Option<usize>) -> Chosen {
         let table = &text.tables[at];
         let column = column.or(table.text_column).unwrap_or(0);
+        // A play's directions are text, and its characters' ids repeat their names.
+        let is_noise = |column: &Column| is_play(table) && matches!(&*column.name, "stage" | "who");
+        let is_wanted = |column: &Column| !is_personal(column) && !is_noise(column);
         let fields = (0..table.columns.len())
-            .filter(|at| *at != column && is_field(table, *at) && !is_personal(&table.columns[*at]));
+            .filter(|at| *at != column && is_field(table, *at) && is_wanted(&table.columns[*at]));
         Chosen {
             table: at,
             column,
@@ -44,6 +50,11 @@ impl Chosen {
 
     fn choice(&self, text: &PreviewedText) -> Choice {
         let table = &text.tables[self.table];
+        // Unlike a column, this keeps its acts and its labels.
+        if is_play(table) && !self.by_row && Some(self.column) == table.text_column {
+            return reading_as(Genre::Transcript);
+        }
+
         let names = |is_ticked: bool| {
             let columns =
                 table.columns.iter().enumerate().filter(|(at, _)| self.fields.contains(at) == is_ticked);
@@ -55,6 +66,7 @@ impl Chosen {
             by_row: self.by_row,
             left_out: names(false),
             only: self.has_all_sheets.then(|| names(true)),
+            genre: None,
         }
     }
 
@@ -66,6 +78,13 @@ impl Chosen {
         let columns = text.tables.iter().filter(is_visible).flat_map(|table| &table.columns);
         columns.filter(|column| column.name.to_lowercase() == name).map(|column| column.filled).collect()
     }
+}
+
+fn is_play(table: &Table) -> bool {
+    let has = |name: &&str| table.columns.iter().any(|column| column.name == *name);
+    let is_written_out = ["start", "text"].iter().all(has) && table.columns.len() == 5;
+    ["speaker", "act", "scene"].iter().all(has)
+        && (is_written_out || ["speech", "stage", "who"].iter().all(has))
 }
 
 /// The most rows that can become texts.
@@ -103,6 +122,14 @@ fn table_title(text: &PreviewedText, table: &Table) -> String {
     let is_hidden = text.sheets.iter().any(|sheet| sheet.is_hidden && sheet.name == table.name);
     let remark = if is_hidden { " (hidden)" } else { "" };
     format!("{name}{remark}, {}", plural(table.records as u64, "row", "rows"))
+}
+
+fn all_cells(model: &Model, add: &Add) -> Html {
+    let label = match model.tables.len() {
+        ..=1 => "Count all cells as one text".to_owned(),
+        tables => format!("Count all cells of all {} tables", count(tables as u64)),
+    };
+    html! { <button id="all-cells" class="link" onclick={add.on_click(&model.tables, Choice::default())}>{ label }</button> }
 }
 
 #[component]
@@ -176,9 +203,22 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
         "Add".to_owned()
     };
 
+    let is_play = is_play(table);
+    let (heading, row, rows) = if is_play {
+        ("Count what is spoken in this play?", "speech", "speeches")
+    } else {
+        ("Which column has the text?", "row", "rows")
+    };
+    let everything = if is_play {
+        let onclick = add.on_click(&alike, reading_as(Genre::Prose));
+        html! { <button id="all-cells" class="link" {onclick}>{ "Count the speakers’ names and stage directions too" }</button> }
+    } else {
+        all_cells(model, &add)
+    };
+
     html! {
-        <Dialog title="Which column has the text?" on_close={on_close.clone()}>
-            <p class="quiet"><bdi>{ &text.name }</bdi>{ format!(": {}{others}", plural(table.records as u64, "row", "rows")) }</p>
+        <Dialog title={heading} on_close={on_close.clone()}>
+            <p class="quiet"><bdi>{ &text.name }</bdi>{ format!(": {}{others}", plural(table.records as u64, row, rows)) }</p>
             <div class="choices">
                 if text.tables.len() > 1 {
                     <label class="pair">
@@ -197,7 +237,7 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
                 <label class="pair">
                     <input id="by-row" type="checkbox" checked={chosen.by_row} disabled={table.records > rows_max}
                         onchange={change(|_, chosen, _| Chosen { by_row: !chosen.by_row, ..chosen.clone() })} />
-                    { "Each row is a text" }
+                    { format!("Each {row} is a text") }
                 </label>
                 if sheets.len() > 1 && sheets.iter().sum::<usize>() <= rows_max {
                     <label class="pair">
@@ -219,13 +259,11 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
             if let Some(begun) = &*begun {
                 <p>{ format!("An interrupted import has stored {}. With the same column, it continues there.", plural(begun.rows.len() as u64, "row", "rows")) }</p>
             }
-            { for text.notes.iter().map(|note| html! { <p class="quiet">{ capitalised(note) }{ "." }</p> }) }
+            { for text.notes.iter().filter(|_| !is_play).map(|note| html! { <p class="quiet">{ capitalised(note) }{ "." }</p> }) }
             <p class="choices">
                 <button id="use-table" class="primary" disabled={filled == 0} onclick={add.rows_on_click(&alike, chosen.choice(text), filled as usize + *rows_of_others)}>{ label }</button>
                 <button onclick={on_close.reform(drop)}>{ "Cancel" }</button>
-                <button id="all-cells" class="link" onclick={add.on_click(&model.tables, Choice::default())}>
-                    { if model.tables.len() > 1 { format!("Count all cells of all {} tables", count(model.tables.len() as u64)) } else { "Count all cells as one text".to_owned() } }
-                </button>
+                { everything }
             </p>
         </Dialog>
     }

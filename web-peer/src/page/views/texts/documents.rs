@@ -16,6 +16,7 @@ use crate::page::state::fields::AllFields;
 use crate::page::state::folder::use_folder;
 use crate::page::state::model::{ListedTable, Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
+use crate::page::state::rereading::{GENRES, may_reread};
 use crate::page::state::rows::{document_of, use_rows};
 use crate::page::state::sentences;
 use crate::page::state::word_rules::use_mode;
@@ -94,7 +95,7 @@ pub fn Documents(props: &ModelProps) -> Html {
     };
     let typed =
         Grid { controller, model: model.clone(), rows: texts.clone(), columns: columns.clone(), mode: *mode };
-    let bar = selection.bar(&typed.controller, model, texts);
+    let bar = selection.bar(&typed.controller, model, texts, *mode);
     let pasted = typed.clone();
     let table = |table: Rc<ListedTable>| html! { <li key={table.rows.first().map(ToString::to_string).unwrap_or_default()}><TableEntry model={model.clone()} table={table.clone()} /></li> };
     let is_shown = is_searching || !texts.is_empty() || tables.is_empty();
@@ -290,6 +291,12 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
     let mode = *use_mode();
     let is_renaming = use_state(|| false);
     let id = document.id;
+    let reread = |genre| {
+        let model = model.clone();
+        controller.on_click(move |it| it.reread(&model.0.borrow(), &[id], genre, mode))
+    };
+    let rereadings = GENRES.map(|(genre, label)| (label, reread(genre)));
+    let may_reread = may_reread(&model.0.borrow(), id);
     let model = model.clone();
     let texts = move || model.0.borrow().texts_of_rows(&[id].into());
     if *is_renaming {
@@ -307,6 +314,7 @@ fn Actions(ActionsProps { document, model, may_change }: &ActionsProps) -> Html 
             { action("Count", controller.on_click(move |it| it.count_again(id, mode))) }
             if *may_change && !is_of_folder(document) {
                 { action("Rename", Callback::from(move |_| is_renaming.set(true))) }
+                { for rereadings.into_iter().filter(|_| may_reread).map(|(label, onclick)| action(label, onclick)) }
                 { action("Delete", controller.on_click(move |it| it.delete(id, texts()))) }
             }
         </span>

@@ -73,7 +73,9 @@ pub fn Texts(props: &ModelProps) -> Html {
     let wants_rules = use_state_eq(|| false);
     let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
-    let folder = use_memo(model.texts_changed, |_| Folder::of(model.documents.values()));
+    let folder = use_memo(model.texts_changed, |_| {
+        Folder::of(model.documents.values()).with_titles(model.documents.values(), &model.fields)
+    });
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
         let controller = controller.clone();

@@ -1,14 +1,17 @@
-//! Selects several texts of the list, to delete them together.
+//! Selects several texts of the list, to delete them together or to read them again.
 
 use super::example;
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural};
 use crate::page::state::controller::Controller;
 use crate::page::state::model::{Model, is_of_folder, may_change};
+use crate::page::state::rereading::{GENRES, may_reread};
 use base::ids::DocumentId;
 use node::state_machine::Document;
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use texts::Genre;
+use words::Mode;
 use yew::prelude::*;
 
 type Texts = BTreeSet<DocumentId>;
@@ -96,6 +99,7 @@ impl Selection {
         controller: &Controller,
         model: &UseReducerHandle<Model>,
         listed: &[Rc<Document>],
+        mode: Mode,
     ) -> Html {
         let permission = address::permission();
         let own = || {
@@ -124,6 +128,17 @@ impl Selection {
                 state.dispatch(Change::Deleted(first, rows.len(), Rc::new(all)));
             })
         };
+        let reread = |ticked: &Texts, (genre, label): (Genre, &str)| {
+            let ids: Vec<DocumentId> = ticked.iter().copied().filter(|id| may_reread(model, *id)).collect();
+            let is_possible = !ids.is_empty();
+            let state = self.state.dispatcher();
+            let model = model.clone();
+            let onclick = controller.on_click(move |controller| {
+                controller.reread(&model, &ids, genre, mode);
+                state.dispatch(Change::Set(None));
+            });
+            html! { <button id={format!("read-as-{}", genre.as_str())} class="link" hidden={!is_possible} {onclick}>{ label }</button> }
+        };
         let example: Texts =
             own().filter(|text| text.name.starts_with(example::FOLDER)).map(|text| text.id).collect();
         html! {
@@ -135,6 +150,7 @@ impl Selection {
                     <button id="delete-selected" class="link" disabled={ticked.is_empty()} onclick={delete(ticked.clone())}>
                         { format!("Delete {}", plural(ticked.len() as u64, "text", "texts")) }
                     </button>
+                    { for GENRES.map(|genre| reread(ticked, genre)) }
                     <button class="link" onclick={set(None)}>{ "Cancel" }</button>
                 } else if own().nth(1).is_some() && !self.is_deleting {
                     <button id="select" class="link" onclick={set(Some(Texts::new()))}>{ "Select" }</button>

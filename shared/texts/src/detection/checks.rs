@@ -1,4 +1,4 @@
-//! Adds a warning to every text without a letter or digit, whichever reader produced it.
+//! The warnings that apply whichever reader has produced a text: that it has no words, or no speakers although it should.
 
 use crate::input::{Kind, Metadata, Note, Refusal, Remark, TextSink};
 use std::io;
@@ -8,16 +8,26 @@ pub fn has_words(text: &[u8]) -> bool {
         || text.utf8_chunks().any(|chunk| chunk.valid().contains(char::is_alphanumeric))
 }
 
-pub struct WordCheck<'a> {
-    pub texts: &'a mut dyn TextSink,
-    pub has_words: bool,
+pub struct Checks<'a> {
+    texts: &'a mut dyn TextSink,
+    has_words: bool,
     /// A message may well be an emoji, and a share of a file may be empty. A warning for each would bury the others.
-    pub are_parts: bool,
+    are_parts: bool,
+    needs_speakers: bool,
+    lacks_speakers: bool,
 }
 
-impl TextSink for WordCheck<'_> {
+impl<'a> Checks<'a> {
+    pub fn new(texts: &'a mut dyn TextSink, are_parts: bool, needs_speakers: bool) -> Checks<'a> {
+        Checks { texts, has_words: false, are_parts, needs_speakers, lacks_speakers: false }
+    }
+}
+
+impl TextSink for Checks<'_> {
     fn begin(&mut self, name: &str, kind: Kind) -> io::Result<()> {
         self.has_words = false;
+        // Subtitles are speech in any case.
+        self.lacks_speakers = self.needs_speakers && kind != Kind::Subtitles;
         self.texts.begin(name, kind)
     }
 
@@ -32,10 +42,17 @@ impl TextSink for WordCheck<'_> {
     }
 
     fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        self.lacks_speakers &= !matches!(remark, Remark::Speech(_));
         self.texts.remark(remark)
     }
 
     fn end(&mut self, mut metadata: Metadata) -> io::Result<()> {
+        if self.lacks_speakers {
+            self.texts.remark(Remark::NoSpeakers)?;
+        }
+        // The first row speaks for its file.
+        self.needs_speakers &= !self.are_parts;
+
         metadata.notes.extend((!self.has_words && !self.are_parts).then_some(Note::NoWords));
         self.texts.end(metadata)
     }

@@ -1,0 +1,132 @@
+//! A field's type, which decides which of its values are the same and in which order they come.
+
+use super::{FieldName, Place, ValueKey};
+use std::cmp::Ordering;
+use texts::dates::{DateTally, Spelling};
+use texts::internal::{Codes, Date, Doubt, TypeTally, is_code};
+
+/// How the values of a field are read. Grouping, sorting and selecting all use it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Scale {
+    /// In the order of time.
+    Dates(Spelling),
+    /// Part by part, so `2.10` follows `2.9`.
+    Codes,
+    /// As numbers where they have one, and otherwise as words.
+    #[default]
+    Plain,
+}
+
+/// Returns the tally of a field's values among all texts, also those that are not selected.
+pub(crate) type Everywhere<'a> = &'a dyn Fn() -> TypeTally;
+
+impl Scale {
+    /// Judges by these values alone.
+    pub fn of(name: &str, values: &TypeTally) -> Scale {
+        match values.codes(name) {
+            Codes::Certain | Codes::Likely(_) => Scale::Codes,
+            Codes::No | Codes::Open if values.dates.are_dates() => Scale::Dates(values.dates.spelling()),
+            Codes::No | Codes::Open => Scale::Plain,
+        }
+    }
+
+    /// The field's options decide, then the `selected` texts, and if those cannot, all texts. Also returns the warning about a guess.
+    pub(crate) fn decide(
+        field: FieldName<'_>,
+        selected: &TypeTally,
+        everywhere: Everywhere<'_>,
+    ) -> (Scale, Option<String>) {
+        let name = field.name;
+        if let Some(stated) = field.stated {
+            return (stated, None);
+        }
+        if let Some(order) = field.order {
+            return (Scale::Dates(order.into()), None);
+        }
+        if field.period.is_some() || matches!(Scale::of(name, selected), Scale::Dates(_)) {
+            return (Scale::Dates(spelling_of(&selected.dates, everywhere)), None);
+        }
+        if !matches!(selected.codes(name), Codes::Open | Codes::Likely(_)) {
+            return (Scale::of(name, selected), None);
+        }
+
+        // Whether 2.9 is a version must not depend on whether 2.10 is selected.
+        match everywhere().codes(name) {
+            Codes::Certain => (Scale::Codes, None),
+            Codes::Likely(value) => {
+                let guess = format!(
+                    "the values of {name} are taken for versions, because one is “{value}”. For decimal numbers, write {name}:number instead of {name}"
+                );
+                (Scale::Codes, Some(guess))
+            }
+            Codes::No | Codes::Open => (Scale::Plain, None),
+        }
+    }
+
+    /// A value that is not of this type sorts after those that are.
+    pub fn key(self, value: &str) -> ValueKey {
+        let typed = match self {
+            Scale::Dates(spelling) => Date::read(value, spelling).map(ValueKey::of_date),
+            Scale::Codes if is_code(value) => Some(code_key(value)),
+            Scale::Codes | Scale::Plain => None,
+        };
+        typed.unwrap_or_else(|| ValueKey::of(value))
+    }
+}
+
+/// The selected texts decide. If they cannot, the others may.
+pub(crate) fn spelling_of(selected: &DateTally, everywhere: Everywhere<'_>) -> Spelling {
+    let own = selected.spelling();
+    if own.rival().is_none() {
+        return own;
+    }
+    let all = everywhere().dates;
+    if all.are_dates() && all.spelling().rival().is_none() { all.spelling() } else { own }
+}
+
+/// `6.30.0` is `6.30`, but `007` is not `7`.
+fn code_key(mut code: &str) -> ValueKey {
+    while let Some(shorter) = code.strip_suffix(".0") {
+        code = shorter;
+    }
+
+    // A number with more digits is larger, so each part begins with their count.
+    let mut parts = String::new();
+    for part in code.split('.').map(|part| part.trim_start_matches('0')) {
+        parts.push(char::from(u8::try_from(part.len()).unwrap_or(u8::MAX)));
+        parts.push_str(part);
+    }
+    ValueKey { place: Place::Code(parts), text: code.to_owned() }
+}
+
+/// `None` unless the value begins with a code. Whether `6.3-beta` comes before or after `6.3` is unknown too.
+pub fn compare_codes(value: &str, bound: &str) -> Option<Ordering> {
+    let end = value.find(|sign: char| !sign.is_ascii_digit() && sign != '.').unwrap_or(value.len());
+    let code = Some(value[..end].trim_end_matches('.')).filter(|code| is_code(code))?;
+    let order = code_key(code).place.cmp(&code_key(bound).place);
+    Some(order).filter(|order| order.is_ne() || code == value)
+}
+
+/// The warning for values that are the same by their type.
+pub(crate) fn merged(name: &str, scale: Scale, one: &str, other: &str) -> String {
+    let warning = format!("different spellings of {name} count as one, such as “{one}” and “{other}”");
+    if scale == Scale::Plain && is_code(one) && is_code(other) {
+        return format!("{warning}. For versions or ids, write {name}:code instead of {name}");
+    }
+    warning
+}
+
+/// The warning for a date whose year may be wrong.
+pub(crate) fn doubtful_year(field: FieldName<'_>, value: &str, date: &Date) -> Option<String> {
+    let name = field.name;
+    let month = texts::dates::Period::Month.label(date.interval);
+    match date.doubt? {
+        Doubt::MayBeDay if field.order.is_some() => None,
+        Doubt::MayBeDay => Some(format!(
+            "the dates are ambiguous: “{value}” is taken for {month}, but may be a day without its year. If it is a month, write {name}:ymd instead of {name}"
+        )),
+        Doubt::Future => Some(format!(
+            "the {name} “{value}” is taken for {month}. If that is wrong, write its year in full, in the Gregorian calendar"
+        )),
+    }
+}

@@ -1,0 +1,89 @@
+//! Quoting in selections: `"round"="Is 5 > 3, or 2 < 1?"`.
+//!
+//! Quotes around a value alone are part of it, as they have always been. Those around the field's name turn quoting on.
+
+/// The first characters of the operators.
+pub const SIGNS: [char; 4] = ['=', '!', '<', '>'];
+
+/// A condition whose name and values are in quotes. Inside those, two quotes stand for one.
+#[derive(Debug, PartialEq)]
+pub struct Quoted<'a> {
+    /// That of the field.
+    pub name: String,
+    /// The operator as it is written.
+    pub sign: &'a str,
+    /// Bars separate them.
+    pub values: Vec<String>,
+}
+
+fn take_string(rest: &mut &str) -> Option<String> {
+    let mut string = String::new();
+    let mut inside = rest.trim_start().strip_prefix('"')?;
+    loop {
+        let (piece, after) = inside.split_once('"')?;
+        string.push_str(piece);
+        let Some(more) = after.strip_prefix('"') else {
+            *rest = after.trim_start();
+            return Some(string);
+        };
+        string.push('"');
+        inside = more;
+    }
+}
+
+impl<'a> Quoted<'a> {
+    /// `None` unless this is all of the text.
+    pub fn read(text: &'a str) -> Option<Quoted<'a>> {
+        Quoted::at_start(text).filter(|(_, rest)| rest.is_empty()).map(|(quoted, _)| quoted)
+    }
+
+    fn at_start(mut rest: &'a str) -> Option<(Quoted<'a>, &'a str)> {
+        let name = take_string(&mut rest)?;
+        let sign;
+        (sign, rest) = rest.split_at(rest.find(|sign| !SIGNS.contains(&sign))?);
+
+        let mut values = vec![take_string(&mut rest)?];
+        while let Some(more) = rest.strip_prefix('|') {
+            rest = more;
+            values.push(take_string(&mut rest)?);
+        }
+        Some((Quoted { name, sign, values }, rest)).filter(|_| !sign.is_empty())
+    }
+}
+
+/// Splits at a comma or an ampersand, unless it is in a quoted condition.
+pub fn split(selection: &str, separator: char) -> Vec<&str> {
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    let mut rest = selection;
+    loop {
+        let unquoted = Quoted::at_start(rest).map_or(rest, |(_, after)| after);
+        let Some(at) = unquoted.find([',', '&']) else { break };
+        let end = selection.len() - unquoted.len() + at;
+        if unquoted[at..].starts_with(separator) {
+            pieces.push(&selection[start..end]);
+            start = end + 1;
+        }
+        rest = &unquoted[at + 1..];
+    }
+    pieces.push(&selection[start..]);
+    pieces
+}
+
+/// Writes the condition that a field has one of these values, with quotes if it needs them.
+pub fn equality(name: &str, values: &[&str]) -> String {
+    let is_plain =
+        |value: &&str| !(value.contains([',', '|']) || value.contains('&') && value.contains(SIGNS));
+    if values.iter().all(is_plain) {
+        format!("{name}={}", values.join("|"))
+    } else {
+        quoted_equality(name, values)
+    }
+}
+
+/// The same with quotes in any case.
+pub fn quoted_equality(name: &str, values: &[&str]) -> String {
+    let quoted = |text: &str| format!("\"{}\"", text.replace('"', "\"\""));
+    let values: Vec<String> = values.iter().map(|value| quoted(value)).collect();
+    format!("{}={}", quoted(name), values.join("|"))
+}
