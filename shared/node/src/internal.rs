@@ -12,8 +12,7 @@ use catalogue::released::is_own_field;
 use catalogue::{Catalogue, Place, StoredTable, TableVersion};
 use rows::RowEdit;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const FINGERPRINT_DIGITS: usize = 12;
 

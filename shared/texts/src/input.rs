@@ -4,6 +4,7 @@ pub mod bytes;
 pub mod characters;
 pub mod decode;
 pub mod encoding;
+mod fraction;
 mod gzip;
 mod kind;
 mod labels;
@@ -20,6 +21,7 @@ pub mod workers;
 #[cfg_attr(feature = "libzstd", path = "input/libzstd.rs")]
 mod zstd;
 
+pub use fraction::Fraction;
 pub use kind::{HEAD_BYTES, Kind, has_extension};
 pub use labels::Labels;
 pub use note::Note;

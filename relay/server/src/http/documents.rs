@@ -8,9 +8,9 @@ use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
-use crate::api::view;
 use crate::api::{
     AddedFile, Described, DescribedText, Description, DocumentList, DocumentView, MissingChunks, url_part,
+    view,
 };
 use crate::driver::NodeHandle;
 use crate::intake::{Cause, ENCODINGS_HINT, Encoding, Extraction, Options, TextColumn, Unreadable};

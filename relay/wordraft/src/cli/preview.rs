@@ -7,8 +7,7 @@ use super::text_table::{self, left, right, word};
 use super::{input, reading};
 use local::Settings;
 use std::path::PathBuf;
-use texts::Genre;
-use texts::{Annotation, Column, Encoding, Options, Preview, PreviewedText, Table, TextColumn};
+use texts::{Annotation, Column, Encoding, Genre, Options, Preview, PreviewedText, Table, TextColumn};
 
 /// Fits on a line of a terminal.
 const EXAMPLES_COLUMNS: usize = 70;

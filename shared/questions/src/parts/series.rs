@@ -4,6 +4,14 @@ use super::headings::BODY_BYTES_MIN;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+/// What a line adds to a series if it has the next number, and if it skips some. Numbers in any text ascend by chance.
+const NEXT_SCORE: i64 = 4;
+const SKIP_SCORE: i64 = 1;
+/// A new volume begins with 1 or 2. A series that begins higher has lost its first lines.
+const RESTART_SCORE: i64 = -1;
+const LATE_START_SCORE: i64 = -2;
+/// For each line. About every other one must have the next number.
+const MEAN_SCORE_MIN: i64 = 2;
 /// The numbers that a series may skip, since a heading can be misprinted.
 const SKIPPED_MAX: u32 = 2;
 /// At most one heading for this many may have a wrong number.
@@ -113,17 +121,29 @@ pub fn best(lines: &[Numbered], text_bytes: usize) -> Option<Vec<usize>> {
     Some(series.iter().map(|line| line.bytes.start).collect())
 }
 
-/// Higher is better. `None` if the series does not divide the text.
-fn rank(series: &[&Numbered], text_bytes: usize) -> Option<impl Ord + Copy + use<>> {
+/// The first field counts most, and higher is better.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// Whether no part has a third of the text.
+    is_even: bool,
+    highest: usize,
+    /// Pages and notes rarely have Roman numerals.
+    is_roman: bool,
+}
+
+/// `None` if the series does not divide the text.
+fn rank(series: &[&Numbered], text_bytes: usize) -> Option<Rank> {
     let ends = series.iter().map(|line| line.bytes.start).chain([text_bytes]);
     let longest = ends.scan(0, |start, end| Some(end - std::mem::replace(start, end))).max()?;
-    if !(LINES_MIN..=text_bytes / PART_BYTES_MIN).contains(&series.len()) || longest >= text_bytes / 3 * 2 {
+    // The lines of a list or an appendix leave most of the text in one part.
+    let third = text_bytes / 3;
+    if !(LINES_MIN..=text_bytes / PART_BYTES_MIN).contains(&series.len()) || longest >= 2 * third {
         return None;
     }
 
     // The sections of chapters restart too often to count far.
     let highest = series.iter().map(|line| line.number as usize).max()?.min(series.len());
-    Some((longest < text_bytes / 3, highest, series[0].shape.is_roman))
+    Some(Rank { is_even: longest < third, highest, is_roman: series[0].shape.is_roman })
 }
 
 /// The headings among lines of one shape.
@@ -168,13 +188,13 @@ fn ascending<'a>(lines: &[&'a Numbered]) -> Vec<&'a Numbered> {
     let mut previous = Vec::new();
     for (index, line) in lines.iter().enumerate() {
         let anew = if line.number <= 2 {
-            Ending { score: best.score - 1, ..best }
+            Ending { score: best.score + RESTART_SCORE, ..best }
         } else {
-            Ending { score: -2, line: None }
+            Ending { score: LATE_START_SCORE, line: None }
         };
         let earlier = by_number.range(line.number.saturating_sub(SKIPPED_MAX + 1)..line.number);
         let continued = earlier.map(|(number, it)| Ending {
-            score: it.score + if number + 1 == line.number { 4 } else { 1 },
+            score: it.score + if number + 1 == line.number { NEXT_SCORE } else { SKIP_SCORE },
             ..*it
         });
         let before = continued.fold(anew, Ending::max);
@@ -191,7 +211,7 @@ fn ascending<'a>(lines: &[&'a Numbered]) -> Vec<&'a Numbered> {
     let mut series: Vec<_> =
         std::iter::successors(best.line, |index| previous[*index]).map(|index| lines[index]).collect();
     series.reverse();
-    if best.score >= 2 * series.len() as i64 { series } else { Vec::new() }
+    if best.score >= MEAN_SCORE_MIN * series.len() as i64 { series } else { Vec::new() }
 }
 
 /// The number in a title.

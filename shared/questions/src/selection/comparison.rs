@@ -123,7 +123,9 @@ impl<'a> Comparison<'a> {
         let has_unread_dates = self.tally.has_unread_dates();
         if let Ok(number) = bound.parse::<f64>() {
             let least = if has_unread_dates && is_year(bound) { YEAR_MIN } else { f64::MIN };
-            return self.each(|value| self.compare_number(value, number, least));
+            let truths = self.each(|value| self.compare_number(value, number, least));
+            self.warnings.extend(self.doubt_about_versions(bound, &truths));
+            return truths;
         }
 
         if has_unread_dates || self.tally.are_numbers() || self.scale == Scale::Codes {
@@ -137,6 +139,23 @@ impl<'a> Comparison<'a> {
             let text = normalised(value).to_lowercase();
             Some(relation.holds(compare_names(&text, &bound).then_with(|| text.cmp(&bound))))
         })
+    }
+
+    /// The warning if the numbers may be versions, for which the result would be another.
+    fn doubt_about_versions(&self, bound: &str, truths: &[Truth]) -> Option<String> {
+        let FieldName { name, stated, .. } = self.field;
+        if stated.is_some() || !is_code(bound) || !bound.contains('.') || !self.tally.may_be_versions() {
+            return None;
+        }
+        let as_codes = self.each(|value| Some(self.relation.holds(compare_codes(value, bound)?)));
+        let differs = truths
+            .iter()
+            .zip(as_codes)
+            .any(|(own, other)| own.zip(other).is_some_and(|(own, other)| own != other));
+        let warning = format!(
+            "the values of {name} are compared as decimal numbers. For versions, write {name}:code instead of {name}"
+        );
+        Some(warning).filter(|_| differs)
     }
 
     fn compare_number(&self, value: &str, bound: f64, least: f64) -> Truth {
@@ -204,7 +223,10 @@ impl<'a> Comparison<'a> {
             Some(_) if self.relation == Relation::Equal => return None,
             Some(point) => point,
             None => {
-                let date = Date::read(written, spelling)?;
+                // Words such as `at noon` would move the end of a range.
+                let is_clear = |date: &Date| !date.begins_name && !date.words.contains(char::is_numeric);
+                let date = Date::read(written, spelling)
+                    .filter(|date| self.relation == Relation::Equal || is_clear(date))?;
                 period.map_or(date.clone(), |period| {
                     period.around(date.interval).unwrap_or(date.interval).into()
                 })

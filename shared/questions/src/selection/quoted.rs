@@ -5,7 +5,7 @@
 /// The first characters of the operators.
 pub const SIGNS: [char; 4] = ['=', '!', '<', '>'];
 
-/// A condition whose name and values are in quotes. Inside those, two quotes stand for one.
+/// A condition whose name is in quotes, as its values may be. Inside those, two quotes stand for one.
 #[derive(Debug, PartialEq)]
 pub struct Quoted<'a> {
     /// That of the field.
@@ -31,6 +31,16 @@ fn take_string(rest: &mut &str) -> Option<String> {
     }
 }
 
+/// A value needs quotes only if it has a separator.
+fn take_value(rest: &mut &str) -> Option<String> {
+    if rest.trim_start().starts_with('"') {
+        return take_string(rest);
+    }
+    let value;
+    (value, *rest) = rest.split_at(rest.find(['|', ',', '&']).unwrap_or(rest.len()));
+    Some(value.trim().to_owned())
+}
+
 impl<'a> Quoted<'a> {
     /// `None` unless this is all of the text.
     pub fn read(text: &'a str) -> Option<Quoted<'a>> {
@@ -42,10 +52,10 @@ impl<'a> Quoted<'a> {
         let sign;
         (sign, rest) = rest.split_at(rest.find(|sign| !SIGNS.contains(&sign))?);
 
-        let mut values = vec![take_string(&mut rest)?];
+        let mut values = vec![take_value(&mut rest)?];
         while let Some(more) = rest.strip_prefix('|') {
             rest = more;
-            values.push(take_string(&mut rest)?);
+            values.push(take_value(&mut rest)?);
         }
         Some((Quoted { name, sign, values }, rest)).filter(|_| !sign.is_empty())
     }

@@ -10,7 +10,10 @@ pub use textual::{Layout, is_json, layout, other_markup};
 use crate::input::bytes::{count, count_if, has};
 use crate::input::refusal::SAVE_AS_DOCX;
 use crate::input::unpack::Compression;
-use crate::input::{Kind, encoding, has_extension};
+use crate::input::{Fraction, Kind, encoding, has_extension};
+
+/// Of the bytes. Old programs leave a few control characters in a text, but random data has six times as many.
+const CONTROLS_MAX: Fraction = Fraction(1, 50);
 
 /// A file's outermost format, which selects its reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -189,15 +192,15 @@ fn is_binary(head: &[u8]) -> bool {
         return false;
     }
     // UTF-16 has its NULs at either even or odd offsets, and UTF-8 with stray NULs is still valid.
-    let is_full_of_zeros =
-        (0..2).all(|parity| count(head.iter().skip(parity).step_by(2), 0) * 50 > head.len());
+    let is_full_of_zeros = (0..2)
+        .all(|parity| CONTROLS_MAX.is_exceeded(count(head.iter().skip(parity).step_by(2), 0), head.len()));
     if is_full_of_zeros && std::str::from_utf8(head).is_err_and(|error| error.error_len().is_some()) {
         return true;
     }
     let control = head.iter().filter(|byte| matches!(byte, 1..9 | 0x0E..0x1A | 0x1C..0x20)).count();
     // Discount the most frequent control byte: in UTF-16, all Cyrillic or Greek letters share one as their high byte.
     let most = (1..0x20).filter(|byte| !matches!(byte, 9..=13)).map(|byte| count(head.iter(), byte)).max();
-    (control - most.unwrap_or(0).min(control)) * 50 > head.len()
+    CONTROLS_MAX.is_exceeded(control - most.unwrap_or(0).min(control), head.len())
 }
 
 #[cfg(test)]

@@ -3,13 +3,32 @@
 //! Evidence is used in order of reliability: a byte order mark, the byte patterns of UTF-16, ISO-2022-JP and UTF-8, the
 //! file's declaration, and finally statistics. A weak guess is an error, since it could silently garble words.
 
-use crate::input::Refusal;
+use crate::input::{Fraction, Refusal};
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{
     Encoding, ISO_2022_JP, ISO_8859_2, ISO_8859_13, KOI8_U, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1250,
     WINDOWS_1251, WINDOWS_1252, WINDOWS_1254, WINDOWS_1257, X_MAC_CYRILLIC,
 };
 use std::fmt;
+
+/// Of the bytes beyond ASCII. A foreign name or two gives a letter less.
+const COMMON_LETTER: Fraction = Fraction(1, 50);
+/// Of the bytes of a text in the Latin script. In other scripts, most are beyond ASCII.
+const ACCENTED_MAX: Fraction = Fraction(1, 4);
+/// A few words are too few for the next three fractions, which are of these bytes.
+const CYRILLIC_BYTES_MIN: usize = 20;
+/// Unlike umlauts, most Cyrillic letters follow another.
+const IN_PAIRS: Fraction = Fraction(2, 3);
+/// The capitals of windows-1251 are rare signs in Mac Cyrillic.
+const CAPITALS_MAX: Fraction = Fraction(1, 10);
+/// Many Russian words end with `я`, and none with `Я`.
+const FINAL_YA: Fraction = Fraction(1, 300);
+/// Of the bytes of UTF-16 in an alphabet, nearly half are below tab.
+const HIGH_BYTES: Fraction = Fraction(1, 4);
+/// Of its units. Even Chinese has so many line ends and stops.
+const SEPARATORS: Fraction = Fraction(1, 200);
+/// The right byte order finds this many times as many of them as the wrong one.
+const BYTE_ORDER_LEAD: usize = 4;
 
 /// A text's encoding, and how it was determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,18 +116,25 @@ fn guess(text: &[u8], is_whole: bool) -> Result<DetectedEncoding, Refusal> {
 /// Corrects the detector, which does not know Mac Cyrillic and can mistake Hungarian for a Western language.
 fn corrected(guess: &'static Encoding, text: &[u8]) -> &'static Encoding {
     let non_ascii = text.iter().filter(|byte| !byte.is_ascii()).count();
-    let is_common = |letter: &u8| text.iter().filter(|byte| *byte == letter).count() * 50 > non_ascii;
+    let is_common = |letter: &u8| {
+        COMMON_LETTER.is_exceeded(text.iter().filter(|byte| *byte == letter).count(), non_ascii)
+    };
     // Mac Cyrillic has the lowercase letters of windows-1251, except that its `я` is the other's `Я`.
     let is_mac_cyrillic = || {
-        // Unlike umlauts, most Cyrillic letters follow another.
-        text.windows(2).filter(|pair| pair[0] & pair[1] >= 0x80).count() * 3 > non_ascii * 2
-            && non_ascii >= 20
-            && text.iter().filter(|byte| matches!(byte, 0xA0..0xDD)).count() * 10 < non_ascii
-            && text.windows(3).filter(|bytes| matches!(bytes, [0xE0..=0xFF, 0xE0..=0xFF, 0xDF])).count() * 300
-                > non_ascii
+        IN_PAIRS.is_exceeded(text.windows(2).filter(|pair| pair[0] & pair[1] >= 0x80).count(), non_ascii)
+            && non_ascii >= CYRILLIC_BYTES_MIN
+            && !CAPITALS_MAX
+                .is_reached(text.iter().filter(|byte| matches!(byte, 0xA0..0xDD)).count(), non_ascii)
+            && FINAL_YA.is_exceeded(
+                text.windows(3).filter(|bytes| matches!(bytes, [0xE0..=0xFF, 0xE0..=0xFF, 0xDF])).count(),
+                non_ascii,
+            )
     };
     // No Western language has all of `á`, `é`, `ö` and `õ`, which is `ő` in Hungarian.
-    if guess == WINDOWS_1252 && non_ascii * 4 < text.len() && b"\xE1\xE9\xF6\xF5".iter().all(is_common) {
+    if guess == WINDOWS_1252
+        && !ACCENTED_MAX.is_reached(non_ascii, text.len())
+        && b"\xE1\xE9\xF6\xF5".iter().all(is_common)
+    {
         WINDOWS_1250
     } else if [WINDOWS_1251, WINDOWS_1252, KOI8_U].contains(&guess) && is_mac_cyrillic() {
         X_MAC_CYRILLIC
@@ -137,7 +163,7 @@ pub fn detect_utf_16(text: &[u8]) -> Option<&'static Encoding> {
     const COMMON_UNITS: [u16; 8] = [0x0A, 0x0D, 0x20, 0x2C, 0x2E, 0x3001, 0x3002, 0xFF0C];
     // Other encodings have no bytes below tab, apart from a few strays left by old programs.
     let low = text.iter().filter(|byte| **byte < b'\t').count();
-    if low == 0 || low * 4 < text.len() && std::str::from_utf8(text).is_ok() {
+    if low == 0 || !HIGH_BYTES.is_reached(low, text.len()) && std::str::from_utf8(text).is_ok() {
         return None;
     }
     let units = text.len() / 2;
@@ -150,7 +176,7 @@ pub fn detect_utf_16(text: &[u8]) -> Option<&'static Encoding> {
     });
     let (best, other) = if little.1 >= big.1 { (little, big) } else { (big, little) };
     let (encoding, common) = best;
-    (common * 200 >= units && common > 4 * other.1).then_some(encoding)
+    (SEPARATORS.is_reached(common, units) && common > BYTE_ORDER_LEAD * other.1).then_some(encoding)
 }
 
 #[cfg(test)]

@@ -15,6 +15,8 @@ use guess::{Guess, declaration, fits};
 use std::io::Read;
 use std::sync::Arc;
 
+/// In per cent. Whoever names a column expects a table, so half of the rows may be irregular.
+const FIT_MIN: usize = 50;
 /// The dialect is chosen from this much of a table.
 pub const SAMPLE_BYTES: usize = 256 << 10;
 
@@ -25,9 +27,9 @@ pub fn is_table(sample: &[u8], is_whole: bool, wanted: Option<&Name>) -> bool {
     let is_regular = guess.fit == 100 && !guess.is_prose && guess.header.at == 0;
     let is_likely = match wanted {
         Some(wanted) if wanted.index().is_none() => {
-            guess.fit >= 50 && (guess.dialect.delimiter != b' ' || sample.starts_with(b"\""))
+            guess.fit >= FIT_MIN && (guess.dialect.delimiter != b' ' || sample.starts_with(b"\""))
         }
-        Some(_) => has_tabs && guess.fit >= 50 || is_regular && guess.records > 1,
+        Some(_) => has_tabs && guess.fit >= FIT_MIN || is_regular && guess.records > 1,
         None => is_regular && guess.records > 1,
     };
     guess.has_column && guess.width() > 1 && is_likely

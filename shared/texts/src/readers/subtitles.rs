@@ -4,14 +4,18 @@ pub mod captions;
 mod repeats;
 
 use crate::input::lines::Lines;
-use crate::input::{Note, Refusal};
+use crate::input::{Fraction, Note, Refusal};
 use crate::readers::transcript::{self, Speakers, may_be_title};
 use crate::readers::turns::{self, Turns};
 use crate::records::markup::entity;
-use captions::{heading, is_timing, stamp};
+use captions::{after_timing, heading, is_timing, stamp};
 use repeats::Repeats;
 use std::collections::BTreeMap;
 
+/// Of the cues. A turn takes several, and only its first may have the name.
+const LABELLED: Fraction = Fraction(1, 3);
+/// One label among fewer shows nothing.
+const CUES_MIN: usize = 4;
 /// A longer cue is split.
 const CUE_LINES_MAX: usize = 50;
 /// A longer line is not repeated for each of its times.
@@ -77,7 +81,7 @@ fn spoken_once(
     repeats.restart();
     // `The point is this: …` has no speaker.
     labels.retain(|name, count| *count > 1 || turns::is_name(name));
-    if labels.values().sum::<usize>() * 3 >= all.max(4) {
+    if LABELLED.is_reached(labels.values().sum(), all.max(CUES_MIN)) {
         turns.speakers = labels.into_keys().collect();
     }
     cues(&mut |cue| {
@@ -108,9 +112,10 @@ fn cues(text: &str, visit: Visit<'_>) -> Result<(), Refusal> {
     // The first transcripts of Teams write times without leading zeros, and the speaker on a line of its own.
     let has_name_lines = text.starts_with("0:0:");
     let (mut is_in_cue, mut is_after_blank, mut cue) = (false, false, Cue::default());
-    // What precedes the first cue is left out, unless it is a preface.
-    let mut before = text.lines().map(str::trim).take_while(|line| !is_timing(line));
-    is_in_cue |= !is_webvtt && !before.all(may_be_title);
+    // What precedes the first cue is left out, unless it is the preface of a transcript. Its cues have no numbers.
+    let before: Vec<&str> = text.lines().map(str::trim).take_while(|line| !is_timing(line)).collect();
+    let is_numbered = before.last().is_some_and(|line| line.parse::<u32>().is_ok());
+    is_in_cue |= !is_webvtt && !is_numbered && !before.into_iter().all(may_be_title);
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
         let content = line.trim().trim_start_matches('\u{FEFF}');
@@ -129,6 +134,7 @@ fn cues(text: &str, visit: Visit<'_>) -> Result<(), Refusal> {
                 .or(content.split_once(','))
                 .map_or("", |(start, _)| start.trim_end_matches('-'));
             cue.begin(start, if has_name_lines { lines.next().map(str::trim) } else { None }, visit)?;
+            cue.push(after_timing(content), visit)?;
         } else if is_webvtt
             && is_after_blank
             && ["NOTE", "STYLE", "REGION"].iter().any(|block| line.starts_with(block))

@@ -96,7 +96,6 @@ impl Tags {
         complete.add("journal", first(self.journal));
 
         let (summary, notice) = notices::split(first(self.summary));
-        let notice = notice.to_owned();
         complete.add(self.summary_tag(), summary);
         complete.fill_from(entry);
         if !notice.is_empty() {
@@ -151,7 +150,7 @@ pub fn read(
             records.entry(number, &entry, |tag| tags.label(tag))
         })?;
 
-        if with_notices > 0 && records.columns_read().iter().any(|name| name == tags.summary_tag()) {
+        if with_notices > 0 && records.reads(tags.summary_tag()) {
             records.remark(Remark::Notices { count: with_notices });
         }
         Ok(())
@@ -195,10 +194,10 @@ fn for_each_entry(
     entry.map_or(Ok(()), visit)
 }
 
-/// Whether a tag begins the record after `entry`, which has no end mark.
+/// Whether a tag begins the record after `entry`, which has had no end mark.
 fn begins_next(dialect: Dialect, entry: &Entry, tag: &str, begins_paragraph: bool) -> bool {
-    let is_repeated = dialect.single_tags().contains(&tag) && entry.names().iter().any(|own| own == tag);
+    let is_repeated = || entry.names().iter().any(|own| own == tag);
     let has_end_marks = !matches!(dialect, Dialect::Medline | Dialect::EndNote);
-    let begins_alike = begins_paragraph && entry.names().first().is_some_and(|first| first == tag);
-    is_repeated || begins_alike && !has_end_marks
+    let may_begin = tag == "%T" || entry.names().first().is_some_and(|first| first == tag);
+    (tag == dialect.single_tag() || begins_paragraph && may_begin && !has_end_marks) && is_repeated()
 }

@@ -64,7 +64,14 @@ struct TranscriptReader<'a, 'b, 'c> {
     unanswered: Option<Form>,
     /// A line with only a name that has not recurred. It is a heading if another name follows it.
     waiting: Option<String>,
+    /// A line of a play that follows a sentence, and has no stop. It is a stage direction if the turn ends with it.
+    unfinished: Option<String>,
+    is_after_sentence: bool,
     is_in_licence: bool,
+    is_after_blank: bool,
+    is_before_first_scene: bool,
+    /// The lines before it. A web page repeats them at its end.
+    head: Vec<String>,
     /// The first names of each kind, for the notes.
     heard: Vec<String>,
     doubtful: Vec<String>,
@@ -80,6 +87,11 @@ pub fn read(speakers: &Speakers, lines: Lines<'_>, turns: Turns<'_, '_>) -> Resu
         unanswered: None,
         waiting: None,
         is_in_licence: speakers.has_licence,
+        is_before_first_scene: speakers.has_title,
+        head: Vec::new(),
+        is_after_blank: false,
+        unfinished: None,
+        is_after_sentence: false,
         heard: Vec::new(),
         doubtful: Vec::new(),
     };
@@ -96,7 +108,11 @@ impl TranscriptReader<'_, '_, '_> {
         }
         if line.is_empty() || self.is_in_licence {
             self.end_paragraph();
+            self.is_after_blank = !self.is_in_licence && self.title.is_none();
             return Ok(());
+        }
+        if std::mem::take(&mut self.is_after_blank) {
+            self.leave_out("");
         }
 
         // `10:30` can also be an answer.
@@ -107,12 +123,26 @@ impl TranscriptReader<'_, '_, '_> {
             self.leave_out(line);
             return Ok(());
         }
+        if self.speakers.is_play && self.begin_scene(marked)? {
+            self.is_before_first_scene = false;
+            return Ok(());
+        }
         if is_notice(line) || self.is_direction(line) {
+            self.settle_unfinished(!stage::is_movement(line))?;
             self.end_paragraph();
             self.leave_out(line);
             return Ok(());
         }
-        if self.speakers.is_play && self.begin_scene(marked)? {
+        if self.is_before_first_scene {
+            self.head.push(line.to_owned());
+            return self.text(marked);
+        }
+        if self.head.iter().any(|own| own == line)
+            && !self.speakers.is_known(line)
+            && self.unanswered.is_none()
+        {
+            self.take_waiting_as_text()?;
+            self.leave_out(line);
             return Ok(());
         }
 
@@ -123,10 +153,12 @@ impl TranscriptReader<'_, '_, '_> {
                     &Opening { form: Form::Bare, name: name.trim(), time: None, said: "" },
                 )?;
             }
-            return self.text(marked);
+            return self.speech(marked);
         };
-        self.take_waiting_as_text()?;
-        if opening.form == Form::Bare && !self.speakers.is_known(opening.name) {
+        if self.waiting.is_some() {
+            self.take_waiting_as_text()?;
+        }
+        if opening.form == Form::Bare && !self.speakers.is_known(names::without_manner(opening.name)) {
             self.waiting = Some(marked.to_owned());
             return Ok(());
         }
@@ -136,7 +168,7 @@ impl TranscriptReader<'_, '_, '_> {
     /// The opening of a turn, if the line has one.
     fn opening<'a>(&mut self, line: &'a str) -> Option<Opening<'a>> {
         let opening = self.speakers.form.opening(line)?;
-        let is_known = self.speakers.is_known(opening.name);
+        let is_known = self.speakers.is_known(names::without_manner(opening.name));
 
         // Before the first turn, `Narrator: Jon Reed` is part of the title. After a name, `Jon` is the answer, but `JON` speaks too.
         let is_field =
@@ -161,14 +193,15 @@ impl TranscriptReader<'_, '_, '_> {
     }
 
     fn begin_turn(&mut self, line: &str, opening: &Opening<'_>) -> Result<(), Refusal> {
+        self.settle_unfinished(false)?;
         if let Some(title) = self.title.take().filter(|title| !title.is_empty()) {
             self.turns.leave_out(&title);
         }
         let label = &line[..line.len() - opening.said.len()];
         self.turns.leave_out(&[label, if opening.said.is_empty() { "\n" } else { "" }].concat());
 
-        // `Ada (laughing)` is Ada.
-        let short = opening.name.split(" (").next().filter(|short| self.speakers.is_known(short));
+        let short = Some(names::without_manner(opening.name))
+            .filter(|short| self.speakers.is_known(short) || self.speakers.is_play);
         let name = names::spaced(short.unwrap_or(opening.name));
         remember(&mut self.heard, &name);
         self.turns.begin_turn(&name)?;
@@ -195,17 +228,23 @@ impl TranscriptReader<'_, '_, '_> {
         }
     }
 
-    /// Nobody says a name in capitals, so a line that has one says what that character does.
+    /// A line that has a name in capitals, but does not end like a sentence, says what that character does.
     fn is_direction(&self, line: &str) -> bool {
-        if !self.speakers.is_play || self.speakers.is_known(line) {
+        if !self.speakers.is_play || self.speakers.is_known(names::without_manner(line)) {
             return false;
         }
+
+        let may_be_reply = self.unanswered.is_some();
         let is_character =
             |word: &str| word.len() > 2 && stage::is_in_capitals(word) && self.speakers.is_known(word);
-        let names_character =
-            || line.contains(char::is_lowercase) && line.split([' ', ',', '.']).any(is_character);
-        stage::is_direction(line)
-            || self.speakers.form == Form::Bare && !line.contains(':') && names_character()
+        let names_character = || {
+            let is_unpunctuated = !line.contains(':') && line.ends_with(char::is_alphabetic);
+            is_unpunctuated
+                && line.contains(char::is_lowercase)
+                && line.split([' ', ',', '.', '\'']).any(is_character)
+        };
+        stage::is_direction(line, may_be_reply)
+            || self.speakers.form == Form::Bare && !may_be_reply && names_character()
     }
 
     /// Returns whether the line is the heading of an act or a scene.
@@ -222,7 +261,32 @@ impl TranscriptReader<'_, '_, '_> {
         self.text(marked).map(|()| true)
     }
 
+    fn speech(&mut self, marked: &str) -> Result<(), Refusal> {
+        self.settle_unfinished(true)?;
+        let is_set_apart = self.speakers.is_play && self.speakers.form == Form::Bare;
+        let is_within_turn = self.has_speaker && self.unanswered.is_none();
+        if is_set_apart
+            && is_within_turn
+            && self.is_after_sentence
+            && marked.trim().ends_with(char::is_alphabetic)
+        {
+            self.unfinished = Some(marked.to_owned());
+            return Ok(());
+        }
+        self.text(marked)
+    }
+
+    fn settle_unfinished(&mut self, is_speech: bool) -> Result<(), Refusal> {
+        match self.unfinished.take() {
+            Some(line) if is_speech => self.text(&line)?,
+            Some(line) => self.leave_out(line.trim()),
+            None => {}
+        }
+        Ok(())
+    }
+
     fn take_waiting_as_text(&mut self) -> Result<(), Refusal> {
+        self.settle_unfinished(false)?;
         match self.waiting.take() {
             Some(line) if self.speakers.is_play => self.leave_out(&line),
             Some(line) => self.text(&line)?,
@@ -249,12 +313,23 @@ impl TranscriptReader<'_, '_, '_> {
             }
         }
 
-        let said = without_time_marks(without_margin_time(marked.trim()));
+        let (said, mut times) = without_time_marks(without_margin_time(marked.trim()));
+        times.extend(
+            marked
+                .trim()
+                .strip_prefix(without_margin_time(marked.trim()))
+                .map(str::trim)
+                .filter(|time| !time.is_empty()),
+        );
+        for time in times {
+            self.turns.leave_out(&[time, " "].concat());
+        }
         if said.is_empty() {
             return Ok(());
         }
         let heading = Heading::read(marked.as_bytes());
         self.unanswered = None;
+        self.is_after_sentence = ends_sentence(&said);
         if self.position != Position::BeforeFirstTurn {
             let is_wrapped =
                 WRAPPED_BYTES.contains(&marked.len()) && !ends_sentence(&said) && heading.is_none();
@@ -295,8 +370,9 @@ fn without_margin_time(line: &str) -> &str {
     line.rsplit_once("   ").filter(|(_, end)| is_time(end)).map_or(line, |(said, _)| said.trim_end())
 }
 
-/// Removes times such as `[00:01:02]` and `#00:01:02-5#`. One without hours may have been said.
-fn without_time_marks(line: &str) -> Cow<'_, str> {
+/// Takes out times such as `[00:01:02]` and `#00:01:02-5#`. One without hours may have been said.
+fn without_time_marks(line: &str) -> (Cow<'_, str>, Vec<&str>) {
+    let mut marks = Vec::new();
     let mut text = String::new();
     let mut copied = 0;
     let mut previous = None;
@@ -310,11 +386,12 @@ fn without_time_marks(line: &str) -> Cow<'_, str> {
         {
             text.extend([&line[copied..at], " "]);
             copied = line.len() - rest.len();
+            marks.push(line[at..copied].trim_end());
         }
     }
     if copied == 0 {
-        line.into()
+        (line.into(), marks)
     } else {
-        (text + &line[copied..]).trim().trim_start_matches(':').to_owned().into()
+        ((text + &line[copied..]).trim().trim_start_matches(':').to_owned().into(), marks)
     }
 }

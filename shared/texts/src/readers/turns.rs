@@ -10,6 +10,10 @@ use base::headings::Heading;
 use base::limits;
 use std::collections::BTreeSet;
 
+/// With a title and a particle.
+const NAME_WORDS_MAX: usize = 5;
+/// In a script without spaces, more are a sentence.
+const NAME_IDEOGRAPHS_MAX: usize = 6;
 /// Only a play has the last two.
 const COLUMNS: [&str; 5] = ["start", "speaker", "text", "act", "scene"];
 const LABELS: [&str; 3] = ["time", "sender", "speech"];
@@ -64,9 +68,10 @@ pub fn is_name(name: &str) -> bool {
     let is_particle = |word: &str| matches!(word, "de" | "van" | "von" | "der" | "da" | "di" | "del" | "bin");
     let is_part = |word: &str| {
         let first = word.chars().next().unwrap_or('A');
-        is_particle(word) || !first.is_lowercase() && (first < '\u{2E80}' || word.chars().count() <= 6)
+        is_particle(word)
+            || !first.is_lowercase() && (first < '\u{2E80}' || word.chars().count() <= NAME_IDEOGRAPHS_MAX)
     };
-    name.split_whitespace().count() <= 5 && name.split_whitespace().all(is_part)
+    name.split_whitespace().count() <= NAME_WORDS_MAX && name.split_whitespace().all(is_part)
 }
 
 pub fn ends_sentence(line: &str) -> bool {

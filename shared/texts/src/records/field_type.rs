@@ -78,6 +78,11 @@ impl TypeTally {
         self.codes.verdict(name, self.values, self.dates.are_dates())
     }
 
+    /// Whether its numbers look like versions, although nothing shows that they are.
+    pub fn may_be_versions(&self) -> bool {
+        self.codes.may_be_versions()
+    }
+
     /// Whether most values are numbers.
     pub fn are_numbers(&self) -> bool {
         2 * self.numbers > self.values

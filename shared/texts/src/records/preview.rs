@@ -8,6 +8,12 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::io;
 
+/// A column's score is the number of letters in its different values. No single cell should decide it.
+const CHARACTERS_SEEN: usize = 2000;
+/// Letters count this many times if they form several words, so that short answers beat long names.
+const WORDS_WEIGHT: usize = 8;
+/// And again if the column is called `text` or the like.
+const NAME_WEIGHT: usize = 8;
 const TABLES_MAX: usize = 50;
 const COLUMNS_MAX: usize = 500;
 const ANNOTATIONS_MAX: usize = 30;
@@ -178,11 +184,11 @@ impl Seen {
         let is_new = self.values.insert(hash);
         if is_new && !value.starts_with("http") {
             let letters: usize =
-                value.chars().take(2000).filter(|it| it.is_alphabetic()).map(char::len_utf8).sum();
+                value.chars().take(CHARACTERS_SEEN).filter(|it| it.is_alphabetic()).map(char::len_utf8).sum();
             let has_words = value.contains(' ') || !value.is_ascii();
             let is_code = !has_words && value.contains(|letter: char| letter == '@' || letter.is_numeric());
-            if !is_code && letters * 2 >= value.len().min(2000) {
-                self.score += if has_words { letters * 8 } else { letters };
+            if !is_code && letters * 2 >= value.len().min(CHARACTERS_SEEN) {
+                self.score += if has_words { letters * WORDS_WEIGHT } else { letters };
             }
         }
         is_new
@@ -211,8 +217,8 @@ impl Tables {
             // references.
             let has_target = seen.iter().any(|seen| seen.header == TARGET);
             let score = |seen: &Seen| match &*seen.header.to_lowercase() {
-                "text" | "speech" | "message" | "ab" | "abstract" => seen.score * 8,
-                SOURCE if has_target => seen.score * 8,
+                "text" | "speech" | "message" | "ab" | "abstract" => seen.score * NAME_WEIGHT,
+                SOURCE if has_target => seen.score * NAME_WEIGHT,
                 _ => seen.score,
             };
             let best = (0..seen.len()).rev().max_by_key(|at| score(&seen[*at]));

@@ -3,7 +3,7 @@
 //! The page runs this without loading the readers, so it calls no parser.
 
 use crate::input::bytes::{count, count_if, has, has_start, narrowed};
-use crate::input::{HEAD_BYTES, Kind, has_extension};
+use crate::input::{Fraction, HEAD_BYTES, Kind, has_extension};
 use crate::readers::mail::lines::{after_from, is_header_line, line_end};
 use crate::readers::news::Vendor;
 use crate::readers::subtitles::captions;
@@ -12,6 +12,13 @@ use crate::readers::transcript::Speakers;
 use crate::readers::unread;
 use std::sync::LazyLock;
 
+/// Of the tokens of a corpus. The others may be identifiers or comments.
+const ANNOTATED: Fraction = Fraction(9, 10);
+/// A looser test of the same, which needs no parsing. It looks at the first words only.
+const WITH_SIGN: Fraction = Fraction(8, 10);
+const WORDS_SEEN: usize = 1000;
+/// So few words with underscores may be the names of files.
+const FEW_WORDS: usize = 5;
 /// Formats whose extension is enough.
 const EXTENSIONS: [(&str, Kind); 9] = [
     ("html htm xhtml xht shtml", Kind::WebPage),
@@ -159,15 +166,15 @@ fn is_tagged(text: &[u8]) -> bool {
         text.iter()
             .zip(&text[1..])
             .filter(|(byte, next)| (**byte == b' ') & (**next > b' '))
-            .take(1000)
+            .take(WORDS_SEEN)
             .count()
     };
     let signs = count_if(text, |byte| (byte == b'_') | (byte == b'/'));
-    signs > 5
-        && signs * 10 > gaps() * 8
+    signs > FEW_WORDS
+        && WITH_SIGN.is_exceeded(signs, gaps())
         && text.contains(&b' ')
-        && words().count() > 5
-        && words().filter(has_tag).count() * 10 > words().count() * 9
+        && words().count() > FEW_WORDS
+        && ANNOTATED.is_exceeded(words().filter(has_tag).count(), words().count())
 }
 
 /// Whether this is a journal article, as PubMed Central and publishers mark it up.
@@ -271,7 +278,7 @@ fn is_vertical(text: &[u8]) -> bool {
         |line: &[u8]| line[0] != b'\t' && line.iter().find(|byte| b" \t<".contains(byte)) == Some(&b'\t');
     let tokens = || lines(text).filter(|line| !line.is_empty() && line[0] != b'<');
     text.contains(&b'\t')
-        && tokens().filter(|line| is_token(line)).count() * 10 > tokens().count() * 9
+        && ANNOTATED.is_exceeded(tokens().filter(|line| is_token(line)).count(), tokens().count())
         && (has(text, b"</s>") || tokens().filter(|line| line.contains(&b' ')).count() * 2 < tokens().count())
         && lines(text).filter(|line| begins(line, "<s>|<s |</s>|.\t")).count() > 1
 }

@@ -3,6 +3,10 @@
 use crate::input::{Note, Refusal};
 use crate::records::Records;
 
+/// Some languages have words for "at" and "in the afternoon" in a time.
+const STAMP_LETTERS_MAX: usize = 20;
+/// A group's export begins with lines without a sender, which say who was added.
+const NOTICES_MAX: usize = 50;
 const COLUMNS: [&str; 4] = ["date", "time", "sender", "message"];
 const STAMP_BYTES_MAX: usize = 64;
 const SENDER_BYTES_MAX: usize = 120;
@@ -75,7 +79,7 @@ fn stamped(line: &str) -> Option<(Stamp<'_>, &str)> {
         stamp.split(|letter: char| !letter.is_numeric()).filter(|part| !part.is_empty()).collect();
     let letters = stamp.chars().filter(|letter| letter.is_alphabetic()).count();
     if !(5..=6).contains(&numbers.len())
-        || letters > 20
+        || letters > STAMP_LETTERS_MAX
         || numbers.iter().any(|number| number.chars().count() > 4)
     {
         return None;
@@ -106,7 +110,7 @@ pub fn is_chat(sample: &str) -> bool {
     let lines = || crate::input::bytes::filled_lines(sample);
     memchr::memchr(b':', sample.as_bytes()).is_some()
         && lines().take(3).any(|line| stamped(line).is_some())
-        && lines().take(50).filter_map(stamped).any(|(_, rest)| rest.contains(": "))
+        && lines().take(NOTICES_MAX).filter_map(stamped).any(|(_, rest)| rest.contains(": "))
 }
 
 /// The positions of the year, the month and the day, if the dates leave no doubt.

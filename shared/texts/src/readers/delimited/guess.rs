@@ -1,11 +1,18 @@
 //! Chooses the dialect under which the rows of a sample fit their header best, as DuckDB's sniffer and CleverCSV do.
 
 use super::dialect::{Dialect, ONE_COLUMN, Row, is_line_end};
+use crate::input::Fraction;
 use crate::records::Name;
 use crate::records::header::{Header, ROWS_SEEN};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+/// In per cent. Such a row has the right width, but another dialect may explain its quote.
+const STRAY_QUOTE_FIT: usize = 80;
+/// Some programs omit the empty cells at the end of a row, so it nearly fits.
+const SHORT_ROW_FIT: usize = 70;
+/// In prose a space follows nearly every comma, and in a table hardly any.
+const SPACED_CELLS: Fraction = Fraction(4, 5);
 /// The later ones win a tie, since they are rarer in prose.
 const DELIMITERS: [u8; 9] = [ONE_COLUMN, b' ', b':', b'^', b',', b'|', b';', b'\t', 0x1F];
 const ROWS_MAX: usize = 500;
@@ -121,17 +128,17 @@ impl Guess {
         let points = |row: &Row<'_>| match row.cells.len() {
             _ if fits(&row.cells, width) => {
                 if row.has_stray_quote && dialect.delimiter != b'\t' {
-                    80
+                    STRAY_QUOTE_FIT
                 } else {
                     100
                 }
             }
-            // Some programs omit the empty cells at the end of a row.
-            cells if (2..width).contains(&cells) => 70,
+            cells if (2..width).contains(&cells) => SHORT_ROW_FIT,
             _ => 0,
         };
         let later = || body.iter().flat_map(|row| &row.cells[1..]).filter(|cell| !cell.is_empty());
-        let is_prose = later().filter(|cell| cell.starts_with(' ')).count() * 5 > later().count() * 4;
+        let is_prose =
+            SPACED_CELLS.is_exceeded(later().filter(|cell| cell.starts_with(' ')).count(), later().count());
         let mut fit = body.iter().map(points).sum::<usize>().checked_div(body.len()).unwrap_or(100);
         if dialect.delimiter == ONE_COLUMN {
             // In a question, a space follows each comma.

@@ -5,6 +5,8 @@ use super::{Article, TEXT};
 use crate::readers::transcript::is_time;
 use crate::readers::turns::ends_sentence;
 
+/// In the name of a source. A longer line is the body.
+const HEAD_WORDS_MAX: usize = 7;
 /// With "full article plus indexing", a code precedes each part.
 const CODES: [(&str, &str); 13] = [
     ("HD", "title"),
@@ -78,7 +80,9 @@ fn without_codes<'a>(lines: &[&'a str], length: usize, is_first: bool) -> Articl
     article.add("source", below.first().unwrap_or(&""));
 
     // Without a copyright line, the source, its code and the language are certain.
-    let is_in_head = |line: &&&str| is_copyright(line) || line.split(' ').count() < 8 && !ends_sentence(line);
+    let is_in_head = |line: &&&str| {
+        is_copyright(line) || line.split(' ').count() <= HEAD_WORDS_MAX && !ends_sentence(line)
+    };
     let copyright =
         below.iter().take(HEAD_LINES_MAX).skip(1).take_while(is_in_head).position(|line| is_copyright(line));
     let copyright = copyright.map(|at| at + 1);

@@ -3,6 +3,7 @@
 use super::lines::{HEAD_LINES_MAX, is_body, is_copyright, is_date, is_length};
 use super::{Article, TEXT, Vendor};
 use crate::readers::transcript::may_be_title;
+use crate::readers::turns::ends_sentence;
 
 /// The names of the fields above the body in English, French, German and Dutch, each with its column.
 const ABOVE: [(&str, &str); 6] = [
@@ -44,10 +45,16 @@ fn field<'a>(known: &[(&str, &'static str)], line: &'a str) -> Option<(&'static 
 
 /// `None` if the lines are only a cover page.
 pub fn article<'a>(vendor: Vendor, lines: &[&'a str], is_first: bool) -> Option<Article<'a>> {
-    let is_mark =
-        |line: &&str| if vendor == Vendor::NexisUni { is_body(line) } else { BODY_MARKS.contains(line) };
-    let body_mark = lines.iter().position(is_mark);
-    let Some(head_end) = body_mark.or_else(|| end_of_head(vendor, lines)) else {
+    let after_fields = end_of_head(vendor, lines);
+    let body_mark = match vendor {
+        Vendor::NexisUni => lines.iter().position(|line| is_body(line)),
+        // After a sentence, such a line is part of the body.
+        _ => after_fields.and_then(|start| {
+            let mut head = lines[start..].iter().take_while(|line| !ends_sentence(line));
+            Some(start + head.position(|line| BODY_MARKS.contains(line))?)
+        }),
+    };
+    let Some(head_end) = body_mark.or(after_fields) else {
         return Article::without_header(lines, is_first);
     };
 
@@ -72,10 +79,17 @@ pub fn article<'a>(vendor: Vendor, lines: &[&'a str], is_first: bool) -> Option<
 
 /// The head ends with the fields around the length. Some articles have no length, and some only a date.
 fn end_of_head(vendor: Vendor, lines: &[&str]) -> Option<usize> {
-    let is_field = |line: &&str| field(&ABOVE, line).is_some();
+    // A body may begin with `Headline:` too, but not in capitals.
+    let is_in_capitals =
+        |line: &&str| !line.split(':').next().unwrap_or_default().contains(char::is_lowercase);
+    let is_field = |line: &&str| {
+        field(&ABOVE, line).is_some_and(|(column, _)| column != "title" || is_in_capitals(line))
+    };
     let top = if vendor == Vendor::Nexis { &lines[..lines.len().min(HEAD_LINES_MAX)] } else { &[] };
     let length = lines.iter().position(|line| is_length(line));
-    let last = length.or_else(|| top.iter().position(is_field)).or_else(|| date_in(top))?;
+    let last = length
+        .or_else(|| top.iter().position(|line| is_field(line) && is_in_capitals(line)))
+        .or_else(|| date_in(top))?;
     Some(last + 1 + lines[last + 1..].iter().copied().take_while(is_field).count())
 }
 

@@ -6,6 +6,10 @@
 use super::glyph::PlacedGlyph;
 use unicode_normalization::UnicodeNormalization;
 
+/// Where an accent's middle lies, in widths of its letter. Italics shift it to the right.
+const OVER_LETTER: std::ops::Range<f64> = 0.1..0.95;
+/// In ems. Further up is the line above.
+const RISE_MAX: f64 = 0.9;
 /// The longest letter that takes another accent.
 const LETTER_BYTES_MAX: usize = 8;
 
@@ -13,7 +17,7 @@ const LETTER_BYTES_MAX: usize = 8;
 pub fn combine(letter: &mut PlacedGlyph, accent: &PlacedGlyph) -> bool {
     let middle = letter.along(accent.from.midpoint(accent.to)) / letter.width();
     let rise = accent.rise(letter);
-    if !(0.1..0.95).contains(&middle) || rise.abs() > 0.9 || letter.text.len() > LETTER_BYTES_MAX {
+    if !OVER_LETTER.contains(&middle) || rise.abs() > RISE_MAX || letter.text.len() > LETTER_BYTES_MAX {
         return false;
     }
     let is_letter =

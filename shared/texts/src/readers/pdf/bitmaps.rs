@@ -3,6 +3,12 @@
 //! The numbers follow TeX's original encoding (OT1) or the Cork encoding (T1). The document does not say which, so the
 //! encoding is detected from the frequency of each code.
 
+use crate::input::Fraction;
+
+/// Of the lower-case letters. In Latin script `q` has a `u` after it, but as a Greek letter it does not.
+const LONE_QS: Fraction = Fraction(1, 200);
+/// Of the same. Greek has codes beyond ASCII in many words.
+const UPPER_HALF: Fraction = Fraction(1, 20);
 /// OT1 from 0 on.
 const ORIGINAL_LOW: &str = "ΓΔΘΛΞΠΣΥΦΨΩﬀﬁﬂﬃﬄıȷ`´ˇ˘¯˚¸ßæœøÆŒØ";
 /// T1 from 0 on.
@@ -77,7 +83,8 @@ impl BitmapFonts {
 
     /// Chooses the encoding from the glyphs seen so far. Returns whether there is one.
     pub fn detect_encoding(&mut self) -> bool {
-        let is_greek = self.lone_qs * 200 > self.lowercase && self.upper * 20 > self.lowercase;
+        let is_greek = LONE_QS.is_exceeded(self.lone_qs, self.lowercase)
+            && UPPER_HALF.is_exceeded(self.upper, self.lowercase);
         // Under a numbering that does not extend ASCII, few codes would be lowercase letters.
         self.encoding = if self.unnamed == 0 || self.lowercase * 2 <= self.glyphs {
             None

@@ -18,6 +18,9 @@ use hayro_interpret::{
 };
 use std::sync::Arc;
 
+/// In ems. No space between words is that narrow.
+const KERNING_MAX: f64 = 0.1;
+
 /// Returns the lines of each page. A document in TeX's bitmap fonts is interpreted twice: first to detect their encoding.
 pub fn read_pages<'a>(pdf: &'a Pdf) -> Vec<Vec<Line>> {
     let cache = InterpreterCache::new();
@@ -124,7 +127,7 @@ impl TextDevice<'_> {
 
 /// Whether a space is narrowed to almost nothing. Ghostscript kerns pairs of letters this way.
 fn is_kerning(space: &PlacedGlyph, next: &PlacedGlyph) -> bool {
-    space.text == " " && space.along(next.from).abs() < (0.5 * space.width()).min(0.1 * space.size)
+    space.text == " " && space.along(next.from).abs() < (0.5 * space.width()).min(KERNING_MAX * space.size)
 }
 
 impl Device<'_> for TextDevice<'_> {

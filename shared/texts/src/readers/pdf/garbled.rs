@@ -2,9 +2,17 @@
 //!
 //! Either one ligature is wrong, which puts the same sign into many words (`informaOon`), or the whole font is.
 
-use crate::input::Remark;
+use crate::input::{Fraction, Remark};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Of the words. Formulas and addresses look scrambled too, but are rarer.
+const SCRAMBLED: Fraction = Fraction(1, 5);
+/// Of the words. A ligature such as `ti` is in many more.
+const WITH_LIGATURE: Fraction = Fraction(1, 200);
+/// Of a word's letters. Names such as `McKenzie` have fewer capitals inside.
+const CASE_CHANGES: Fraction = Fraction(1, 4);
+/// Of the same. Cyrillic that is taken for Latin has only accented letters.
+const ACCENTED: Fraction = Fraction(3, 4);
 const EXAMPLES: usize = 3;
 const EXAMPLE_LETTERS_MAX: usize = 20;
 /// It takes this many different words to blame a ligature, or a font.
@@ -59,7 +67,7 @@ pub fn remark<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Remark> {
         }
     }
 
-    if scrambled.count * 5 > words && scrambled.distinct.len() >= FONT_WORDS_MIN {
+    if SCRAMBLED.is_exceeded(scrambled.count, words) && scrambled.distinct.len() >= FONT_WORDS_MIN {
         return Some(scrambled.remark());
     }
     // The names in a program have many different capitals, and their parts are words too.
@@ -70,7 +78,8 @@ pub fn remark<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Remark> {
     let endings: Vec<&str> = ends.filter(|end| end.chars().count() <= ENDING_LETTERS_MAX).collect();
     let are_endings =
         endings.len() * 2 >= distinct && endings.iter().any(|end| *end != endings[0] || *end == "on");
-    let is_the_fault = distinct >= LIGATURE_WORDS_MIN && distinct * 2 > all && worst.count * 200 > words;
+    let is_the_fault =
+        distinct >= LIGATURE_WORDS_MIN && distinct * 2 > all && WITH_LIGATURE.is_exceeded(worst.count, words);
     (is_the_fault && are_endings).then(|| worst.remark())
 }
 
@@ -105,7 +114,7 @@ fn is_scrambled(word: &str) -> bool {
     let digits_inside =
         letters.windows(2).filter(|pair| pair[0].is_ascii_digit() && pair[1].is_ascii_alphabetic()).count();
     has_symbol
-        || changes > 0 && (changes * 4 >= letters.len() || accented > 0)
-        || accented > 3 && accented * 4 >= letters.len() * 3
+        || changes > 0 && (CASE_CHANGES.is_reached(changes, letters.len()) || accented > 0)
+        || accented > 3 && ACCENTED.is_reached(accented, letters.len())
         || digits_inside > 1
 }

@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
+/// Typesetters stretch the letters of a line a little. A footnote is smaller by more.
+const SIZE_TOLERANCE: f64 = 0.04;
 const HYPHENS: [char; 3] = ['-', '\u{2010}', '\u{AD}'];
 /// Words that follow a suspended hyphen, as in "pre- and postwar", and are rare as a last syllable.
 const CONJUNCTIONS: [&str; 8] = ["and", "und", "oder", "bzw", "sowie", "och", "og", "eller"];
@@ -55,7 +57,7 @@ fn continuation(lines: &[&mut Line], at: usize) -> Option<usize> {
         (at + 1..lines.len()).take(LINES_BETWEEN_MAX).filter(|at| lines[*at].text.starts_with(is_letter));
     let next = following.clone().next().filter(|next| *next == at + 1);
     let alike = following
-        .find(|at| (lines[*at].size / line.size - 1.0).abs() < 0.04)
+        .find(|at| (lines[*at].size / line.size - 1.0).abs() < SIZE_TOLERANCE)
         .filter(|at| lines[*at].text.starts_with(char::is_lowercase));
     alike.filter(|alike| is_below(alike) || !is_below(&(at + 1))).or(next)
 }

@@ -2,6 +2,9 @@
 
 use hayro_interpret::kurbo::Vec2;
 
+/// Eight degrees, by which a scanned page may be tilted.
+const UPRIGHT_COSINE: f64 = 0.99;
+
 /// A horizontal range, from 0 at the left edge of the page to 1 at the right.
 #[derive(Clone, Copy, Default)]
 pub struct Span {
@@ -53,7 +56,7 @@ pub struct Line {
 
 impl Line {
     pub fn is_upright(&self) -> bool {
-        self.direction.x > 0.99
+        self.direction.x > UPRIGHT_COSINE
     }
 
     pub fn number(&self, end: End) -> Option<OuterNumber> {

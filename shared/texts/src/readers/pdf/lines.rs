@@ -10,6 +10,22 @@ use hayro_interpret::kurbo::Size;
 use std::collections::BTreeMap;
 use unicode_normalization::char::is_combining_mark;
 
+/// Text along a curve turns by less from one glyph to the next.
+const TURNED_COSINE: f64 = 0.9;
+/// In ems, like all below. Sizes and positions that differ by less were rounded.
+const TOLERANCE: f64 = 0.01;
+/// Only smaller letters, marks and symbols leave the baseline by much.
+const LETTER_RISE_MAX: f64 = 0.35;
+const SYMBOL_RISE_MAX: f64 = 0.6;
+/// A watermark is much larger than the letter before it, and overlaps it.
+const WATERMARK_SIZE: f64 = 2.5;
+const WATERMARK_OVERLAP: f64 = 0.2;
+/// A glyph that is drawn again this near is the same one.
+const OFFSET_MAX: f64 = 0.1;
+/// A mark is drawn at the end of its letter, which may be wide.
+const MARK_DISTANCE_MAX: f64 = 1.5;
+/// Fewer have no meaningful median.
+const SPACES_MIN: usize = 5;
 /// A gap is a space if it exceeds the line's letter spacing by this many ems.
 const WORD_GAP: f64 = 0.13;
 /// The same in a line with narrow spaces, or that would have a word of over [`WORD_LETTERS_MAX`] letters.
@@ -63,13 +79,14 @@ impl LineBuilder {
                 self.leftward += 1;
                 gap = glyph.gap(last);
             }
-            let is_turned = glyph.direction.dot(last.direction) < 0.9;
-            // Only smaller letters, marks and symbols leave the baseline by much.
-            let is_alike = (glyph.size / last.size - 1.0).abs() < 0.01
+            let is_turned = glyph.direction.dot(last.direction) < TURNED_COSINE;
+            let is_alike = (glyph.size / last.size - 1.0).abs() < TOLERANCE
                 && is_ascii_letter(last)
                 && is_ascii_letter(&glyph);
-            let rise_max = if is_alike { 0.35 } else { 0.6 };
-            let is_watermark = glyph.size > 2.5 * last.size && gap < -0.2 && is_ascii_letter(&glyph);
+            let rise_max = if is_alike { LETTER_RISE_MAX } else { SYMBOL_RISE_MAX };
+            let is_watermark = glyph.size > WATERMARK_SIZE * last.size
+                && gap < -WATERMARK_OVERLAP
+                && is_ascii_letter(&glyph);
             if glyph.rise(last).abs() > rise_max
                 || is_watermark
                 || gap < -1.0
@@ -204,7 +221,7 @@ impl LineBuilder {
             length > WORD_LETTERS_MAX
         });
         let spaces = self.gaps.iter().map(|gap| gap - spacing).filter(|gap| *gap > WORD_GAP);
-        let is_narrow = spaces.clone().count() >= 5
+        let is_narrow = spaces.clone().count() >= SPACES_MIN
             && median(spaces) < NARROW_SPACE
             && self.glyphs.iter().all(|glyph| glyph.text != " ");
         spacing + if is_tight || is_narrow { TIGHT_WORD_GAP } else { WORD_GAP }
@@ -224,12 +241,12 @@ impl LineBuilder {
 fn absorb(last: &mut PlacedGlyph, glyph: &PlacedGlyph) -> bool {
     let apart = (glyph.from - last.from).hypot();
     // Some programs fake bold by drawing a glyph twice with a small offset.
-    if apart < 0.1 * last.size && apart < 0.5 * last.width() && last.text == glyph.text {
+    if apart < OFFSET_MAX * last.size && apart < 0.5 * last.width() && last.text == glyph.text {
         return true;
     }
     // Windows prints a check box as a stack of square glyphs that have the codes of letters.
-    if apart < 0.01 * last.size
-        && (glyph.width() / glyph.size - 1.0).abs() < 0.01
+    if apart < TOLERANCE * last.size
+        && (glyph.width() / glyph.size - 1.0).abs() < TOLERANCE
         && is_ascii_letter(glyph)
         && (is_ascii_letter(last) || last.text == "□")
     {
@@ -238,15 +255,15 @@ fn absorb(last: &mut PlacedGlyph, glyph: &PlacedGlyph) -> bool {
     }
     // InDesign pads a ligature with spaces that start inside it.
     let is_padding = glyph.text == " "
-        && apart < last.width() - 0.1 * last.size
+        && apart < last.width() - OFFSET_MAX * last.size
         && (last.text.chars().nth(1).is_some_and(|letter| letter.is_ascii_lowercase())
             || last.text.starts_with(|letter| ('ﬀ'..='ﬆ').contains(&letter)));
     if is_padding || accents::combine(last, glyph) {
         return true;
     }
     // A mark without width, as in Thai, does not show where the next letter starts.
-    let is_mark = glyph.width() < 0.01 * glyph.size
-        && apart < 1.5 * last.size
+    let is_mark = glyph.width() < TOLERANCE * glyph.size
+        && apart < MARK_DISTANCE_MAX * last.size
         && glyph.text.starts_with(is_combining_mark)
         && !is_right_to_left(&glyph.text);
     if is_mark {

@@ -5,8 +5,19 @@
 
 use super::line::Line;
 use super::lines::median;
+use crate::input::Fraction;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Two pages can begin alike by chance.
+const PAGES_MIN: usize = 3;
+/// Of the pages. Headers often alternate between left and right ones.
+const WITH_HEADER: Fraction = Fraction(2, 5);
+/// Relative to the body. A running head is no larger than that.
+const HEADING_SIZE_MIN: f64 = 1.15;
+/// Of the page: about four points.
+const SAME_HEIGHT: f64 = 0.005;
+/// On either side. Two of them have the same head, even if heads alternate.
+const NEAR_PAGES: usize = 4;
 /// The fraction of a page's height, at the top and at the bottom, in which any line may be a header or footer.
 const MARGIN: f64 = 0.12;
 /// The same for the first and last row of a page. LaTeX leaves wide margins.
@@ -64,8 +75,8 @@ fn repeated_lines(pages: &[Vec<Line>]) -> BTreeSet<(usize, usize)> {
     }
     positions.retain(|_, positions| {
         let times = positions.chunk_by(|one, other| one.0 == other.0).count();
-        // Headers often alternate between left and right pages. Many alike on one page are the rows of a table.
-        times >= 3 && times * 5 > pages.len() * 2 && positions.len() <= times * 2
+        // Many alike on one page are the rows of a table.
+        times >= PAGES_MIN && WITH_HEADER.is_exceeded(times, pages.len()) && positions.len() <= times * 2
     });
     positions.into_values().flatten().collect()
 }
@@ -103,7 +114,7 @@ fn outer_row(lines: &[Line], edge: f64, body_size: f64) -> Option<Row> {
             .collect(),
         is_page_number: is_page_number(&text),
         has_tab: row.len() > 1 || outer.has_tab,
-        is_heading: outer.size > 1.15 * body_size,
+        is_heading: outer.size > HEADING_SIZE_MIN * body_size,
         lines: row,
     })
 }
@@ -111,8 +122,11 @@ fn outer_row(lines: &[Line], edge: f64, body_size: f64) -> Option<Row> {
 /// Whether nearby pages repeat a row or continue its page number. This finds heads that change with each section.
 fn is_running(row: &Row, page: usize, rows: &[Option<Row>]) -> bool {
     let (mut repeats, mut is_numbered) = (0, false);
-    for other_page in (page.saturating_sub(4)..rows.len().min(page + 5)).filter(|other| *other != page) {
-        let Some(other) = rows[other_page].as_ref().filter(|other| (other.height - row.height).abs() < 0.005)
+    for other_page in (page.saturating_sub(NEAR_PAGES)..rows.len().min(page + NEAR_PAGES + 1))
+        .filter(|other| *other != page)
+    {
+        let Some(other) =
+            rows[other_page].as_ref().filter(|other| (other.height - row.height).abs() < SAME_HEIGHT)
         else {
             continue;
         };

@@ -3,8 +3,18 @@
 use super::line::Line;
 use super::lines::median;
 use super::margins::letters_of;
+use crate::input::Fraction;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Of the pages. A stamp may be on every other one.
+const STAMPED: Fraction = Fraction(2, 5);
+/// About 27 degrees. A poster's headline may be tilted by less.
+const STEEP_SINE: f64 = 0.45;
+const SIDEWAYS_COSINE: f64 = 0.05;
+/// Relative to the usual size.
+const BODY_SIZE_MAX: f64 = 1.2;
+/// How far above a large line's baseline a line of the body runs through its letters, in ems.
+const WITHIN_LETTERS: std::ops::Range<f64> = 0.1..0.6;
 /// The fraction of a page, on each side, in which a line may be a stamp.
 const MARGIN: f64 = 0.1;
 /// A stamp with one of these need not recur. arXiv stamps only the first page.
@@ -53,11 +63,10 @@ pub fn remove(pages: &mut [Vec<Line>]) -> Option<String> {
     let mut longest = String::new();
     for (_, found) in candidates.iter().filter(|(letters, _)| !letters.is_empty()) {
         let times = found.iter().map(|it| it.page).collect::<BTreeSet<_>>().len();
-        let recurs = times * 5 > pages.len() * 2;
+        let recurs = STAMPED.is_exceeded(times, pages.len());
         for Candidate { page, line, kind } in found {
             let has_body = pages[*page].iter().any(Line::is_upright);
-            // A poster's headline may be tilted.
-            let is_steep = pages[*page][*line].direction.y.abs() > 0.45;
+            let is_steep = pages[*page][*line].direction.y.abs() > STEEP_SINE;
             let text = &mut pages[*page][*line].text;
             let is_stamp = match kind {
                 Kind::Sideways => {
@@ -99,7 +108,7 @@ fn is_in_margin(line: &Line) -> bool {
 }
 
 fn kind_of(line: &Line, page: &[Line], body_size: f64) -> Option<Kind> {
-    if line.direction.x.abs() < 0.05 {
+    if line.direction.x.abs() < SIDEWAYS_COSINE {
         return is_in_margin(line).then_some(Kind::Sideways);
     }
     if !line.is_upright() {
@@ -114,7 +123,9 @@ fn kind_of(line: &Line, page: &[Line], body_size: f64) -> Option<Kind> {
 
     let is_under = |other: &Line| {
         let rise = (other.height - line.height) / line.size;
-        other.size < 1.2 * body_size && (0.1..0.6).contains(&rise) && other.span.overlaps(line.span)
+        other.size < BODY_SIZE_MAX * body_size
+            && WITHIN_LETTERS.contains(&rise)
+            && other.span.overlaps(line.span)
     };
     let is_large = line.size >= UPRIGHT_SIZE_MIN * body_size && line.text.chars().nth(3).is_some();
     (is_large && page.iter().take(1000).any(is_under)).then_some(Kind::Upright)

@@ -3,8 +3,12 @@
 //! Some fonts give no character for a glyph. Others give a wrong one: they claim a Western encoding for Cyrillic or
 //! Chinese, or use private characters. The result is long runs of characters that no language strings together.
 
-use crate::input::Note;
+use crate::input::{Fraction, Note};
 
+/// Of the letters. Bullets and the signs of formulas are often unknown, and are not worth a note.
+const UNKNOWN_MAX: Fraction = Fraction(1, 50);
+/// Of the words. A single unknown ligature breaks more.
+const BROKEN_MAX: Fraction = Fraction(1, 200);
 /// The shortest run of accented or private characters that counts as garbled.
 const GARBLED_MIN: usize = 6;
 
@@ -27,8 +31,9 @@ pub fn note<'a>(lines: impl Iterator<Item = &'a str>) -> Option<Note> {
         all += letters.len() as u64;
         unknown += (garbled.flatten().count() + line.matches(char::REPLACEMENT_CHARACTER).count()) as u64;
     }
-    (unknown * 50 > all || broken * 200 > words)
-        .then(|| Note::UnknownLetters { percent: (unknown * 100 / all).max(1) as usize })
+    (UNKNOWN_MAX.is_exceeded(unknown as usize, all as usize)
+        || BROKEN_MAX.is_exceeded(broken as usize, words as usize))
+    .then(|| Note::UnknownLetters { percent: (unknown * 100 / all).max(1) as usize })
 }
 
 /// Whether an unknown or private character is inside a word, rather than a bullet or a symbol between two variables.

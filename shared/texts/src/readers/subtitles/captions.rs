@@ -2,6 +2,8 @@
 
 use crate::readers::transcript::{Speakers, TITLE_BYTES_MAX, is_early, is_in_time, is_time};
 
+/// Before the first time.
+const TITLE_LINES_MAX: usize = 8;
 /// A number, the times and two lines of text, and one line to spare.
 const LINES_PER_CUE_MAX: usize = 5;
 
@@ -35,7 +37,10 @@ pub fn has_times(head: &str) -> bool {
 
     let lines: Vec<&str> = crate::input::bytes::filled_lines(head).collect();
     // Whisper and others save cues without the line `WEBVTT`. A manual that shows a few cues has more around them.
-    let cues = lines.iter().filter(|line| is_timing(line.trim()) && line.contains("-->")).count();
+    // A rota has no fractions of seconds.
+    let has_fraction =
+        |line: &str| line.split_once("-->").is_some_and(|(start, _)| start.contains(['.', ',']));
+    let cues = lines.iter().filter(|line| has_fraction(line) && is_timing(line.trim())).count();
     if cues > 1 && cues * LINES_PER_CUE_MAX >= lines.len() {
         return true;
     }
@@ -45,7 +50,9 @@ pub fn has_times(head: &str) -> bool {
         return line.contains("->") || stamps.len() > 2 && is_early(time) && Speakers::of(head).is_none();
     }
 
-    let Some(first) = lines.iter().take(8).position(|line| heading(line).is_some()) else { return false };
+    let Some(first) = lines.iter().take(TITLE_LINES_MAX).position(|line| heading(line).is_some()) else {
+        return false;
+    };
     let headings = lines.iter().filter_map(|line| heading(line)).count();
     let captions =
         lines.windows(2).filter(|pair| heading(pair[0]).is_some() && heading(pair[1]).is_none()).count();
@@ -73,4 +80,13 @@ pub fn is_timing(line: &str) -> bool {
             [from, to].iter().all(|timestamp| is_timestamp(timestamp) && timestamp.contains('.'))
         }),
     }
+}
+
+/// What is said on the line of a cue's times. Settings such as `align:start` may stand there too.
+pub fn after_timing(line: &str) -> &str {
+    let end = line.split_once("--> ").map_or("", |(_, end)| end.trim_start());
+    let rest = end.split_once(' ').map_or("", |(_, rest)| rest);
+    let is_setting =
+        |word: &str| word.contains(':') && !word.ends_with(':') || !word.contains(char::is_alphabetic);
+    if rest.split_whitespace().all(is_setting) { "" } else { rest }
 }

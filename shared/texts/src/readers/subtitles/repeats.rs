@@ -3,6 +3,10 @@
 //! A line can also be said twice. So repeats are dropped only if they are the rule in the file.
 
 use super::{Cue, strip_markup};
+use crate::input::Fraction;
+
+/// Of the cues. Rolling captions repeat in about every other, and people far less often.
+const REPEATING: Fraction = Fraction(1, 3);
 
 /// A cue as it is shown.
 #[derive(Default)]
@@ -64,7 +68,7 @@ impl Repeats {
     }
 
     fn is_rule(&self, count: usize) -> bool {
-        count > 1 && count * 3 >= self.cues
+        count > 1 && REPEATING.is_reached(count, self.cues)
     }
 
     /// The lines of a cue that have not been said yet.

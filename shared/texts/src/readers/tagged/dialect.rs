@@ -69,7 +69,11 @@ impl Dialect {
             return false;
         };
         let tagged = tags.iter().take(own + 2).flatten().count();
-        tagged > 1 && 2 * tagged > own + 2
+        // A handout may explain the tags. In a record, `TY` has a code such as `JOUR`, and `%0` a name such as `Book`.
+        let value = tags[own].map_or("", |(_, value)| value);
+        let is_type = !value.starts_with(char::is_lowercase)
+            && (self == Dialect::EndNote || !value.contains(char::is_lowercase));
+        (own == 0 || is_type) && tagged > 1 && 2 * tagged > own + 2
     }
 
     /// Whether only this dialect has such a line. `PT session notes` is no record.
@@ -83,13 +87,13 @@ impl Dialect {
         }
     }
 
-    /// The tags of which a record has only one, so that a second begins the next record.
-    pub fn single_tags(self) -> &'static [&'static str] {
+    /// The tag of which a record has only one, so that a second begins the next record.
+    pub fn single_tag(self) -> &'static str {
         match self {
-            Dialect::Ris | Dialect::NarrowRis => &["TY"],
-            Dialect::Medline => &["PMID", "OWN"],
-            Dialect::EndNote => &["%0", "%T"],
-            Dialect::WebOfScience | Dialect::TabSeparated | Dialect::BibTex => &["PT"],
+            Dialect::Ris | Dialect::NarrowRis => "TY",
+            Dialect::Medline => "PMID",
+            Dialect::EndNote => "%0",
+            Dialect::WebOfScience | Dialect::TabSeparated | Dialect::BibTex => "PT",
         }
     }
 

@@ -9,42 +9,59 @@ const OF_DATABASES: [&str; 6] = [
     "(PsycINFO Database Record",
     "(PsycNET Database Record",
 ];
-/// An abstract may speak of these, so they count only at the start of a last sentence, and before a year.
+/// An abstract may speak of these, so they count only at the start of a sentence, and with a year or the sign.
 const OF_PUBLISHERS: [&str; 6] = ["©", "(c) ", "(C) ", "Copyright ", "COPYRIGHT ", "Crown Copyright "];
 /// A licence with its conditions. What is longer is more of the abstract.
 const NOTICE_BYTES_MAX: usize = 700;
+/// Scopus puts a notice before some abstracts, at times without a space. It ends with the first of these.
+const ENDS: [&str; 8] = ["Ltd.", "Ltd", "B.V.", "Inc.", "GmbH.", "Author(s).", "IEEE.", ". "];
+const LEADING_BYTES_MAX: usize = 120;
+/// An item of a list may begin with another number.
+const YEARS: std::ops::Range<u16> = 1950..2100;
 
-/// Returns the abstract and its notice, either of which may be empty.
-pub fn split(text: &str) -> (&str, &str) {
+/// Returns the abstract and its notices, either of which may be empty.
+pub fn split(text: &str) -> (&str, String) {
+    let (leading, text) = text.split_at(leading_bytes(text));
     let of_databases = OF_DATABASES.iter().filter_map(|start| text.find(start));
-    let of_ebsco = text.match_indices("Copyright of ").map(|(at, _)| at).find(|at| {
-        text[*at..].split(". (").next().is_some_and(|notice| {
-            notice.contains(" is the property of ") && notice.contains("may not be copied")
-        })
-    });
+    let of_ebsco =
+        text.find("and its content may not be copied").and_then(|end| text[..end].rfind("Copyright of "));
 
     let tail = text.floor_char_boundary(text.len().saturating_sub(NOTICE_BYTES_MAX));
     let signs =
         OF_PUBLISHERS.iter().flat_map(|sign| text[tail..].match_indices(sign)).map(|(at, _)| tail + at);
-    let of_publishers = signs.filter(|at| begins_notice(&text[..*at], &text[*at..]));
+    let of_publishers = signs.filter(|at| ends_sentence(&text[..*at]) && begins_notice(&text[*at..]));
 
-    match of_databases.chain(of_ebsco).chain(of_publishers).min() {
-        Some(start) => (text[..start].trim_end_matches([' ', ';']), &text[start..]),
-        None => (text, ""),
-    }
+    let (text, trailing) =
+        text.split_at(of_databases.chain(of_ebsco).chain(of_publishers).min().unwrap_or(text.len()));
+    let text = if trailing.is_empty() { text } else { text.trim_end_matches([' ', ';']) };
+    (text.trim_start(), [leading, trailing].join(" ").trim().to_owned())
 }
 
-/// `© 2019 Harbour Press` or `© Harbour Press 2019`, but not `(c) a third point` or `Copyright law changed in 1998`.
-fn begins_notice(before: &str, rest: &str) -> bool {
-    let begins_sentence =
-        before.is_empty() || before.trim_end().ends_with(['.', ';', '?', '!', ')', ']', '"', '”']);
-    let is_year = |word: &str| {
-        let word = word.trim_matches(|sign: char| !sign.is_alphanumeric());
-        word.len() == 4 && word.parse::<u16>().is_ok()
-    };
-    let second = rest.split_whitespace().nth(1).unwrap_or_default();
-    let has_sign = rest.starts_with('©') || second.starts_with('©') || second.eq_ignore_ascii_case("(c)");
-    begins_sentence && (has_sign || is_year(second) || rest.starts_with("Crown"))
+fn leading_bytes(text: &str) -> usize {
+    if !OF_PUBLISHERS.iter().any(|sign| text.starts_with(sign)) || !begins_notice(text) {
+        return 0;
+    }
+    let head = &text[..text.floor_char_boundary(LEADING_BYTES_MAX)];
+    let ends = ENDS.iter().filter_map(|end| Some((head.find(end)?, end.trim_end().len())));
+    let Some((at, length)) = ends.min_by_key(|(at, _)| *at) else { return 0 };
+
+    let rest = &text[at + length..];
+    text.len() - rest.trim_start().strip_prefix("All rights reserved.").unwrap_or(rest).len()
+}
+
+/// A further `AB` follows a semicolon. The sign after `Tides (TM)` belongs to the name.
+fn ends_sentence(text: &str) -> bool {
+    text.trim_end_matches([' ', ';']).ends_with(['.', '?', '!', ']', '"', '”']) || text.ends_with(") ")
+}
+
+/// `© Harbour Press` or `(C) 2019 Harbour Press`, but not `(c) a third point` or `Copyright law changed in 1998`.
+fn begins_notice(text: &str) -> bool {
+    let second = text.trim_start_matches("Crown ").split_whitespace().nth(1).unwrap_or_default();
+    let year = second.trim_matches(|sign: char| !sign.is_alphanumeric()).parse();
+    text.starts_with('©')
+        || second.starts_with('©')
+        || second.eq_ignore_ascii_case("(c)")
+        || year.is_ok_and(|year| YEARS.contains(&year))
 }
 
 #[cfg(test)]
@@ -61,14 +78,27 @@ mod tests {
             "Copyright © Holt Ltd.",
             "(C) 2019 Holt.",
         ] {
-            assert_eq!(split(&format!("Ferries run. {notice}")), ("Ferries run.", notice));
+            assert_eq!(split(&format!("Ferries run. {notice}")), ("Ferries run.", notice.to_owned()));
         }
         for text in [
             "Ferries run. Copyright law changed in 1998.",
             "(a) Fog; (b) tides; (c) ferries.",
-            "We used Tides© for it.",
+            "We used Tides (TM)© for it.",
+            "(a) Fog; (b) tides; (c) 1200 pupils.",
+            "Who? Crown Copyright is old.",
         ] {
-            assert_eq!(split(text), (text, ""));
+            assert_eq!(split(text), (text, String::new()));
+        }
+    }
+
+    #[test]
+    fn a_notice_before_the_abstract_takes_none_of_it() {
+        for notice in ["© 2019 Holt Ltd", "© 2019 Holt B.V. All rights reserved. ", "© 2019, Harbour Press. "]
+        {
+            assert_eq!(
+                split(&format!("{notice}Ferries run. They are late.")),
+                ("Ferries run. They are late.", notice.trim().to_owned())
+            );
         }
     }
 }

@@ -143,5 +143,7 @@ fn records_are_found_whichever_tag_comes_first() {
 fn a_publishers_notice_has_its_own_column() {
     let export = "TY  - JOUR\nAB  - Fog. © 2021 Holt\nER  - \n";
     check("a.ris", export, "", "Fog.");
+    let texts = crate::records::tests::extract("a.ris", export, "", false, None).unwrap();
+    assert_eq!(texts.remarks, [crate::Remark::Notices { count: 1 }]);
     check("a.ris", export, "copyright", "© 2021 Holt");
 }

@@ -2,7 +2,7 @@
 
 use super::names::may_be_name;
 use super::opening::{Form, Opening, leading_time, opening};
-use super::stage::{self, Division};
+use super::stage;
 use crate::readers::turns::ends_sentence;
 use std::collections::BTreeMap;
 
@@ -62,7 +62,7 @@ pub struct Candidates<'a> {
     pub cells: usize,
     /// The first line that has only a time.
     pub time_mark: Option<&'a str>,
-    /// The headings of scenes, and the directions that say who enters or leaves.
+    /// The headings of acts and scenes, and the directions that say who enters or leaves.
     pub scenes: usize,
     pub movements: usize,
 }
@@ -87,11 +87,12 @@ impl<'a> Candidates<'a> {
             let is_movement = stage::is_movement(line);
             let divisions = stage::divisions(line);
             found.movements += usize::from(is_movement);
-            found.scenes += usize::from(divisions.iter().any(|(kind, _)| *kind == Division::Scene));
+            found.scenes += usize::from(!divisions.is_empty());
             let may_open = !is_movement && divisions.is_empty();
 
-            // A word on the line after a name is the answer.
-            let awaits_speech = found.turns.last().is_some_and(|turn| turn.text.bytes == 0);
+            // A word on the line after a name is the answer. Several in capitals are another name.
+            let is_name = line.contains(' ') && stage::is_in_capitals(line);
+            let awaits_speech = !is_name && found.turns.last().is_some_and(|turn| turn.text.bytes == 0);
             let opening = opening(line).filter(|it| may_open && !(awaits_speech && it.form == Form::Bare));
             if let Some(opening) = opening {
                 found.turns.push(Turn { text: Speech::of(opening.said), opening });

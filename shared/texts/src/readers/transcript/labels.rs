@@ -1,6 +1,6 @@
 //! Decides whether a label begins a turn, once a text is known to be a transcript.
 
-use super::names::{is_clause, may_be_name};
+use super::names::{is_clause, leads_in, may_be_name, without_manner};
 use super::opening::{Form, Opening};
 use super::speakers::Speakers;
 use super::stage::is_in_capitals;
@@ -31,7 +31,7 @@ pub enum Verdict {
 
 pub fn judge(speakers: &Speakers, opening: &Opening<'_>, position: Position) -> Verdict {
     let turn_if = |is_turn| if is_turn { Verdict::Turn } else { Verdict::Speech };
-    let is_known = speakers.is_known(opening.name);
+    let is_known = speakers.is_known(without_manner(opening.name));
     let has_form = opening.form == speakers.form;
 
     match opening.form {
@@ -46,6 +46,13 @@ pub fn judge(speakers: &Speakers, opening: &Opening<'_>, position: Position) -> 
         _ if speakers.form == Form::Bare => {
             turn_if(opening.said.is_empty() && is_in_capitals(opening.name) && is_name(opening.name))
         }
+        // `So I [00:12:00] left` has a time in its sentence.
+        _ if opening.time.is_some()
+            && opening.said.starts_with(char::is_lowercase)
+            && (is_clause(opening.name) || opening.name.len() <= 3) =>
+        {
+            Verdict::Speech
+        }
         _ if opening.time.is_some() => turn_if(is_name(opening.name) || has_form),
         // Where programs write a heading for each turn, a colon is part of the speech.
         _ if matches!(speakers.form, Form::Heading | Form::Loose) => Verdict::Speech,
@@ -54,18 +61,21 @@ pub fn judge(speakers: &Speakers, opening: &Opening<'_>, position: Position) -> 
 }
 
 fn with_colon(speakers: &Speakers, opening: &Opening<'_>, position: Position) -> Verdict {
-    // The brackets of `Ada (laughing)` say how she speaks.
-    let name = opening.name.split(" (").next().unwrap_or_default();
+    let name = without_manner(opening.name);
     let words: Vec<&str> = name.split_whitespace().collect();
     let is_capitalised = |word: &str| word.starts_with(char::is_uppercase);
     let has_no_case = !name.contains(|letter: char| letter.is_uppercase() || letter.is_lowercase());
     let begins_like_name = is_capitalised(name)
         || has_no_case && name.starts_with(char::is_alphabetic) && speakers.have_no_case();
-    if speakers.is_known(name) {
-        return Verdict::Turn;
-    }
-    if !begins_like_name || words.len() > WORDS_MAX || is_clause(name) {
+    if words.len() > WORDS_MAX || is_clause(name) {
         return Verdict::Speech;
+    }
+
+    // `de Vries`, `2nd Woman` and `?` are names too, and `interviewer 2` may be one.
+    let is_short = words.len() <= 2 && position == Position::StartOfParagraph;
+    let is_odd_name = is_short && (is_name(name) && !has_no_case || name.starts_with('?'));
+    if leads_in(name) || !begins_like_name && !is_odd_name {
+        return if is_short && !has_no_case { Verdict::Doubtful } else { Verdict::Speech };
     }
 
     let is_named = is_name(name) && may_be_name(opening);
@@ -81,7 +91,7 @@ fn with_colon(speakers: &Speakers, opening: &Opening<'_>, position: Position) ->
     let continues_sentence = opening.said.starts_with(char::is_lowercase) && !is_named;
     if position == Position::StartOfParagraph && is_like_label && !continues_sentence {
         Verdict::Turn
-    } else if (is_like_label || words.len() <= DOUBTFUL_WORDS_MAX) && !continues_sentence {
+    } else if (is_like_label || words.len() <= DOUBTFUL_WORDS_MAX) && !continues_sentence || is_short {
         Verdict::Doubtful
     } else {
         Verdict::Speech
@@ -90,7 +100,7 @@ fn with_colon(speakers: &Speakers, opening: &Opening<'_>, position: Position) ->
 
 /// Any short line or sentence has such a form, so the name must be written like the others.
 fn without_colon(speakers: &Speakers, opening: &Opening<'_>, position: Position) -> Verdict {
-    let name = opening.name;
+    let name = without_manner(opening.name);
     let is_in_capitals = is_in_capitals(name) && name.chars().nth(1).is_some();
     let is_written_alike = match opening.form {
         // Editions name the main characters in capitals, but not `First Citizen`.
@@ -98,7 +108,7 @@ fn without_colon(speakers: &Speakers, opening: &Opening<'_>, position: Position)
         Form::Bracketed => !name.starts_with(char::is_lowercase),
         _ => is_in_capitals && speakers.have_capitals() || opening.form == Form::Dashed,
     };
-    if !is_written_alike || !is_name_of_role(name) || is_clause(name) && !is_in_capitals {
+    if !is_written_alike || leads_in(name) || !is_name_of_role(name) || is_clause(name) && !is_in_capitals {
         return Verdict::Speech;
     }
 

@@ -20,6 +20,8 @@ const NO_NAMES: &str = "note notes nb ps example examples tip hint warning cauti
 /// Pronouns and verbs that no label has, in English, German, French and Spanish.
 const CLAUSE_WORDS: &str = "i you he she it we they this that these those here there what which my our your is are was were said says \
     asked told means ich er sie wir ist war sagte je il elle nous est dit yo es dijo";
+const LEADS: &str =
+    "first second third next finally step note example tip remember look listen again yes no ok okay oh ah";
 const MONTHS: &str = "jan feb mar apr may jun jul aug sep oct nov dec";
 /// Programs number the speakers whom they cannot name.
 const NUMBERED: &str = "speaker sprecher locuteur intervenant orador hablante";
@@ -77,4 +79,15 @@ pub fn is_clause(label: &str) -> bool {
     let mut words = label.split([' ', ',', '\'', '’']);
     label.contains([' ', '\'', '’'])
         && words.any(|word| is_among(CLAUSE_WORDS, word) && (word != "I" || label.starts_with('I')))
+}
+
+/// `Ada (laughing)` and `ADA [aside]` are Ada.
+pub fn without_manner(name: &str) -> &str {
+    name.split(" (").next().and_then(|name| name.split(" [").next()).unwrap_or(name)
+}
+
+/// Whether a label more likely leads into a sentence, as `First:` or `Step two:` does.
+pub fn leads_in(label: &str) -> bool {
+    let word = first_word(label);
+    is_among(LEADS, word) && (word == label || word.eq_ignore_ascii_case("step"))
 }

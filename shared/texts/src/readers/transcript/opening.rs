@@ -1,5 +1,6 @@
 //! The ways in which people and programs begin a turn: a name, and perhaps a time before or after it.
 
+use super::stage::is_in_capitals;
 use crate::readers::turns::{LABEL_BYTES_MAX, is_name, label};
 
 /// A name with its time, or with a range of times.
@@ -140,8 +141,9 @@ fn unusual_opening(line: &str) -> Option<Opening<'_>> {
     const TITLES: [&str; 7] = ["mr", "mrs", "ms", "dr", "st", "sr", "sra"];
     let head = &line[..line.floor_char_boundary(BARE_BYTES_MAX + " — ".len())];
 
-    let (form, start, length) = if let Some(inside) = head.strip_prefix(['[', '{', '<']) {
-        (Form::Bracketed, 1, inside.find([']', '}', '>'])?)
+    // Project Gutenberg writes italics as `_Mira._`.
+    let (form, start, length) = if let Some(inside) = head.strip_prefix(['[', '{', '<', '_']) {
+        (Form::Bracketed, 1, inside.find([']', '}', '>', '_'])?)
     } else {
         let is_title = |at: usize| TITLES.iter().any(|title| title.eq_ignore_ascii_case(&head[..at]));
         let ends_name = |(at, sign): &(usize, &str)| match *sign {
@@ -152,7 +154,7 @@ fn unusual_opening(line: &str) -> Option<Opening<'_>> {
         (if sign == "." { Form::Dotted } else { Form::Dashed }, 0, at)
     };
 
-    let name = line[start..start + length].trim();
+    let name = line[start..start + length].trim().trim_end_matches('.');
     let after_sign = line[start + length..].strip_prefix(|_| true)?;
     let said = after_sign.trim_start_matches([' ', '\t', ':', '-', '–', '—']);
     name.starts_with(char::is_alphabetic).then_some(Opening { form, name, time: None, said })
@@ -161,7 +163,8 @@ fn unusual_opening(line: &str) -> Option<Opening<'_>> {
 fn is_bare(line: &str) -> bool {
     line.len() <= BARE_BYTES_MAX
         && line.starts_with(char::is_alphabetic)
-        && line.ends_with(char::is_alphanumeric)
+        && (line.ends_with(char::is_alphanumeric)
+            || line.ends_with(')') && line.split_once(" (").is_some_and(|(name, _)| is_in_capitals(name)))
 }
 
 fn labelled(line: &str) -> Option<Opening<'_>> {
@@ -169,8 +172,16 @@ fn labelled(line: &str) -> Option<Opening<'_>> {
     let with_dash = || head.find("-\t").map(|at| (line[..at].trim_end(), line[at + 1..].trim_start()));
     let in_bold =
         || Some((head.strip_prefix("**")?.split_once(":**")?.0, line.split_once(":**")?.1.trim_start()));
-    let (name, said) =
-        in_bold().or_else(|| label(line)).or_else(with_dash).filter(|(name, _)| !name.is_empty())?;
+    let unidentified = || {
+        head.split_once(": ")
+            .filter(|(name, _)| name.bytes().all(|sign| sign == b'?'))
+            .map(|(name, _)| (name, &line[name.len() + 2..]))
+    };
+    let (name, said) = in_bold()
+        .or_else(|| label(line))
+        .or_else(unidentified)
+        .or_else(with_dash)
+        .filter(|(name, _)| !name.is_empty())?;
 
     // Rev puts the time after the colon.
     let timed = leading_time(said).filter(|_| said.starts_with(['[', '(', '#']));

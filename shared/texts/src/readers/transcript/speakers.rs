@@ -4,11 +4,11 @@
 
 use super::candidates::{Candidates, Turn};
 use super::labels::is_name_of_role;
-use super::names::{is_interviewer, is_numbered_speaker, spaced};
+use super::names::{is_interviewer, is_numbered_speaker, leads_in, may_be_name, spaced, without_manner};
 use super::opening::{Form, Opening, is_early, seconds};
 use super::signs::has_signs;
 use super::stage::{self, is_in_capitals};
-use crate::input::HEAD_BYTES;
+use crate::input::{Fraction, HEAD_BYTES};
 use crate::readers::gutenberg::{self, mentions_gutenberg};
 use crate::readers::turns::is_name;
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,25 +29,23 @@ const BARE_TIMES_MIN: usize = 4;
 /// Without a name that recurs, only this many timed turns are a recording. More are an agenda or a list of songs.
 const SINGLE_TURNS_MAX: usize = 3;
 
-// All of these are in per cent.
-
 /// Of the lines. With more cells, a document is a table.
-const CELLS_MAX: usize = 33;
+const CELLS_MAX: Fraction = Fraction::percent(33);
 /// Of the turns, after which the speaker changes. Some programs label every sentence, so labels with a colon need few.
-const CHANGES: usize = 20;
-const BARE_CHANGES: usize = 60;
+const CHANGES: Fraction = Fraction::percent(20);
+const BARE_CHANGES: Fraction = Fraction::percent(60);
 /// Of the text, in turns. The rest may be an introduction. Times are evidence enough to allow a long one.
-const FILLED: usize = 60;
-const TIMED_FILLED: usize = 25;
+const FILLED: Fraction = Fraction::percent(60);
+const TIMED_FILLED: Fraction = Fraction::percent(25);
 /// Of timed turns, with speech. A timetable has none.
-const SPOKEN: usize = 90;
+const SPOKEN: Fraction = Fraction::percent(90);
 /// Of timed turns, earlier than the one before. Recordings that were joined start over.
-const BACKWARDS_MAX: usize = 10;
+const BACKWARDS_MAX: Fraction = Fraction::percent(10);
 /// Of the turns, ending like a sentence. The values of a form do not.
-const FINISHED: usize = 60;
+const FINISHED: Fraction = Fraction::percent(60);
 /// Of the turns, with a question that another speaker follows. Even a monologue with a host has these.
-const QUESTIONS: usize = 5;
-const BARE_QUESTIONS: usize = 10;
+const QUESTIONS: Fraction = Fraction::percent(5);
+const BARE_QUESTIONS: Fraction = Fraction::percent(10);
 
 /// What the reader needs to know of a transcript.
 #[derive(Debug)]
@@ -59,14 +57,12 @@ pub struct Speakers {
     pub has_times: bool,
     /// Whether it has scenes or stage directions.
     pub is_play: bool,
+    /// Whether only a title stands before its first act or scene.
+    pub has_title: bool,
     /// Whether it is counted whole unless its speech is asked for, as a play with a large cast is.
     pub is_cast: bool,
     /// Whether Project Gutenberg's header comes first.
     pub has_licence: bool,
-}
-
-fn is_share(part: usize, percent: usize, whole: usize) -> bool {
-    part * 100 >= whole * percent
 }
 
 /// How often the speaker changes.
@@ -82,7 +78,7 @@ impl Speakers {
     fn new<'a>(names: impl Iterator<Item = &'a str>, form: Form, has_times: bool) -> Speakers {
         let names: BTreeSet<String> = names.map(str::to_owned).collect();
         let is_cast = !has_times && names.len() > FEW;
-        Speakers { names, form, has_times, is_play: false, is_cast, has_licence: false }
+        Speakers { names, form, has_times, is_play: false, has_title: false, is_cast, has_licence: false }
     }
 
     /// `None` unless the text is a transcript. `sample` is its beginning, or all of it.
@@ -97,7 +93,7 @@ impl Speakers {
 
     fn judge(sample: &str, is_assumed: bool) -> Option<Speakers> {
         let found = Candidates::of(sample);
-        if !is_share(found.lines - found.cells, 100 - CELLS_MAX, found.lines) {
+        if CELLS_MAX.is_exceeded(found.cells, found.lines) {
             return None;
         }
 
@@ -130,24 +126,28 @@ impl Speakers {
             return None;
         }
 
-        let (speakers, turns) = Speakers::likeliest(sample)?;
+        let start = stage::after_title(sample);
+        let (speakers, turns) = Speakers::likeliest(&sample[start.unwrap_or(0)..])?;
         let short_turns = turns.iter().filter(|turn| turn.text.bytes <= TURN_BYTES_MAX);
-        let fill_the_text = is_share(short_turns.map(Turn::bytes).sum(), FILLED, found.bytes);
+        let fill_the_text = FILLED
+            .is_reached(short_turns.map(Turn::bytes).sum(), found.bytes.saturating_sub(start.unwrap_or(0)));
         let is_dialogue = speakers.have_capitals()
             && speakers.names.len() > 1
             && turns.len() > CHANGES_MIN
-            && is_share(changes_in(&turns), BARE_CHANGES, turns.len())
+            && BARE_CHANGES.is_reached(changes_in(&turns), turns.len())
             && turns.iter().any(|turn| turn.text.awaits_answer());
 
-        let is_play = fill_the_text && (is_staged || is_dialogue) && !speakers.has_times;
-        is_play.then_some(Speakers { is_play, ..speakers })
+        // A drill has scenes too, but only labels such as `Warning:`.
+        let has_people = speakers.form != Form::Label || turns.iter().any(|turn| may_be_name(&turn.opening));
+        let is_play = fill_the_text && has_people && (is_staged || is_dialogue) && !speakers.has_times;
+        is_play.then_some(Speakers { is_play, has_title: start.is_some(), ..speakers })
     }
 
     /// The form of label in which most names recur, with its turns.
     fn likeliest(sample: &str) -> Option<(Speakers, Vec<Turn<'_>>)> {
         let may_be_label = |it: &Opening<'_>| {
             let is_short = it.form == Form::Label && it.name.split(' ').count() <= 2;
-            is_short || is_name_of_role(it.name) && !stage::is_direction(it.name)
+            is_short || is_name_of_role(it.name) && !leads_in(it.name) && !stage::is_direction(it.name, false)
         };
 
         let mut best = None;
@@ -165,7 +165,9 @@ impl Speakers {
         ];
         for form in forms {
             let found = Candidates::with(sample, |line| {
-                form.opening(line).filter(|it| it.form == form && may_be_label(it))
+                form.opening(line)
+                    .map(|it| Opening { name: without_manner(it.name), ..it })
+                    .filter(|it| it.form == form && may_be_label(it))
             });
             let mut counts = found.counts(|_| true);
 
@@ -242,15 +244,15 @@ impl Speakers {
             // A chat or a programme begins each line with the time of day.
             Form::Stamped => begins_early,
             // In `Genesis 1:10: And so`, the name rarely changes.
-            _ => is_share(changes_in(&turns), CHANGES, turns.len()),
+            _ => CHANGES.is_reached(changes_in(&turns), turns.len()),
         };
 
         let spoken = turns.iter().filter(|turn| turn.text.bytes > 0).count();
-        let have_speech = spoken > 1 && is_share(spoken + 1, SPOKEN, turns.len());
+        let have_speech = spoken > 1 && SPOKEN.is_reached(spoken + 1, turns.len());
         let times: Vec<u32> = turns.iter().filter_map(|turn| seconds(turn.opening.time?)).collect();
-        let are_in_order =
-            times.windows(2).filter(|pair| pair[1] < pair[0]).count() * 100 <= BACKWARDS_MAX * turns.len();
-        let fill_the_text = is_share(turns.iter().map(Turn::bytes).sum(), TIMED_FILLED, found.bytes);
+        let are_in_order = !BACKWARDS_MAX
+            .is_exceeded(times.windows(2).filter(|pair| pair[1] < pair[0]).count(), turns.len());
+        let fill_the_text = TIMED_FILLED.is_reached(turns.iter().map(Turn::bytes).sum(), found.bytes);
         let are_occasional = turns.len() * 2 <= recurring(&found.counts(|it| it.form != Form::Bare));
 
         let is_transcript = has_speakers && have_speech && are_in_order && fill_the_text && !are_occasional;
@@ -279,9 +281,9 @@ impl Speakers {
 
         let changes = changes_in(&turns);
         let take_turns = changes >= CHANGES_MIN
-            && is_share(changes, if are_bare { BARE_CHANGES } else { CHANGES }, turns.len());
+            && (if are_bare { BARE_CHANGES } else { CHANGES }).is_reached(changes, turns.len());
         let short_turns = turns.iter().filter(|turn| turn.text.bytes <= TURN_BYTES_MAX);
-        let fill_the_text = is_share(short_turns.map(Turn::bytes).sum(), FILLED, found.bytes);
+        let fill_the_text = FILLED.is_reached(short_turns.map(Turn::bytes).sum(), found.bytes);
 
         let first_time = turns.iter().find_map(|turn| turn.opening.time);
         let has_times = found.time_mark.or(first_time).is_some_and(is_early);
@@ -313,13 +315,14 @@ fn sounds_spoken(turns: &[Turn<'_>], names: &BTreeMap<&str, usize>, are_bare: bo
     }
 
     let finished = turns.iter().filter(|turn| turn.text.is_finished).count();
-    let are_sentences = is_share(finished, FINISHED, turns.len());
+    let are_sentences = FINISHED.is_reached(finished, turns.len());
 
     // A dictionary quotes questions too, but nobody answers them.
     let is_answered =
         |pair: &&[Turn<'_>]| pair[0].text.awaits_answer() && pair[0].opening.name != pair[1].opening.name;
     let questions = turns.windows(2).filter(is_answered).count();
-    let has_questions = is_share(questions, if are_bare { BARE_QUESTIONS } else { QUESTIONS }, turns.len());
+    let has_questions =
+        (if are_bare { BARE_QUESTIONS } else { QUESTIONS }).is_reached(questions, turns.len());
     let are_people =
         turns.len() >= MANY_TURNS && names.len() <= FEW && names.keys().all(|name| name.contains(' '));
     are_sentences && (has_questions || are_people || names.keys().any(|name| is_interviewer(name)))

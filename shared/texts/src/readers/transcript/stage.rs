@@ -1,5 +1,8 @@
 //! The lines of a play that nobody says: the headings of acts and scenes, and stage directions.
 
+use super::TITLE_BYTES_MAX;
+use crate::readers::turns::ends_sentence;
+
 /// In English, French, German, Italian, Spanish and Portuguese.
 const ACTS: [&str; 7] = ["act", "acte", "akt", "aufzug", "atto", "acto", "ato"];
 const SCENES: [&str; 8] = ["scene", "scène", "szene", "auftritt", "scena", "escena", "cena", "cuadro"];
@@ -14,11 +17,13 @@ const ORDINALS: [&str; 5] = [
     "fifth cinq fünft quint",
 ];
 
-/// No verse begins with these.
-const EXITS: [&str; 3] = ["Exit", "Exeunt", "Re-enter"];
+const CARDINALS: &str = "one two three four five six seven eight nine ten eleven twelve";
+
+/// In a direction such as `They talk apart`.
+const ACTION_WORDS_MAX: usize = 4;
 /// The first words of the other usual directions. They look like names, but nobody is called so.
 const DIRECTIONS: &str = "Aside Within Above Beneath Flourish Alarum Alarums Sennet Music Thunder Knocking Trumpet Trumpets Drum Retreat \
-    Dies Sings Reads Sleeps Wakes Kneels Falls Draws Retires Beats Strikes Stabs Knocks Kneeling Rising Singing Reading Drawing Advancing \
+    Dies Drinks Writes Writing Subscribes Kisses Weeps Laughs Whispers Faints Rises Sits Sings Reads Sleeps Wakes Kneels Falls Draws Retires Beats Strikes Stabs Knocks Kneeling Rising Singing Reading Drawing Advancing \
     Pause Silence Curtain Song SONG";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -37,7 +42,9 @@ fn number_of(word: &str) -> Option<u32> {
 
     let word = word.to_lowercase();
     let is_it = |starts: &&str| starts.split(' ').any(|start| word.starts_with(start));
-    word.parse().ok().or_else(|| Some(ORDINALS.iter().position(is_it)? as u32 + 1))
+    let place =
+        || CARDINALS.split(' ').position(|own| own == word).or_else(|| ORDINALS.iter().position(is_it));
+    word.parse().ok().or_else(|| Some(place()? as u32 + 1))
 }
 
 /// The acts and scenes that a heading begins, as in `SCENE II. A street.`, `Erster Aufzug` or `Act 1, Scene 3`.
@@ -71,6 +78,23 @@ pub fn divisions(line: &str) -> Vec<(Division, u32)> {
     found
 }
 
+/// Where the first heading begins, if only a title precedes it. More than one sentence is speech.
+pub fn after_title(text: &str) -> Option<usize> {
+    let mut start = 0;
+    let mut sentences = 0;
+    for line in text.split_inclusive('\n') {
+        if !divisions(line.trim()).is_empty() {
+            return Some(start);
+        }
+        start += line.len();
+        sentences += usize::from(ends_sentence(line.trim()));
+        if start > TITLE_BYTES_MAX || sentences > 1 {
+            break;
+        }
+    }
+    None
+}
+
 fn first_word(line: &str) -> &str {
     line.split([' ', '.', ',', ';', ':']).next().unwrap_or_default()
 }
@@ -81,31 +105,46 @@ pub fn is_movement(line: &str) -> bool {
         return false;
     }
     let line = line.trim_start_matches(['[', '(', '_', ' ']);
-    let has_name = || line.split([' ', ',', '.']).any(|word| word.len() > 2 && is_in_capitals(word));
+    let later_words = || line.split([' ', ',', '.', '_', ']', ')']).skip(1).filter(|word| word.len() > 2);
+    let has_name = || later_words().any(is_in_capitals);
+    let has_role = || later_words().any(|word| word.starts_with(char::is_uppercase));
     let is_unpunctuated = || !line.ends_with([',', ';', ':', '!', '?', '.']);
 
-    // `Enter his chamber, view his corpse,` is a verse.
+    // `Enter his chamber, view his corpse` is a verse, and `Exit polls are wrong.` is speech.
     match first_word(line).trim_end_matches([']', ')', '_']) {
-        "Enter" => has_name() || is_unpunctuated(),
-        word => {
-            EXITS.contains(&word)
-                || (line.contains(". Enter ") || line.contains(". Exeunt"))
-                    && (has_name() || is_unpunctuated())
+        "Exeunt" | "Re-enter" => true,
+        "Enter" => has_name() || has_role() && is_unpunctuated(),
+        "Exit" => {
+            has_role()
+                || later_words().next().is_none()
+                || is_unpunctuated() && !line.starts_with("Exit the ")
+        }
+        _ => {
+            [". Enter ", ". Exeunt", ". Exit"].iter().any(|word| line.contains(word))
+                && (has_name() || is_unpunctuated())
         }
     }
 }
 
-/// Whether a line of a play is a stage direction.
-pub fn is_direction(line: &str) -> bool {
+/// Whether a line of a play is a stage direction. The first line after a name `may_be_reply`, as `Silence` may.
+pub fn is_direction(line: &str, may_be_reply: bool) -> bool {
     let is_enclosed = [('[', ']'), ('(', ')')].iter().any(|(open, close)| {
         line.trim_end_matches('.')
             .strip_prefix(*open)
             .is_some_and(|inside| inside.find(*close) == inside.len().checked_sub(1))
     });
     let first = first_word(line);
-    let is_usual =
-        DIRECTIONS.split(' ').any(|word| word == first) && (line == first || line.starts_with("Aside to "));
-    is_enclosed || is_usual || is_movement(line)
+    let is_usual = DIRECTIONS.split(' ').any(|word| word == first)
+        && (line == first || line.starts_with("Aside to "))
+        || line == "THE SONG";
+    // `They fight`. A verse is longer, and a shorter one ends a sentence.
+    let is_action = matches!(first, "They" | "He" | "She")
+        && line.split(' ').count() <= ACTION_WORDS_MAX
+        && line.chars().all(|letter| letter.is_alphabetic() || letter == ' ');
+    if may_be_reply {
+        return is_enclosed || is_usual && !matches!(line, "Silence" | "Music" | "Pause" | "Retreat");
+    }
+    is_enclosed || is_usual || is_action || is_movement(line)
 }
 
 pub fn is_in_capitals(name: &str) -> bool {
@@ -129,6 +168,7 @@ mod tests {
         for (line, expected) in [
             ("SCENE XIV. A street.", &[(Scene, 14)][..]),
             ("Act 2, Scene 3", &[(Act, 2), (Scene, 3)]),
+            ("ACT TWO", &[(Act, 2)]),
             ("Zweiter Aufzug", &[(Act, 2)]),
             ("SCÈNE PREMIÈRE", &[(Scene, 1)]),
             ("Act I know not how", &[]),

@@ -1,12 +1,9 @@
 //! Interviews as people type them and programs export them. `|` stands for a record boundary.
 
 use crate::input::Labels;
-use crate::records::tests::records;
-use crate::records::tests::{check, extract, fields, preview};
-use crate::testing::Collected;
-use crate::testing::zip_of;
-use crate::{Extraction, Genre, Remark};
-use crate::{Note, is_plain};
+use crate::records::tests::{check, extract, fields, preview, records};
+use crate::testing::{Collected, zip_of};
+use crate::{Extraction, Genre, Note, Remark, is_plain};
 
 const TURNS: [(&str, &str); 4] = [
     ("Mira Holt", "Why this island?"),
@@ -189,7 +186,7 @@ fn an_answer_that_recurs_is_no_name() {
 }
 
 const SCENE: &str = "ACT I\nSCENE II. A pier.\nEnter MIRA and JON\nMIRA\nWhat boat is that?\nJON\nThe ferry, madam.\nFirst Sailor\nShe is late.\n\
-    Exit Sailor\nMIRA\nAnd why so late?\nJON\nThe fog is thick.\nExeunt\n";
+    Pointing out to sea\nExit Sailor\nMIRA\nAnd why so late?\nJON\nThe fog is thick.\nExeunt\n";
 const PLAY: &str = r##"<TEI><teiHeader><fileDesc><titleStmt><title>Fog : ELTeC edition</title><title type="sub">A farce</title>
     <author><persName><forename>Mira</forename><surname>Holt</surname></persName><idno>Q1</idno></author></titleStmt></fileDesc></teiHeader>
     <text><body><div type="act"><sp><speaker>ADA.</speaker><stage>Aside</stage><p>Why?</p></sp><sp who="#jon"><p>Fog.</p></sp></div></body></text></TEI>"##;
@@ -219,9 +216,11 @@ fn each_speech_of_a_play_has_its_speaker_act_and_scene() {
 
 #[test]
 fn the_labels_and_the_speech_together_are_the_file() {
-    for file in
-        [SCENE, &format!("Island voices\n{}", interview("~: S")), &interview("~: S\n").replace("\n\n", "\n")]
-    {
+    for file in [
+        SCENE,
+        &format!("Island voices\n{}", interview("~: S")),
+        &format!("{}\n", interview("~: S\n").trim_end()),
+    ] {
         assert_eq!(restored(&read_as(None, "a.txt", file)), file);
     }
 }
@@ -264,4 +263,37 @@ fn cues_need_no_first_line_that_names_their_format() {
     for name in ["a.txt", "a.md"] {
         check(name, cues, "", "Why this island?|Herring.");
     }
+}
+
+#[test]
+fn speech_that_resembles_a_stage_direction_is_counted() {
+    let speech =
+        ["Enter my house and sit beside the fire", "Silence", "Exit polls are wrong.", "I loved MIRA once."];
+    for line in speech {
+        let scene = SCENE.replace("The ferry, madam.", line);
+        assert!(extract("a.txt", scene, "speech", false, None).unwrap().all().contains(line), "{line}");
+    }
+
+    let drill = "Scene 1: The kitchen\nWarning: Use no water.\nExit the building by the rear door.\nWarning: Smoke rises.\nExit quickly\n";
+    assert_eq!(read_as(None, "a.txt", drill).all(), drill);
+}
+
+#[test]
+fn printed_plays_name_their_speakers_in_several_ways() {
+    for play in [
+        "ACT TWO\nMIRA. Why?\nJON. Fog.\nMIRA (rising). And now?\nNO. Stay.\nJON [aside]. I go.\n[_Exeunt._]\n",
+        "ACT TWO\n_Mira._ Why?\n_Jon._ Fog.\n_Mira._ And now?\nNO. Stay.\n_Jon._ I go.\n[_Exeunt._]\n",
+        "ACT TWO\nMIRA\nWhy?\nJON\nFog.\nMIRA\nAnd now?\nMIRA (CONT'D)\nNO. Stay.\nJON\nI go.\n[_Exeunt._]\n",
+    ] {
+        check("a.txt", play, "speech", "Why?|Fog.|And now? NO. Stay.|I go.");
+        assert_eq!(fields("a.txt", play, "speech")[3].to_lowercase(), "speaker=jon act=2", "{play}");
+    }
+}
+
+#[test]
+fn a_label_that_is_kept_as_speech_is_named() {
+    let file = interview("~: S") + "de Vries: Tea?\n?: Yes.\nFirst: Never sail.\ninterviewer 2: Why?\n";
+    let texts = read_as(None, "a.txt", &file);
+    assert_eq!(records(&texts), format!("{SPEECH}|Tea?|Yes. First: Never sail. interviewer 2: Why?"));
+    assert!(texts.remarks.contains(&Remark::DoubtfulLabels { examples: "First, interviewer 2".to_owned() }));
 }

@@ -97,7 +97,13 @@ impl Written {
         written.take_all(&lower)?;
 
         // In French, Spanish and Italian, `mar` before three numbers is a Tuesday.
-        if written.unit == Unit::Month(3) && written.numbers.len() == 3 && !is_spaced {
+        let has_three_numbers = |word: &str| {
+            word.split(|sign: char| !sign.is_ascii_digit()).filter(|it| !it.is_empty()).count() == 3
+        };
+        if written.unit == Unit::Month(3)
+            && written.numbers.len() == 3
+            && lower.split([' ', ',']).any(has_three_numbers)
+        {
             written.unit = Unit::Unnamed;
         }
         // Korean's `23. 10. 17.` begins with the year.
@@ -132,7 +138,8 @@ impl Written {
             if let Some(number) = Number::take(&mut rest) {
                 // The fourth number of `10.11.12.13.14` is no hour.
                 let follows_date = self.has_day() && gap != ".";
-                if number.digits <= 2 && Clock::continues(rest, follows_date) {
+                let is_iso_hour = follows_date && last_word == "t";
+                if number.digits <= 2 && (is_iso_hour || Clock::continues(rest, follows_date)) {
                     let half = words::half_of_day(last_word).filter(|_| last_word != "am" || self.has_day());
                     self.clock = Some(Clock::take(number, half, follows_date, &mut rest)?);
                 } else {

@@ -10,8 +10,10 @@ const MINOR_DIGITS_MAX: usize = 3;
 const PAIRS_MAX: usize = 2000;
 /// Prices and scores end like this. Versions count up, so among them such a value has a neighbour.
 const ROUND_FRACTIONS: [u32; 5] = [25, 50, 75, 95, 99];
-/// A field with one of these in its name has no decimal numbers.
-const NAMES: [&str; 3] = ["version", "release", "build"];
+/// The last words of names that suggest versions, besides `version` itself. An energy's release has decimal numbers.
+const MAY_HAVE_VERSIONS: [&str; 2] = ["release", "build"];
+/// Decimal numbers are spread evenly, so some have a larger fraction than this. Few programs have as many minor versions.
+const USUAL_MINOR_MAX: u32 = 30;
 
 /// Whether a value consists of digits, with single dots between them.
 pub fn is_code(value: &str) -> bool {
@@ -81,32 +83,40 @@ impl CodeTally {
         self.pairs.binary_search_by_key(&parts, |(parts, _)| *parts)
     }
 
+    /// Whether values that are read as numbers look like 3.8, 3.11 and 3.12.
+    pub fn may_be_versions(&self) -> bool {
+        let highest = self.pairs.iter().map(|([_, minor], _)| *minor).max().unwrap_or(0);
+        !self.has_decimal && highest <= USUAL_MINOR_MAX
+    }
+
     /// `values` is the number of all values.
     pub fn verdict(&self, name: &str, values: usize, are_dates: bool) -> Codes<'_> {
-        let name = name.to_ascii_lowercase();
-        let mut words = name.split(|sign: char| !sign.is_alphabetic());
-        // `appVersion` has versions, but `conversion` and `release date` have none.
-        let is_named = words
-            .next_back()
-            .is_some_and(|word| NAMES.iter().any(|it| word.ends_with(it)) && word != "conversion");
-
-        if 2 * self.codes <= values || are_dates && !name.ends_with(NAMES[0]) {
+        let word = last_word(name);
+        let is_version = word == "version";
+        if 2 * self.codes <= values || are_dates && !is_version {
             return Codes::No;
-        }
-        let is_named = is_named && (self.has_one_dot || self.versions > 0);
-        if is_named || self.has_long_id && !self.has_one_dot || TWO_DOTS_RATIO * self.versions >= self.codes {
-            return Codes::Certain;
         }
 
         let has = |major: u32, minor: u32| self.find([major, minor]).is_ok();
         let is_price = |([major, minor], _): &([u32; 2], String)| {
             ROUND_FRACTIONS.contains(minor) && !has(*major, minor - 1) && !has(*major, minor + 1)
         };
+        let has_prices = self.pairs.iter().any(is_price);
+        let has_versions = TWO_DOTS_RATIO * self.versions >= self.codes;
+        let is_named =
+            is_version || MAY_HAVE_VERSIONS.contains(&word.as_str()) && !self.has_decimal && !has_prices;
+        if is_named && (self.has_one_dot || self.versions > 0)
+            || self.has_long_id && !self.has_one_dot
+            || has_versions && (2 * self.versions > self.codes || !self.has_decimal && !has_prices)
+        {
+            return Codes::Certain;
+        }
+
         if self.has_decimal {
             return Codes::No;
         }
-        if self.pairs.iter().any(is_price) {
-            return Codes::Open;
+        if has_prices {
+            return if has_versions { Codes::Likely(&self.first_version) } else { Codes::Open };
         }
 
         // A program that prints numbers does not write both 2.1 and 2.10, nor 2.9 and 2.10.
@@ -121,6 +131,14 @@ impl CodeTally {
             None => Codes::No,
         }
     }
+}
+
+/// In lower case. `appVersion` and `app_version` end with "version", but `conversion` does not.
+fn last_word(name: &str) -> String {
+    let word = name.rsplit(|sign: char| !sign.is_alphabetic()).next().unwrap_or_default();
+    let start = if word.contains(char::is_lowercase) { word.rfind(char::is_uppercase) } else { None };
+    let word = word[start.unwrap_or(0)..].to_lowercase();
+    ["app", "os", "api"].iter().find_map(|start| word.strip_prefix(start)).unwrap_or(&word).to_owned()
 }
 
 #[cfg(test)]
@@ -143,6 +161,9 @@ mod tests {
             ("a", "2.1|2.10|2.05", Codes::No),
             ("a", "0.30000000000000004|0.1", Codes::No),
             ("release", "17.10.2023|18.10.2023", Codes::No),
+            ("extraversion", "3.5|3.25|3.75", Codes::Open),
+            ("energy_release", "0.05|0.3", Codes::No),
+            ("a", "3.5|2.05|3.25|1.2.3", Codes::No),
             ("a", "007|7", Codes::No),
         ] {
             let tally = TypeTally::of(&mut values.split('|').map(|value| (value, 1)));

@@ -29,8 +29,7 @@ use questions::forms::WithForms;
 use questions::internal::equality;
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
-use questions::trend::TrendPoint;
-use questions::trend::{self, TrendTable};
+use questions::trend::{self, TrendPoint, TrendTable};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -485,7 +484,8 @@ fn caption(table: &TrendTable, kind: Kind, is_share: bool, panels: &[Panel]) -> 
             .then(|| "Each chart has its own scale.".to_owned()),
         (!ordered && points.len() > BARS_MAX)
             .then(|| format!("The highest {BARS_MAX} of {}.", count(points.len() as u64))),
-        (front_parts(table) > 0).then(|| "The front matter is not shown.".to_owned()),
+        (front_parts(table) > 0)
+            .then(|| "The front matter, or a very short first part, is not shown.".to_owned()),
         (table.left_out > 0)
             .then(|| format!("Left out: {} without words or without the field.", count(table.left_out))),
     ];
