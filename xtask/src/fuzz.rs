@@ -6,7 +6,7 @@ use anyhow::Context;
 use std::path::{Path, PathBuf};
 
 pub const MANIFEST: &str = "proofs/fuzz/Cargo.toml";
-const TARGETS: [&str; 21] = [
+const TARGETS: [&str; 22] = [
     "frames",
     "commands",
     "partials",
@@ -28,6 +28,7 @@ const TARGETS: [&str; 21] = [
     "spoken",
     "tagged",
     "structured",
+    "selections",
 ];
 /// Longer inputs are slower, and find no more bugs.
 const INPUT_BYTES_MAX: u32 = 4096;

@@ -2,7 +2,8 @@
 
 use base::limits;
 use std::io::{self, Cursor, Write as _};
-use texts::{Extraction, Kind, Metadata, Options, Refusal, TextColumn, TextSink};
+use texts::internal::Labels;
+use texts::{Extraction, Genre, Kind, Metadata, Options, Refusal, Remark, TextColumn, TextSink};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
@@ -26,6 +27,14 @@ impl TextSink for Listener {
         Ok(())
     }
 
+    fn remark(&mut self, remark: Remark) -> io::Result<()> {
+        // Labels have to fit into any text without a panic, even one that is too short.
+        if let Some(labels) = remark.labels() {
+            assert!(Labels::restore(&labels.encode(), b"one\ntwo").is_some());
+        }
+        Ok(())
+    }
+
     fn end(&mut self, _: Metadata) -> io::Result<()> {
         assert!(std::mem::take(&mut self.is_open));
         Ok(())
@@ -42,9 +51,11 @@ fn read(name: &str, file: &[u8]) {
     read_with(name, file, Options::default());
 }
 
-/// Reads a file whole, as a preview, by column and by row.
+/// Reads a file whole, as a transcript, as a preview, by column and by row.
 fn read_table(name: &str, file: &[u8]) {
     read(name, file);
+    let _may_be_refused =
+        Extraction::default().with_genre(Some(Genre::Transcript)).read(name, file, &mut Listener::default());
     let previewed = Extraction::default().preview(name, file, 2);
     assert!(!previewed.is_err_and(|why| why.to_string().contains("cannot be parsed")), "a panic");
     for (column, by_row) in

@@ -7,6 +7,7 @@ pub mod files;
 pub mod frames;
 pub mod partials;
 mod seeds;
+pub mod selections;
 pub mod tables;
 #[cfg(test)]
 mod tests;
@@ -21,7 +22,7 @@ pub struct Trial {
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-pub const TRIALS: [Trial; 21] = [
+pub const TRIALS: [Trial; 22] = [
     Trial { name: "frames", run: frames::run, seeds: frames::seeds },
     Trial { name: "commands", run: commands::run, seeds: commands::seeds },
     Trial { name: "partials", run: partials::run, seeds: partials::seeds },
@@ -43,6 +44,7 @@ pub const TRIALS: [Trial; 21] = [
     Trial { name: "spoken", run: files::spoken, seeds: files::spoken_seeds },
     Trial { name: "tagged", run: files::tagged, seeds: files::tagged_seeds },
     Trial { name: "structured", run: files::structured, seeds: files::structured_seeds },
+    Trial { name: "selections", run: selections::selections, seeds: selections::seeds },
 ];
 
 fn mode_of(byte: u8) -> Mode {

@@ -405,7 +405,7 @@ impl Collocates {
         list.collocates.first().map(Some).ok_or_else(|| {
             let message = format!("\"{word}\" does not occur near \"{}\" often enough", self.word);
             ErrorKind::NotFound
-                .error(message, "the table lists the words that do; --min 1 includes rarer ones")
+                .error(message, "the table lists the words that do; a lower minimum includes rarer ones")
         })
     }
 }

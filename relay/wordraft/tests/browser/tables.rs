@@ -362,3 +362,47 @@ async fn several_texts_are_deleted_together() {
     tab.click("#documents .undo + button").await;
     see_stored(&relay, "only the own text", |texts| texts.len() == 1 && texts[0]["name"] == "own.txt").await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_play_is_offered_as_speeches_and_can_be_read_again_with_its_labels() {
+    let speech = |who: &str, said: &str| {
+        format!("<sp who='#{who}'><speaker>{who}</speaker><stage>Aside</stage><p>{said}</p></sp>")
+    };
+    let speeches = [("ADA", "Is the ferry late?"), ("JON", "The fog is thick."), ("ADA", "Then we wait.")];
+    let play = format!(
+        "<TEI><teiHeader><titleStmt><title>Fog</title><author>Mira Holt</author></titleStmt></teiHeader><text><div type='act'>{}</div></text></TEI>",
+        speeches.map(|(who, said)| speech(who, said)).concat()
+    );
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("holt-fog.xml");
+    std::fs::write(&path, play).unwrap();
+    let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
+    let tab = open(&browser, &relay).await;
+
+    tab.drop_files("#drop", &[&path]).await;
+    assert_eq!(tab.text("#table th.chosen").await, "speech");
+    let ticked = "return [...document.querySelectorAll('#table th input:checked')].map((box) => box.parentNode.innerText.trim())";
+    assert_eq!(tab.run(ticked).await, json!(["speaker", "act", "play", "author"]));
+    tab.has_no_barriers("play").await;
+
+    tab.click("#by-row").await;
+    tab.click("#use-table").await;
+    see_stored(&relay, "the speech", |texts| texts.len() == 1 && texts[0]["fields"]["author"] == "Mira Holt")
+        .await;
+    let words = async |expected: u64| {
+        until("the number of words", TIMEOUT, async || {
+            let total =
+                relay.room().get("words").await.map_err(|error| error.to_string())?.json()["total"].clone();
+            if total == expected { Ok(()) } else { Err(total.to_string()) }
+        })
+        .await
+    };
+    words(11).await;
+
+    tab.until("document.querySelector('#documents .name')?.textContent == 'Fog'", TIMEOUT).await;
+    tab.run("document.querySelector('#documents [aria-label^=\"Read as prose\"]').click()").await;
+    words(17).await;
+    let errors = browser.console_errors().await;
+    assert!(errors.is_empty(), "{errors:?}");
+}

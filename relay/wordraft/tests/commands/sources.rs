@@ -151,3 +151,40 @@ async fn dates_group_and_select_stored_texts_like_files() {
         }
     }
 }
+
+#[tokio::test]
+async fn an_answer_counts_the_values_that_it_could_not_compare() {
+    let room = Room::start().await;
+    room.add("notes.csv", "date,text\n2024-02-01,fog\n2024-04-01,fog\nsoon,fog\n2024-01-05,rain\n", &ROWS)
+        .await;
+
+    let selection = "--documents=date<2024-03";
+    for command in
+        [&["words", selection][..], &["count", selection], &["compare", "--stored", "date<2024-03"]]
+    {
+        let warnings = room.run(command).await.json()["warnings"].to_string();
+        assert!(
+            warnings.contains("1 value of date could not be placed") && warnings.contains("soon"),
+            "{command:?}: {warnings}"
+        );
+    }
+    assert_eq!(room.run(&["count", selection]).await.json()["total"], 2);
+}
+
+#[tokio::test]
+async fn a_room_keeps_the_labels_of_transcripts_and_says_if_texts_were_read_differently() {
+    let room = Room::start().await;
+    let interview = "Island voices\nMira: Why this island?\nJon: Herring.\nMira: And now?\nJon: I stay.\n";
+    let doubtful = "[Mira] Why?\n[Jon] Herring.\n";
+    let id = room.add("a.txt", interview, &[]).await;
+    room.add("b.txt", doubtful, &[]).await;
+
+    let whole = wordraft(&["documents", "get", &id, "--labels", "--relay", &room.relay.link()], b"").await;
+    assert_eq!(whole.output().replace('\x0B', ""), interview);
+    let warnings = async || room.run(&["words"]).await.json()["warnings"].to_string();
+    assert!(warnings().await.contains("read differently"));
+
+    room.add("b.txt", doubtful, &["--replace", "--as=transcript"]).await;
+    assert!(!warnings().await.contains("read differently"));
+    assert_eq!(room.run(&["count", "--documents=b.txt"]).await.json()["total"], 2);
+}

@@ -232,3 +232,21 @@ fn a_text_that_a_person_has_renamed_is_not_replaced_by_its_file() {
     room.upload("out.txt", "sun", file("/out.txt"), Fields::new());
     assert_eq!(room.counted(), ["Monday: rain", "out.txt: sun"]);
 }
+
+#[test]
+fn a_transcript_has_the_labels_of_its_latest_upload_until_it_is_deleted() {
+    let mut room = Room::new();
+    let mut add = |labels: &'static str| {
+        let upload = Upload { labels: Some(labels.into()), ..Upload::new(BY_NAME, Fields::new()) };
+        let planned = room.plan("a.txt", "Why?", &upload).unwrap();
+        room.commit(planned).unwrap().upload.unwrap().0
+    };
+    let text = add("Mria:");
+    assert_eq!(add("Mira:"), text);
+
+    let labels = |room: &Room| room.catalogue.answer(&Query::Labels(text), &room.shelf);
+    assert_eq!(labels(&room), Answer::Labels(Some("Mira:".into())));
+    room.delete(text);
+    assert_eq!(labels(&room), Answer::Labels(None));
+    assert!(room.catalogue.transcripts().is_empty());
+}

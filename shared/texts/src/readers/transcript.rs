@@ -128,7 +128,9 @@ impl TranscriptReader<'_, '_, '_> {
             return Ok(());
         }
         if is_notice(line) || self.is_direction(line) {
-            self.settle_unfinished(!stage::is_movement(line))?;
+            let is_movement = stage::is_movement(line);
+            self.settle_unfinished(!is_movement)?;
+            self.unanswered = self.unanswered.filter(|_| !is_movement);
             self.end_paragraph();
             self.leave_out(line);
             return Ok(());

@@ -151,7 +151,7 @@ impl Speakers {
         };
 
         let mut best = None;
-        let mut best_score = (0, 0);
+        let mut best_score = (0, 0, 0);
         let forms = [
             Form::Label,
             Form::Stamped,
@@ -181,7 +181,8 @@ impl Speakers {
                 !needs_evidence || has_capitals(name) || *times > 1 && !are_in_capitals
             });
 
-            let score = (recurring(&counts), counts.len());
+            // In a soliloquy no name recurs, and its few colons must not outweigh one in capitals.
+            let score = (recurring(&counts), in_capitals, counts.len());
             if score > best_score {
                 best_score = score;
                 best = Some((form, found.turns_of(|it| counts.contains_key(it.name)), counts));

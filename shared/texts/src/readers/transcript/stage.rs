@@ -23,7 +23,7 @@ const CARDINALS: &str = "one two three four five six seven eight nine ten eleven
 const ACTION_WORDS_MAX: usize = 4;
 /// The first words of the other usual directions. They look like names, but nobody is called so.
 const DIRECTIONS: &str = "Aside Within Above Beneath Flourish Alarum Alarums Sennet Music Thunder Knocking Trumpet Trumpets Drum Retreat \
-    Dies Drinks Writes Writing Subscribes Kisses Weeps Laughs Whispers Faints Rises Sits Sings Reads Sleeps Wakes Kneels Falls Draws Retires Beats Strikes Stabs Knocks Kneeling Rising Singing Reading Drawing Advancing \
+    Dies Drinks Writes Writing Subscribes Kisses Weeps Laughs Whispers Faints Rises Sits Sings Reads Sleeps Wakes Kneels Falls Draws Retires Beats Strikes Stabs Knocks Kneeling Embracing Rising Singing Reading Drawing Advancing \
     Pause Silence Curtain Song SONG";
 
 #[derive(Clone, Copy, Debug, PartialEq)]

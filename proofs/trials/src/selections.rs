@@ -1,0 +1,52 @@
+//! Fuzzes selections, and the dates and codes that they compare.
+
+use questions::internal::{RoomFields, equality};
+use questions::selection::Selection;
+use std::collections::BTreeMap;
+
+/// The first line is a selection, and each further one a text's value of the field `at`.
+pub fn selections(bytes: &[u8]) {
+    let input = String::from_utf8_lossy(bytes);
+    let mut lines = input.lines();
+    let selection = lines.next().unwrap_or_default();
+    let values: Vec<&str> = lines.map(str::trim).filter(|value| !value.is_empty()).collect();
+    let fields: Vec<_> =
+        values.iter().map(|value| BTreeMap::from([("at".to_owned(), (*value).to_owned())])).collect();
+    let texts: Vec<_> = fields.iter().collect();
+
+    let test = |selection: &str| {
+        let mut results = Vec::new();
+        for condition in Selection::from(selection)
+            .terms(&|_| false)
+            .into_iter()
+            .flat_map(|term| term.conditions)
+            .flatten()
+        {
+            let all = RoomFields { texts: &texts, rows: None };
+            results.push(all.test(&condition, (&texts, &|_| true), &mut [], &mut Vec::new()));
+        }
+        results
+    };
+    test(selection);
+
+    let Some(bound) = values.first() else { return };
+    let is_one_condition = test(&equality("at", &[bound])).len() == 1;
+    assert!(is_one_condition, "{bound:?} cannot be quoted");
+    let [below, from] =
+        ["<", ">="].map(|sign| test(&format!("\"at\"{sign}\"{}\"", bound.replace('"', "\"\""))));
+    if let ([Ok(below)], [Ok(from)]) = (&below[..], &from[..]) {
+        assert!(
+            below.iter().zip(from).all(|(below, from)| !(below & from)),
+            "a value is on both sides of {bound:?}"
+        );
+    }
+}
+
+pub fn seeds() -> Vec<Vec<u8>> {
+    let seeds = [
+        "at<2023-06-31\n2023-10-17T09:30:00.5+02:00\n17.10.2023 9.30\nJuly 9, 2004 Friday, Final Edition\n2023年10月17日 下午3:04\n14-Nov\n45216",
+        "at:code>=2.9 & at!=3|4\n2.10\n2.1\n6.46.6.12\n1180000000000000002\nc. 1790",
+        "\"at\"=\"a, b\"|c, at:dmy:month=2024-03\na, b\n03/04/2024\n2023-W42\n2023-Q4",
+    ];
+    seeds.map(Vec::from).into()
+}
