@@ -236,6 +236,8 @@ pub fn tagged_seeds() -> Vec<Vec<u8>> {
 pub fn structured_seeds() -> Vec<Vec<u8>> {
     some(&[
         b"Title\nMira: Why?\n00:01:00\nJon:\tSo. #00:01:02-3#\n[00:01:05] Mira: And?\nJon (01:09): No.\nQ. A?\nA. B.\n",
+        b"Title\nACT I\nSCENE II. A pier.\nEnter MIRA\nMIRA\nWhy?\nThey fight\nJON (CONT'D)\nSo.\n_Ada._ No.\nMIRA. Yes.\n[Jon] A\n[_Exeunt._]\n",
+        b"00:00.000 --> 00:02.000\nWhy?\n\n00:02.000 --> 00:04.000 So.\n",
         b"Mira Holt   0:03\nYes.\n[Jon] 09:12:00\nNo.\n00:00:09 Speaker 1\nWhy?\n",
         b"A\nPost\nJuly 2, 2019\nLength: 3 words\nBody\nb\nGraphic\nLoad-Date: c\nEnd of Document\n",
         b"1 of 2 DOCUMENTS\nPost\nJuly 2, 2019\nA\nBYLINE: b\nLENGTH: 3 words\nc\nLANGUAGE: d\nCopyright e\n",

@@ -120,6 +120,7 @@ impl FakeCluster {
             }
             Request::Edit { .. } => Ok(Reply::Edited(Box::default())),
             Request::ReadCatalogue { query } => Ok(Reply::Catalogue(match query {
+                catalogue::Query::Labels(_) => catalogue::Answer::Labels(None),
                 Query::Trash { .. } => catalogue::Answer::Trash(Default::default()),
                 Query::Rounds => catalogue::Answer::Rounds(Vec::new()),
                 Query::HandIns { .. } => catalogue::Answer::HandIns(Vec::new()),
