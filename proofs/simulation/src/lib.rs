@@ -17,4 +17,4 @@ pub use engine::{Due, Engine, START};
 pub use scenario::Scenario;
 
 /// Identifies the core's behaviour: the hash of all outputs in the simulator's pinned run, whose test prints a new value.
-pub const CORE_DIGEST: &str = "ea827761b4070717f7e3bfc2f29ff766d5c125f433eb95521c0534c83638f2f3";
+pub const CORE_DIGEST: &str = "fa994184ddf2e96ebd2700a5ad4ff3c4f5efece9114ec30e679a72f5d5668320";

@@ -42,11 +42,16 @@ pub fn selections(bytes: &[u8]) {
     }
 }
 
+/// Each kind of selection with each kind of column.
 pub fn seeds() -> Vec<Vec<u8>> {
-    let seeds = [
-        "at<2023-06-31\n2023-10-17T09:30:00.5+02:00\n17.10.2023 9.30\nJuly 9, 2004 Friday, Final Edition\n2023年10月17日 下午3:04\n14-Nov\n45216",
-        "at:code>=2.9 & at!=3|4\n2.10\n2.1\n6.46.6.12\n1180000000000000002\nc. 1790",
-        "\"at\"=\"a, b\"|c, at:dmy:month=2024-03\na, b\n03/04/2024\n2023-W42\n2023-Q4",
+    let selections =
+        ["at<2023-06-31", "at:code>=2.9 & at!=3|4", r#""at"="a, b"|c"#, "at:dmy:month=2024-03", "at>1,at<=2"];
+    let columns = [
+        "2023-10-17T09:30:00.5+02:00\n17.10.2023 9.30\nJuly 9, 2004 Friday, Final Edition",
+        "2023年10月17日 下午3:04\n14-Nov\n45216",
+        "2.10\n2.1\n6.46.6.12\n1180000000000000002\nc. 1790",
+        "a, b\n03/04/2024\n2023-W42\n2023-Q4",
     ];
-    seeds.map(Vec::from).into()
+    let with_each = |selection| columns.map(|column| format!("{selection}\n{column}").into_bytes());
+    selections.into_iter().flat_map(with_each).collect()
 }
