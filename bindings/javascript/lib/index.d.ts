@@ -263,6 +263,14 @@ export function dispersion(
   >
 >;
 
+/** Finds the words that rise, fall or peak along a field of numbers or dates, such as `by: "date:month"`. */
+export function changes(
+  source: Source | Cluster,
+  options: Omit<ListOptions, "limit"> & FormOptions & { by: string; top?: number },
+): Promise<
+  Table<{ word: string; change: "rises" | "falls" | "peaks"; period: string; p: number } & Fields, { headline: string }>
+>;
+
 /** Shows the share of texts that mention a word. Dates take a period, as in `by: "date:month"`. */
 export function mentions(
   source: Source | Cluster,

@@ -1,6 +1,7 @@
 export { connect } from "./cluster.js";
 export {
   ask,
+  changes,
   collocates,
   compare,
   count,

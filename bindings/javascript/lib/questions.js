@@ -47,5 +47,6 @@ const joined = (words) => (typeof words === "string" ? words : [...words].join("
 export const trend = async (source, words, options) => run("trend", [source], { ...options, words: joined(words) });
 export const frequencies = async (source, words, options) =>
   run("frequencies", [source], { ...options, words: joined(words) });
+export const changes = (source, options) => run("changes", [source], options);
 export const mentions = async (source, words, options) =>
   run("mentions", [source], { ...options, words: joined(words) });

@@ -49,6 +49,7 @@ from ._native import VERSION as __version__
 from ._partial import PartialCount, partial_count
 from ._questions import (
     ask,
+    changes,
     collocates,
     compare,
     count,
@@ -82,6 +83,7 @@ __all__ = [
     "Text",
     "__version__",
     "ask",
+    "changes",
     "collocates",
     "compare",
     "connect",

@@ -73,6 +73,7 @@ class Cluster(_questions.Stored):
     frequencies = _questions.frequencies
     keywords = _questions.keywords
     mentions = _questions.mentions
+    changes = _questions.changes
     ngrams = _questions.ngrams
     parts = _questions.parts
     passage = _questions.passage

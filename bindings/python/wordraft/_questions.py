@@ -258,6 +258,24 @@ def trend(
     return _ask("trend", [source], options, words=_joined(words), by=by, group=group)
 
 
+def changes(
+    source: Source | Stored,
+    *,
+    by: str,
+    top: int | None = None,
+    stop_words: Words = None,
+    without: Words = None,
+    **options: Unpack[ListOptions],
+) -> Table:
+    """Finds the words that rise, fall or peak along a field of numbers or dates, beyond what chance explains.
+
+    >>> rows = "".join(f"{year},{'steam' if year > 1900 else 'sail'} ho\\n" for year in range(1880, 1920))
+    >>> changes({"log.csv": f"year,text\\n{rows}".encode()}, by="year", column="text", rows=True)[0]["change"]
+    'falls'
+    """
+    return _ask("changes", [source], options, by=by, top=top, stop_words=stop_words, without=without)
+
+
 def mentions(
     source: Source | Stored,
     words: str | Iterable[str],

@@ -91,7 +91,7 @@ pub struct KeywordView {
 }
 
 /// The word list of each text, with word forms grouped.
-fn table_of_each<C: Corpus>(corpus: &C) -> Result<Vec<(Text, Table)>, C::Error> {
+pub(crate) fn table_of_each<C: Corpus>(corpus: &C) -> Result<Vec<(Text, Table)>, C::Error> {
     let forms = corpus.syntax().groups;
     let held = AtomicUsize::new(0);
     let keep = |table: Table| {

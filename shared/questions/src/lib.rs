@@ -23,6 +23,7 @@ mod analysis;
 mod answered;
 mod ask;
 mod budget;
+pub mod changes;
 pub mod collocates;
 pub mod concordance;
 mod corpus;
@@ -84,6 +85,7 @@ pub fn register<R: Registry>(registry: R) -> R {
         .add::<frequencies::Frequencies>()
         .add::<trend::Trend>()
         .add::<mentions::Mentions>()
+        .add::<changes::Changes>()
         .add::<concordance::Find>()
         .add::<passage::Passage>()
         .add::<parts::Outline>()

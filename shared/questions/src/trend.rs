@@ -5,6 +5,8 @@ mod permutation;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use permutation::SIGNIFICANCE;
+
 use crate::budget::Budget;
 use crate::corpus::check_field;
 use crate::fields::{Field, FieldName};

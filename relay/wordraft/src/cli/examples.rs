@@ -37,6 +37,7 @@ const OTHERS: &[Example] = &[
     ("Divide each text into three parts", "wordraft parts --parts 3"),
     ("Read a text, with a word marked", "wordraft passage --mark light --documents year=1870"),
     ("Show the share of each author's texts that mention a word", "wordraft mentions steam --by author"),
+    ("Find the words that rise, fall or peak over the years", "wordraft changes --by year"),
     ("Find the keywords of every author", "wordraft keywords --by author"),
     ("Search files, without a cluster", "wordraft find light --local texts"),
     (

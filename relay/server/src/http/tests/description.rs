@@ -48,6 +48,7 @@ fn every_route_is_described() {
         mesh: None,
         entrance: entrance(),
         uploads: OpenUploads::open(PathBuf::new(), RoomName::default()),
+        writers: std::sync::Arc::default(),
     };
     let described: BTreeSet<String> = described(&state).description.paths.paths.into_keys().collect();
     // A router exposes its paths only through `Debug`. The undescribed ones are the page's.

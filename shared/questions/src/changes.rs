@@ -1,0 +1,356 @@
+//! The words that rise, fall or peak along a field, among all words of the texts.
+//!
+//! Word lists of the periods give the [`candidates`]. A search then finds those in each text, and [`evidence`] tests them. The correction
+//! for chance is for all words, so choosing the candidates can only lose a story, and never invent one.
+
+mod candidates;
+mod evidence;
+#[cfg(test)]
+mod tests;
+
+use crate::corpus::check_field;
+use crate::distinctive::table_of_each;
+use crate::fields::Field;
+use crate::frequencies::{Matcher, Tally};
+use crate::report::{Block, counted, row};
+use crate::row_groups::Items;
+use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Syntax, check_range};
+use base::limits;
+use evidence::{Finding, Timeline};
+use measures::per_million;
+use serde::{Deserialize, Serialize};
+use tables::{Cell, Sheet};
+use words::Mode;
+
+/// With fewer steps, nothing can rise or fall. It can only differ, which keywords show.
+const STEPS_MIN: usize = 3;
+
+/// As many lines as one chart can show.
+const LEADING_MAX: usize = 4;
+
+/// Find the words that rise, fall or peak over time
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
+#[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
+#[non_exhaustive]
+pub struct Changes {
+    /// A field of numbers or dates. Dates take a period, as in date:month
+    #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "year"))]
+    pub by: String,
+    /// Number of words that rise, of those that fall, and of those that peak
+    #[cfg_attr(feature = "describe", arg(long, visible_alias = "limit", value_name = "N", default_value_t = top()))]
+    #[cfg_attr(feature = "describe", param(minimum = 1, maximum = 30, default = top))]
+    #[serde(default = "top")]
+    pub top: usize,
+}
+
+fn top() -> usize {
+    5
+}
+
+impl Changes {
+    /// Along this field, with the usual number of words.
+    pub fn by(field: impl Into<String>) -> Changes {
+        Changes { by: field.into(), top: top() }
+    }
+}
+
+/// The words whose change chance does not explain.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChangeList {
+    /// The word rules.
+    pub mode: Mode,
+    /// The field along which they change.
+    pub by: String,
+    /// The number of texts that have words and a place on the axis.
+    pub texts: u64,
+    /// The number of words for which `p` is corrected.
+    pub words_tested: u64,
+    /// The strongest evidence first.
+    pub changes: Vec<ChangedWord>,
+    /// What they show, in one sentence.
+    pub headline: String,
+}
+
+/// How a word changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum Direction {
+    /// Later texts have it more often.
+    Rises,
+    /// Earlier texts have it more often.
+    Falls,
+    /// The texts of some neighbouring steps have it more often.
+    Peaks,
+}
+
+impl Direction {
+    /// As in JSON.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Direction::Rises => "rises",
+            Direction::Falls => "falls",
+            Direction::Peaks => "peaks",
+        }
+    }
+}
+
+/// A word, and the period in which it is more frequent: its peak, or else about the later or the earlier half of the texts.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChangedWord {
+    /// The word, as it is counted.
+    pub word: String,
+    /// How it changes.
+    pub change: Direction,
+    /// The first step of the period.
+    pub from: String,
+    /// Its last step.
+    pub to: String,
+    /// The word in that period.
+    pub within: WordInPeriod,
+    /// The word in all other texts.
+    pub elsewhere: WordInPeriod,
+    /// At most the probability that any of the tested words would show such a change if the texts were in random order.
+    pub p: f64,
+}
+
+/// How often some texts have a word.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct WordInPeriod {
+    /// The number of texts.
+    pub texts: u64,
+    /// Those of them that have the word.
+    pub mentions: u64,
+    /// Their number of words.
+    pub total: u64,
+    /// The word's frequency.
+    pub hits: u64,
+}
+
+impl ChangedWord {
+    /// `2016-06`, or `1895 to 1918`.
+    pub fn period(&self) -> String {
+        if self.from == self.to { self.from.clone() } else { format!("{} to {}", self.from, self.to) }
+    }
+
+    /// `rises`, or `peaks in 2016-06`.
+    pub fn verb(&self) -> String {
+        match self.change {
+            Direction::Peaks if self.from == self.to => format!("peaks in {}", self.from),
+            Direction::Peaks => format!("peaks from {}", self.period()),
+            Direction::Rises | Direction::Falls => self.change.as_str().to_owned(),
+        }
+    }
+}
+
+/// A value of the field, with the indexes of its texts.
+type Step = (String, Vec<usize>);
+
+impl Question for Changes {
+    type Answer = ChangeList;
+    const NAME: &str = "changes";
+    const OPERATION: &str = "list_changes";
+    const ANALYSIS: &[&str] = &["forms", "lemmas"];
+    const QUOTES_TEXTS: bool = false;
+    const HIDES_WORDS: bool = true;
+
+    fn check(&self, _: Mode) -> Result<(), Error> {
+        check_range("top", self.top, 1..=candidates::OF_EACH_KIND)
+    }
+
+    fn takes_rows(&self) -> bool {
+        true
+    }
+
+    fn ask<C: Corpus>(&self, corpus: &C, options: &Options) -> Result<ChangeList, C::Error> {
+        check_field(corpus, Some(&self.by))?;
+        corpus.check_rereadable()?;
+        let (texts, tables): (Vec<_>, Vec<_>) = table_of_each(corpus)?.into_iter().unzip();
+        let items = Items { texts, rows: corpus.rows() };
+        let steps = self.steps(corpus, items.len())?;
+
+        let candidates = candidates::find(corpus, &items, tables, &steps, &options.hidden)?;
+        let mut list = ChangeList {
+            mode: corpus.mode(),
+            by: self.by.clone(),
+            texts: steps.iter().map(|(_, texts)| texts.len() as u64).sum(),
+            words_tested: candidates.tested as u64,
+            changes: Vec::new(),
+            headline: String::new(),
+        };
+
+        // A server limits the number of searches times texts.
+        let words_at_once = (limits::FREQUENCY_CELLS_MAX / items.texts.len().max(1)).max(1);
+        for words in candidates.words.chunks(words_at_once) {
+            let words: Vec<&str> = words.iter().map(String::as_str).collect();
+            let syntax = Syntax { names: false, regex: false, ..corpus.syntax() };
+            let tally = Matcher::new(&syntax, &words)?.tally(corpus, true)?;
+            let timeline = Timeline::new(&steps, &tally.words);
+            list.texts = timeline.texts() as u64;
+
+            for (term, word) in words.into_iter().enumerate() {
+                corpus.budget().checkpoint()?;
+                let finding = timeline.test(&tally.hits[term], &tally.words, candidates.tested);
+                list.changes.extend(
+                    finding.map(|finding| described(word, &finding, &steps, &timeline, &tally, term)),
+                );
+            }
+        }
+
+        self.keep_strongest(&mut list.changes);
+        list.headline = list.in_one_sentence();
+        Ok(list)
+    }
+
+    fn report<'a>(&self, list: &'a ChangeList) -> Result<Vec<Block<'a>>, Error> {
+        let mut report = vec![Block::Line(list.headline.clone()), Block::Gap];
+        if !list.changes.is_empty() {
+            report.extend([Block::Table(list.sheet(), vec![0, 0, 0, 0, 0, 0, 0, 0, 4]), Block::Gap]);
+        }
+        report.push(Block::Note(list.method()));
+        Ok(report)
+    }
+}
+
+impl Changes {
+    /// The values that follow each other, in order. Steps without texts are left out.
+    fn steps<C: Corpus>(&self, corpus: &C, texts: usize) -> Result<Vec<Step>, C::Error> {
+        let field = Field::read(corpus, &self.by)?;
+        let mut steps = Vec::new();
+        for (name, mut indexes) in field.indexes() {
+            indexes.retain(|at| field.places(*at));
+            if let Some(name) = name.filter(|name| field.is_ordered(name) && !indexes.is_empty()) {
+                steps.push((name, indexes));
+            }
+        }
+
+        if steps.len() < STEPS_MIN {
+            let message = format!("{} has fewer than {STEPS_MIN} values that follow each other", self.by);
+            let hint = "use a field of numbers or dates, or a shorter period. Keywords compare other groups";
+            return Err(ErrorKind::Invalid.error(message, hint).into());
+        }
+        let left_out = texts - steps.iter().map(|(_, texts)| texts.len()).sum::<usize>();
+        if left_out > 0 {
+            corpus.warn(format!(
+                "left out: {} without a number or date in {}",
+                counted(left_out as u64, "text"),
+                self.by
+            ));
+        }
+        Ok(steps)
+    }
+
+    fn keep_strongest(&self, changes: &mut Vec<ChangedWord>) {
+        changes.sort_by(|one, other| one.p.total_cmp(&other.p).then_with(|| one.word.cmp(&other.word)));
+        let mut kept = [0; 3];
+        changes.retain(|word| {
+            kept[word.change as usize] += 1;
+            kept[word.change as usize] <= self.top
+        });
+    }
+}
+
+fn described(
+    word: &str,
+    finding: &Finding,
+    steps: &[Step],
+    timeline: &Timeline,
+    tally: &Tally<'_>,
+    term: usize,
+) -> ChangedWord {
+    let mut sides = [WordInPeriod::default(); 2];
+    let side_of =
+        |text: usize| timeline.step_of(text).map(|step| usize::from(!finding.steps.contains(&step)));
+    for (text, words) in tally.words.iter().enumerate() {
+        if let Some(side) = side_of(text) {
+            sides[side].texts += 1;
+            sides[side].total += words;
+        }
+    }
+    for (text, hits) in &tally.hits[term] {
+        if let Some(side) = side_of(*text) {
+            sides[side].mentions += u64::from(*hits > 0);
+            sides[side].hits += hits;
+        }
+    }
+
+    let [within, elsewhere] = sides;
+    let [from, to] = [finding.steps.start, finding.steps.end - 1].map(|step| steps[step].0.clone());
+    ChangedWord {
+        word: word.to_owned(),
+        change: finding.direction,
+        from,
+        to,
+        within,
+        elsewhere,
+        p: finding.p,
+    }
+}
+
+impl ChangeList {
+    /// The words of the headline: the strongest of each direction, and then the next strongest, up to four.
+    pub fn leading(&self) -> Vec<&ChangedWord> {
+        let is_first =
+            |word: &ChangedWord| self.changes.iter().find(|it| it.change == word.change) == Some(word);
+        let mut words: Vec<&ChangedWord> = self.changes.iter().collect();
+        words.sort_by_key(|word| !is_first(word));
+        words.truncate(LEADING_MAX);
+        words
+    }
+
+    fn in_one_sentence(&self) -> String {
+        if self.changes.is_empty() {
+            return "No word changes more than chance would explain".to_owned();
+        }
+        let clause = |word: &ChangedWord| format!("“{}” {}", word.word, word.verb());
+        self.leading().into_iter().map(clause).collect::<Vec<_>>().join("; ")
+    }
+
+    /// How chance was ruled out, in one line.
+    pub fn method(&self) -> String {
+        format!(
+            "p < 0.05 over {}, corrected for {}",
+            counted(self.texts, "text"),
+            counted(self.words_tested, "word")
+        )
+    }
+}
+
+impl Answer for ChangeList {
+    fn sheet(&self) -> Sheet<'_> {
+        let head = [
+            "word",
+            "change",
+            "period",
+            "texts",
+            "mentions",
+            "mentions elsewhere",
+            "per million",
+            "per million elsewhere",
+            "p",
+        ];
+        let rows = self.changes.iter().map(|word| {
+            let ChangedWord { within, elsewhere, .. } = word;
+            let [rate, other_rate] = [within, elsewhere].map(|side| per_million(side.hits, side.total));
+            row![
+                &*word.word,
+                word.change.as_str(),
+                Cell::Text(word.period()),
+                within.texts,
+                within.mentions,
+                elsewhere.mentions,
+                rate,
+                other_rate,
+                word.p
+            ]
+        });
+        Sheet { name: "changes", head: head.into(), rows: rows.collect() }
+    }
+}

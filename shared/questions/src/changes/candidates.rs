@@ -1,0 +1,145 @@
+//! Chooses the words that are worth a test, from the word lists of a few dozen periods.
+
+use super::Step;
+use crate::budget::Pace;
+use crate::corpus::check_memory;
+use crate::row_groups::{Item, Items, count_by_class};
+use crate::{Corpus, Hidden};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use words::{Entry, Table};
+
+/// For each of the four [`Hints`].
+pub const OF_EACH_KIND: usize = 30;
+/// More steps are joined, which bounds the memory. A short peak still stands out in its period.
+const PERIODS_MAX: usize = 64;
+/// A rarer word cannot be told from chance among so many.
+const COUNT_MIN: u64 = 5;
+/// The most frequent ones are tested.
+const WORDS_MAX: usize = 50_000;
+
+pub struct Candidates {
+    pub words: Vec<String>,
+    /// The number of words from which they were chosen.
+    pub tested: usize,
+}
+
+/// How strongly a word's counts suggest a rise, a fall, a peak, and a steady course in either direction.
+type Hints = [f64; 4];
+
+pub fn find<C: Corpus>(
+    corpus: &C,
+    items: &Items<'_>,
+    of_texts: Vec<Table>,
+    steps: &[Step],
+    hidden: &Hidden,
+) -> Result<Candidates, C::Error> {
+    let periods = word_lists(corpus, items, of_texts, steps)?;
+    let all = Table::merge(corpus.mode(), &periods);
+    let words = testable(&all, hidden);
+    check_memory(corpus, words.len() * periods.len() * size_of::<f64>())?;
+
+    let pace = Pace::new(corpus.budget());
+    let mut counts: BTreeMap<&[u8], Vec<f64>> =
+        words.iter().map(|word| (word.as_bytes(), vec![0.0; periods.len()])).collect();
+    for (period, table) in periods.iter().enumerate() {
+        let mut entries = table.entries();
+        while let Some(Entry { word, count, .. }) = entries.next_entry() {
+            pace.step()?;
+            if let Some(counts) = counts.get_mut(word) {
+                counts[period] = count as f64;
+            }
+        }
+    }
+
+    let sizes: Vec<f64> = periods.iter().map(|table| table.totals().total as f64).collect();
+    let mut ranked: Vec<(&String, Hints)> =
+        words.iter().map(|word| (word, hints(&counts[word.as_bytes()], &sizes))).collect();
+    let mut chosen = BTreeSet::new();
+    for kind in 0..Hints::default().len() {
+        ranked.sort_by(|(_, one), (_, other)| other[kind].total_cmp(&one[kind]));
+        chosen.extend(ranked.iter().take(OF_EACH_KIND).map(|(word, _)| (*word).clone()));
+    }
+    Ok(Candidates { words: chosen.into_iter().collect(), tested: words.len() })
+}
+
+/// One for each period.
+fn word_lists<C: Corpus>(
+    corpus: &C,
+    items: &Items<'_>,
+    of_texts: Vec<Table>,
+    steps: &[Step],
+) -> Result<Vec<Table>, C::Error> {
+    let joined = steps.chunks(steps.len().div_ceil(PERIODS_MAX));
+    let periods: Vec<Vec<usize>> =
+        joined.map(|steps| steps.iter().flat_map(|(_, texts)| texts).copied().collect()).collect();
+
+    let mut of_rows = Vec::new();
+    if corpus.rows().is_some() {
+        of_rows = count_by_class(corpus, Some(&items.classes(periods.iter())), periods.len())?;
+        if let Some(forms) = corpus.syntax().groups {
+            of_rows.iter_mut().for_each(|table| *table = forms.regroup(table));
+        }
+    }
+
+    let mut of_rows = of_rows.into_iter();
+    let mut of_texts: Vec<Option<Table>> = of_texts.into_iter().map(Some).collect();
+    let mut lists = Vec::new();
+    for period in &periods {
+        corpus.budget().checkpoint()?;
+        let mut tables = Vec::from_iter(of_rows.next());
+        for index in period {
+            if let Item::Text(text) = items.item(*index) {
+                tables.extend(of_texts[text].take());
+            }
+        }
+        lists.push(Table::merge(corpus.mode(), &tables));
+    }
+    Ok(lists)
+}
+
+/// A year peaks in that year, so numbers say nothing. Other signs would be operators in a search.
+fn testable(all: &Table, hidden: &Hidden) -> Vec<String> {
+    let is_plain = |word: &&str| {
+        word.contains(char::is_alphabetic)
+            && word.chars().all(|sign| !sign.is_ascii_punctuation() || "'.#@_".contains(sign))
+    };
+
+    let mut words = Vec::new();
+    let mut entries = all.entries();
+    while let Some(Entry { word, count, .. }) = entries.next_entry() {
+        if count >= COUNT_MIN && !hidden.hides(word) {
+            words.extend(
+                str::from_utf8(word).ok().filter(is_plain).map(|word| (Reverse(count), word.to_owned())),
+            );
+        }
+    }
+    words.sort();
+    words.into_iter().take(WORDS_MAX).map(|(_, word)| word).collect()
+}
+
+/// `sizes` has the number of words in each period.
+fn hints(counts: &[f64], sizes: &[f64]) -> Hints {
+    let total: f64 = sizes.iter().sum();
+    let hits: f64 = counts.iter().sum();
+
+    // Each word's place in the texts, from -1/2 to 1/2.
+    let mut before = 0.0;
+    let mut drift = 0.0;
+    let mut peak: f64 = 0.0;
+    for (count, size) in counts.iter().zip(sizes) {
+        drift += count * ((before + size / 2.0) / total - 0.5);
+        before += size;
+
+        let expected = hits * size / total;
+        if *count > expected {
+            peak = peak.max(count * (count / expected).ln() - (count - expected));
+        }
+    }
+
+    // A name that fills one novel has the largest drift and peak. This hint counts only whether a period has more than the whole.
+    let middle = (counts.len() - 1) as f64 / 2.0;
+    let is_above = |period: &usize| counts[*period] * total > hits * sizes[*period];
+    let course: f64 = (0..counts.len()).filter(is_above).map(|period| period as f64 - middle).sum();
+    [drift / hits.sqrt(), -drift / hits.sqrt(), peak, course.abs()]
+}
