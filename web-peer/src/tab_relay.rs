@@ -6,9 +6,10 @@
 use crate::channel::{Announcement, Channel, line_name, random_number};
 use crate::locks::{Lock, Wait, lock};
 use crate::site;
-use base::ids::{RelayId, RoomName};
+use base::ids::{NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::{Duration, Time};
+use broker::timed_faults::{Incident, Micros, TimedFaults};
 use broker::{Admitted, Broker, Config, ConnectionId, Link, Offered, Records, TICK};
 use futures_channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
 use futures_util::{FutureExt as _, StreamExt as _};
@@ -104,6 +105,7 @@ struct Relay<'a> {
     started: Time,
     ticks: u64,
     lines: BTreeMap<u64, Line>,
+    faults: TimedFaults,
 }
 
 struct Line {
@@ -111,6 +113,7 @@ struct Line {
     may_found: bool,
     /// `None` until the node is admitted.
     connection: Option<ConnectionId>,
+    node: Option<NodeId>,
     /// The tick of its last message.
     heard: u64,
 }
@@ -139,7 +142,8 @@ impl<'a> Relay<'a> {
         let started = Time::from_millis(js_sys::Date::now() as u64);
         let config = Config { main_room: room.clone(), founding_delay: FOUNDING_DELAY, ..Config::new(ID) };
         let broker = Broker::new(config, Records::default(), started);
-        Relay { number, common, events, broker, room, started, ticks: 0, lines: BTreeMap::new() }
+        let faults = TimedFaults::default();
+        Relay { number, common, events, broker, room, started, ticks: 0, lines: BTreeMap::new(), faults }
     }
 
     /// Runs until a later relay appears, and returns its number.
@@ -158,6 +162,11 @@ impl<'a> Relay<'a> {
                         self.open(line, may_found);
                     }
                 }
+                Event::Announced(Announcement::Fault { node, effect, seconds }) => {
+                    let since = self.now();
+                    let until = since + Micros::from(seconds) * 1_000_000;
+                    self.faults.begin(Incident { node, effect, by: None, since, until });
+                }
                 Event::Received { line, message } => {
                     if let Err(refusal) = self.receive(line, &message) {
                         self.link(line).cut(refusal);
@@ -174,6 +183,11 @@ impl<'a> Relay<'a> {
                 Event::Tick => self.tick(),
             }
         }
+    }
+
+    /// Since it began to serve.
+    fn now(&self) -> Micros {
+        self.ticks * TICK.as_micros() as Micros
     }
 
     fn announce(&self) {
@@ -198,7 +212,7 @@ impl<'a> Relay<'a> {
         };
         let Ok(channel) = Channel::open(&line_name(line), receive) else { return };
         channel.send(&RelayFrame::Challenge { nonce: broker::Evidence::challenge(ID, &[0; 32]) }.encode());
-        self.lines.insert(line, Line { channel, may_found, connection: None, heard: self.ticks });
+        self.lines.insert(line, Line { channel, may_found, connection: None, node: None, heard: self.ticks });
 
         let events = self.events.clone();
         spawn_local(async move {
@@ -209,9 +223,18 @@ impl<'a> Relay<'a> {
     }
 
     fn receive(&mut self, number: u64, message: &[u8]) -> Result<(), Refusal> {
+        let now = self.now();
         let Some(line) = self.lines.get_mut(&number) else { return Ok(()) };
         line.heard = self.ticks;
         let frame = ClientFrame::decode(message).map_err(|error| broker::protocol(&error.to_string()))?;
+
+        // The page asks only for faults that lose frames, so none is held back here.
+        if let (Some(from), ClientFrame::Send { to, .. }) = (line.node, &frame)
+            && self.faults.delay(from, *to, now).is_none()
+        {
+            return Ok(());
+        }
+
         match (line.connection, frame) {
             (Some(connection), frame) => self.broker.handle(connection, frame),
             (None, ClientFrame::Hello(hello)) => {
@@ -220,6 +243,7 @@ impl<'a> Relay<'a> {
                 if is_founder && !line.may_found {
                     return Err(Refusal::Founding);
                 }
+                line.node = Some(hello.public_key.id());
                 let connection = self.admit(number, hello)?;
                 self.lines.entry(number).and_modify(|line| line.connection = Some(connection));
                 Ok(())

@@ -179,6 +179,7 @@ pub async fn start(options: RelayOptions) -> Result<RunningRelay, HostError> {
         mesh: Some(mesh.clone()),
         entrance,
         uploads: OpenUploads::open(directory.path().join("uploads"), room.clone()),
+        writers: Arc::default(),
     };
     let server = serve(listener, state, &hub, &mesh, &secrets, public_url, certificates);
     let (memcached, memcached_listener) = for_memcached

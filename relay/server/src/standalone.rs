@@ -106,8 +106,18 @@ async fn start_with_http(
     let nodes = vec![node.clone()];
     let admission = Arc::new(Admission { has_secret: token.is_some(), public_url, hub: None });
     let uploads = OpenUploads::open(node.folder().join("uploads"), room.clone());
-    let state =
-        AppState { nodes, room, rooms: None, token, chaos: None, hub: None, mesh: None, entrance, uploads };
+    let state = AppState {
+        nodes,
+        room,
+        rooms: None,
+        token,
+        chaos: None,
+        hub: None,
+        mesh: None,
+        entrance,
+        uploads,
+        writers: Arc::default(),
+    };
     let routes = http::router(state);
     // A tab connects to the relay, so it loads the page there. Browsers keep the fragment across a redirect.
     let to_relay = get(move || async move { Redirect::temporary(&page) });

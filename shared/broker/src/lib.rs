@@ -18,6 +18,7 @@ mod room;
 mod takeover;
 #[cfg(test)]
 mod tests;
+pub mod timed_faults;
 
 pub use admission::Admitted;
 pub use ledger::{Owner, Records, RelayRecord, Stage};

@@ -22,7 +22,7 @@ use std::rc::Rc;
 pub type MemberId = usize;
 
 /// Microseconds since the trace began.
-pub type Micros = u64;
+pub type Micros = broker::timed_faults::Micros;
 
 #[derive(Debug, Default)]
 pub struct Trace {

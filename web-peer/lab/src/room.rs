@@ -186,6 +186,7 @@ fn cause(ui: &Ui, report: &Report, member: &RoomMember) -> Option<String> {
         ui.model.incidents.iter().find(|it| it.node == member.node && it.is_injected_at(report.now))?;
     let effect = match fault.effect {
         Effect::Cut => "cut off",
+        Effect::Mute => "muted",
         Effect::Slow(_) => "slowed down",
         Effect::Frozen => "frozen",
         Effect::Away => "disconnected",

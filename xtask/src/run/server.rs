@@ -42,7 +42,9 @@ impl Server {
         let stop_asked = os::catch_termination()?;
         let listen = format!("127.0.0.1:{port}");
         let mut command = workspace.command(&program);
-        command.args(["relay", "--listen", &listen, "--nodes", &nodes.to_string(), "--data"]).arg(&data);
+        command
+            .args(["relay", "--chaos", "--listen", &listen, "--nodes", &nodes.to_string(), "--data"])
+            .arg(&data);
         command.stdin(Stdio::null()).stdout(messages.try_clone()?).stderr(messages);
         // On Unix, the relay then does not receive Ctrl-C, so we control the order of shutdown.
         os::own_group(&mut command);

@@ -2,6 +2,7 @@
 
 use super::faults::Fate;
 use base::ids::NodeId;
+use broker::timed_faults::TimedFaults;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 use trace::Micros;
@@ -9,7 +10,6 @@ use trace::room::{Effect, Incident, Packet, RoomMember, WINDOW};
 
 /// For heartbeats, that is a minute of a room with 50 members.
 const PACKETS_MAX: usize = 100_000;
-const FAULTS_MAX: usize = 256;
 
 /// The live view is polled by a whole class. It needs only the latest messages, and enough heartbeats to tell who leads.
 const LIVE_PACKETS: usize = 2_000;
@@ -20,9 +20,9 @@ pub struct Capture {
     started: Instant,
     heartbeats: VecDeque<Packet>,
     others: VecDeque<Packet>,
-    faults: VecDeque<Incident>,
+    faults: TimedFaults,
     /// When members were away or frozen by themselves.
-    absences: VecDeque<Incident>,
+    absences: TimedFaults,
     /// The members that have been shown, and when they were last in the cluster.
     members: BTreeMap<NodeId, (String, Micros)>,
 }
@@ -44,25 +44,28 @@ impl Capture {
         let since = self.now();
         let fault =
             Incident { node, effect, by: Some(by), since, until: since + lasts.as_micros() as Micros };
-        replace(&mut self.faults, node, since, (!lasts.is_zero()).then_some(fault));
+        self.faults.begin(fault);
     }
 
     /// Records that a member is away or frozen, or with `None`, that it is back.
     pub fn set_absence(&mut self, node: NodeId, effect: Option<Effect>) {
         let since = self.now();
-        let effect = effect.filter(|_| !self.keeps_away(node));
-        let absence = effect.map(|effect| Incident { node, effect, by: None, since, until: Micros::MAX });
-        replace(&mut self.absences, node, since, absence);
+        match effect.filter(|_| !self.keeps_away(node)) {
+            Some(effect) => {
+                self.absences.begin(Incident { node, effect, by: None, since, until: Micros::MAX })
+            }
+            None => self.absences.end(node, since),
+        }
     }
 
     /// Whether a fault forbids the member to be connected.
     pub fn keeps_away(&self, node: NodeId) -> bool {
-        self.faults.iter().any(|it| it.node == node && it.effect == Effect::Away && it.until > self.now())
+        self.faults.has(node, Effect::Away, self.now())
     }
 
     pub fn heal(&mut self) {
         let now = self.now();
-        self.faults.iter_mut().for_each(|fault| fault.until = fault.until.min(now));
+        self.faults.end_all(now);
     }
 
     /// Applies the timed faults to a frame that other faults have given this fate, and records the result.
@@ -73,17 +76,13 @@ impl Capture {
             Fate::Late(delay) => Some(delay.as_micros() as Micros),
             Fate::Lost => None,
         };
-        let mut active = self.faults.iter().filter(|fault| fault.until > now && link.contains(&fault.node));
+
         // A process that was really frozen would not have sent it, so it is not recorded either.
-        if active.clone().any(|fault| fault.effect == Effect::Frozen && fault.node == link[0]) {
+        if self.faults.has(link[0], Effect::Frozen, now) {
             return Fate::Lost;
         }
-        let add = |sum, fault: &Incident| match fault.effect {
-            Effect::Slow(delay) => Some(sum + delay),
-            Effect::Frozen => Some(sum + (fault.until - now)),
-            Effect::Cut | Effect::Away => None,
-        };
-        let delay = delay.and_then(|delay| active.try_fold(delay, add));
+
+        let delay = delay.and_then(|delay| Some(delay + self.faults.delay(link[0], link[1], now)?));
         if let Some(mut packet) = packet {
             (packet.at, packet.delay) = (now, delay);
             let packets = if packet.is_heartbeat() { &mut self.heartbeats } else { &mut self.others };
@@ -104,7 +103,7 @@ impl Capture {
     /// Those that are active, or have ended within the window.
     pub fn incidents(&self) -> Vec<Incident> {
         let start = self.now().saturating_sub(WINDOW);
-        let recent = self.faults.iter().chain(&self.absences).filter(|it| it.until > start);
+        let recent = self.faults.after(start).chain(self.absences.after(start));
         recent.map(|it| Incident { since: it.since.max(start), ..it.clone() }).collect()
     }
 
@@ -139,37 +138,9 @@ impl Capture {
     }
 }
 
-/// Ends the member's incident in this list, and adds the next.
-fn replace(incidents: &mut VecDeque<Incident>, node: NodeId, now: Micros, next: Option<Incident>) {
-    incidents.iter_mut().filter(|it| it.node == node).for_each(|it| it.until = it.until.min(now));
-    incidents.extend(next);
-    incidents.drain(..incidents.len().saturating_sub(FAULTS_MAX));
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_fault_affects_one_members_links_until_it_ends_or_is_replaced() {
-        let [a, b, c] = [1, 2, 3].map(|number| NodeId::from_bytes([number; 10]));
-        let (mut capture, second) = (Capture::default(), Duration::from_secs(1));
-        let fates = |capture: &mut Capture| {
-            [[a, b], [b, a], [b, c]].map(|link| capture.pass(link, None, Fate::Delivered))
-        };
-        capture.set_fault(a, Effect::Cut, 30 * second, "Di".into());
-        assert_eq!(fates(&mut capture), [Fate::Lost, Fate::Lost, Fate::Delivered]);
-        capture.set_fault(a, Effect::Slow(1_000_000), 30 * second, "Di".into());
-        capture.set_fault(c, Effect::Cut, 50 * second, "Di".into());
-        assert_eq!(fates(&mut capture), [Fate::Late(second), Fate::Late(second), Fate::Lost]);
-        capture.started -= 40 * second;
-        assert_eq!(fates(&mut capture), [Fate::Delivered, Fate::Delivered, Fate::Lost]);
-        capture.heal();
-        assert_eq!(fates(&mut capture), [Fate::Delivered; 3]);
-        capture.set_fault(a, Effect::Frozen, 30 * second, "Di".into());
-        let fates = fates(&mut capture);
-        assert!(matches!(fates, [Fate::Lost, Fate::Late(wait), Fate::Delivered] if wait > 20 * second));
-    }
 
     #[test]
     fn only_an_injected_absence_keeps_a_member_away() {

@@ -237,6 +237,12 @@ impl NodeHandle {
         self.end.borrow().is_some()
     }
 
+    /// The node that answers requests: the first that reaches the leader, or else the first that runs and can say what is wrong.
+    pub(crate) fn best_of(nodes: &[NodeHandle]) -> Option<&NodeHandle> {
+        let running = nodes.iter().filter(|node| !node.has_ended());
+        running.min_by_key(|node| node.leaderless_since.borrow().is_some())
+    }
+
     /// Waits until the node has stopped, for any reason.
     pub async fn ended(&self) -> NodeEnd {
         let mut end = self.end.clone();

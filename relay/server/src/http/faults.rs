@@ -73,7 +73,7 @@ pub async fn set(
     let chaos = chaos(&state)?;
     let list: FaultList = json(body, hint)?;
     Chaos::check(&list.faults).map_err(|error| ApiError::bad_request(error.to_string()).hint(hint))?;
-    let node = state.nodes.iter().find(|node| room == state.room && !node.has_ended()).cloned();
+    let node = NodeHandle::best_of(&state.nodes).filter(|_| room == state.room).cloned();
     let client = Client::read(&headers, node.as_ref().map_or(NodeId::from_bytes([0; 10]), NodeHandle::id))?;
     let author = client.map(|client| client.author);
     let number = list.faults.len() as u32;

@@ -25,6 +25,7 @@ use node::wire::identity::RoomToken;
 use node::wire::invitation::{Credential, Permission};
 use node::wire::session::Eligibility;
 use relay::broker::capture::Capture;
+use relay::broker::timed_faults::SECONDS_MAX;
 use serde::Deserialize;
 use std::time::Duration;
 use trace::room::{Effect, Incident, Report, RoomMember};
@@ -38,7 +39,6 @@ pub(super) const STANDALONE: &str = "/lab/standalone";
 
 /// More rows would not fit a screen. Voters come first.
 const MEMBERS_MAX: usize = 12;
-const FAULT_SECONDS_MAX: u8 = 60;
 const ANSWERS_MAX: u8 = 9;
 
 /// Longer than a class.
@@ -174,7 +174,7 @@ fn add_capture(
 ) -> Vec<Incident> {
     let mut incidents = capture.incidents();
     (report.now, report.faults) =
-        (capture.now(), incidents.iter().filter_map(Incident::timed_fault).collect());
+        (capture.now(), incidents.iter().filter_map(trace::room::TimedFault::of).collect());
     report.members = members
         .iter()
         .map(|it| RoomMember { votes: votes(it), node: it.node, name: it.name.clone() })
@@ -246,12 +246,14 @@ pub struct TimedFault {
     halt: Option<Halt>,
 }
 
-/// `frozen`: the member's messages are lost, and those to it wait. `away`: the relay disconnects it, and refuses it meanwhile.
+/// `frozen`: the member's messages are lost, and those to it wait. `away`: the relay disconnects it, and refuses it meanwhile. `mute`: its
+/// messages are lost, and those to it arrive.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum Halt {
     Frozen,
     Away,
+    Mute,
 }
 
 /// Cut off, slow down, freeze or disconnect a member for a while
@@ -274,14 +276,15 @@ pub async fn add_fault(
     token.check_teacher()?;
     let TimedFault { node, seconds, delay_millis, halt } =
         json(body, r#"send {"node":"NODE","seconds":10}"#)?;
-    if seconds > FAULT_SECONDS_MAX {
-        return Err(ApiError::bad_request(format!("a fault lasts at most {FAULT_SECONDS_MAX} seconds")));
+    if seconds > SECONDS_MAX {
+        return Err(ApiError::bad_request(format!("a fault lasts at most {SECONDS_MAX} seconds")));
     }
     let effect = match (halt, delay_millis) {
         (None, None) => Effect::Cut,
         (None, Some(millis)) => Effect::Slow(u64::from(millis) * 1_000),
         (Some(Halt::Frozen), None) => Effect::Frozen,
         (Some(Halt::Away), None) => Effect::Away,
+        (Some(Halt::Mute), None) => Effect::Mute,
         (Some(_), Some(_)) => return Err(ApiError::bad_request("a fault has either halt or delay_millis")),
     };
     let by =

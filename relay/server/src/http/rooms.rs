@@ -98,7 +98,7 @@ pub async fn show(
 ) -> Json<RoomView> {
     let mut view = view(&state, &room).await;
     if room == state.room
-        && let Some(node) = state.nodes.first()
+        && let Some(node) = crate::driver::NodeHandle::best_of(&state.nodes)
         && let Some(mut measures) = node.measures().await
     {
         let audience = Audience::of(Operator::check(&state, &headers).is_ok());

@@ -77,7 +77,7 @@ impl RoomHost {
     /// The node that answers for a room of any kind. The handle and its clones keep the room awake.
     pub async fn node(self: &Arc<Self>, room: &RoomName, purpose: Purpose) -> Result<NodeHandle, RoomError> {
         if *room == self.main_room
-            && let Some(node) = self.main_nodes.get().into_iter().flatten().find(|node| !node.has_ended())
+            && let Some(node) = self.main_nodes.get().and_then(|nodes| NodeHandle::best_of(nodes))
         {
             return Ok(node.clone());
         }

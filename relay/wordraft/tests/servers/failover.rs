@@ -2,8 +2,9 @@
 //! was acknowledged still there? And what if it is stopped politely?
 
 use reqwest::Method;
+use serde_json::json;
 use std::time::Instant;
-use testkit::cluster::TIMEOUT;
+use testkit::cluster::{TIMEOUT, members};
 use testkit::{Cluster, TestNode, TestRelay, until};
 
 const NAMES: [&str; 3] = ["Ash", "Birch", "Cedar"];
@@ -116,5 +117,22 @@ async fn a_stopping_leader_hands_over_first() {
         );
         servers[at].process.restart();
         servers[at].cluster = servers[at].process.cluster().await;
+    }
+}
+
+#[tokio::test]
+async fn the_routes_of_a_relay_work_whichever_of_its_nodes_is_cut_off() {
+    let relay = TestRelay::start_with(3, &["--chaos"]).await;
+    let cluster = relay.cluster();
+    let view = cluster.see_voters(3).await;
+    for member in members(&view) {
+        let fault = |seconds: u8| json!({ "node": member["node"], "seconds": seconds });
+        cluster.room().post_json("lab/faults", &fault(60)).await.unwrap().ok();
+        let has_other_node = |view: &serde_json::Value| view["node"] != member["node"];
+        cluster.see("another node to answer", has_other_node).await;
+        cluster.put("cut-off", member["node"].as_str().unwrap()).await;
+
+        cluster.room().post_json("lab/faults", &fault(0)).await.unwrap().ok();
+        cluster.see("all to be up to date", |view| view["quorum"]["can_lose"] == 1).await;
     }
 }

@@ -307,7 +307,7 @@ impl<'a> Inference<'a> {
         self.active.extend(begins.then_some(fault));
         let (caption, text) = sentence(self.name(member), fault, begins);
         self.tracer.note(at - self.start, &[member], caption, text);
-        let is_cut = self.effects(member).any(|it| it == Effect::Cut);
+        let is_cut = self.effects(member).any(|it| matches!(it, Effect::Cut | Effect::Mute));
         let is_slow = self.effects(member).any(|it| matches!(it, Effect::Slow(_)));
         let (others, halt) =
             ((0..self.members.len()).filter(|other| is_cut && *other != member), self.halt(member));
@@ -326,6 +326,7 @@ impl<'a> Inference<'a> {
 fn sentence(name: &str, incident: &Incident, begins: bool) -> (&'static str, String) {
     let (caption, text) = match (begins, incident.effect) {
         (true, Effect::Cut) => ("cut", format!("{name} is cut off from all others.")),
+        (true, Effect::Mute) => ("cut", format!("The messages of {name} are lost.")),
         (true, Effect::Slow(delay)) => {
             ("slow", format!("Messages to and from {name} now take {} ms.", delay / 1_000))
         }

@@ -7,6 +7,7 @@ mod inference;
 #[cfg(test)]
 mod tests;
 
+pub use broker::timed_faults::{Effect, Incident};
 pub use inference::trace;
 
 use crate::content::Entry;
@@ -60,39 +61,12 @@ pub struct TimedFault {
     pub until: Micros,
 }
 
-/// A fault of one member: one that was injected, or one that the relay has noticed.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Incident {
-    pub node: NodeId,
-    pub effect: Effect,
-    /// Who injected it.
-    pub by: Option<String>,
-    pub since: Micros,
-    /// [`Micros::MAX`] while its end is unknown.
-    pub until: Micros,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Effect {
-    /// The member's messages are lost.
-    Cut,
-    /// Each of them takes this long.
-    Slow(Micros),
-    /// It sends nothing, and messages to it wait.
-    Frozen,
-    /// It is disconnected, and the others know that.
-    Away,
-}
-
-impl Incident {
-    pub fn is_injected_at(&self, now: Micros) -> bool {
-        self.by.is_some() && self.until > now
-    }
-
-    /// The form for pages that do not ask for incidents.
-    pub fn timed_fault(&self) -> Option<TimedFault> {
-        let delay = if let Effect::Slow(delay) = self.effect { Some(delay) } else { None };
-        self.by.as_ref().map(|_| TimedFault { node: self.node, delay, since: self.since, until: self.until })
+impl TimedFault {
+    /// The form of an injected fault for pages that do not ask for incidents.
+    pub fn of(incident: &Incident) -> Option<TimedFault> {
+        let Incident { node, effect, since, until, .. } = *incident;
+        let delay = if let Effect::Slow(delay) = effect { Some(delay) } else { None };
+        incident.by.as_ref().map(|_| TimedFault { node, delay, since, until })
     }
 }
 
