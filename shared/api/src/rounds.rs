@@ -51,6 +51,16 @@ pub struct RoundList {
     pub rounds: Vec<RoundView>,
 }
 
+/// The pupils who have a round's form open, and have not handed in yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct WriterList {
+    /// The names that they have typed.
+    pub names: Vec<String>,
+    /// The number of those who have typed none yet.
+    pub unnamed: u32,
+}
+
 /// The request for a round.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

@@ -1,5 +1,7 @@
 //! Tells texts apart by their authors.
 
+pub(crate) mod hand_ins;
+
 use crate::state_machine::{Document, TextFields};
 use base::ids::DocumentId;
 use std::collections::BTreeMap;
@@ -10,10 +12,16 @@ pub fn labels<'a>(
     fields: &BTreeMap<DocumentId, TextFields>,
 ) -> BTreeMap<DocumentId, String> {
     let mut by_name: BTreeMap<&str, Vec<_>> = BTreeMap::new();
-    for text in texts {
-        by_name.entry(&text.name).or_default().push((text, fields.get(&text.id).and_then(author_in)));
-    }
+    let class = hand_ins::Class::of(fields.values());
     let mut labels = BTreeMap::new();
+    for text in texts {
+        let own = fields.get(&text.id);
+        match own.and_then(|own| class.label(&text.name, own)) {
+            Some(label) => _ = labels.insert(text.id, label),
+            None => by_name.entry(&text.name).or_default().push((text, own.and_then(author_in))),
+        }
+    }
+
     for namesakes in by_name.values() {
         let (_, first_author) = namesakes[0];
         let differ = namesakes.iter().any(|(_, author)| *author != first_author);

@@ -1,5 +1,6 @@
 //! Only for wordraft's own crates. Any release may change or remove these items.
 
+pub use crate::authorship::hand_ins::UNTITLED;
 pub use crate::sources::tables::{column_of, may_be_one_table};
 pub use {catalogue, rows};
 

@@ -261,7 +261,7 @@ pub(super) async fn node(state: &AppState) -> Option<NodeHandle> {
 
 pub(super) async fn node_in(state: &AppState, room: &RoomName) -> ApiResult<NodeHandle> {
     let Some(rooms) = &state.rooms else {
-        return state.nodes.iter().find(|node| !node.has_ended()).cloned().ok_or_else(|| no_member(room));
+        return NodeHandle::best_of(&state.nodes).cloned().ok_or_else(|| no_member(room));
     };
     rooms.node(room, Purpose::Use).await.map_err(|error| match error {
         RoomError::Unserved(Unserved::Empty) => no_member(room),

@@ -11,6 +11,7 @@ use super::joining::uncached;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
 use super::rounds::{key_in, token};
+use super::writers::Writers;
 use crate::driver::NodeHandle;
 use crate::quotas::{self, Contributor};
 use crate::service::HandIn;
@@ -29,6 +30,8 @@ use node::state_machine::Author;
 use questions::fields::normalised;
 use relay::os;
 use serde::Deserialize;
+use std::sync::Arc;
+use std::time::Instant;
 use utoipa::IntoParams;
 
 /// In characters.
@@ -37,6 +40,8 @@ const TITLE_MAX: usize = 150;
 /// A request with a round's token, or from someone who manages the room.
 pub struct Pupil {
     node: NodeHandle,
+    room: RoomName,
+    writers: Arc<Writers>,
     round: Round,
     /// Set if the request has a key. One key is a different author in each round.
     author: Option<Author>,
@@ -69,7 +74,8 @@ impl FromRequestParts<Shared> for Pupil {
         let author = client.and_then(|client| client.in_round(round.number));
         let author = author.map(|author| Author { name: normalised(&author.name), ..author });
         let is_proxied = super::origin::is_proxied(parts.version, &parts.headers);
-        Ok(Pupil { node: node.for_client(author.clone()), round, author, is_proxied })
+        let writers = state.writers.clone();
+        Ok(Pupil { node: node.for_client(author.clone()), room, writers, round, author, is_proxied })
     }
 }
 
@@ -95,6 +101,22 @@ impl Pupil {
     async fn view(&self) -> ApiResult<HandInView> {
         Ok(self.node.hand_ins(&self.round, self.author.as_ref().map(|author| author.id)).await?)
     }
+
+    /// Tells the teacher whether this pupil is still writing.
+    fn note_progress(&self, view: &HandInView, is_named: bool) {
+        let Some(author) = &self.author else { return };
+        let round = (self.room.clone(), self.round.number);
+        if view.own.is_none() && view.state == api::RoundState::Open {
+            self.writers.note(
+                round,
+                author.id,
+                Some(author.name.clone()).filter(|_| is_named),
+                Instant::now(),
+            );
+        } else {
+            self.writers.forget(round, author.id);
+        }
+    }
 }
 
 fn check_open(round: &Round) -> ApiResult<()> {
@@ -106,14 +128,17 @@ fn check_open(round: &Round) -> ApiResult<()> {
 
 /// Show a round to a pupil
 ///
-/// The round's token opens this route too. The header `wordraft-client-key` says whose text is the pupil's own.
+/// The round's token opens this route too. The header `wordraft-client-key` says whose text is the pupil's own. Until there is
+/// one, the teacher sees the name in `wordraft-client` among those who are still writing.
 #[utoipa::path(
     get, path = "/rounds/{round}/texts", tag = "rooms", operation_id = "list_hand_ins",
     params(("round" = u32, Path, description = "The round's number")),
     responses((status = 200, body = HandInView)),
 )]
-pub async fn list(_: NoParameters, pupil: Pupil) -> ApiResult<impl IntoResponse> {
-    pupil.view().await.map(uncached)
+pub async fn list(_: NoParameters, pupil: Pupil, headers: HeaderMap) -> ApiResult<impl IntoResponse> {
+    let view = pupil.view().await?;
+    pupil.note_progress(&view, headers.contains_key(super::NAME_HEADER));
+    Ok(uncached(view))
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -169,7 +194,9 @@ pub async fn add(
     };
     check_open(&pupil.round)?;
     let file = tidy(parameters.name)?;
-    let title = tidy(parameters.title)?.or_else(|| file.clone()).unwrap_or_else(|| "Untitled".to_owned());
+    let title = tidy(parameters.title)?
+        .or_else(|| file.clone())
+        .unwrap_or_else(|| node::internal::UNTITLED.to_owned());
     let permit = quotas::CONTRIBUTED.admit(Contributor::Client(author.id)).await?;
 
     let is_proxied = pupil.is_proxied;
@@ -184,7 +211,10 @@ pub async fn add(
             .node
             .hand_in(&pupil.round, catalogue::Pupil::new(author.id, &author.name), &title, text)
             .await?;
-        Ok(Json(pupil.view().await?).into_response())
+
+        let view = pupil.view().await?;
+        pupil.note_progress(&view, true);
+        Ok(Json(view).into_response())
     };
     Ok(keep_alive::answer_change(is_proxied, add).await)
 }

@@ -55,6 +55,7 @@ mod trash;
 mod uploads;
 mod versions;
 mod words;
+mod writers;
 
 use crate::driver::NodeHandle;
 use crate::mesh::Mesh;
@@ -104,6 +105,7 @@ pub struct AppState {
     pub(crate) mesh: Option<Arc<Mesh>>,
     pub entrance: Entrance,
     pub uploads: OpenUploads,
+    pub(crate) writers: Arc<writers::Writers>,
 }
 
 type Shared = Arc<access::Scope>;
@@ -134,6 +136,7 @@ fn described(state: &AppState) -> Described {
         .of_room(Manage, routes!(joining::code, joining::open, joining::close))
         .of_room(Manage, routes!(rounds::list, rounds::open))
         .of_room(Manage, routes!(rounds::change))
+        .of_room(Manage, routes!(rounds::writers))
         .of_room(Manage, routes!(hand_ins::list, hand_ins::add))
         .of_room(Manage, routes!(hand_ins::content))
         .of_room(Contribute, routes!(count::count))

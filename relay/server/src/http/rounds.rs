@@ -7,7 +7,7 @@ use super::error::{ApiError, ApiResult};
 use super::joining::{expiry, open_door, uncached};
 use super::query::NoParameters;
 use crate::api::view::round_state;
-use api::{HandInToken, NewRound, ROUNDS_MAX, RoundChange, RoundList, RoundView};
+use api::{HandInToken, NewRound, ROUNDS_MAX, RoundChange, RoundList, RoundView, WriterList};
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -19,6 +19,7 @@ use catalogue::{Edit, Round, RoundKey, RoundState};
 use node::wire::identity::RoomToken;
 use relay::os;
 use rooms::Door;
+use std::time::Instant;
 
 /// In characters. With four bytes each, it still fits into a field.
 const NAME_MAX: usize = 60;
@@ -157,4 +158,22 @@ pub async fn change(
     };
     let round = access.node.change_round(Edit::SetRound { number, state: wanted }).await?;
     Ok(Json(view(&state, &access.room, &headers, round)))
+}
+
+/// List the pupils who are still writing
+///
+/// They have asked this relay about the round in the last two minutes, and have not handed in.
+#[utoipa::path(
+    get, path = "/rounds/{round}/writers", tag = "rooms", operation_id = "list_writers",
+    params(("round" = u32, Path, description = "The round's number")),
+    responses((status = 200, body = WriterList)),
+)]
+pub async fn writers(
+    access: Access,
+    _: NoParameters,
+    Id(number): Id<u32>,
+    State(state): State<Shared>,
+) -> ApiResult<impl IntoResponse> {
+    let round = access.node.round(number).await?;
+    Ok(uncached(state.writers.of(&(access.room, round.number), Instant::now())))
 }

@@ -51,6 +51,7 @@ impl Server {
             mesh: None,
             entrance: entrance(),
             uploads: OpenUploads::open(folder.path().join("uploads"), RoomName::default()),
+            writers: std::sync::Arc::default(),
         });
         Server {
             _server: crate::listener::Server::start(listener, routes),
