@@ -11,15 +11,47 @@ const cacheName = family + version;
 
 worker.addEventListener("install", (event) => event.waitUntil(install()));
 worker.addEventListener("activate", (event) => event.waitUntil(activate()));
-worker.addEventListener("fetch", (event) => event.respondWith(answer(event.request)));
+worker.addEventListener("fetch", (event) => {
+  if (event.request.url === new URL("offline-copy", worker.registration.scope).href) {
+    event.respondWith(missingFiles().then((missing) => new Response(missing.length ? "partial" : "whole")));
+    event.waitUntil(restore());
+    return;
+  }
+  event.respondWith(answer(event.request));
+  if (event.request.mode === "navigate") {
+    event.waitUntil(restore());
+  }
+});
+
+/** @type {Promise<void> | undefined} */
+let restoring;
+
+/** Sites that share a host name share its caches, and many of them delete all that they don't know. */
+function restore() {
+  restoring ??= saveMissingFiles()
+    // Without a connection, the next visit tries again.
+    .catch(() => {})
+    .finally(() => (restoring = undefined));
+  return restoring;
+}
+
+async function missingFiles() {
+  const cache = await caches.open(cacheName);
+  const saved = new Set((await cache.keys()).map((request) => request.url));
+  return files.filter((file) => !saved.has(new URL(file, worker.location.href).href));
+}
+
+async function saveMissingFiles() {
+  const cache = await caches.open(cacheName);
+  for (const file of await missingFiles()) {
+    await cache.put(file, await download(file));
+  }
+}
 
 /** A version is saved whole or not at all. After a failure, the browser tries again at the next visit. */
 async function install() {
-  const cache = await caches.open(cacheName);
   try {
-    for (const file of files) {
-      await cache.put(file, await download(file));
-    }
+    await saveMissingFiles();
   } catch (error) {
     await caches.delete(cacheName);
     throw error;

@@ -3,7 +3,9 @@
 //! Nodes and relays find each other on a common channel. Each connection then has its own, a *line*, which carries the session protocol.
 //! The node holds a lock of that name, so the relay learns at once when it has gone.
 
+use base::ids::NodeId;
 use bridge::{from_value, post};
+use broker::timed_faults::Effect;
 use js_sys::Uint8Array;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::prelude::*;
@@ -18,6 +20,8 @@ pub enum Announcement {
     Here { relay: u64 },
     /// Only one node `may_found` the room, so that a new tab cannot hide the texts of those that are closed.
     Open { relay: u64, line: u64, may_found: bool },
+    /// Asks the relay for a timed fault. Zero seconds end it.
+    Fault { node: NodeId, effect: Effect, seconds: u8 },
 }
 
 /// It closes when it is dropped.

@@ -31,6 +31,8 @@ pub enum Notice {
     Relays(Relays),
     Storage(StorageView),
     Event(Event),
+    /// A server whose name is only that of its machine.
+    Unnamed(base::ids::NodeId),
     /// The node has stopped with an error.
     Failed(String),
     /// The node has stopped on request.
@@ -42,6 +44,7 @@ pub enum Notice {
 pub struct Client(Rc<Inner>);
 
 type Listener = Closure<dyn FnMut(JsValue)>;
+pub type OnHeartbeat = Rc<dyn Fn(bridge::Heartbeat)>;
 type Answers = oneshot::Sender<Vec<Result<Reply, RequestError>>>;
 
 struct Inner {
@@ -56,6 +59,8 @@ struct Inner {
     calls: RefCell<BTreeMap<CallId, Answers>>,
     uploads: RefCell<BTreeMap<CallId, PendingUpload>>,
     on_notice: Box<dyn Fn(Notice)>,
+    /// Heartbeats are no notices, because each of those renders the whole page.
+    on_heartbeat: RefCell<Option<OnHeartbeat>>,
     listeners: RefCell<Vec<Listener>>,
     /// The last recording received.
     recording: RefCell<Option<Blob>>,
@@ -82,6 +87,7 @@ impl Client {
             calls: RefCell::default(),
             uploads: RefCell::default(),
             on_notice: Box::new(on_notice),
+            on_heartbeat: RefCell::default(),
             listeners: RefCell::default(),
             recording: RefCell::default(),
             recording_wanted: RefCell::default(),
@@ -158,6 +164,12 @@ impl Client {
     /// Marks this tab as a poor choice for leader.
     pub fn set_hidden(&self, hidden: bool) {
         self.post(ToWorker::Hidden(hidden));
+    }
+
+    /// Reports heartbeats from now on, or stops that.
+    pub fn follow_heartbeats(&self, listener: Option<OnHeartbeat>) {
+        self.post(ToWorker::Heartbeats(listener.is_some()));
+        self.0.on_heartbeat.replace(listener);
     }
 
     /// The recording of the node's inputs so far.
@@ -270,6 +282,12 @@ impl Client {
             ToPage::Relays(relays) => Notice::Relays(relays),
             ToPage::Storage(storage) => Notice::Storage(storage),
             ToPage::Event(event) => Notice::Event(event),
+            ToPage::Unnamed(node) => Notice::Unnamed(node),
+            ToPage::Heartbeat(heartbeat) => {
+                let listener = self.0.on_heartbeat.borrow().clone();
+                listener.inspect(|listener| listener(heartbeat));
+                return;
+            }
             ToPage::Failed { message } => {
                 self.end();
                 Notice::Failed(message)

@@ -58,6 +58,8 @@ pub enum ToWorker {
     Close,
     /// A port comes with this message, which takes `Requests` too. Its lists are answered from this node's own state.
     Attach,
+    /// Whether the page wants [`ToPage::Heartbeat`].
+    Heartbeats(bool),
 }
 
 /// From the worker to the page.
@@ -91,6 +93,16 @@ pub enum ToPage {
         message: String,
     },
     Stopped,
+    /// A server whose name is only that of its machine.
+    Unnamed(NodeId),
+    Heartbeat(Heartbeat),
+}
+
+/// A round of heartbeats, as this tab's node has sent or received it. The leader sends each round to all voters at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Heartbeat {
+    pub leader: NodeId,
+    pub round: u64,
 }
 
 /// Matches a reply to its request.

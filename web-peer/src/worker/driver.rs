@@ -7,6 +7,7 @@ use super::counting::{Pool, pool_size};
 use super::home::{self, Files, NodeStorage, is_name};
 use super::line::TabRelay;
 use super::recording;
+use super::sightings::Sightings;
 use super::signal::{Signal, Signals, Usage, watch_usage};
 use super::tell_page;
 use super::transport::{Credentials, Link, LinkOutcome};
@@ -73,6 +74,7 @@ pub struct Driver {
     cluster: Option<ClusterId>,
     /// Grows whenever a text or its fields change, also from one node to the next.
     texts_version: u64,
+    sightings: Sightings,
 }
 
 /// Writes that the next sync makes durable, and what waits for them.
@@ -143,6 +145,7 @@ impl Driver {
             storage: StorageView { place: home.place, used_bytes: 0, quota_bytes: 0, remark },
             cluster,
             texts_version: at.as_millis() << 16,
+            sightings: Sightings::default(),
         };
         tell_page(&ToPage::Storage(driver.storage.clone()));
         Ok(driver)
@@ -292,6 +295,7 @@ impl Driver {
             ToWorker::Hidden(hidden) if hidden != self.profile.hidden => {
                 return self.feed(Input::Profile(Profile { hidden, ..self.profile.clone() }));
             }
+            ToWorker::Heartbeats(are_wanted) => self.sightings.wants_heartbeats = are_wanted,
             ToWorker::Recording => recording::hand_over(),
             ToWorker::Leaving(leaving) => return self.feed(Input::Leaving(leaving)),
             ToWorker::Stop => return Err(End::Stopped),
@@ -309,7 +313,10 @@ impl Driver {
             LinkOutcome::Nothing => Ok(()),
             LinkOutcome::Lost => self.feed(Input::Disconnected),
             LinkOutcome::OtherCluster => Err(End::OtherCluster),
-            LinkOutcome::Frame(frame) => Input::from_relay(frame).map_or(Ok(()), |input| self.feed(input)),
+            LinkOutcome::Frame(frame) => {
+                self.sightings.received(&frame);
+                Input::from_relay(frame).map_or(Ok(()), |input| self.feed(input))
+            }
         }
     }
 
@@ -337,7 +344,10 @@ impl Driver {
             events,
             deadline,
         } = ready;
-        send_now.drain(..).for_each(|message| self.link.send(message));
+        for message in send_now.drain(..) {
+            self.sightings.sent(self.view.node, &message.frame);
+            self.link.send(message);
+        }
         match persist.take() {
             None => send_after_persist.drain(..).for_each(|message| self.link.send(message)),
             Some(Persist { sequence, operations }) => {

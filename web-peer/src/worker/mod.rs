@@ -12,6 +12,7 @@ mod home;
 mod line;
 mod port;
 mod recording;
+mod sightings;
 mod signal;
 mod slots;
 mod socket;

@@ -135,6 +135,7 @@ impl Tab {
                 window.clickMissed = click.isTrusted && !wanted.contains(click.target);
                 if (window.clickMissed) { click.preventDefault(); click.stopImmediatePropagation(); }
             }, { capture: true, signal: window.clickGuard.signal });";
+        self.unfold(selector).await;
         until(&format!("a click on {selector}"), TIMEOUT, async || {
             let element = self.element(selector).await;
             self.try_run(GUARD, vec![json!(element)]).await.map_err(|error| error.to_string())?;
@@ -148,7 +149,27 @@ impl Tab {
         .await;
     }
 
+    /// Opens the menus and folded sections around an element, as its user would.
+    async fn unfold(&self, selector: &str) {
+        const UNFOLD: &str = "const folded = [];
+            for (let inner = arguments[0]; inner.parentElement; inner = inner.parentElement) {
+                if (inner.parentElement.matches('details:not([open])') && !inner.matches('summary')) folded.unshift(inner.parentElement);
+            }
+            folded.forEach((details) => details.firstElementChild.click());";
+        let element = self.element(selector).await;
+        // It may have been rendered again, and the click says if it is out of reach.
+        let _stale = self.try_run(UNFOLD, vec![json!(element)]).await;
+    }
+
+    /// Opens the filter's menu for a field.
+    pub async fn open_filter(&self, field: &str) {
+        self.click("#more-filters > summary").await;
+        self.click(&format!("#more-filters [data-field='{field}']")).await;
+        self.element(&format!("#filter-{field}[open]")).await;
+    }
+
     pub async fn type_into(&self, selector: &str, text: &str) {
+        self.unfold(selector).await;
         let element = self.element(selector).await;
         element.send_keys(text).await.unwrap_or_else(|error| panic!("{selector} takes no keys: {error}"));
     }

@@ -31,7 +31,7 @@ async fn seven_clicks_lead_from_a_table_to_the_share_of_unhappy_reviews_by_month
     tab.drop_files("#drop", &[&path]).await;
     tab.click("#use-table").await;
     tab.until("document.querySelector('#job[data-state=done]')", 2 * TIMEOUT).await;
-    tab.click("#filter-rating summary").await;
+    tab.open_filter("rating").await;
     tab.has_no_barriers("filter-menu").await;
     tab.click("#filter-rating .presets button").await;
     shows(&tab, "#remaining", "240 of 600").await;
@@ -46,7 +46,7 @@ async fn seven_clicks_lead_from_a_table_to_the_share_of_unhappy_reviews_by_month
     assert!(slide.contains("Texts: 240"), "{slide}");
 
     tab.reload().await;
-    tab.click("#filter-date summary").await;
+    tab.open_filter("date").await;
     tab.type_into("#filter-date .from", "2024-07").await;
     tab.type_into("#filter-date .to", "2024-09-30\u{e007}").await;
     shows(&tab, "#remaining", "60 of 600").await;

@@ -22,7 +22,10 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     let teacher = new_room(&browser, &relay).await;
     teacher.joined().await;
     teacher.click("#invite > summary").await;
+    teacher.element("#invite .copyable").await;
+    assert!(!teacher.text("#invite").await.contains("#contribute"), "the class may be watching");
     teacher.click("#hand-ins").await;
+    teacher.until("document.activeElement.id == 'round-name'", TIMEOUT).await;
     teacher.type_into("#round-name", "Week 1").await;
     teacher.has_no_barriers("rounds").await;
     teacher.click("#open-round").await;
@@ -32,6 +35,8 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     let ana = browser.open(&link).await;
     ana.type_into("#pupil-name", "Ana").await;
     ana.has_no_barriers("hand-in-form").await;
+    shows(&teacher, "#projector .writing", "Ana").await;
+    teacher.screenshot("round-still-writing").await;
     hand_in(&ana, "We swam in the see.").await;
     ana.reload().await;
     ana.click("#correct").await;
@@ -51,6 +56,7 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     hand_in(&ben, "I read in the garden.").await;
     assert!(!ben.text("body").await.contains("Ana"));
     shows(&teacher, "#handed-in", "2 handed in").await;
+    teacher.until("!document.querySelector('#still-writing')", TIMEOUT).await;
     teacher.has_no_barriers("round").await;
 
     teacher.click("#reveal-round").await;
@@ -61,6 +67,9 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
 
     teacher.click("#explore-round").await;
     teacher.until("document.querySelector('#total-words')?.textContent == '10'", TIMEOUT).await;
+    shows(&teacher, "#documents", "Ana: Summer").await;
+    teacher.element("#frequent.projected .cloud text").await;
+    teacher.screenshot("round-words").await;
     teacher.click("#invite > summary").await;
     teacher.click("#hand-ins").await;
     teacher.type_into("#round-name", "Week 2\u{e007}").await;

@@ -64,7 +64,7 @@ async fn one_link_contributes_and_the_other_is_view_only() {
     assert_eq!(watching.text("#documents .name").await, "roses");
     // But for those that only look.
     let controls = "[...document.querySelectorAll('main button, main input')]
-        .filter(it => it.checkVisibility() && !it.closest('.search, #filter, .tabs, .tools, #most-frequent, .name'))";
+        .filter(it => it.checkVisibility() && !it.closest('.search, #filter, .tabs, #most-frequent, .name'))";
     assert_eq!(watching.run(&format!("return {controls}.map(it => it.textContent)")).await, json!([]));
     watching.screenshot("watching").await;
 

@@ -311,7 +311,7 @@ async fn texts_are_described_chosen_and_compared_by_group() {
     let headline =
         |texts: &str| format!("document.querySelector('#headline')?.innerText.includes('Texts\\n{texts}')");
     other.until(&headline("3 of 3"), TIMEOUT).await;
-    other.click("#filter-author summary").await;
+    other.open_filter("author").await;
     other
         .until("document.querySelector('#filter-author .ticks')?.textContent == 'AuthorAda <b>2Bo1'", TIMEOUT)
         .await;

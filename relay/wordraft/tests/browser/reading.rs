@@ -62,12 +62,12 @@ async fn a_picture_has_a_line_for_each_group_and_says_what_it_shows() {
     tab.choose("#trend-group", "author").await;
     tab.until("document.querySelectorAll('#trend .line').length == 3 * 6", TIMEOUT).await;
     tab.has_no_barriers("groups").await;
-    tab.click("#filter-author summary").await;
+    tab.open_filter("author").await;
     tab.click("#filter-author [value=Flett]").await;
     tab.click("#filter-author summary").await;
     tab.until("document.querySelectorAll('#trend .line').length == 3", TIMEOUT).await;
     tab.click("#export summary").await;
-    tab.type_into("#export input", " <mine>").await;
+    tab.type_into("#downloads input", " <mine>").await;
     tab.has_no_barriers("export").await;
     let svg = String::from_utf8(tab.download("[aria-label='SVG: trend chart']").await).unwrap();
     for part in

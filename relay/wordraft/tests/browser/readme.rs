@@ -1,7 +1,7 @@
 //! The README's example and its first five minutes, done as it says. The test also takes the README's pictures.
 
 #[path = "../../../../xtask/src/example.rs"]
-mod example;
+pub mod example;
 
 use serde_json::json;
 use std::collections::VecDeque;
@@ -39,8 +39,8 @@ impl Reader {
         };
         let instructions =
             section.lines().take_while(|line| !line.starts_with("## ")).flat_map(of_line).collect();
-        let reader =
-            Reader { instructions, relay: TestRelay::start(3).await, folder: tempfile::tempdir().unwrap() };
+        let relay = TestRelay::start_with(3, &["--chaos"]).await;
+        let reader = Reader { instructions, relay, folder: tempfile::tempdir().unwrap() };
         for arguments in example::COMMANDS {
             output(reader.command(Command::new(wordraft_binary())).args(arguments));
         }
@@ -73,7 +73,7 @@ impl Reader {
             other => panic!("the test expects a click, but the README has {other:?}"),
         };
         let find = "return [...document.querySelectorAll('a, button:enabled')]
-            .find((control) => control.checkVisibility() && control.innerText == arguments[0])?.id";
+            .find((control) => control.checkVisibility() && control.innerText.split('\\n')[0] == arguments[0])?.id";
         let id = until(name, TIMEOUT, async || {
             tab.run_with(find, vec![json!(name)]).await.as_str().map(str::to_owned).ok_or("no such control")
         });
@@ -117,38 +117,30 @@ fn check_example(reader: &Reader) {
 #[cfg_attr(unix, ignore = "needs Chromium: cargo xtask test")]
 #[cfg_attr(windows, ignore = "needs Unix: sh")]
 async fn the_first_five_minutes_work_as_written() {
-    let (mut reader, browser) = (Reader::after_run().await, Browser::start().await);
+    let (mut reader, browser) = (Reader::after_run().await, Browser::start_throttled().await);
     check_example(&reader);
 
     let first = browser.open(&(reader.relay.link() + example::ANSWER)).await;
     shows(&first, "#trend .asked", "“sail” falls from 1870 to 1930").await;
     shows(&first, ".side h2", "30 texts").await;
     let answer = first.text("#trend .asked").await;
-    take_picture(&first, "readme-answer", 920).await;
+    take_picture(&first, "readme-answer", 768).await;
     reader.click(&first).await;
     shows(&first, "#concordance .place", "sail").await;
 
     reader.click(&first).await;
-    let second = browser.opened_by(reader.click(&first)).await;
-    shows(&second, "#experiment", "This tab leads").await;
-    shows(&second, ".seats", "5 of 5 online").await;
-    let leader = second.text("#voters .leader bdi").await;
-
-    reader.click(&second).await;
-    let has_counted = format!("{}.querySelector('.done')", share_of(&leader));
+    reader.click(&first).await;
     first
-        .until(&format!("{has_counted} && document.querySelectorAll('#parts .done').length > 5"), TIMEOUT)
+        .until("document.querySelector('#parts .gone')?.innerText.includes('reassigned')", 4 * TIMEOUT)
         .await;
-    second.close().await;
-    shows(&first, "#election li", &leader).await;
     shows(&first, "#election li", "With its own vote").await;
-    first.until(&format!("{}.innerText.includes('reassigned')", share_of(&leader)), TIMEOUT).await;
-    first.until("document.querySelectorAll('#parts .done').length > 9", TIMEOUT).await;
-    take_picture(&first, "readme-election", 920).await;
+    take_picture(&first, "readme-election", 768).await;
+    first.until("document.querySelector('#crash-account[data-done=true]')", 4 * TIMEOUT).await;
     let (words, local) = (total(&first).await, reader.next_command());
     assert_eq!(first.text("#parts code").await, local.replace(PROGRAM, "wordraft"));
     let printed = output(&mut reader.shell(local));
     assert!(printed.lines().any(|line| line.split_whitespace().eq(["words", &words])), "{words}: {printed}");
+    assert_eq!(first.text("#total-undisturbed").await, words);
     first.has_no_barriers("slow-count").await;
 
     let node = reader.next_command();
@@ -158,6 +150,12 @@ async fn the_first_five_minutes_work_as_written() {
     reader.click(&first).await;
     first.until(&format!("{}.querySelector('.done')", share_of(name)), TIMEOUT).await;
     assert_eq!(total(&first).await, words);
+
+    let second = browser.opened_by(reader.click(&first)).await;
+    shows(&second, "#experiment", "This tab leads").await;
+    let leader = second.text("#leader bdi").await;
+    second.close().await;
+    shows(&first, "#election:not(.earlier) li:first-child", &leader).await;
     assert!(reader.instructions.is_empty(), "the test leaves out {:?}", reader.instructions);
 
     // The generated words change no answer, nor what the room's own link shows.

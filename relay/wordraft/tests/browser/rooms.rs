@@ -58,8 +58,10 @@ async fn paste(tab: &Tab, text: &str) {
 /// Presses *Copy link*, and returns the link with what the page says about it.
 async fn copy_link(tab: &Tab) -> [String; 2] {
     tab.run("window.copied = null; Object.defineProperty(navigator, 'clipboard', { configurable: true, value: { writeText: async (text) => window.copied = text } })").await;
+    tab.click("#export > summary").await;
     tab.click(".share > button").await;
     let promise = tab.text(".share > small").await;
+    tab.click("#export > summary").await;
     [tab.run("return copied").await.as_str().unwrap().to_owned(), promise]
 }
 
@@ -204,6 +206,8 @@ async fn every_link_that_the_page_copies_allows_what_it_says_and_only_in_its_roo
         assert_eq!(rights(&copy_link(&colleague).await[0]).await, expected);
         colleague.close().await;
     }
+    pupil.click("#export > summary").await;
+    pupil.element("#downloads").await;
     assert_eq!(pupil.run("return document.querySelector('.share > button')").await, json!(null));
 
     let lobby = browser.open(&relay.link()).await;

@@ -304,7 +304,7 @@ async fn a_download_leads_to_a_relay_and_back() {
     tab.drop_files("#drop", &[&file]).await;
     tab.element("#job[data-state=done]").await;
     see_total(&tab, 7696).await;
-    tab.click("#filter-author summary").await;
+    tab.open_filter("author").await;
     tab.click("#filter-author [value=Flett]").await;
     tab.click("#filter-author summary").await;
     see_total(&tab, flett["total"].as_u64().unwrap()).await;
@@ -382,7 +382,7 @@ async fn every_acknowledged_text_is_in_the_last_tab_after_others_were_closed_fro
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_count_survives_the_leading_tab() {
+async fn a_count_survives_a_crash_and_the_closing_of_the_leading_tab() {
     let host = Host::start().await;
     let browser = Browser::start().await;
     let first = open(&browser, &format!("{}?view=cluster", host.link())).await;
@@ -392,6 +392,8 @@ async fn a_count_survives_the_leading_tab() {
     shows(&first, "#experiment", "close the leader’s tab").await;
 
     let mut tabs = vec![first, second, third];
+    crate::crash::crash_the_leader(&tabs[0]).await;
+    tabs[0].screenshot("site-crash").await;
     tabs[0].click("#slow-count").await;
     tabs[0].until("document.querySelector('#parts[data-state=running] .done')", 4 * TIMEOUT).await;
     // The new tabs ask to lead, and no tab has the star during a transfer.

@@ -49,7 +49,7 @@ async fn a_translated_page_keeps_updating_and_leaves_the_texts_alone() {
     see(&tab, "#members", "zzana").await;
     see(&tab, "#timeline bdi", "zzother").await;
     browser.open(&relay.link()).await.joined().await;
-    see(&tab, "#connection", "2 HERE").await;
+    see(&tab, "#connection", "2 TABS").await;
     tab.click("#to-texts").await;
     tab.click("#tab-phrases").await;
     tab.choose("#length", "4").await;

@@ -69,7 +69,10 @@ async fn elections_are_explained_in_steps_and_a_handover_is_not_shown_as_a_failu
     let names = tab
         .run("return [...document.querySelectorAll('#voters .who > span')].map((name) => name.innerText)")
         .await;
-    assert!(names[0] == "★ Outpost" && names[1].as_str().unwrap().ends_with(", you"), "{names}");
+    assert!(
+        names[0].as_str().unwrap().ends_with(", you") && names.to_string().contains("★ Outpost"),
+        "{names}"
+    );
     tab.run("window.announced = document.querySelector('#announcer p')").await;
 
     server.kill();
@@ -94,18 +97,13 @@ async fn elections_are_explained_in_steps_and_a_handover_is_not_shown_as_a_failu
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
-async fn a_phone_has_the_views_in_its_menu_and_a_way_back() {
+async fn a_phone_reaches_each_view_and_has_a_way_back() {
     let (relay, browser) = (TestRelay::start(1).await, Browser::start().await);
     let tab = browser.open(&relay.link()).await;
     tab.set_screen(Screen::Phone).await;
     for view in ["cluster", "keys", "lab"] {
-        tab.click("#menu > summary").await;
-        tab.click(&format!("#menu-{view}")).await;
+        tab.click(&format!("#to-{view}")).await;
         shows(&tab, view, &format!("/r/lobby/{view}")).await;
-        assert_eq!(
-            tab.run(&format!("return document.querySelector('#to-{view}').checkVisibility()")).await,
-            false
-        );
         if view == "lab" {
             // The relay has no --chaos.
             assert!(!tab.text_in_frame(".home").await.contains("the class's cluster"));

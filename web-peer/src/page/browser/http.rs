@@ -122,7 +122,7 @@ impl Drop for Stop {
 /// The outcome of a request. It has no type until it is read, so that the page has the code for fetching only once.
 pub struct Fetched {
     pub path: String,
-    body: Result<String, String>,
+    pub body: Result<String, String>,
     answer: OnceCell<Rc<dyn Any>>,
 }
 

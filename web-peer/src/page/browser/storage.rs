@@ -11,6 +11,9 @@ use web_sys::{
     FileSystemGetFileOptions, FileSystemRemoveOptions, FileSystemWritableFileStream, Storage, window,
 };
 
+/// All of the page's keys in web storage begin with it.
+const KEY_PREFIX: &str = "wordraft ";
+
 /// The prefix of a web storage entry that points to a file.
 const IN_FILE: &str = "file: ";
 
@@ -96,7 +99,12 @@ pub async fn erase() -> Result<(), JsValue> {
     let window = window().ok_or(JsValue::NULL)?;
     // This comes first, since it may have the secret.
     for storage in [window.local_storage()?, window.session_storage()?].into_iter().flatten() {
-        storage.clear()?;
+        // Other sites may share the host name, as on GitHub Pages.
+        for key in js_sys::Object::keys(&storage).iter().filter_map(|key| key.as_string()) {
+            if key.starts_with(KEY_PREFIX) {
+                storage.remove_item(&key)?;
+            }
+        }
     }
     // Without a root, no file was stored.
     if let Ok(root) = root().await {

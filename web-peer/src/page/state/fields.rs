@@ -302,10 +302,23 @@ fn spans(name: &str, values: &[Value]) -> Vec<Value> {
     let Some(step) = successors(Some(10i64), |step| step.checked_mul(10)).find(are_few) else {
         return Vec::new();
     };
-    let spans = numbers.chunk_by(|(one, _), (other, _)| one.div_euclid(step) == other.div_euclid(step));
+
+    // Points, likes and prices have a long tail. Nearly all of them would be in the first step, so they are grouped by their digits.
+    let texts_below =
+        |end: i64| numbers.iter().filter(|(number, _)| *number < end).map(|(_, it)| it.len()).sum::<usize>();
+    let has_long_tail = first >= 0 && step > 10 && 4 * texts_below(step) > 3 * texts_below(i64::MAX);
+    let ends = |number: i64| {
+        if has_long_tail {
+            let power = 10i64.pow(number.max(1).ilog10());
+            return (if power == 1 { 0 } else { power }, power.saturating_mul(10) - 1);
+        }
+        let from = number.div_euclid(step).saturating_mul(step);
+        (from, from.saturating_add(step - 1))
+    };
+
+    let spans = numbers.chunk_by(|(one, _), (other, _)| ends(*one) == ends(*other));
     let span = |numbers: &[(i64, &Value)]| {
-        let from = numbers[0].0.div_euclid(step).saturating_mul(step);
-        let to = from.saturating_add(step - 1);
+        let (from, to) = ends(numbers[0].0);
         Value {
             label: format!("{from} to {to}"),
             condition: Some(format!("{name}>={from} & {name}<={to}")),
@@ -412,5 +425,14 @@ pub mod tests {
         assert_eq!(shown(&spans), expected);
         assert_eq!(spans[1].written(), "year>=1800 & year<=1899");
         assert!(super::spans("year", &years[..NUMBERS_MAX]).is_empty());
+    }
+
+    #[wasm_bindgen_test]
+    fn numbers_with_a_long_tail_are_grouped_by_their_digits() {
+        let value =
+            |points: usize| Value { label: points.to_string(), rows: 3000 / points, ..Value::default() };
+        let points: Vec<Value> = (1..=2500).map(value).collect();
+        let labels: Vec<String> = spans("points", &points).into_iter().map(|span| span.label).collect();
+        assert_eq!(labels, ["0 to 9", "10 to 99", "100 to 999", "1000 to 9999"]);
     }
 }

@@ -4,6 +4,7 @@ use super::fields::{AllFields, Fields, fields_of};
 use super::folder::Folder;
 use super::lists::{Changed, merge};
 use super::loading::Panel;
+use super::member_names::Unnamed;
 use super::question::Question;
 use crate::client::Notice;
 use crate::page::browser::address;
@@ -54,6 +55,7 @@ pub struct Model {
     pub relays: Option<Relays>,
     pub storage: Option<StorageView>,
     pub cluster: Option<Rc<ClusterView>>,
+    pub unnamed: Unnamed,
     /// Members that were removed recently. The diagram of an election needs the rows of those that took part.
     pub former_members: Rc<Vec<MemberView>>,
     /// This and the fields are shared, because the model is copied for each change, and a room can have 100,000 texts. A table whose rows
@@ -305,7 +307,7 @@ impl Model {
         self.connection == Some(Connection::Connected)
     }
 
-    fn member(&self, node: NodeId) -> Option<&MemberView> {
+    pub fn member(&self, node: NodeId) -> Option<&MemberView> {
         self.cluster.as_ref()?.members.iter().find(|member| member.node == node)
     }
 
@@ -638,12 +640,14 @@ impl Model {
             Notice::Relays(relays) => self.relays = Some(relays),
             Notice::Storage(storage) => self.storage = Some(storage),
             Notice::Event(event) => self.event(event),
+            Notice::Unnamed(node) => self.unnamed.add(node),
             Notice::Failed(message) => self.end(End::Failed(message)),
             Notice::Stopped => self.end(End::Stopped),
         }
     }
 
-    fn load(&mut self, documents: Vec<Document>, jobs: Vec<Job>, fields: AllFields, level: Level) {
+    fn load(&mut self, documents: Vec<Document>, mut jobs: Vec<Job>, fields: AllFields, level: Level) {
+        jobs.iter_mut().for_each(|job| self.unnamed.rename_workers(job));
         let changed = self.changed.take().unwrap_or_default();
         let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
         let (lists, documents): (Vec<_>, _) = documents.partition(|(_, text)| text.word_list().is_some());
@@ -736,7 +740,9 @@ impl Model {
         }
     }
 
-    fn add_to_timeline(&mut self, happening: Happening) {
+    fn add_to_timeline(&mut self, mut happening: Happening) {
+        self.unnamed.rename_in_event(&mut happening.what);
+
         // A term is won only once. If its leader is reported again, this node had merely lost contact with it.
         if let What::LeaderElected { node: leader, term: current, .. } = happening.what {
             let is_loss = |earlier: &Happening| matches!(earlier.what, What::LeaderLost { .. });
@@ -766,7 +772,8 @@ impl Model {
         self.documents.is_empty() && self.jobs.is_empty() && !self.happenings.iter().any(is_history)
     }
 
-    fn set_cluster(&mut self, view: ClusterView) {
+    fn set_cluster(&mut self, mut view: ClusterView) {
+        self.unnamed.rename_members(&mut view);
         let known = self.cluster.iter().flat_map(|view| &view.members).chain(self.former_members.iter());
         let removed = known.filter(|known| view.members.iter().all(|member| member.node != known.node));
         let former =
@@ -775,7 +782,8 @@ impl Model {
         self.cluster = Some(Rc::new(view));
     }
 
-    fn job(&mut self, job: Job) {
+    fn job(&mut self, mut job: Job) {
+        self.unnamed.rename_workers(&mut job);
         if job.is_common() {
             self.common.insert(job.id);
         }

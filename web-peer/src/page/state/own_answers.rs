@@ -9,7 +9,7 @@ use bridge::{Attachment, READY, from_value, post, post_with};
 use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use gloo_timers::callback::Timeout;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use wasm_bindgen::JsCast as _;
@@ -48,6 +48,8 @@ struct Pending {
 
 thread_local! {
     static ANSWERS: RefCell<Answers> = RefCell::default();
+    /// The parts that ask set it, which keeps this code out of the static site's first download.
+    static RESTART: Cell<Option<fn()>> = const { Cell::new(None) };
 }
 
 /// From its first render on, the tab answers where no server does.
@@ -56,6 +58,7 @@ pub fn use_own_answers(is_preloaded: bool) {
     let controller = use_controller();
     use_memo((), |()| {
         ANSWERS.with_borrow_mut(|answers| answers.controller = Some(controller));
+        RESTART.set(Some(restart_worker));
         OWN_ANSWERS.set(Some(Rc::new(|path, stop| ask(path.to_owned(), stop.cloned()).boxed_local())));
     });
     use_effect_with(is_preloaded, |is_preloaded| {
@@ -68,6 +71,10 @@ pub fn use_own_answers(is_preloaded: bool) {
 
 /// Call it when the tab has a new node, which the worker cannot reach.
 pub fn restart() {
+    RESTART.get().inspect(|restart| restart());
+}
+
+fn restart_worker() {
     ANSWERS.with_borrow_mut(|answers| {
         if answers.worker.take().is_some() {
             answers.start();

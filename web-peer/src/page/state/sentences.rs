@@ -17,21 +17,31 @@ use node::{NoVote, VotingStatus};
 use questions::dispersion::SpreadList;
 use words::Mode;
 
-/// "12 here", or what is wrong with the connection.
+/// "12 tabs, 3 servers", or what is wrong with the connection.
 pub fn connection(model: &Model) -> String {
-    // People read this as the number of people, so servers do not count.
-    let members = model.cluster.iter().flat_map(|view| &view.members);
-    let is_stand_in = |member: &MemberView| is_site() && member.eligibility == Some(Eligibility::Never);
-    let here = members.filter(|it| it.online && it.kind == Kind::Tab && !is_stand_in(it)).count();
+    let mut kinds = Vec::new();
+    for (kind, one, many) in [(Kind::Tab, "tab", "tabs"), (Kind::Server, "server", "servers")] {
+        let members = members_online(model).filter(|member| member.kind == kind).count();
+        if members > 0 {
+            kinds.push(plural(members as u64, one, many));
+        }
+    }
+
     match &model.connection {
         _ if model.end.is_some() => "stopped".to_owned(),
-        Some(Connection::Connected) if here > 0 && is_site() => plural(here as u64, "tab", "tabs"),
-        Some(Connection::Connected) if here > 0 => format!("{here} here"),
+        Some(Connection::Connected) if !kinds.is_empty() => kinds.join(", "),
         Some(Connection::Connected) if address::only_watches() => "connected".to_owned(),
         None | Some(Connection::Connecting | Connection::Connected) => "connecting".to_owned(),
         Some(Connection::Waiting { .. }) => "offline".to_owned(),
         Some(Connection::Refused { .. }) => "refused".to_owned(),
     }
+}
+
+/// Without the static site's stand-ins, which nobody has opened.
+pub fn members_online(model: &Model) -> impl Iterator<Item = &MemberView> {
+    let is_stand_in = |member: &MemberView| is_site() && member.eligibility == Some(Eligibility::Never);
+    let members = model.cluster.iter().flat_map(|view| &view.members);
+    members.filter(move |member| member.online && !is_stand_in(member))
 }
 
 /// How many voters may fail.
@@ -210,9 +220,10 @@ pub fn storage(storage: &StorageView) -> String {
         }
         StoragePlace::Memory { reason } => format!("Stored in memory until you close this tab ({reason})"),
     };
-    let used = match storage.quota_bytes {
+    // The quota is left out, because Chromium invents one to keep the disk's size private.
+    let used = match storage.used_bytes {
         0 => String::new(),
-        quota => format!(": {} of {}", bytes(storage.used_bytes), bytes(quota)),
+        used => format!(": {}", bytes(used)),
     };
     let remark = storage.remark.as_ref().map_or_else(String::new, |remark| format!(". {remark}"));
     format!("{place}{used}{remark}")

@@ -2,7 +2,7 @@
 
 use super::controller::{Controller, use_controller};
 use super::model::Model;
-use super::own_answers::{self, use_own_answers};
+use super::own_answers;
 use super::stand_ins::{LOOK_INTERVAL_MS, StandIns};
 use crate::client::WORKER_SCRIPT;
 use crate::page::browser::address;
@@ -108,7 +108,6 @@ impl Upkeep {
 #[hook]
 pub fn use_upkeep(model: &Model) {
     let controller = use_controller();
-    use_own_answers(!model.documents.is_empty());
     let upkeep = use_memo((), |()| Some(Upkeep::start(controller.clone(), controller.client()?.settings())));
     if let Some(upkeep) = &*upkeep {
         upkeep.view.replace(model.cluster.clone().filter(|_| model.is_connected()));

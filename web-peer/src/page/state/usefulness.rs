@@ -35,6 +35,7 @@ enum Kind {
 fn kind(field: &Field, texts: usize) -> Kind {
     let values = field.every().len() + field.omitted.values;
     let is_rare = 2 * field.texts() < texts && telling(field) == TELLING.len();
+    let is_measure = field.is_numeric() && values < field.texts();
     if is_rare || values == 1 && field.texts() == texts {
         Kind::Useless
     } else if field.is_time() {
@@ -43,7 +44,7 @@ fn kind(field: &Field, texts: usize) -> Kind {
         Kind::Scale
     } else if values <= CATEGORIES_MAX {
         Kind::Category
-    } else if 2 * values <= field.texts() || field.is_numeric() || telling(field) < TELLING.len() {
+    } else if 2 * values <= field.texts() || is_measure || telling(field) < TELLING.len() {
         Kind::Many
     } else {
         Kind::Useless
@@ -87,9 +88,10 @@ pub fn sort(fields: Vec<Field>, texts: usize) -> Vec<Field> {
     first
 }
 
-/// Whether a filter on it is worth a place in the bar.
-pub fn is_useful(field: &Field, texts: usize) -> bool {
-    kind(field, texts) != Kind::Useless
+/// Whether its values make groups. Ids, titles and links do not, even if one in ten repeats.
+pub fn has_groups(field: &Field) -> bool {
+    let values = field.every().len() + field.omitted.values;
+    10 * values < 9 * field.texts() || values < field.texts().min(CATEGORIES_MAX + 1)
 }
 
 #[cfg(test)]

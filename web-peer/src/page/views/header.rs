@@ -1,4 +1,4 @@
-//! The header of all views: the room, the views, who is here, *Invite*, and the menu.
+//! The header of all views: the room, the cluster, *Invite*, and the menu.
 
 use crate::page::browser::address::{self, RoomAddress, is_for_manager};
 use crate::page::browser::link;
@@ -7,7 +7,7 @@ use crate::page::browser::person::{name, set_name};
 use crate::page::browser::saving::save;
 use crate::page::state::controller::use_controller;
 use crate::page::state::loading::{Panel, Part};
-use crate::page::state::model::ModelProps;
+use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::{room, sentences};
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::lazy::Lazy;
@@ -17,10 +17,14 @@ use crate::page::widgets::view_link::ViewLink;
 use crate::site::is_site;
 use bridge::Connection;
 use node::wire::invitation::Permission;
+use node::wire::session::Kind;
 use wasm_bindgen::{JsCast as _, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use yew::platform::spawn_local;
 use yew::prelude::*;
+
+/// More marks would not fit on a phone.
+const MARKS_MAX: usize = 8;
 
 #[component]
 pub fn Header(props: &ModelProps) -> Html {
@@ -29,20 +33,15 @@ pub fn Header(props: &ModelProps) -> Html {
     if model.is_outside() && (address::is_entrance() || !model.is_loaded) {
         return html! { <header class="top">{ brand }</header> };
     }
-    let state = match model.connection {
-        _ if model.end.is_some() => "bad",
-        Some(Connection::Connected) => "good",
-        Some(Connection::Refused { .. }) => "bad",
-        _ => "waiting",
-    };
-    let me = model.own_member();
     let watches = address::only_watches();
     html! {
         <header class="top">
             { brand }
             <p class="room"><span class="unseen">{ "Room " }</span><bdi translate="no">{ model.room_name() }</bdi></p>
-            <nav class="views" aria-label="Views">{ views("to") }</nav>
-            <p id="connection" class={state} data-node={me.map(|me| me.node.to_string())} data-role={me.map(|me| me.role.to_string())}>{ sentences::connection(model) }</p>
+            <nav aria-label="Views">
+                <ViewLink to={View::Texts} id="to-texts">{ "Texts" }</ViewLink>
+                <ViewLink to={View::Cluster} id="to-cluster">{ cluster(model) }</ViewLink>
+            </nav>
             if watches {
                 <p class="view-only">{ if address::hides_texts() { "View only" } else { "Read only" } }</p>
             } else if is_for_manager() || model.is_loaded && model.kept_as.is_none() {
@@ -56,14 +55,52 @@ pub fn Header(props: &ModelProps) -> Html {
     }
 }
 
-/// The links to the views. The style sheet shows them in the bar, or on a phone in the menu.
-fn views(id_prefix: &str) -> Html {
-    let link = |view: View| {
-        html! {
-            <ViewLink to={view} id={format!("{id_prefix}-{}", view.title().to_ascii_lowercase())}>{ view.title() }</ViewLink>
-        }
+/// A mark for each member, the leader's name, and how many are counting.
+fn cluster(model: &Model) -> Html {
+    let state = match model.connection {
+        _ if model.end.is_some() => "bad",
+        Some(Connection::Connected) => "good",
+        Some(Connection::Refused { .. }) => "bad",
+        _ => "waiting",
     };
-    View::ALL.into_iter().filter(|view| *view != View::Keys || !address::only_watches()).map(link).collect()
+    let me = model.own_member();
+    let leader = model.leader().filter(|_| state == "good");
+
+    // A task is too short for the cluster's view, so whoever has done some of a running count is counting.
+    let workers = || model.progress.values().flat_map(|job| &job.workers);
+    let mut marks = Vec::new();
+    let mut counting = 0;
+    for member in sentences::members_online(model).filter(|_| state == "good") {
+        let is_counting =
+            member.busy > 0 || workers().any(|it| it.node == member.node && it.running + it.tasks_done > 0);
+        counting += u32::from(is_counting);
+
+        let leads = leader.is_some_and(|leader| leader.node == member.node);
+        let shape = if leads {
+            "leads"
+        } else if member.kind == Kind::Server {
+            "server"
+        } else {
+            "tab"
+        };
+        let mark = html! { <i class={classes!(shape, is_counting.then_some("counts"))} title={member.name.clone()} /> };
+        marks.insert(if leads { 0 } else { marks.len() }, mark);
+    }
+    marks.truncate(MARKS_MAX);
+
+    html! {
+        <>
+            <b>{ "Cluster" }</b>
+            <span class="marks" aria-hidden="true">{ for marks }</span>
+            <span id="connection" class={state} data-node={me.map(|me| me.node.to_string())} data-role={me.map(|me| me.role.to_string())}>{ sentences::connection(model) }</span>
+            if let Some(leader) = leader {
+                <span id="leader"><bdi>{ &leader.name }</bdi>{ " leads" }</span>
+            }
+            if counting > 0 {
+                <span id="counting">{ format!("{counting} counting") }</span>
+            }
+        </>
+    }
 }
 
 #[component]
@@ -80,11 +117,18 @@ fn Menu(props: &ModelProps) -> Html {
             }
         }),
     };
+    // A kept room is that of a class or a project.
+    let is_for_engineers = manages || model.kept_as.is_none();
     let outside =
         |path: &'static str, label: &'static str| html! { <a href={path} target="_blank">{ label }</a> };
     html! {
         <div class="menu">
-            <div class="views">{ views("menu") }</div>
+            if is_for_engineers && !address::only_watches() {
+                <ViewLink to={View::Keys} id="to-keys">{ "Keys" }<small>{ "The replicated key-value store" }</small></ViewLink>
+            }
+            if is_for_engineers {
+                <ViewLink to={View::Lab} id="to-lab">{ "Lab" }<small>{ "Six lessons on Raft" }</small></ViewLink>
+            }
             if let Some(me) = &model.me {
                 <p>{ "You are " }<strong id="my-name" translate="no">{ me.name.clone() }</strong></p>
                 <NameField key={me.name.clone()} />
@@ -101,14 +145,14 @@ fn Menu(props: &ModelProps) -> Html {
                     { "My rooms" }{ manages.then(|| html! { <small>{ "Open, download or delete" }</small> }) }
                 </button>
                 { outside("/manual/page", "Manual") }
-                if address::is_operator() {
+                if address::is_operator() && model.kept_as.is_none() {
                     { outside("/api/docs", "API") }
-                }
-                if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
-                    { outside("/metrics", "Metrics") }
-                } else if address::is_operator() {
-                    // A link cannot send the room's secret.
-                    <button onclick={|_| spawn_local(async { _ = save_metrics().await })}>{ "Download metrics" }</button>
+                    if RoomAddress::here().is_ok_and(|place| place.pass().is_none()) {
+                        { outside("/metrics", "Metrics") }
+                    } else {
+                        // A link cannot send the room's secret.
+                        <button onclick={|_| spawn_local(async { _ = save_metrics().await })}>{ "Download metrics" }</button>
+                    }
                 }
             }
             if model.end.is_none() {

@@ -57,26 +57,32 @@ pub fn Controls(ModelProps { model }: &ModelProps) -> Html {
                 Some(html! { <button class="link" {onclick}>{ format!("Delete the list {name}") }</button> })
             },
         );
+
+    let label = match (chosen.is_some(), analysis.regex) {
+        (false, false) => "Options",
+        (true, false) => "Word forms",
+        (false, true) => "Regex",
+        (true, true) => "Forms, regex",
+    };
     html! {
-        <>
-            <label class="pair">
-                <input id="forms" type="checkbox" checked={chosen.is_some()} onchange={group_by.reform(move |_| toggled.clone())} />{ "Group word forms" }
-            </label>
-            { chosen.as_ref().map(|chosen| menu("forms-by", "using", options, chosen, group_by.reform(Some))) }
+        <Popover id="options" class={classes!((label != "Options").then_some("chosen"))} {label}>
+            <div class="choices">
+                <label class="pair">
+                    <input id="forms" type="checkbox" checked={chosen.is_some()} onchange={group_by.reform(move |_| toggled.clone())} />{ "Group word forms" }
+                </label>
+                { chosen.as_ref().map(|chosen| menu("forms-by", "using", options, chosen, group_by.reform(Some))) }
+            </div>
             if !address::only_watches() {
-                // A new list closes it.
-                <Popover key={model.word_lists.len()} id="options" label={if analysis.regex { "Options: regex" } else { "Options" }}>
-                    <dl>{ for SYNTAX.map(|[example, meaning]| html! { <><dt><code>{ example }</code></dt><dd>{ meaning }</dd></> }) }</dl>
-                    <label class="pair">
-                        <input id="regex" type="checkbox" checked={analysis.regex} onchange={change(&analysis, |it, _| it.regex ^= true)} />
-                        { "Regular expressions, such as colou?r or un.*able" }
-                    </label>
-                    { word_list_file::chooser("lemmas", "Group forms by your own list of lemmas …", controller.clone(), group_by.reform(Some)) }
-                    <small>{ "One lemma per line, as for AntConc: go -> goes, went, gone" }</small>
-                    { for deletable }
-                </Popover>
+                { word_list_file::chooser("lemmas", "Group forms by your own list of lemmas …", controller.clone(), group_by.reform(Some)) }
+                <small>{ "One lemma per line, as for AntConc: go -> goes, went, gone" }</small>
+                { for deletable }
+                <label class="pair">
+                    <input id="regex" type="checkbox" checked={analysis.regex} onchange={change(&analysis, |it, _| it.regex ^= true)} />
+                    { "Regular expressions, such as colou?r or un.*able" }
+                </label>
             }
-        </>
+            <dl>{ for SYNTAX.map(|[example, meaning]| html! { <><dt><code>{ example }</code></dt><dd>{ meaning }</dd></> }) }</dl>
+        </Popover>
     }
 }
 

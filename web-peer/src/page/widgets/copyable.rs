@@ -14,9 +14,6 @@ pub struct Props {
     pub what: &'static str,
     #[prop_or("Copy")]
     pub label: &'static str,
-    /// Shown once it is copied.
-    #[prop_or_default]
-    pub remark: Option<AttrValue>,
 }
 
 #[component]
@@ -58,12 +55,7 @@ pub fn CopyButton(props: &Props) -> Html {
         Some(true) => "Copied",
         Some(false) => "Copy it by hand",
     };
-    let remark = props
-        .remark
-        .as_ref()
-        .filter(|_| *copied == Some(true))
-        .map(|remark| html! { <small role="status">{ remark }</small> });
-    html! { <>{ remark }<button {onclick} title={&props.remark} aria-label={format!("{label}: {}", props.what)}>{ label }</button></> }
+    html! { <button {onclick} aria-label={format!("{label}: {}", props.what)}>{ label }</button> }
 }
 
 /// Returns whether copying succeeded.

@@ -78,7 +78,14 @@ pub fn Hiding() -> Html {
     }
 }
 
-/// The controls above a list of words or phrases.
+/// Says above a list what the form below it has hidden.
+#[component]
+pub fn HiddenWords() -> Html {
+    let description = use_hidden().description();
+    description.map(|hidden| html! { <p class="quiet" aria-hidden="true">{ markup::quoting(&format!("Hidden: {hidden}.")) }</p> }).unwrap_or_default()
+}
+
+/// The controls below a list of words or phrases.
 pub fn filters(id: &'static str, label: &'static str, oninput: Callback<InputEvent>) -> Html {
     html! {
         <div class="filters">

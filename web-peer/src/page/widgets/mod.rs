@@ -11,6 +11,7 @@ pub mod markup;
 pub mod popover;
 pub mod qr;
 pub mod rules_form;
+pub mod settings;
 pub mod text_checkboxes;
 pub mod typing;
 pub mod view_link;

@@ -108,9 +108,9 @@ fn columns(Multiples { kind, panels, .. }: &Multiples, width: f64) -> usize {
 
 /// Two panels share one row of a slide, so they can be taller.
 fn height_of_lines(panels: usize, width: f64) -> f64 {
-    let ratio = if panels == 2 { 0.72 } else { 0.42 };
+    let ratio = if panels == 2 { 0.72 } else { 0.46 };
     let least = if panels > 2 { 190.0 } else { 250.0 };
-    (width * ratio).clamp(least, 400.0)
+    (width * ratio).clamp(least, 430.0)
 }
 
 fn list(marks: &[Mark]) -> Html {

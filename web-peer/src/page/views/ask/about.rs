@@ -140,7 +140,7 @@ fn list_of_texts(model: &Model, texts: &Selected) -> OwnedSheet {
 /// The names of the texts, if they are few.
 fn cited(model: &Model, texts: &Selected) -> String {
     if texts.singles.len() + texts.tables.len() > CITED_MAX {
-        return "Export lists the texts.".to_owned();
+        return "The menu Share has the list of the texts.".to_owned();
     }
     let mut names: Vec<String> = names_of(model, texts).into_iter().map(|(_, name)| name).collect();
     names.sort();
@@ -170,6 +170,9 @@ fn describe(question: &Question) -> String {
     };
     match question {
         Question::Word { phrase, .. } | Question::Read { phrase, .. } => format!("uses of “{phrase}”"),
+        Question::Trend { words, by: axis, .. } if words.is_empty() => {
+            format!("words that change{}", by(axis))
+        }
         Question::Trend { words, by: axis, group, is_share, .. } => {
             format!(
                 "{} “{words}”{}{}{}",
@@ -292,9 +295,8 @@ pub fn use_about(
     let described = describe(&question);
     let filter = own.name.or_else(|| (stored.len() == 1).then(|| stored[0].name.clone()));
     let hides = match question {
-        Question::Trend { .. } | Question::Variety { .. } | Question::Read { .. } | Question::Rows { .. } => {
-            false
-        }
+        Question::Trend { ref words, .. } => words.is_empty(),
+        Question::Variety { .. } | Question::Read { .. } | Question::Rows { .. } => false,
         Question::Table { index, .. } => TABLES[index].signature.takes("without"),
         _ => true,
     };

@@ -1,7 +1,8 @@
 //! The keywords of two corpora, side by side.
 
 use super::figures::{Row, bar, forms, largest, shown, without};
-use super::literally;
+use super::{is_phone, literally};
+use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate};
 use crate::page::browser::http::use_answer;
 use crate::page::charts::multiples::{Kind, Mark, Multiples, Panel};
@@ -12,6 +13,8 @@ use crate::page::state::sentences;
 use crate::page::state::word_uses::use_frequencies;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
+use crate::page::widgets::markup::naming;
+use crate::page::widgets::settings::settings;
 use base::ids::JobId;
 use measures::{ComparedWord, ComparisonReport};
 use questions::forms::WithForms;
@@ -25,7 +28,9 @@ use yew::prelude::*;
 /// Words of each text on the page.
 const TOP: usize = 25;
 
+/// Bars of each side. A phone shows one side below the other.
 const CHARTED: usize = 12;
+const CHARTED_ON_PHONES: usize = 6;
 
 /// Where many words are compared, chance makes some differences with less evidence.
 const EVIDENCE_MIN: f64 = 15.13;
@@ -40,13 +45,15 @@ pub struct Props {
     pub names: [Option<String>; 2],
     /// How the filter has narrowed the sides, which a slide must say too.
     pub remark: Option<String>,
+    /// The form that chooses them.
+    pub sides: Html,
     /// With the word, and its side: that side's selection, or else its count.
     pub on_word: Callback<(String, String, Option<JobId>)>,
 }
 
 #[component]
 pub fn Comparison(props: &Props) -> Html {
-    let Props { a, b, is_list, names, remark, on_word } = props;
+    let Props { a, b, is_list, names, remark, on_word, .. } = props;
     let folder = use_folder();
     let mut options = use_options("");
     options.common.keep_negations = true;
@@ -67,25 +74,32 @@ pub fn Comparison(props: &Props) -> Html {
     let sides: Vec<Side> =
         spreads.into_iter().zip(on_words).map(|(spread, on_word)| Side { spread, on_word }).collect();
 
+    let mut tables = Html::default();
     let found = match answer.as_deref() {
         _ if a == b => {
             html! { <p class="hint">{ "Both sides are the same texts. Choose others to compare them with." }</p> }
         }
-        Some(Ok(found @ WithForms { answer: report, .. })) => html! {
-            <>
-                if report.mode != options.common.mode {
-                    <p class="quiet">{ sentences::other_rules(report.mode) }</p>
-                }
-                { chart(report, *is_list, names, remark.as_deref(), &folder, &sides) }
-                <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
-                { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
-            </>
-        },
+        Some(Ok(found @ WithForms { answer: report, .. })) => {
+            tables = html! {
+                <>
+                    if report.mode != options.common.mode {
+                        <p class="quiet">{ sentences::other_rules(report.mode) }</p>
+                    }
+                    <div class="charts">{ for [0, 1].map(|at| keywords(report, at, names, &folder, &sides[at])) }</div>
+                    { forms(found) }{ export::table("keywords", found.add_to_sheet(Sheet::from(report))) }
+                </>
+            };
+            chart(report, *is_list, names, remark.as_deref(), &folder, &sides)
+        }
         _ => without(answer.as_deref()),
     };
     html! {
         <div id="typical-words">
-            { found }
+            <div class="first">{ found }</div>
+            if !address::only_watches() {
+                { settings("the groups that are compared", props.sides.clone()) }
+            }
+            { tables }
             <p class="quiet">{ sentences::EVIDENCE }<span class="size">{ sentences::SIZE }</span>{ sentences::FORMULAS }</p>
             <Hiding />
             if !options.common.stop_words.is_empty() {
@@ -158,9 +172,10 @@ fn chart(
         })
     };
 
+    let charted = if is_phone() && !is_list { CHARTED_ON_PHONES } else { CHARTED };
     let panel = |series: usize| {
         let marks =
-            [&report.typical.a, &report.typical.b][series].iter().take(CHARTED).zip(series * CHARTED..).map(
+            [&report.typical.a, &report.typical.b][series].iter().take(charted).zip(series * CHARTED..).map(
                 |(word, id)| {
                     let [here, there] = [series, 1 - series].map(|side| rate(word.per_million[side]));
                     let value = word.g2.unwrap_or_default().abs();
@@ -208,7 +223,7 @@ fn chart(
             on_words[mark.series].emit(mark.label.clone());
         }
     });
-    html! { <><Figure chart={chart.clone()} {on_mark} />{ offer("keyword chart", &chart, "") }</> }
+    html! { <><h2 class="asked">{ naming(&chart.title, &[&names[0], &names[1]]) }</h2><Figure chart={chart.clone()} {on_mark} />{ offer("keyword chart", &chart, "") }</> }
 }
 
 fn keywords(

@@ -7,7 +7,6 @@ use crate::page::state::filter::{Clause, Test, all_of, passing};
 use crate::page::state::rows::summary_path;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
-use crate::page::state::usefulness::is_useful;
 use crate::page::widgets::markup::{value_in, value_of, warning};
 use crate::page::widgets::popover::Popover;
 use crate::page::widgets::text_checkboxes::Ticks;
@@ -19,9 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use web_sys::{Element, HtmlElement, HtmlInputElement};
 use yew::prelude::*;
-
-/// Further fields are behind *More*, until they are used.
-const OFFERED_MAX: usize = 3;
 
 /// More values can be searched, and this many are listed.
 const SEARCHED_FROM: usize = 13;
@@ -58,10 +54,9 @@ pub fn FilterBar(props: &Props) -> Html {
     let added = use_state(Vec::<String>::new);
     use_effect_with(added.last().cloned(), |name| _ = name.as_deref().and_then(open_menu));
 
-    let is_shown = |(at, field): &(usize, &Field)| {
-        *at < OFFERED_MAX && is_useful(field, props.all)
-            || added.contains(&field.name)
-            || clauses.iter().any(|clause| clause.field.name == field.name)
+    // A field gets a menu of its own once it is used.
+    let is_shown = |(_, field): &(usize, &Field)| {
+        added.contains(&field.name) || clauses.iter().any(|clause| clause.field.name == field.name)
     };
     let (shown, more): (Vec<_>, Vec<_>) = fields.iter().enumerate().partition(is_shown);
 
@@ -84,18 +79,14 @@ pub fn FilterBar(props: &Props) -> Html {
             close_menu(&event);
             added.set([&added[..], std::slice::from_ref(&name)].concat());
         };
-        html! { <button {onclick}><bdi>{ field.title() }</bdi></button> }
+        html! { <button data-field={field.name.clone()} {onclick}><bdi>{ field.title() }</bdi></button> }
     };
 
+    let is_unused = shown.is_empty() && props.chosen.is_empty();
     let ticked = if let Chosen::Texts(ids) = &chosen { ids.clone() } else { BTreeSet::new() };
     html! {
-        <div id="filter" role="group" aria-label="Filter">
-            <span id="remaining" role="status">{ sentences::remaining(&chosen, props.remaining, props.all) }</span>
-            if !props.chosen.is_empty() {
-                <button id="clear-filter" class="link" onclick={on_choose.reform(|_| String::new())}>{ "Clear" }</button>
-            }
-            <div class="menus">{ for shown.into_iter().map(menu) }</div>
-            <Popover id="more-filters" label={if fields.is_empty() { "Choose texts" } else { "More" }}>
+        <>
+            <Popover id="more-filters" label="Filter">
                 if !more.is_empty() {
                     <h3>{ "Filter by" }</h3>
                     <div class="choices">{ for more.into_iter().map(offer) }</div>
@@ -103,7 +94,14 @@ pub fn FilterBar(props: &Props) -> Html {
                 }
                 <Ticks legend="Only in these texts" texts={texts.clone()} {ticked} on_change={on_choose.reform(|texts| written(&texts))} />
             </Popover>
-        </div>
+            <div id="filter" class={is_unused.then_some("unseen")} role="group" aria-label="Filter">
+                <span id="remaining" role="status">{ sentences::remaining(&chosen, props.remaining, props.all) }</span>
+                if !props.chosen.is_empty() {
+                    <button id="clear-filter" class="link" onclick={on_choose.reform(|_| String::new())}>{ "Clear" }</button>
+                }
+                <div class="menus">{ for shown.into_iter().map(menu) }</div>
+            </div>
+        </>
     }
 }
 
@@ -223,7 +221,16 @@ fn presets(field: &Field) -> Vec<(String, Test)> {
     let preset = |[from, to]: [String; 2]| {
         (if from == to { from.clone() } else { format!("{from}–{to}") }, Test::Range { from, to })
     };
-    periods.into_iter().map(preset).collect()
+    let mut presets: Vec<_> = periods.into_iter().map(preset).collect();
+
+    // People want the long tail of points, likes or prices as a whole.
+    for span in field.spans.iter().skip(1).take(2).filter(|_| !field.is_time()) {
+        if let Some((from, _)) = span.label.split_once(" to ") {
+            presets
+                .push((format!("{from} or more"), Test::Range { from: from.to_owned(), to: String::new() }));
+        }
+    }
+    presets
 }
 
 #[derive(PartialEq, Properties)]

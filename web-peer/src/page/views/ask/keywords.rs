@@ -17,6 +17,7 @@ use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::export;
 use crate::page::widgets::hiding_form::Hiding;
+use crate::page::widgets::settings::settings;
 use questions::Answer as _;
 use questions::distinctive::{Distinctive, RangedKeyword, WithRanges};
 use questions::parts::{FRONT_MATTER, locate};
@@ -42,7 +43,7 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
     let (field, each) = match &**by {
         BY_PART => ("", "part"),
         BY_TEXT => ("", "text"),
-        field => (field, field),
+        field => (field, field.rsplit(':').next().unwrap_or(field)),
     };
     let mut question = Distinctive { by: given(field), ..Distinctive::default() };
     let mut title = format!("What sets each {} apart", each.to_lowercase());
@@ -146,10 +147,11 @@ pub fn Keywords(Props { model, by, texts, fields, among, on_ask }: &Props) -> Ht
         }
         pending => without(pending),
     };
+    let controls = html! { <>{ sides::kinds(&model.texts(), fields, by, texts, on_ask) } if by == BY_PART { <Division /> }</> };
     html! {
         <div id="distinctive">
             <h2 class="asked">{ title }{ among.clone() }</h2>
-            <div class="choices">{ sides::kinds(&model.texts(), fields, by, texts, on_ask) } if by == BY_PART { <Division /> }</div>
+            { settings(&format!("each {}", each.to_lowercase()), controls) }
             { found }
             <Hiding />
         </div>

@@ -1,6 +1,7 @@
 //! The questions about texts, and their answers. The relay computes the answers; their types and export tables come from the crate `questions`.
 
 mod about;
+mod changes;
 mod class;
 mod collocates;
 mod comparison;
@@ -168,33 +169,40 @@ pub fn Ask(props: &ModelProps) -> Html {
     let has_figures =
         !matches!(model.asked, Some(Question::Read { .. } | Question::Rows { .. } | Question::Saved { .. }));
     let query = shared.query(counted_in, &settings);
+    let options = html! {
+        if model.asked.as_ref().is_none_or(is_analysed) {
+            <Controls model={model.clone()} />
+        }
+    };
+    let share = html! {
+        <div id="save">
+            <Popover id="export" label="Share">
+                // Others could not open a link to the static site.
+                if !crate::site::is_site() {
+                    <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
+                }
+                <export::Menu ..about />
+                if has_figures && address::is_for_manager() {
+                    <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} {fingerprints} />
+                }
+            </Popover>
+        </div>
+    };
+
+    // A trend's chart fills the screen, so its remarks follow it.
+    let mut above = html! { <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} on_ask={&on_ask} /> };
+    let is_trend = matches!(model.asked, Some(Question::Trend { .. }));
+    let remarks = if is_trend { std::mem::take(&mut above) } else { Html::default() };
     let content = html! {
         <div id="ask" ref={frame} tabindex="-1">
-            <Search model={model.clone()} chosen={filter.clone()} on_ask={&on_ask} />
+            <Search model={model.clone()} chosen={filter.clone()} on_ask={&on_ask} {options} {share} />
             <Later>
-                <div class="tools">
-                    if model.asked.as_ref().is_none_or(is_analysed) {
-                        <Controls model={model.clone()} />
-                    }
-                    <div class="share">
-                        // Others could not open a link to the static site.
-                        if !crate::site::is_site() {
-                            <share::Share model={model.clone()} question={shared} mode={counted_in} {settings} />
-                        }
-                        if has_figures && address::is_for_manager() {
-                            <Popover id="save" label="Save">
-                                <SaveForm model={model.clone()} {title} {query} {selection} {selected} citation={citation.clone()} {requests} {fingerprints} />
-                            </Popover>
-                        }
-                        <export::Menu ..about />
-                    </div>
-                </div>
                 <div class="answers">
-                    <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} on_ask={&on_ask} />
+                    { above }
                     <ContextProvider<Reporter> context={warnings.dispatcher()}>
                         <ContextProvider<HasMatches> context={HasMatches(model.level() >= Level::LOCALITY)}>
                             if let Some(question) = model.shown_question() {
-                                <Answers key={model.repeats.to_string()} model={model.clone()} {question} {on_ask} />
+                                <Answers key={model.repeats.to_string()} model={model.clone()} {question} {remarks} {on_ask} />
                             } else {
                                 <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
                                     on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
@@ -261,10 +269,13 @@ fn is_analysed(question: &Question) -> bool {
     }
 }
 
-/// Scrolls to a new answer if its start is out of sight. A phone needs its whole screen for it.
+/// Scrolls to a new answer if its start is out of sight.
 fn reveal(element: &NodeRef) -> Option<()> {
     let element = element.cast::<web_sys::Element>()?;
-    (is_phone() || element.get_bounding_client_rect().top() < 0.0).then(|| element.scroll_into_view())
+    if element.get_bounding_client_rect().top() < 0.0 {
+        web_sys::window()?.scroll_to_with_x_and_y(0.0, 0.0);
+    }
+    Some(())
 }
 
 /// Scrolls an element to the middle of the window, unless it is well in sight.
@@ -290,12 +301,14 @@ fn in_context(word: &str, texts: &str) -> Question {
 struct AnswersProps {
     model: UseReducerHandle<Model>,
     question: Question,
+    /// Those that belong below the chart.
+    remarks: Html,
     on_ask: Callback<Question>,
 }
 
 #[component]
 fn Answers(props: &AnswersProps) -> Html {
-    let AnswersProps { model, question, on_ask } = props;
+    let AnswersProps { model, question, remarks, on_ask } = props;
     let texts = question.texts().unwrap_or_default().to_owned();
     let known = model.texts();
     let fields = model.fields_of_texts();
@@ -324,7 +337,7 @@ fn Answers(props: &AnswersProps) -> Html {
             html! { <p class="hint">{ sentences::WILDCARDS }</p> }
         }
         Question::Trend { words, by, group, is_share, .. } => {
-            html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {is_share} {texts} {fields} {among} {on_ask} /> }
+            html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {is_share} {texts} {fields} {among} remarks={remarks.clone()} {on_ask} /> }
         }
         Question::Word { phrase, by, .. } => {
             let on_by = on_ask.reform({
@@ -400,18 +413,16 @@ fn Answers(props: &AnswersProps) -> Html {
                 let texts = counted.filter(|_| is_count).or(others.clone().filter(|_| side.is_empty()));
                 in_context(&word, &texts.unwrap_or(side))
             });
-            html! {
-                <>
-                    if !address::only_watches() {
-                        <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {is_narrowed} {on_ask} />
-                    }
-                    if is_alone {
-                        <p class="hint">{ "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row." }</p>
-                    } else {
-                        <comparison::Comparison a={first} b={second} {is_list} {names} {remark} {on_word} />
-                    }
-                </>
+            let sides = html! {
+                if !address::only_watches() {
+                    <sides::Sides model={model.clone()} texts={known} {fields} a={a.clone()} b={b.clone()} {is_narrowed} {on_ask} />
+                }
+            };
+            if is_alone {
+                let hint = "Add a second text to compare with, or a frequency list: a table with a word and its frequency in each row.";
+                return html! { <><p class="hint">{ hint }</p>{ sides }</> };
             }
+            html! { <comparison::Comparison a={first} b={second} {is_list} {names} {remark} {sides} {on_word} /> }
         }
     }
 }

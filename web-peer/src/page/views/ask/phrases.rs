@@ -69,7 +69,6 @@ pub fn Phrases(props: &Props) -> Html {
     let job = job.or(earlier);
     let state = job.as_ref().map(|job| &job.state);
     let is_wanted = !matches!(state, Some(JobState::Running | JobState::Done(_))) && !address::only_watches();
-    // The relay may name the texts before this tab's node knows the cluster's counts and word rules.
     let to_count = documents.clone().filter(|_| model.is_loaded);
     use_effect_with((to_count, model.mode_in_use(*mode), kind, *attempts), {
         // A failed or cancelled job keeps its id.
@@ -204,8 +203,8 @@ fn Table(props: &TableProps) -> Html {
     };
     html! {
         <>
+            <div class="awaited">{ phrases }</div>
             { filters("begin", "Phrases starting with", on_input) }
-            { phrases }
             <p class="quiet">{ sentences::PHRASES }</p>
         </>
     }

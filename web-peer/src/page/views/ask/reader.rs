@@ -127,14 +127,17 @@ pub fn Reader(Props { model, text, at, phrase, on_ask }: &Props) -> Html {
                 <small>{ "Tap or click a word to ask about it." }</small>
                 { (!phrase.is_empty()).then(|| hits(page, *at, current.map_or(&document.name, |part| &part.title), &go)) }
                 <article onclick={|_| _ = select_word()}>{ for page.paragraphs.iter().map(paragraph) }</article>
-                <nav class="steps" aria-label="Pages" hidden={*at == 0 && page.next.is_none()}>
+                <nav class="steps" aria-label="Pages">
                     { step("previous-page", "‹ Back", page.paragraphs.first().filter(|first| first.at > 0 && *at > 0).map(|_| at.saturating_sub(PAGE_BYTES)), &go) }
-                    <Slider at={*at} {bytes} go={&go} />
-                    { step("next-page", "Read on ›", page.next, &go) }
+                    if bytes > PAGE_BYTES {
+                        <Slider at={*at} {bytes} go={&go} />
+                    }
+                    if let Some(next) = next.filter(|_| page.next.is_none()) {
+                        <button id="next-text" onclick={on_ask.reform(move |_| next.clone())}>{ "Next text ›" }</button>
+                    } else {
+                        { step("next-page", "Read on ›", page.next, &go) }
+                    }
                 </nav>
-                if page.next.is_none() {
-                    { next.map(|next| html! { <button id="next-text" onclick={on_ask.reform(move |_| next.clone())}>{ "Next text ›" }</button> }) }
-                }
                 <Selected key={path} text={text.clone()} marked={phrase.clone()} {on_ask} />
             } else {
                 { without(answer) }

@@ -11,7 +11,8 @@ use words::Mode;
 use yew::prelude::*;
 
 /// More would push the answer out of sight.
-const SHOWN_MAX: usize = 4;
+const REMARKS_MAX: usize = 2;
+const FORMS_MAX: usize = 4;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -35,13 +36,13 @@ pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
             let words = search
                 .near_misses
                 .iter()
-                .take(SHOWN_MAX)
+                .take(FORMS_MAX)
                 .enumerate()
                 .map(|(at, form)| html! { <>{ (at > 0).then_some(", ") }<bdi>{ &form.word }</bdi></> });
             html! {
                 <p class="missed">
                     { "“" }<bdi>{ search.name() }</bdi>{ format!("”: {} more in ", count(search.missed)) }{ for words }
-                    { if search.near_misses.len() > SHOWN_MAX { " and others. " } else { ". " } }
+                    { if search.near_misses.len() > FORMS_MAX { " and others. " } else { ". " } }
                     if let Some(wider) = wider {
                         <button class="link" onclick={on_ask.reform(move |_| wider.clone())}>{ "Include them" }</button>
                     }
@@ -54,7 +55,7 @@ pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
     let (mut all, others): (Vec<_>, Vec<_>) =
         warnings.distinct().partition(|remark| matches!(remark, Remark::NearMisses(_)));
     all.extend(others);
-    let more = all.split_off(all.len().min(SHOWN_MAX));
+    let more = all.split_off(all.len().min(REMARKS_MAX));
     html! {
         <div id="warnings" aria-live="polite">
             <LanguageRules />

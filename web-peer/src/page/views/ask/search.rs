@@ -12,6 +12,7 @@ use crate::page::state::preloading::use_preloading;
 use crate::page::state::question::{Question, filter_of_address};
 use crate::page::state::selection::still_there;
 use crate::page::widgets::markup::value_in;
+use crate::page::widgets::popover::Popover;
 use gloo_timers::callback::Timeout;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -24,6 +25,9 @@ pub struct Props {
     pub model: UseReducerHandle<Model>,
     pub chosen: UseStateHandle<String>,
     pub on_ask: Callback<Question>,
+    /// The menus next to the search field, and at the end of the tabs.
+    pub options: Html,
+    pub share: Html,
 }
 
 /// The selected texts, as a parameter. They follow the question, and the question follows them.
@@ -65,8 +69,9 @@ pub fn use_chosen(model: &Model, on_ask: Callback<Question>) -> UseStateHandle<S
 
 #[component]
 pub fn Search(props: &Props) -> Html {
-    let Props { model, chosen, on_ask } = props;
+    let Props { model, chosen, on_ask, options, share } = props;
     let input = use_node_ref();
+    let is_edited = use_state_eq(|| false);
     let remaining = use_selected(model, chosen, model.texts_changed).map(|ids| ids.len());
     let read_hit = use_first_hit(on_ask.clone(), true);
     let saved = use_saved().count();
@@ -85,7 +90,7 @@ pub fn Search(props: &Props) -> Html {
                 if !is_one || input.value().split(',').all(|row| first_of(row) != words) {
                     input.set_value(words);
                 }
-                if words.is_empty() {
+                if words.is_empty() && *is_one {
                     _ = input.focus();
                 }
             }
@@ -111,7 +116,9 @@ pub fn Search(props: &Props) -> Html {
         let texts = chosen.clone();
         let asked = model.asked.clone();
         let input = input.clone();
+        let is_edited = is_edited.setter();
         move |event: SubmitEvent| {
+            is_edited.set(false);
             // The keyboard would cover the answer.
             _ = input.cast::<HtmlInputElement>().filter(|_| is_phone()).map(|input| input.blur());
             event.prevent_default();
@@ -161,24 +168,36 @@ pub fn Search(props: &Props) -> Html {
         let (id, label) = tab.names();
         html! { <button id={format!("tab-{id}")} aria-current={is_current.then_some("true")} onclick={open}>{ label }</button> }
     };
-    let tabs: Html = Tab::offered(model, saved > 0 || matches!(current, Question::Saved { .. }))
-        .into_iter()
-        .map(tab)
-        .collect();
+    let offered = Tab::offered(model, saved > 0 || matches!(current, Question::Saved { .. }));
+    let (rare, usual): (Vec<Tab>, Vec<Tab>) = offered.into_iter().partition(|tab| tab.is_rare());
+    let rare_current = Some(Tab::of(&current)).filter(|tab| tab.is_rare());
+    let oninput = {
+        let is_edited = is_edited.setter();
+        move |_: InputEvent| is_edited.set(true)
+    };
     let all = model.number_of_texts();
     html! {
         <>
             <div class="search">
                 <form id="ask-word" role="search" onsubmit={submit}>
                     <input id="phrase" type="search" placeholder="e.g. sea, ship*, go|went" aria-label="A word or phrase, or several with commas"
-                        autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} onfocus={preload.reform(drop)} />
-                    <button type="submit" class="link">{ "Search" }</button>
+                        autocomplete="off" autocapitalize="off" spellcheck="false" required=true ref={input} onfocus={preload.reform(drop)} {oninput} />
+                    <button type="submit" class="link" hidden={!*is_edited}>{ "Search" }</button>
                 </form>
+                { options.clone() }
+                if all > 1 || !chosen.is_empty() {
+                    <FilterBar fields={model.fields_of_texts()} texts={model.texts()} {all} chosen={(**chosen).clone()} {remaining} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
+                }
             </div>
-            if all > 1 || !chosen.is_empty() {
-                <FilterBar fields={model.fields_of_texts()} texts={model.texts()} {all} chosen={(**chosen).clone()} {remaining} on_choose={let chosen = chosen.setter(); move |texts| chosen.set(texts)} />
-            }
-            <nav class="tabs" aria-label="Questions">{ tabs }</nav>
+            <div class="tab-bar">
+                <nav class="tabs" aria-label="Questions">
+                    { for usual.into_iter().map(&tab) }
+                    <Popover id="more-tabs" class={classes!(rare_current.map(|_| "chosen"))} label={rare_current.map_or("More", |tab| tab.names().1)} is_menu=true>
+                        <div class="menu">{ for rare.into_iter().map(&tab) }</div>
+                    </Popover>
+                </nav>
+                { share.clone() }
+            </div>
         </>
     }
 }

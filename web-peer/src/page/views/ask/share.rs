@@ -59,7 +59,12 @@ pub fn Share(Props { model, question, mode, settings }: &Props) -> Html {
     if address.is_of_this_machine() {
         remark.push_str(" It works only on this computer.");
     }
-    html! { <CopyButton text={address.link_to(&query, pass.as_ref())} {remark} what="link to this result" label="Copy link" /> }
+    html! {
+        <div class="share">
+            <CopyButton text={address.link_to(&query, pass.as_ref())} what="link to this result" label="Copy link" />
+            <small>{ remark }</small>
+        </div>
+    }
 }
 
 /// Whether the relay refuses this answer to a view-only link.

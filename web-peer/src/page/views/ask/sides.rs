@@ -5,6 +5,7 @@ use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::selection::Chosen;
+use crate::page::state::usefulness::has_groups;
 use crate::page::state::{sentences, word_lists};
 use crate::page::widgets::markup::{menu, value_in};
 use crate::page::widgets::word_list_file;
@@ -14,8 +15,10 @@ use std::cell::Cell;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Single texts are offered up to this number, and the values of a field are ticked up to that.
+/// Among more texts, the filter finds single ones better than a menu does.
 const SINGLES_MAX: usize = 300;
+
+/// The values of a field can be ticked up to this number.
 const TICKS_MAX: usize = 12;
 
 #[derive(PartialEq, Properties)]
@@ -53,6 +56,7 @@ pub fn Sides(props: &Props) -> Html {
         .filter(|job| !is_class || !model.common.contains(&job.id) || [a, b].contains(&&job.id.to_string()));
     let counts: Vec<(String, String)> = counts.map(|job| (job.id.to_string(), model.title_of(job))).collect();
 
+    let groups: Vec<_> = fields.iter().map(|field| (field, groups_of(field))).collect();
     let options = |chosen: &str| {
         let is_offered = Cell::new(chosen.is_empty() || word_lists::name_of(model, chosen).is_some());
         let option = |id: String, name: String| {
@@ -67,17 +71,16 @@ pub fn Sides(props: &Props) -> Html {
                 option(value.written(), sentences::group(value, value.len()))
             }
         };
-        let listed =
-            texts.iter().enumerate().filter(|(at, text)| *at < SINGLES_MAX || text.id.to_string() == chosen);
-        let singles: Html = listed.map(|(_, text)| option(text.id.to_string(), text.name.clone())).collect();
+        let listed = texts.iter().filter(|text| texts.len() <= SINGLES_MAX || text.id.to_string() == chosen);
+        let singles: Html = listed.map(|text| option(text.id.to_string(), text.name.clone())).collect();
         let union = values_of(fields, chosen)
             .filter(|(_, values)| values.len() > 1)
             .map(|(field, values)| field.union(&values));
         html! {
             <>
                 { for union.iter().map(group) }
-                { for fields.iter().filter(|field| field.choices().next().is_some()).map(|field| html! {
-                    <optgroup key={field.name.clone()} label={field.title()}>{ for field.spans.iter().map(group) }{ for field.values.iter().map(|it| group(&field.union(&[it]))) }</optgroup>
+                { for groups.iter().filter(|(_, groups)| !groups.is_empty()).map(|(field, groups)| html! {
+                    <optgroup key={field.name.clone()} label={field.title()}>{ for groups.iter().map(group) }</optgroup>
                 }) }
                 if fields.is_empty() && counts.is_empty() {
                     { singles }
@@ -133,6 +136,16 @@ pub fn Sides(props: &Props) -> Html {
     }
 }
 
+/// The groups that a field offers for a side: the ranges of its filter, and its values, unless those are amounts.
+fn groups_of(field: &Field) -> Vec<Value> {
+    let spans = field.spans.iter().filter(|_| field.is_time() || has_groups(field));
+    let has_values = has_groups(field) && (field.spans.is_empty() || field.is_time());
+    spans
+        .cloned()
+        .chain(field.values.iter().filter(|_| has_values).map(|value| field.union(&[value])))
+        .collect()
+}
+
 /// The menu that switches between two sides and the keywords of each part, text or value.
 pub fn kinds(
     texts: &[Rc<Document>],
@@ -148,10 +161,16 @@ pub fn kinds(
         [BY_TEXT, "each text"],
     ]
     .map(|it| it.map(String::from));
-    let fields_of_groups = fields
-        .iter()
-        .filter(|field| field.values.len() > 1 && !field.is_table())
-        .map(|it| [it.name.clone(), format!("each {}", it.name.to_lowercase())]);
+    let mut fields_of_groups = Vec::new();
+    for field in fields.iter().filter(|field| !field.is_table()) {
+        if field.dates.is_some()
+            || field.values.len() > 1 && (field.is_time() || field.spans.is_empty() && has_groups(field))
+        {
+            fields_of_groups.extend(
+                field.groupings().into_iter().map(|[by, name]| [by, format!("each {}", name.to_lowercase())]),
+            );
+        }
+    }
     let options = usual
         .into_iter()
         .take(if has_several { 3 } else { texts.len() + 1 })
@@ -200,7 +219,7 @@ pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str
     let clause = chosen
         .clauses()
         .iter()
-        .find(|clause| clause.field.values.len() > 2 && !clause.field.is_time() && !clause.field.is_table());
+        .find(|clause| clause.field.every().len() > 2 && !clause.field.is_time() && !clause.field.is_table());
     match clause
         .map(|clause| (clause, clause.values()))
         .as_ref()
@@ -223,8 +242,7 @@ pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str
 
 /// The first group of a field that has several, such as an author, compared with the second or with all others.
 fn first_groups(fields: &[Field]) -> Option<(String, String)> {
-    let mut groups =
-        fields.iter().map(|field| if field.spans.is_empty() { &field.values } else { &field.spans });
+    let mut groups = fields.iter().map(groups_of);
     let is_group = |value: &Value| value.len() > 1;
     match groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?.as_slice() {
         [one, other] => Some((one.written(), other.written())),

@@ -66,6 +66,11 @@ impl Tab {
         first.into_iter().chain(tables).chain([Tab::Rows, Tab::Saved]).filter(is_offered).collect()
     }
 
+    /// Whether it is under *More*.
+    pub fn is_rare(self) -> bool {
+        !matches!(self, Tab::Words | Tab::Context | Tab::Trend | Tab::Keywords)
+    }
+
     /// Its id and its label.
     pub fn names(self) -> (&'static str, &'static str) {
         match self {

@@ -10,6 +10,7 @@ use crate::page::state::table_questions::{Input, Link, Table};
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, warning};
+use crate::page::widgets::settings::settings;
 use questions::forms::WithForms;
 use questions::frequencies::Frequencies;
 use questions::{Answer, Subject as _};
@@ -166,13 +167,15 @@ pub fn TableAnswer(props: &AnswerProps) -> Html {
         }
     };
 
+    let form = html! { <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} /> };
     html! {
         <div id={table.route}>
             <h2 class="asked">{ table.title }{ among.clone() }</h2>
-            <TableForm index={*index} values={values.clone()} texts={texts.clone()} {on_ask} />
             if is_complete {
-                <div class="choices">{ for table.inputs.iter().enumerate().map(control) }</div>
                 { (*shown).clone() }
+                { settings("the words and the columns", html! { <>{ form }{ for table.inputs.iter().enumerate().map(control) }</> }) }
+            } else {
+                { form }
             }
         </div>
     }

@@ -3,7 +3,7 @@
 use super::concordance::Concordance;
 use super::counted::use_counted;
 use super::figures::{forms, without};
-use super::{centre, tabular};
+use super::{centre, changes, tabular};
 use crate::page::browser::address;
 use crate::page::browser::format::{count, plural, rate, sentence, shorten};
 use crate::page::charts::multiples::{self, Kind, Mark, Multiples, Panel};
@@ -14,16 +14,18 @@ use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
-use crate::page::state::request::{Found, given, use_ask, use_options_by_part};
+use crate::page::state::request::{Found, given, use_ask, use_options, use_options_by_part};
 use crate::page::state::rows::Selected;
 use crate::page::state::selection::Chosen;
 use crate::page::widgets::analysis_form::Division;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{menu, quoting};
+use crate::page::widgets::settings::settings;
 use base::limits;
 use measures::per_million;
 use node::program::Level;
 use questions::Analysis;
+use questions::changes::Changes;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
 use questions::internal::equality;
@@ -37,7 +39,8 @@ use yew::prelude::*;
 /// More lines are hard to tell apart, so each word then gets a chart of its own.
 const LINES_MAX: usize = 4;
 const GROUPS_MAX: usize = 12;
-const BARS_MAX: usize = 30;
+/// They fit on a screen. The table has all.
+const BARS_MAX: usize = 15;
 
 /// Of an average word with its space.
 const WORD_BYTES: u64 = 6;
@@ -45,6 +48,9 @@ const WORD_BYTES: u64 = 6;
 /// With fewer years or parts, lines join the points instead of averaging them.
 const AVERAGED_YEARS_MIN: usize = 12;
 const AVERAGED_PARTS_MIN: usize = 51;
+
+const HINT: &str = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one \
+    line: war = battle|army|fight*.";
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -59,6 +65,7 @@ pub struct Props {
     pub selected: Option<Ids>,
     /// Says which texts, if not all.
     pub among: Html,
+    pub remarks: Html,
     pub on_ask: Callback<Question>,
 }
 
@@ -131,14 +138,28 @@ pub fn Trend(props: &Props) -> Html {
     let by = if [BY_PART, BY_TEXT].contains(&by) { "" } else { by };
     let folder = use_folder();
 
-    let options = use_options_by_part(texts, is_divided).with_matches();
+    // The axis depends on the fields of the tables.
+    let is_waiting = model.has_tables() && model.summary.is_none();
+
+    // Without a search, the chart shows the words that have changed most.
+    let is_overview = words.is_empty();
+    let has_changes = is_overview && !is_waiting && is_ordered(&props.fields, by);
+    let whole_texts = use_options(texts);
+    let changes = use_ask(Some(whole_texts.ask(&Changes::by(by))).filter(|_| has_changes));
+    let changed = changes.as_deref().and_then(|changes| changes.as_ref().ok()).map(|found| &found.answer);
+    let words = &changed.map_or_else(|| words.clone(), changes::leading_words);
+
+    let mut options = use_options_by_part(texts, is_divided);
+    if is_overview {
+        options.analysis.regex = false;
+    } else {
+        options = options.with_matches();
+    }
     let question = trend::Trend { words: vec![words.clone()], by: given(by), group: given(group) };
     let query = || {
         if is_share { options.ask(&Mentions::new(question.clone())).into() } else { options.ask(&question) }
     };
     let path = query().into_path();
-    // The axis depends on the fields of the tables.
-    let is_waiting = model.has_tables() && model.summary.is_none();
     let is_too_fine = by.is_empty() && has_many_rows(model, selected.as_ref());
     let answer = use_ask(given(words).filter(|_| !is_waiting && !is_too_fine).map(|_| query()));
     let counted = use_counted(answer.as_deref().and_then(|answer| answer.as_ref().ok()), texts);
@@ -154,48 +175,87 @@ pub fn Trend(props: &Props) -> Html {
     let clicked = use_state_eq(|| (String::new(), None));
     use_effect_with(clicked.1, |point| _ = point.map(|_| centre("#point")));
     let is_smooth = use_state(|| true);
-    let chart = use_memo((answer.clone(), *is_smooth), |(answer, is_smooth)| {
-        Some(Rc::new(chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth, is_share, &folder)))
+    let chart = use_memo((answer.clone(), changes.clone(), *is_smooth), |(answer, _, is_smooth)| {
+        // An average would flatten a peak.
+        let has_peaks = changed.is_some_and(changes::has_peaks);
+        let mut chart =
+            chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth && !has_peaks, is_share, &folder);
+        if let Some(changed) = changed {
+            chart.title = sentence(changed.headline.clone());
+        }
+        Some(Rc::new(chart))
     });
 
-    // The heading keeps its space while the next answer loads, or the menus would jump under the pointer.
+    // The heading keeps its space while the next answer loads, or the settings would jump under the pointer.
     let last = use_mut_ref(|| None);
     last.replace_with(|last| (*chart).clone().or(last.take()));
 
-    let analysis = use_analysis();
-    let on_words = props.on_ask.reform({
+    let on_search = props.on_ask.reform({
         let [by, group, texts] = [&props.by, &props.group, texts].map(String::clone);
         let is_share = props.is_share;
-        move |words| {
-            analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
-            Question::Trend { words, by: by.clone(), group: group.clone(), is_share, texts: texts.clone() }
+        move |words| Question::Trend {
+            words,
+            by: by.clone(),
+            group: group.clone(),
+            is_share,
+            texts: texts.clone(),
         }
     });
+    let analysis = use_analysis();
+    let on_words = on_search.reform(move |words| {
+        analysis.set(Analysis { forms: None, lemmas: None, ..(*analysis).clone() });
+        words
+    });
 
-    if words.is_empty() {
-        let hint = "Type words or names into the search field, with commas between them: sail, steam. Several words can be one line: war = battle|army|fight*.";
-        return html! { <p class="hint">{ hint }</p> };
-    }
     let selected = clicked.1.filter(|_| clicked.0 == path);
     let on_point =
         (!address::hides_texts()).then(|| Callback::from(move |id| clicked.set((path.clone(), id))));
+    let is_averaged = |lines: &Multiples| matches!(lines.kind, Kind::Lines { smoothing: Some(_), .. });
+    let may_smooth =
+        !*is_smooth || (*chart).as_ref().and_then(|chart| chart.multiples()).is_some_and(is_averaged);
+    let controls = html! {
+        <>
+            { menus(props, by, group, is_divided) }
+            if !by.is_empty() {
+                { unit_menu(props, is_share) }
+            }
+            if may_smooth {
+                <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
+            }
+        </>
+    };
+
+    let first = match (&*chart, changes.as_deref()) {
+        (Some(chart), _) => {
+            html! { <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} /> }
+        }
+        _ if is_overview && !has_changes && !is_waiting => html! { <p class="hint">{ HINT }</p> },
+        (_, Some(Ok(found))) if words.is_empty() => {
+            html! { <><h2 class="asked">{ &found.answer.headline }{ among.clone() }</h2><p class="hint">{ HINT }</p></> }
+        }
+        (_, Some(Err(why))) => {
+            html! { <><p class="hint">{ HINT }</p><p class="quiet">{ format!("The words that change are not shown: {why}.") }</p></> }
+        }
+        _ if is_too_fine => {
+            html! { <p class="hint">{ "There are too many rows for a bar each. Choose a field below, or select fewer rows." }</p> }
+        }
+        _ => without(answer.as_deref()),
+    };
+    let is_awaited =
+        chart.is_none() && answer.is_none() && (!words.is_empty() || has_changes && changes.is_none());
     html! {
         <div id="trend">
-            if let Some(last) = &*last.borrow() {
+            if let Some(last) = last.borrow().as_ref().filter(|_| chart.is_some() || is_awaited) {
                 <h2 class={classes!("asked", chart.is_none().then_some("stale"))}>{ quoting(&last.title) }{ among.clone() }</h2>
             }
-            <div class="choices">
-                { menus(props, by, group, is_divided) }
-                if !by.is_empty() {
-                    { unit_menu(props, is_share) }
-                }
-                if !*is_smooth || (*chart).as_ref().and_then(|chart| chart.multiples()).is_some_and(|lines| matches!(lines.kind, Kind::Lines { smoothing: Some(_), .. })) {
-                    <label class="pair"><input type="checkbox" checked={*is_smooth} onchange={let smooth = is_smooth.clone(); move |_| smooth.set(!*smooth)} />{ "Smooth" }</label>
-                }
-            </div>
+            <div class={is_awaited.then_some("first")}>{ first }</div>
+            { props.remarks.clone() }
+            { settings(&settings_in_words(by, group, is_divided, is_share), controls) }
+            if let Some(changed) = changed {
+                { changes::lists(changed, &on_search) }
+            }
             if let (Some(Ok(found)), Some(chart)) = (answer.as_deref(), &*chart) {
                 { counted.warnings() }
-                <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} />
                 { offer("trend chart", chart, &shorten(&counted.sentence(), 260)) }
                 { counted.ticks(&on_words).unwrap_or_else(|| forms(found)) }
                 if chart.title.contains("no clear") {
@@ -206,13 +266,28 @@ pub fn Trend(props: &Props) -> Html {
                 }
                 { on_point.map(|on_point| passages(props, &found.answer, chart, selected, &on_point)) }
                 <Figures answer={answer.clone()} counted={counted.sentence()} {is_share} />
-            } else if is_too_fine {
-                <p class="hint">{ "There are too many rows for a bar each. Choose a field under By, or select fewer rows." }</p>
-            } else {
-                { without(answer.as_deref()) }
             }
         </div>
     }
+}
+
+/// Whether the steps of an axis follow each other, so that words can rise and fall along it.
+fn is_ordered(fields: &[Field], by: &str) -> bool {
+    let has_axis = |field: &&Field| field.name == by || field.groupings().iter().any(|[name, _]| name == by);
+    fields.iter().find(has_axis).is_some_and(|field| field.dates.is_some() || field.is_numeric())
+}
+
+/// `by month, split by author, share of texts`.
+fn settings_in_words(by: &str, group: &str, is_divided: bool, is_share: bool) -> String {
+    let mut words = match by.rsplit(':').next() {
+        _ if is_divided => "by part".to_owned(),
+        None | Some("") => "by text".to_owned(),
+        Some(step) => format!("by {}", step.to_lowercase()),
+    };
+    if !group.is_empty() {
+        words += &format!(", split by {}", group.to_lowercase());
+    }
+    words + if is_share { ", share of texts" } else { ", uses per million" }
 }
 
 #[derive(PartialEq, Properties)]

@@ -13,11 +13,14 @@ use crate::page::state::top_words::WordCount;
 use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::export;
 use crate::page::widgets::markup::{headings, numbers, value_of};
+use crate::page::widgets::settings::settings;
 use questions::Answer as _;
-use questions::forms::WithForms;
 use questions::variety::{self, VarietyList, VarietyView, ZipfView};
 use tables::Sheet;
 use yew::prelude::*;
+
+/// The bars at each end of the ranking. Together they fit on a screen.
+const EXTREMES: usize = 6;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -36,26 +39,28 @@ pub fn Variety(props: &Props) -> Html {
     let answer = use_ask(Some(options.ask(&variety::Variety { window: u64::from(*window) })));
 
     let choose = on_window.filter_reform(|event: Event| value_of(&event).parse().ok());
+    let menu = html! {
+        <label class="pair">
+            { "Window" }
+            <select onchange={move |event| _ = choose.emit(event)}>
+                { for WINDOWS.iter().map(|words| html! {
+                    <option value={words.to_string()} selected={words == window}>{ plural(u64::from(*words), "word", "words") }</option>
+                }) }
+            </select>
+        </label>
+    };
+
+    let found = answer.as_deref().and_then(|answer| answer.as_ref().ok()).map(|found| &found.answer);
     html! {
         <div id="variety">
             <h2 class="asked">{ "Vocabulary richness" }{ among.clone() }</h2>
-            <label class="choices">
-                { "Window" }
-                <select onchange={move |event| _ = choose.emit(event)}>
-                    { for WINDOWS.iter().map(|words| html! {
-                        <option value={words.to_string()} selected={words == window}>{ plural(u64::from(*words), "word", "words") }</option>
-                    }) }
-                </select>
-            </label>
-            if let Some(Ok(WithForms { answer: list, .. })) = answer.as_deref() {
-                { ranking(list, *window, &folder) }
-                <div class="charts uneven">
-                    { table(list, &folder) }
-                    { zipf_plot(&list.zipf) }
-                </div>
+            if let Some(list) = found {
+                <div class="charts">{ ranking(list, *window, &folder) }{ zipf_plot(&list.zipf) }</div>
             } else {
                 { without(answer.as_deref()) }
             }
+            { settings(&format!("windows of {}", plural(u64::from(*window), "word", "words")), menu) }
+            { found.map(|list| table(list, &folder)) }
         </div>
     }
 }
@@ -83,7 +88,13 @@ fn ranking(VarietyList { texts, .. }: &VarietyList, window: u32, folder: &Folder
         "Different words. Longer texts have more".to_owned()
     };
     let chart = Chart::of_rows(&title, "Number of different words.", bars.iter().map(Into::into).collect());
-    html! { <div id="richest"><h3>{ title }</h3>{ bar_table("Different words", &bars, None) }{ offer("bar chart", &chart, "") }</div> }
+
+    let mut remark = Html::default();
+    if bars.len() > 2 * EXTREMES {
+        remark = html! { <p class="quiet">{ format!("The {EXTREMES} highest and the {EXTREMES} lowest. The table has all {}.", bars.len()) }</p> };
+        bars.drain(EXTREMES..bars.len() - EXTREMES);
+    }
+    html! { <div id="richest"><h3>{ title }</h3>{ bar_table("Different words", &bars, None) }{ remark }{ offer("bar chart", &chart, "") }</div> }
 }
 
 fn table(list: &VarietyList, folder: &Folder) -> Html {

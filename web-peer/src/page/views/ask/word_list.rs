@@ -2,6 +2,7 @@
 
 use super::class::use_revision;
 use super::figures::{formulas, shown, without};
+use super::keywords::has_short_essays;
 use super::phrases::use_texts;
 use crate::page::browser::format::{count, plural, rate};
 use crate::page::charts::ranking::{Entry, Ranking, use_ranking};
@@ -11,9 +12,9 @@ use crate::page::state::request::{use_asked, use_options};
 use crate::page::state::rows::Selected;
 use crate::page::state::sentences;
 use crate::page::state::top_words::WordCount;
-use crate::page::views::texts::Totals;
+use crate::page::views::texts::{OtherTotals, Totals};
 use crate::page::widgets::export;
-use crate::page::widgets::hiding_form::{filters, use_waits_for_language};
+use crate::page::widgets::hiding_form::{HiddenWords, filters, use_waits_for_language};
 use crate::page::widgets::typing::use_typed;
 use node::state_machine::{Job, JobKind, JobState};
 use questions::Answer as _;
@@ -79,23 +80,34 @@ pub fn WordList(props: &Props) -> Html {
         controller.open(None);
     });
 
+    // Rates per million and dispersion say nothing about a few pages.
+    let is_projected = has_short_essays(model);
     let words = match answer.as_deref() {
         Some(Ok(found)) => list(
             found,
             job.filter(|job| job.documents.len() == 1).map(|job| model.title_of(job)),
             &sentences::starting(&prefix, true),
             job,
+            is_projected,
             &ranking,
             on_word,
         ),
         pending => without(pending),
     };
     html! {
-        <div id="frequent" class="counted">
+        <div id="frequent" class={classes!("counted", is_projected.then_some("projected"))}>
             <h2 class="asked">{ "Frequent words" }{ among.clone() }{ all }</h2>
             <div class="headline">{ totals }</div>
+            <div class="awaited">
+                if prefix.is_empty() {
+                    <HiddenWords />
+                }
+                { words }
+            </div>
             { filters("begins", "Words starting with", on_input) }
-            <div class="awaited">{ words }</div>
+            if let Some(job) = job {
+                <OtherTotals job={job.clone()} texts={model.texts_of(job)} />
+            }
             <button id="totals" class="link" onclick={show_count}>{ "Totals by text, and other counts" }</button>
         </div>
     }
@@ -106,20 +118,26 @@ fn list(
     only_text: Option<String>,
     starting: &str,
     job: Option<&Rc<Job>>,
+    is_projected: bool,
     ranking: &Ranking,
     on_word: &Callback<String>,
 ) -> Html {
     let FrequencyList { words, texts, .. } = &found.answer;
-    let columns = &["Per million", "Texts", "DP"][..if *texts > 1 { 3 } else { 1 }];
+    let shown_columns = match texts {
+        _ if is_projected => 1..2,
+        0 | 1 => 0..1,
+        _ => 0..3,
+    };
+    let columns = &["Per million", "Texts", "DP"][shown_columns.clone()];
     let entries = words.iter().map(|word| Entry {
         bar: WordCount { label: word.word.clone(), value: word.count },
         forms: found.members(&word.word),
-        figures: [rate(word.per_million), count(word.texts), shown(word.dp)][..columns.len()].to_vec(),
+        figures: [rate(word.per_million), count(word.texts), shown(word.dp)][shown_columns.clone()].to_vec(),
     });
     html! {
         <>
             { ranking.view(&(only_text.unwrap_or_else(|| plural(*texts, "text", "texts")) + starting), job, columns, &entries.collect::<Vec<_>>(), on_word) }
-            if *texts > 1 {
+            if *texts > 1 && !is_projected {
                 <p class="quiet">{ sentences::spread_of_words(*texts) }</p>
             }
             <details><summary>{ "Formulas" }</summary>{ formulas(&found.answer.formulas) }</details>

@@ -23,7 +23,9 @@ pub fn draw(election: &Election, voters: &[&MemberView], step: Option<usize>) ->
     let y_of = |row: usize| (row as f32 + 0.5) * 100.0 / voters.len() as f32;
     let y = |node: &NodeId| voters.iter().position(|voter| voter.node == *node).map(y_of);
     let Some(winner) = y(&election.winner.0) else { return Html::default() };
-    let is_lost = |node: &NodeId| *node == election.former.0 && election.cause == Cause::Disconnected;
+    let is_lost = |node: &NodeId| {
+        *node == election.former.0 && matches!(election.cause, Cause::Disconnected | Cause::Crash)
+    };
     let votes = election.votes.as_ref().map(|(votes, _)| votes.clone()).unwrap_or_default();
 
     // Later arrivals lie further right, so that arrows do not cover each other.
@@ -35,7 +37,11 @@ pub fn draw(election: &Election, voters: &[&MemberView], step: Option<usize>) ->
 
     // 1. The former leader stops, unless it is elected again.
     let stop = y(&election.former.0).filter(|y| *y != winner).map(|y| {
-        let says = if is_lost(&election.former.0) { "disconnects" } else { "stops leading" };
+        let says = match election.cause {
+            Cause::Disconnected => "disconnects",
+            Cause::Crash => "crashes",
+            Cause::Transfer | Cause::Other => "stops leading",
+        };
         html! { <>{ line("reign", (0.0, y), (STOPS, y)) }{ number(1, (4.0, y)) }{ label(says, (1.0, y)) }</> }
     });
 
@@ -55,7 +61,10 @@ pub fn draw(election: &Election, voters: &[&MemberView], step: Option<usize>) ->
     });
 
     // 4. It sends heartbeats.
-    let followers = voters.iter().enumerate().filter(|(row, voter)| y_of(*row) != winner && voter.online);
+    let followers = voters
+        .iter()
+        .enumerate()
+        .filter(|(row, voter)| y_of(*row) != winner && voter.online && !is_lost(&voter.node));
     let beats = followers.map(|(row, _)| line("arrow late", (BEATS, winner), (BEATS + FLIGHT, y_of(row))));
 
     let steps = [

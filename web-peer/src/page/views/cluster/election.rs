@@ -3,8 +3,9 @@
 //! The winner reports who voted for it. Without that report, the story names only what Raft guarantees.
 
 use crate::page::browser::format::{self, seconds};
+use crate::page::state::crash::Member;
 use crate::page::state::model::Model;
-use base::ids::NodeId;
+use base::ids::{JobId, NodeId};
 use base::time::{Duration, Time};
 use gloo_timers::callback::Timeout;
 use node::api::{Happening, MemberView, What};
@@ -26,6 +27,8 @@ pub enum Cause {
     Disconnected,
     /// It handed over, by itself or on request.
     Transfer,
+    /// This tab had the relay drop its messages.
+    Crash,
     /// It stepped down, or its heartbeats stopped.
     Other,
 }
@@ -57,21 +60,36 @@ impl Cause {
 pub struct Election {
     at: Time,
     pub former: (NodeId, String),
+    former_term: u64,
     pub cause: Cause,
     pub winner: (NodeId, String),
     pub term: u64,
     micros: u64,
     /// The former leader disconnected at about the time of the election.
     was_leaving: bool,
+    /// A slow count has been started since, or another election has begun.
+    pub is_earlier: bool,
     /// With the names of those whose votes made the majority.
     pub votes: Option<(Votes, Vec<String>)>,
 }
 
 impl Election {
     /// `None` if this page has not seen a leader change.
-    pub fn last(model: &Model) -> Option<Election> {
-        let election = Election::of_events(&model.happenings)?;
-        let votes = model.cluster.as_ref()?.votes.clone().filter(|votes| votes.term == election.term);
+    pub fn last(model: &Model, crashed: Option<&Member>) -> Option<Election> {
+        let mut election = Election::of_events(&model.happenings)?;
+        let view = model.cluster.as_ref()?;
+        if crashed.is_some_and(|it| (it.node, it.term) == (election.former.0, election.former_term)) {
+            election.cause = Cause::Crash;
+        }
+
+        let is_slow = |job: &JobId| model.jobs.get(job).is_some_and(|job| job.is_slow());
+        let mut since =
+            model.happenings.iter().take_while(|it| !matches!(it.what, What::LeaderElected { .. }));
+        let has_new_count =
+            since.any(|it| matches!(&it.what, What::JobSubmitted { job, .. } if is_slow(job)));
+        election.is_earlier = has_new_count || view.term != election.term || !view.quorum.healthy;
+
+        let votes = view.votes.clone().filter(|votes| votes.term == election.term);
         let named = |votes: Votes| {
             let names = votes.granted.iter().map(|node| model.name_of(*node)).collect();
             (votes, names)
@@ -88,7 +106,7 @@ impl Election {
             _ => None,
         })?;
         events.find_map(|(index, Happening { at, what })| {
-            let What::LeaderLost { node, name, .. } = what else { return None };
+            let What::LeaderLost { node, name, term: former_term } = what else { return None };
             let former = (*node, name.clone());
             let cause = Cause::of(happenings, index, *node);
             let was_leaving = happenings.iter().any(|other| {
@@ -98,11 +116,13 @@ impl Election {
             Some(Election {
                 at: *at,
                 former,
+                former_term: *former_term,
                 cause,
                 winner: winner.clone(),
                 term,
                 micros,
                 was_leaving,
+                is_earlier: false,
                 votes: None,
             })
         })
@@ -113,6 +133,7 @@ impl Election {
         [
             match self.cause {
                 Cause::Disconnected => format!("{former}, the leader, disconnects."),
+                Cause::Crash => format!("{former}, the leader, crashes. Its heartbeats stop."),
                 Cause::Transfer | Cause::Other if self.was_leaving => {
                     format!("{former} is closing, and first hands over to {winner}.")
                 }
@@ -121,6 +142,9 @@ impl Election {
             },
             match self.cause {
                 Cause::Transfer => format!("{winner} votes for itself, and asks the others for their votes."),
+                Cause::Crash => {
+                    format!("{winner} times out, votes for itself, and asks the others for their votes.")
+                }
                 _ => format!("{winner} notices, votes for itself, and asks the others for their votes."),
             },
             match &self.votes {
@@ -136,6 +160,8 @@ impl Election {
             // A member may learn of both leaders at once, and then cannot time the election.
             match self.micros {
                 ..1000 => format!("{winner} leads. Term {term} has begun."),
+                // The account of the crash has the time, which includes the timeout.
+                _ if self.cause == Cause::Crash => format!("{winner} leads. Term {term} has begun."),
                 micros => format!("{winner} leads in term {term}, after {}.", seconds(micros)),
             },
         ]
@@ -150,6 +176,7 @@ impl Election {
         let votes = self.votes.as_ref().map(|(votes, _)| votes);
         let part = match (step, member.node == self.former.0, member.node == self.winner.0) {
             (0, true, _) if self.cause == Cause::Disconnected => "Disconnects.",
+            (0, true, _) if self.cause == Cause::Crash => "Crashes.",
             (0, true, _) => "Stops leading.",
             (1, _, true) => "Asks: “Vote for me!”",
             (2, _, true) => "Counts a majority of votes.",
@@ -202,9 +229,9 @@ pub fn Replay(props: &Props) -> Html {
     };
     let is_replaying = *is_playing && step.is_some();
     html! {
-        <div id="election">
+        <div id="election" class={election.is_earlier.then_some("earlier")}>
             <div>
-                <h3>{ format!("Last election, at {}", format::clock(election.at)) }</h3>
+                <h3>{ format!("{} election, at {}", if election.is_earlier { "An earlier" } else { "Last" }, format::clock(election.at)) }</h3>
                 <p class="choices">
                     <button aria-label="Previous step" onclick={go(step.and_then(|step| step.checked_sub(1)), false)}>{ "‹" }</button>
                     <button id="replay" onclick={go((!is_replaying).then_some(0), !is_replaying)}>

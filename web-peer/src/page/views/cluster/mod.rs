@@ -1,11 +1,13 @@
 //! The view *Cluster*: who leads, who votes, how far each log is, and the last election. It is sized for a projector; the
 //! figures are under *Details*.
 
+mod crash;
 mod diagram;
 mod election;
 mod experiment;
 mod kept_rooms;
 mod log;
+mod pulse;
 mod slow_count;
 mod table;
 mod timeline;
@@ -17,10 +19,12 @@ use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::format::{self, count, plural};
 use crate::page::browser::navigation::use_new_room;
 use crate::page::state::controller::{Controller, use_controller};
+use crate::page::state::crash::Stage;
 use crate::page::state::model::{Model, ModelProps, votes};
 use crate::page::state::sentences;
 use crate::page::widgets::delay::use_lasting;
 use crate::page::widgets::popover::Popover;
+use base::ids::NodeId;
 use election::{Election, Replay};
 use node::api::{ClusterView, MemberView, Request, RoleView};
 use node::wire::invitation::Permission;
@@ -32,6 +36,9 @@ const ENTRIES: u64 = 8;
 
 /// A healthy cluster admits a tab in less time.
 const JOINING_MS: u32 = 2000;
+
+/// After this time, the heartbeats take the place of an election's diagram again.
+const DIAGRAM_MS: u32 = 90_000;
 
 const TERM: &str = "A term is a numbered period with at most one leader. Each election starts a new term, so members can tell \
     an old leader from the current one.";
@@ -52,15 +59,27 @@ pub fn Cluster(props: &ModelProps) -> Html {
     let has_server =
         model.cluster.iter().flat_map(|view| &view.members).any(|member| member.kind == Kind::Server);
     let warning = kept_rooms::use_warning(has_server && model.is_connected());
+
+    let (experiment, on_crash) = crash::use_experiment(model);
+    let silenced = experiment.as_ref().and_then(|it| it.silenced());
+    let is_crashing = experiment.as_ref().is_some_and(|it| it.stage != Stage::Done);
+    // Its account would be taken for that of a later count.
+    let newest = crate::page::state::slow_count::newest(model).map(|job| job.id);
+    let account = experiment.as_ref().filter(|it| is_crashing || it.job == newest).map(crash::account);
+
+    let mut election = Election::last(model, experiment.as_ref().and_then(|it| it.crashed.as_ref()));
+    if let Some(election) = &mut election {
+        election.is_earlier |= experiment.as_ref().is_some_and(|it| it.stage < Stage::Elected);
+    }
+    let is_old = use_lasting(election.as_ref().is_some_and(|it| !it.is_earlier), DIAGRAM_MS);
+
     let Some(view) = model.cluster.as_ref().filter(|_| has_waited || model.is_loaded) else {
         return html! { <p id="standing" key="joining">{ standing }</p> };
     };
-    let election = Election::last(model);
-    // While something is wrong, the rows say what each voter does instead.
-    let drawn = election.as_ref().filter(|election| view.quorum.healthy && view.term == election.term);
+    let drawn = election.as_ref().filter(|election| !election.is_earlier && !is_old || step.is_some());
     let took_part = |member: &&MemberView| drawn.is_some_and(|election| election.had_voter(member.node));
     let members = model.former_members.iter().filter(took_part).chain(&view.members);
-    let has_row = |member: &&MemberView| votes(member) || took_part(member);
+    let has_row = |member: &&MemberView| votes(member) || took_part(member) || silenced == Some(member.node);
     let (voters, mut others): (Vec<_>, Vec<_>) =
         in_order(model, members.collect()).into_iter().partition(has_row);
     others.retain(|member| member.online);
@@ -70,29 +89,47 @@ pub fn Cluster(props: &ModelProps) -> Html {
     let row = |member: &&MemberView| {
         let replayed = drawn.zip(*step).map(|(election, step)| election.part_of(member, step));
         let is_marked = replayed.as_ref().is_some_and(|part| !part.is_empty());
+        let is_silenced = silenced == Some(member.node);
+        let (about, doing) = match is_silenced {
+            true => (html! { <span class="warning">{ "crashed" }</span> }, "Sends nothing.".to_owned()),
+            false => (
+                html! { <>{ about(member) }{ (!is_crashing).then(|| make_leader(&controller, view, member)) }</> },
+                doing(view, member),
+            ),
+        };
         html! {
-            <li key={member.node.to_string()} class={classes!((!member.online).then_some("gone"), is_marked.then_some("marked"))}>
-                <div class="who">{ name(model, member) }<small>{ about(member) }{ make_leader(&controller, view, member) }</small></div>
-                <div class="doing"><span>{ replayed.unwrap_or_else(|| doing(view, member)) }</span></div>
+            <li key={member.node.to_string()} class={classes!((!member.online || is_silenced).then_some("gone"), is_marked.then_some("marked"))}>
+                <div class="who">{ name(model, member) }<small>{ about }</small></div>
+                <div class="doing"><span>{ replayed.unwrap_or(doing) }</span></div>
                 <log::Log model={model.clone()} member={(*member).clone()} indexes={indexes.clone()} is_tab_stop={Some(member.node) == longest} />
             </li>
         }
     };
+    let reached = voters.iter().map(|voter| (voter.node, voter.online && silenced != Some(voter.node)));
     html! {
         <>
-            { headline(model, view, warning) }
+            <style>{ include_str!("cluster.css") }</style>
+            { headline(model, view, silenced, warning) }
             if !address::only_watches() {
-                <experiment::Experiment model={model.clone()} />
+                <experiment::Controls model={model.clone()} {is_crashing} {on_crash} />
             }
-            <slow_count::Parts model={model.clone()} />
+            { account }
+            <slow_count::Parts model={model.clone()} {silenced} />
             <div class="columns-of-voters">
                 <div>{ "Voting members" }{ term("voting members", VOTERS) }</div>
-                <div class="doing">{ drawn.map(|_| "Last election, from left to right") }</div>
+                <div class="doing">
+                    if drawn.is_some() {
+                        { "The election, from left to right" }
+                    } else if model.me.is_some() {
+                        <span class="live">{ "Heartbeats and new entries, live" }</span>
+                    }
+                </div>
                 <div>{ "Log, each entry with its term" }{ term("log", LOG) }</div>
                 <div class="log indexes" aria-hidden="true">{ for indexes.clone().map(|index| html! { <span>{ short(index) }</span> }) }</div>
             </div>
             <div class={classes!("board", drawn.map(|_| "drawn"))}>
                 <ul id="voters" class={(voters.len() > 5).then_some("many")}>{ for voters.iter().map(row) }</ul>
+                <pulse::Pulse rows={reached.collect::<Vec<_>>()} {silenced} {last} is_hidden={drawn.is_some()} />
                 { drawn.map(|election| diagram::draw(election, &voters, *step)) }
             </div>
             <p class="legend">
@@ -122,15 +159,19 @@ pub fn Cluster(props: &ModelProps) -> Html {
     }
 }
 
-/// The leader first, then this tab, then the others by name.
+/// This tab first, then the others by name. A row keeps its place when the leader changes.
 fn in_order<'a>(model: &Model, mut members: Vec<&'a MemberView>) -> Vec<&'a MemberView> {
-    members.sort_by_key(|member| (member.role != RoleView::Leader, !model.is_me(member.node), &member.name));
+    members.sort_by_key(|member| (!model.is_me(member.node), &member.name));
     members
 }
 
 /// Names the leader, or the problem. A problem replaces these lines, and never adds one.
-fn headline(model: &Model, view: &ClusterView, warning: Option<String>) -> Html {
-    let quorum = view.quorum;
+fn headline(model: &Model, view: &ClusterView, silenced: Option<NodeId>, warning: Option<String>) -> Html {
+    // For the relay, a silenced member is still connected.
+    let silenced = silenced.and_then(|node| model.member(node));
+    let mut quorum = view.quorum;
+    quorum.online = quorum.online.saturating_sub(silenced.is_some_and(|it| it.online && votes(it)).into());
+
     let has_warning = warning.is_some();
     let is_connected = model.is_connected();
     let missing = u64::from(quorum.needed.saturating_sub(quorum.online));
@@ -143,6 +184,12 @@ fn headline(model: &Model, view: &ClusterView, warning: Option<String>) -> Html 
             format!("Waiting for {}", plural(missing, "more member", "more members")),
             "Nothing new is saved until a majority is back.".to_owned(),
         ),
+        Some(leader) if silenced == Some(leader) => {
+            (format!("{} has crashed", leader.name), "The others have not noticed yet.".to_owned())
+        }
+        Some(leader) if silenced.is_some() => {
+            (format!("★ {} leads", leader.name), "The others are a majority, and carry on.".to_owned())
+        }
         None => ("Electing a leader".to_owned(), "Changes wait until there is one.".to_owned()),
         Some(leader) => {
             (format!("★ {} leads", leader.name), warning.unwrap_or_else(|| sentences::tolerance(quorum)))

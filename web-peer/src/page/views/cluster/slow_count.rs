@@ -1,99 +1,50 @@
-//! A count of generated words that the leader slows down, and each member's share of it.
-//!
-//! Its text is stored for a day only, so questions about the room's own texts leave it out.
+//! The button for a slow count, and each member's share of it.
 
 use crate::page::browser::address::is_for_manager;
 use crate::page::browser::format::{count, percent, plural};
-use crate::page::browser::saving::blob_of;
-use crate::page::state::controller::{Controller, counting, describe, use_controller};
-use crate::page::state::model::{Model, ModelProps};
+use crate::page::state::controller::use_controller;
+use crate::page::state::model::Model;
 use crate::page::state::sentences;
+use crate::page::state::slow_count::{TEXT_BYTES, TEXT_MEBIBYTES, newest, store_text, stored_text, submit};
 use crate::page::widgets::copyable::Copyable;
-use base::ids::{DocumentId, JobId, NodeId};
-use bridge::{Attachment, UploadOptions, UploadProgress};
-use gloo_timers::future::TimeoutFuture;
-use node::state_machine::{Job, JobKind, JobState, Retention};
+use base::ids::{JobId, NodeId};
+use node::state_machine::{Job, JobState};
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use words::Mode;
-use words::sample::{Sample, SampleOptions};
 use yew::prelude::*;
 
-/// A text has at most 16 tasks, of at least 1 MiB each.
-const TEXT_MEBIBYTES: usize = 16;
-const TEXT_BYTES: u64 = (TEXT_MEBIBYTES as u64) << 20;
-const TEXT_NAME: &str = "Generated words";
-
-fn newest(model: &Model) -> Option<&Rc<Job>> {
-    model.jobs.values().filter(|job| job.is_slow()).max_by_key(|job| job.submitted_at)
+#[derive(PartialEq, Properties)]
+pub struct StartProps {
+    pub model: UseReducerHandle<Model>,
+    /// The bytes that are stored, from the click until the job is submitted.
+    pub stored: UseStateHandle<Option<u64>>,
+    pub is_disabled: bool,
 }
 
 #[component]
-pub fn Start(ModelProps { model }: &ModelProps) -> Html {
+pub fn Start(StartProps { model, stored, is_disabled }: &StartProps) -> Html {
     let controller = use_controller();
-    // The bytes that are stored, from the click until the job is submitted.
-    let stored = use_state_eq(|| None::<u64>);
-    let known = model.documents.values().find(|text| text.name == TEXT_NAME && text.bytes == TEXT_BYTES);
-    let start = {
-        let known = known.map(|text| text.id);
-        let stored = stored.setter();
-        move |_: MouseEvent| {
-            let stored = stored.clone();
-            stored.set(Some(if known.is_some() { TEXT_BYTES } else { 0 }));
-            controller.spawn(async move |controller| {
-                if let Err(message) = start(&controller, known, stored.clone()).await {
-                    controller.report(message);
-                }
-                stored.set(None);
-            });
-        }
+    let known = stored_text(model);
+
+    let set_stored = stored.setter().to_callback();
+    let start = move |_: MouseEvent| {
+        let set_stored = set_stored.clone();
+        set_stored.emit(Some(0));
+        controller.spawn(async move |controller| {
+            let start = async {
+                submit(&controller, store_text(&controller, known, set_stored.reform(Some)).await?).await
+            };
+            if let Err(message) = start.await {
+                controller.report(message);
+            }
+            set_stored.emit(None);
+        });
     };
-    let is_running = newest(model).is_some_and(|job| job.state == JobState::Running);
     html! {
-        <button id="slow-count" data-document={known.map(|text| text.id.to_string())}
-                disabled={!model.is_loaded || is_running || stored.is_some()} onclick={start}>
+        <button id="slow-count" data-document={known.map(|text| text.to_string())} disabled={*is_disabled} onclick={start}>
             { stored.map_or_else(|| "Start a slow count".to_owned(), |bytes| format!("Storing a text: {}", percent(bytes, TEXT_BYTES))) }
         </button>
     }
-}
-
-async fn start(
-    controller: &Controller,
-    known: Option<DocumentId>,
-    stored: UseStateSetter<Option<u64>>,
-) -> Result<(), String> {
-    let document = match known {
-        Some(document) => document,
-        None => {
-            let client = controller.client().ok_or("This page is not a member of the cluster.")?;
-            let text = blob_of(&generate().await).ok_or("The browser has no memory for the text.")?;
-            let options = UploadOptions {
-                name: TEXT_NAME.to_owned(),
-                retention: Retention::Transient,
-                origin: None,
-                details: None,
-            };
-            let on_progress = move |progress: UploadProgress| stored.set(Some(progress.bytes_stored));
-            client
-                .upload(Attachment::Blob(text), options, on_progress)
-                .await
-                .map_err(|error| describe(&error))?
-                .document
-        }
-    };
-    let id = Job::slow_id(((js_sys::Math::random() * f64::from(u32::MAX)) as u32).to_le_bytes());
-    controller.change(counting(Some(id), vec![document], Mode::default(), JobKind::Words)).await
-}
-
-/// The same text as that of `wordraft sample`. The page stays responsive meanwhile.
-async fn generate() -> Vec<u8> {
-    let mut sample = Sample::new(SampleOptions { bytes: TEXT_BYTES, ..SampleOptions::default() });
-    let mut text = Vec::with_capacity(TEXT_BYTES as usize);
-    for mebibytes in 1..=TEXT_MEBIBYTES {
-        TimeoutFuture::new(0).await;
-        sample.fill(&mut text, mebibytes << 20);
-    }
-    text
 }
 
 /// A member's parts: those that it has counted, and those that it is counting.
@@ -107,22 +58,41 @@ fn share(model: &Model, job: &Job, node: NodeId) -> (u32, u32) {
     .unwrap_or_default()
 }
 
-/// The name of each member that took part, and the most parts that it had. A new leader does not know what its predecessor had
-/// counted, so the page remembers it.
-type Seen = BTreeMap<NodeId, (String, u32)>;
+/// A member that took part. A new leader does not know what its predecessor had counted, so the page remembers it.
+#[derive(Default)]
+struct Worker {
+    name: String,
+    /// The most parts that it has had.
+    most: u32,
+    /// Those that it had when it went away, and that others count instead.
+    lost: u32,
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    pub model: UseReducerHandle<Model>,
+    /// A member that is still connected, but whose messages are dropped.
+    pub silenced: Option<NodeId>,
+}
 
 #[component]
-pub fn Parts(ModelProps { model }: &ModelProps) -> Html {
-    let seen = use_mut_ref(|| (None::<JobId>, Seen::new()));
+pub fn Parts(Props { model, silenced }: &Props) -> Html {
+    let seen = use_mut_ref(|| (None::<JobId>, BTreeMap::<NodeId, Worker>::new()));
     let (Some(job), Some(view)) = (newest(model), &model.cluster) else { return Html::default() };
     let (seen_job, seen) = &mut *seen.borrow_mut();
     if seen_job.replace(job.id) != Some(job.id) {
         seen.clear();
     }
-    let mut note = |node: NodeId, name: &String| {
+
+    // The new leader cannot know that a member is silent, and gives it tasks that lead nowhere.
+    let share = |node: NodeId| {
         let (done, running) = share(model, job, node);
-        let (_, most) = seen.entry(node).or_insert_with(|| (name.clone(), 0));
-        *most = (done + running).max(*most);
+        (done, if *silenced == Some(node) { 0 } else { running })
+    };
+    let mut note = |node: NodeId, name: &String| {
+        let (done, running) = share(node);
+        let worker = seen.entry(node).or_insert_with(|| Worker { name: name.clone(), ..Worker::default() });
+        worker.most = worker.most.max(done + running);
     };
     let progress = model.progress.get(&job.id);
     let (state, title) = match &job.state {
@@ -141,13 +111,21 @@ pub fn Parts(ModelProps { model }: &ModelProps) -> Html {
         }
         _ => return Html::default(),
     };
-    let member = |(node, (name, most)): (&NodeId, &(String, u32))| {
-        let (done, running) = share(model, job, *node);
-        let is_online = view.members.iter().any(|member| member.node == *node && member.online);
-        let lost = if is_online { 0 } else { most.saturating_sub(done + running) };
+
+    let is_here =
+        |node: NodeId| model.member(node).is_some_and(|member| member.online) && *silenced != Some(node);
+    for (node, worker) in seen.iter_mut().filter(|(node, _)| !is_here(**node)) {
+        let (done, running) = share(*node);
+        worker.lost = worker.lost.max(worker.most.saturating_sub(done + running));
+    }
+
+    let member = |(node, Worker { name, most, lost }): (&NodeId, &Worker)| {
+        let (done, running) = share(*node);
+        let lost = *lost;
         let says = match lost {
-            0 if *most == 0 && (!is_online || state == "done") => return None,
+            0 if *most == 0 && (!is_here(*node) || state == "done") => return None,
             0 => plural(done.into(), "part", "parts"),
+            _ if done > 0 => format!("{}, {lost} reassigned", plural(done.into(), "part", "parts")),
             _ => format!("{} reassigned", plural(lost.into(), "part", "parts")),
         };
         let cells = [("done", done), ("running", running), ("lost", lost)];

@@ -48,6 +48,9 @@ fn row(controller: &Controller, model: &Model, view: &ClusterView, member: &Memb
                     { ", you" }
                 }
                 <span class="quiet" title={title(member)}>
+                    if let Some(name) = model.unnamed.name_in_api(member.node) {
+                        <bdi>{ name }</bdi>{ ", " }
+                    }
                     { format!("{}{}, {}{}", member.kind, sentences::version(member), sentences::disk(member), state(view, member)) }
                 </span>
             </th>

@@ -90,7 +90,7 @@ fn lines(model: &Model) -> impl Iterator<Item = Line<'_>> {
         let mut line = (weight(&happening.what), describe(model, &happening.what));
         if let What::LeaderLost { node, name, .. } = &happening.what {
             match Cause::of(&model.happenings, index, *node) {
-                Cause::Disconnected => {}
+                Cause::Disconnected | Cause::Crash => {}
                 Cause::Transfer => return None,
                 Cause::Other => line = ("plain", format!("{name} no longer leads")),
             }

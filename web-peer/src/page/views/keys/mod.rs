@@ -63,6 +63,7 @@ fn Store(props: &Props) -> Html {
     };
     html! {
         <div class="split three">
+            <style>{ include_str!("keys.css") }</style>
             <div class="side">
                 <input id="find-key" type="search" placeholder="Find a key" aria-label="Find a key" autocomplete="off" spellcheck="false" oninput={on_search} />
                 if editor::may_write() {

@@ -84,7 +84,7 @@ pub fn HandIn(props: &Props) -> Html {
     };
     let state = match round.state {
         RoundState::Open => {
-            "Your teacher can read your text. Your classmates can’t, until the teacher reveals the round."
+            "Your name appears on the class’s screen. Your teacher can read your text once you hand it in, and your classmates once the round is revealed."
         }
         RoundState::Closed => "This round is closed. Your classmates can’t read your text.",
         RoundState::Revealed => "Your teacher has revealed this round: you can read each other’s texts.",

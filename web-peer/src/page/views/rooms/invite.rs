@@ -6,7 +6,7 @@ use super::rounds::Rounds;
 use crate::page::browser::address::{self, Address, RoomAddress};
 use crate::page::state::model::ModelProps;
 use crate::page::state::sharing::{self, use_addresses, use_passes};
-use crate::page::widgets::copyable::Copyable;
+use crate::page::widgets::copyable::{CopyButton, Copyable};
 use crate::page::widgets::markup::menu;
 use crate::page::widgets::qr::qr_code;
 use node::wire::fragment::Pass;
@@ -52,10 +52,17 @@ pub fn Invite(ModelProps { model }: &ModelProps) -> Html {
             <>
                 <h3>{ heading }</h3>
                 <p>{ sharing::promise(pass.as_ref()) }</p>
-                <Copyable text={link.clone()} {what} />
-                if !address.is_of_this_machine() && permission < Permission::Manage {
-                    <details><summary>{ "QR code" }</summary>{ qr_code(&link) }</details>
-                }
+                // This panel is on the way to the projector, where anyone could copy down a link that reads all texts.
+                <div class="copyable">
+                    <details>
+                        <summary>{ "Show the link" }</summary>
+                        <code>{ &link }</code>
+                        if !address.is_of_this_machine() && permission < Permission::Manage {
+                            { qr_code(&link) }
+                        }
+                    </details>
+                    <CopyButton text={link.clone()} {what} />
+                </div>
             </>
         }
     };

@@ -102,8 +102,10 @@ impl Pupil {
         Ok(text.as_string().unwrap_or_default())
     }
 
+    /// It also tells the teacher who is still writing.
     pub async fn view(&self) -> Result<HandInView, String> {
-        parsed(&self.send("", RequestInit::new(), None).await?)
+        let name = self.draft().map(|draft| draft.name).filter(|name| !name.is_empty());
+        parsed(&self.send("", RequestInit::new(), name.as_deref()).await?)
     }
 
     pub async fn read(&self, text: DocumentId) -> Result<String, String> {

@@ -1,7 +1,7 @@
 //! Hand-ins as a teacher sees them: the rounds of the room, and the code and ticks of one for the projector.
 
 use super::use_work;
-use crate::page::browser::address::RoomAddress;
+use crate::page::browser::address::{self, RoomAddress};
 use crate::page::browser::collation::sort_by_name;
 use crate::page::browser::format::plural;
 use crate::page::browser::http::{call, use_revised};
@@ -11,8 +11,7 @@ use crate::page::state::question::Question;
 use crate::page::widgets::copyable::CopyButton;
 use crate::page::widgets::markup::{value_in, warning};
 use crate::page::widgets::qr::qr_code;
-use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, RoundView};
-use base::ids::DocumentId;
+use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, RoundView, WriterList};
 use gloo_timers::callback::Timeout;
 use node::authorship::author_in;
 use node::internal::catalogue::released::round_of;
@@ -30,19 +29,27 @@ pub struct Props {
     pub origin: String,
 }
 
-/// The current texts of a round, each with its author.
-fn handed_in<'a>(model: &'a Model, round: &RoundView) -> Vec<(&'a str, DocumentId)> {
+/// The current texts of a round, as the names of their pupils. Namesakes have numbers.
+fn handed_in(model: &Model, round: &RoundView) -> Vec<String> {
     let texts = model.texts();
-    let with_fields = texts.iter().filter_map(|text| Some((model.fields.get(&text.id)?, text.id)));
+    let with_fields = texts.iter().filter_map(|text| model.fields.get(&text.id));
     let has_catalogue = model.level() >= Level::CATALOGUE;
-    let own = with_fields.filter(|(fields, _)| {
+    let own = with_fields.filter(|fields| {
         if has_catalogue {
             return round_of(fields) == Some(round.round);
         }
         fields.iter().any(|(name, value)| name.eq_ignore_ascii_case(ROUND_FIELD) && *value == round.name)
     });
-    let mut people: Vec<_> = own.map(|(fields, id)| (author_in(fields).unwrap_or("No name"), id)).collect();
-    sort_by_name(&mut people, |(name, _)| name);
+    let mut names: Vec<&str> = own.map(|fields| author_in(fields).unwrap_or("No name")).collect();
+    sort_by_name(&mut names, |name| name);
+
+    let mut people = Vec::new();
+    for namesakes in names.chunk_by(|one, next| one == next) {
+        match namesakes {
+            [name] => people.push((*name).to_owned()),
+            _ => people.extend((1..=namesakes.len()).map(|number| format!("{} #{number}", namesakes[0]))),
+        }
+    }
     people
 }
 
@@ -60,11 +67,15 @@ pub fn Rounds(Props { model, origin }: &Props) -> Html {
     let name = use_node_ref();
     let shown = use_state_eq(|| None::<u32>);
     let refreshes = use_state(|| 0);
+    let refreshed = *refreshes;
     let list = use_revised::<RoundList>("rounds".to_owned(), *work.ended + *refreshes);
     use_effect_with(*refreshes, move |&done| {
         let timer = Timeout::new(REFRESH_MS, move || refreshes.set(done + 1));
         move || drop(timer)
     });
+
+    // The dialog has put the focus on its close button, which a space in the name would press.
+    use_effect_with((list.is_some(), *shown), |_| _ = address::focus("round-name"));
 
     let rounds = match list.as_deref() {
         Some(Ok(list)) => &list.rounds[..],
@@ -74,7 +85,7 @@ pub fn Rounds(Props { model, origin }: &Props) -> Html {
     if let Some(round) = rounds.iter().find(|round| Some(round.round) == *shown) {
         let back = shown.setter();
         return html! {
-            <Round model={model.clone()} origin={origin.clone()} round={round.clone()} {work} on_back={move |_| back.set(None)} />
+            <Round model={model.clone()} origin={origin.clone()} round={round.clone()} revision={refreshed} {work} on_back={move |_| back.set(None)} />
         };
     }
 
@@ -138,15 +149,28 @@ struct RoundProps {
     model: UseReducerHandle<Model>,
     origin: String,
     round: RoundView,
+    /// Increases every few seconds.
+    revision: u32,
     work: super::Work,
     on_back: Callback<MouseEvent>,
 }
 
 #[component]
-fn Round(RoundProps { model, origin, round, work, on_back }: &RoundProps) -> Html {
+fn Round(RoundProps { model, origin, round, revision, work, on_back }: &RoundProps) -> Html {
     let controller = use_controller();
     let link = format!("{origin}/join#{}", round.token);
     let people = handed_in(model, round);
+
+    let path = if round.state == RoundState::Open {
+        format!("rounds/{}/writers", round.round)
+    } else {
+        String::new()
+    };
+    let writers = use_revised::<WriterList>(path, *revision + people.len() as u32);
+    let writers =
+        writers.as_deref().and_then(|list| list.as_ref().ok()).filter(|_| round.state == RoundState::Open);
+    let WriterList { names: writing, unnamed } = writers.cloned().unwrap_or_default();
+    let still_writing = writing.len() + unnamed as usize;
 
     let change = |id: &'static str, label: &'static str, state: RoundState| {
         let path = format!("rounds/{}", round.round);
@@ -197,6 +221,9 @@ fn Round(RoundProps { model, origin, round, work, on_back }: &RoundProps) -> Htm
             <div class="title">
                 <h3 id="handed-in" aria-live="polite">
                     { if people.is_empty() { "Nobody has handed in yet".to_owned() } else { format!("{} handed in ✓", people.len()) } }
+                    if still_writing > 0 {
+                        <span id="still-writing" class="among">{ format!(" · {still_writing} still writing") }</span>
+                    }
                 </h3>
                 <div class="choices">
                     <CopyButton text={link} what="link for pupils" label="Copy link" />
@@ -208,7 +235,8 @@ fn Round(RoundProps { model, origin, round, work, on_back }: &RoundProps) -> Htm
                 </div>
             </div>
             <ul class="choices" translate="no">
-                { for people.iter().map(|(name, _)| html! { <li class="added"><bdi>{ *name }</bdi>{ " ✓" }</li> }) }
+                { for people.iter().map(|name| html! { <li class="added"><bdi>{ name }</bdi>{ " ✓" }</li> }) }
+                { for writing.iter().map(|name| html! { <li class="writing"><bdi>{ name }</bdi>{ " …" }</li> }) }
             </ul>
         </>
     }

@@ -24,6 +24,7 @@ use crate::page::widgets::markup::naming;
 use crate::page::widgets::typing::use_typed;
 use api::DocumentList;
 use base::ids::DocumentId;
+use node::internal::catalogue::released::round_of;
 use node::sources::{is_own_field, own_fields};
 use node::state_machine::{Document, TextFields};
 use std::cell::RefCell;
@@ -86,8 +87,10 @@ pub fn Documents(props: &ModelProps) -> Html {
             .chain(model.notes.get(&text.id).cloned().unwrap_or_default());
         // The versions of a table's row are fetched when it is opened.
         let may_have_versions = versioned.contains(&text.id) || row_fields.contains_key(&text.id);
+        let is_hand_in = model.fields.get(&text.id).and_then(round_of).is_some();
+        let label = model.labels().get(&text.id).filter(|_| is_hand_in).cloned();
         html! {
-            <Row {key} document={text.clone()} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
+            <Row {key} document={text.clone()} {label} words={words.get(&text.id).copied()} notes={notes.collect::<Vec<_>>()}
                 columns={columns.clone()} fields={own_fields(model.fields.get(&text.id).or(row_fields.get(&text.id)))}
                 may_change={may_change(model, text, permission)} model={latest.clone()} versions={may_have_versions.then(|| model.clone())} tick={selection.tick(text.id).filter(|_| !is_of_folder(text))}
                 is_read={read.map(|read| *read == text.id.to_string())} is_own={text.by.as_ref().is_some_and(|by| model.is_me(by.id))} />
@@ -201,6 +204,8 @@ impl PartialEq for Latest {
 #[derive(PartialEq, Properties)]
 struct RowProps {
     document: Rc<Document>,
+    /// It takes the place of a hand-in's name.
+    label: Option<String>,
     words: Option<u64>,
     /// Warnings, such as parts that cannot be read.
     notes: Vec<String>,
@@ -253,7 +258,7 @@ fn Row(props: &RowProps) -> Html {
                     if let Some((is_ticked, toggle)) = tick.as_ref().filter(|_| *may_change) {
                         <input type="checkbox" checked={*is_ticked} onchange={toggle.reform(move |_: Event| id)} aria-label={format!("Select {}", document.name)} />
                     }
-                    <button id={format!("text-{id}")} class="name" translate="no" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ title_in(&folder.shorten(&document.name), fields) }</button>
+                    <button id={format!("text-{id}")} class="name" translate="no" title={document.name.clone()} aria-expanded={open.to_string()} onclick={toggle}>{ title_in(&props.label.clone().unwrap_or_else(|| folder.shorten(&document.name)), fields) }</button>
                 </th>
                 { for columns.iter().map(cell) }
             </tr>

@@ -3,6 +3,7 @@
 use super::{arrival, documents, intake, names, tables, versions};
 use crate::page::browser::address;
 use crate::page::browser::format::plural;
+use crate::page::state::folder::Folder;
 use crate::page::state::model::ModelProps;
 use crate::page::state::own_answers::use_own_answers;
 use crate::page::state::request::HasTables;
@@ -21,7 +22,11 @@ pub fn Explorer(props: &ModelProps) -> Html {
     let texts = plural((model.listed().len() + model.rows()) as u64, "text", "texts");
     let expanded = *is_listed;
     let toggle = move |_: MouseEvent| is_listed.set(!*is_listed);
-    html! {
+    let folder = use_memo(model.texts_changed, |_| {
+        Folder::of(model.documents.values()).with_titles(model.documents.values(), &model.fields)
+    });
+
+    let content = html! {
         <div class="split">
             <style>{ include_str!("texts.css") }</style>
             <div class={classes!("side", expanded.then_some("expanded"))}>
@@ -59,5 +64,6 @@ pub fn Explorer(props: &ModelProps) -> Html {
                 </hidden_words::Provider>
             </div>
         </div>
-    }
+    };
+    html! { <ContextProvider<Folder> context={(*folder).clone()}>{ content }</ContextProvider<Folder>> }
 }

@@ -22,14 +22,13 @@ mod versions;
 pub use explorer::Explorer;
 pub use job::Jobs;
 pub use paste::has_draft;
-pub use result::Totals;
+pub use result::{OtherTotals, Totals};
 
 use super::table_import;
 use crate::page::browser::address::{self, is_for_manager};
 use crate::page::browser::dropped::{self, Dropped};
 use crate::page::browser::navigation::View;
 use crate::page::state::controller::{Controller, use_controller};
-use crate::page::state::folder::Folder;
 use crate::page::state::loading::{Panel, Part, Piece, use_preload};
 use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::sentences;
@@ -73,9 +72,6 @@ pub fn Texts(props: &ModelProps) -> Html {
     let wants_rules = use_state_eq(|| false);
     let has_waited = use_lasting(true, LOADING_MS);
     let is_joining = use_lasting(!model.is_loaded, JOINING_MS);
-    let folder = use_memo(model.texts_changed, |_| {
-        Folder::of(model.documents.values()).with_titles(model.documents.values(), &model.fields)
-    });
     let has_shell = *use_memo((), |()| dropped::is_shell_shown());
     use_effect_with((), {
         let controller = controller.clone();
@@ -118,7 +114,7 @@ pub fn Texts(props: &ModelProps) -> Html {
     html! {
         <div id="drop" class={hovered.then_some("over")}
             ondragover={move |event| _ = over(event)} ondragleave={move |event| _ = leave(event)} ondrop={on_drop}>
-            <ContextProvider<Folder> context={(*folder).clone()}>{ content }</ContextProvider<Folder>>
+            { content }
             if model.files_added + model.uploads.len() + model.questions.len() + model.tables.len() > 0 || model.importing.is_some() {
                 <Lazy part={Part::Files} model={model.clone()} />
             }
@@ -137,7 +133,10 @@ fn welcome(controller: &Controller, model: &UseReducerHandle<Model>, is_joining:
     html! {
         <div class="welcome">
             <div>
-                if is_joining {
+                if is_site() {
+                    <h2>{ "Explore your texts" }</h2>
+                    <p class="lede">{ "Count, search and compare essays, books or speeches. It all happens in this browser: there is no server and no account." }</p>
+                } else if is_joining {
                     <h2>{ "Joining the room …" }</h2>
                     <p class="lede">{ "Texts that others have added will appear once this tab has joined. Files that you choose now will be added then." }</p>
                 } else if !is_for_manager() {

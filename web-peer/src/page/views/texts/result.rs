@@ -11,7 +11,7 @@ use crate::page::state::top_words::{Top, WordCount, use_top};
 use crate::page::widgets::bar_table::bar_table;
 use crate::page::widgets::delay::Later;
 use crate::page::widgets::export;
-use crate::page::widgets::hiding_form::{filters, use_waits_for_language};
+use crate::page::widgets::hiding_form::{HiddenWords, filters, use_waits_for_language};
 use crate::page::widgets::markup::{headings, numbers, warning};
 use crate::page::widgets::typing::use_typed;
 use bridge::files::TextsOfJob;
@@ -61,6 +61,7 @@ pub fn ResultView(props: &Props) -> Html {
             } else {
                 <MostFrequent job={props.job.clone()} result={props.result.clone()} name={props.name.clone()} on_word={props.on_word.clone()} />
             }
+            <OtherTotals job={props.job.clone()} texts={props.texts.clone()} />
             if !props.result.documents.is_empty() {
                 <details id="per-document">
                     <summary>{ "Totals by text" }</summary>
@@ -85,17 +86,18 @@ pub fn ResultView(props: &Props) -> Html {
 pub struct TotalsProps {
     pub job: Rc<Job>,
     pub texts: TextsOfJob,
+    /// Of the file with all words.
+    #[prop_or_default]
     pub name: String,
 }
 
-/// The totals of a finished count. It also offers all its words as a file.
+/// The two main totals of a finished count. It also offers all its words as a file.
 #[component]
 pub fn Totals(TotalsProps { job, texts, name }: &TotalsProps) -> Html {
     let controller = use_controller();
     let JobState::Done(result) = &job.state else { return Html::default() };
     let totals = result.summary.totals;
     let entries = if job.kind.sequence().is_some() { "Phrases" } else { "Words" };
-    let characters: Option<words::CharacterCounts> = texts.characters.iter().copied().sum();
     let download = {
         let name = name.clone();
         let job = job.clone();
@@ -105,19 +107,31 @@ pub fn Totals(TotalsProps { job, texts, name }: &TotalsProps) -> Html {
     html! {
         <dl class="totals">
             { total("words", entries, &count(totals.total)) }
+            { total("unique", "Different", &count(totals.unique)) }
+            if !address::only_watches() {
+                { export::files("the whole count", &download) }
+            }
+        </dl>
+    }
+}
+
+/// Those that follow the words.
+#[component]
+pub fn OtherTotals(TotalsProps { job, texts, .. }: &TotalsProps) -> Html {
+    let JobState::Done(result) = &job.state else { return Html::default() };
+    let totals = result.summary.totals;
+    let characters: Option<words::CharacterCounts> = texts.characters.iter().copied().sum();
+    html! {
+        <dl class="totals">
             if let Some(words) = texts.words_by_space {
                 { total("by-space", "Words between spaces", &count(words)) }
             }
-            { total("unique", "Different", &count(totals.unique)) }
             if let Some(characters) = characters {
                 { total("characters", "Characters", &count(characters.with_spaces)) }
                 { total("without-spaces", "Without spaces", &count(characters.without_spaces)) }
             }
             { total("lines", "Line breaks", &count(totals.lines)) }
             { total("bytes", "Size", &bytes(totals.bytes)) }
-            if !address::only_watches() {
-                { export::files("the whole count", &download) }
-            }
         </dl>
     }
 }
@@ -173,8 +187,13 @@ fn MostFrequent(props: &TableProps) -> Html {
     };
     html! {
         <div id="most-frequent">
+            <div class="awaited">
+                if prefix.is_empty() {
+                    <HiddenWords />
+                }
+                { words }
+            </div>
             { filters("find", "Words starting with", on_input) }
-            <div class="awaited">{ words }</div>
         </div>
     }
 }

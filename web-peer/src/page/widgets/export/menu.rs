@@ -1,4 +1,4 @@
-//! The menu *Export*. Each table and chart on the page has a row in it.
+//! The downloads in the menu *Share*. Each table and chart on the page has a row there.
 
 use super::offers::{Offer, Offered, Quotation, use_offers};
 use super::picture::{png_of, svg_of};
@@ -9,7 +9,6 @@ use crate::page::browser::saving::{save, typed_blob};
 use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::sharing;
 use crate::page::widgets::markup::value_of;
-use crate::page::widgets::popover::Popover;
 use bridge::Attachment;
 use bridge::files::{FromFiles, OwnedSheet, ToFiles};
 use tables::{Format, Sheet};
@@ -55,7 +54,7 @@ pub fn Menu(about: &About) -> Html {
     let rows: Vec<Html> =
         offers.into_iter().map(|(key, offer)| html! { <li {key}>{ offer.children }</li> }).collect();
     html! {
-        <Popover id="export" label="Export">
+        <div id="downloads">
             if rows.is_empty() {
                 <p>{ "This view has no table or chart to export." }</p>
             }
@@ -68,7 +67,7 @@ pub fn Menu(about: &About) -> Html {
             if is_for_manager() {
                 <button class="link" onclick={controller.on_click(|it| it.spawn(download_texts))}>{ "Download all texts (ZIP)" }</button>
             }
-        </Popover>
+        </div>
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the answer on show offers to *Export* and to *Save*. It is no context, whose every change would render the answers again.
+//! What the answer on show offers for download and for saving. It is no context, whose every change would render the answers again.
 
 use base::ids::DocumentId;
 use bridge::files::OwnedSheet;

@@ -2,7 +2,8 @@
 
 use web_sys::UrlSearchParams;
 
-const COMMANDS: [&str; 11] = [
+const COMMANDS: [&str; 12] = [
+    "changes",
     "collocates",
     "compare",
     "dispersion",

@@ -106,7 +106,7 @@ pub fn SaveForm(props: &Props) -> Html {
         .on_click(move |controller| controller.open(Some(Question::Saved { texts: filter.clone() })));
     html! {
         <form autocomplete="off" {onsubmit}>
-            <label>{ "Title" }<input id="saved-title" ref={title} required=true maxlength="200" /></label>
+            <label>{ "Save it in this room as" }<input id="saved-title" ref={title} required=true maxlength="200" /></label>
             <p class="quiet">{ "The room keeps these figures, the versions of their texts, and the command that gives them. It will say when the texts have changed." }</p>
             if *stage == Stage::Saved {
                 <p role="status">{ "✓ Saved. " }<button type="button" id="show-saved" class="link" onclick={show}>{ "Show saved answers" }</button></p>
