@@ -187,9 +187,10 @@ impl TableFile {
         ) -> io::Result<(usize, u64)>,
     ) -> Result<(), Failure> {
         let TableFile { form, mut target, .. } = self;
+        let mut printed = Printed::default();
         let out: &mut (dyn Write + Send) = match &mut target {
             Target::File(file, _) => file,
-            Target::StandardOutput => &mut Printed::default(),
+            Target::StandardOutput => &mut printed,
         };
         let mut out = BufWriter::new(out);
 
@@ -201,7 +202,9 @@ impl TableFile {
 
         let mut path = None;
         let (rows, formulas) = match target {
-            Target::StandardOutput => written.map_err(Failure::output)?,
+            Target::StandardOutput => {
+                written.map_err(|error| Failure::output(printed.failure.unwrap_or(error)))?
+            }
             Target::File(file, wanted) => {
                 let written = written.map_err(|error| match Failure::unwritable(&wanted, &error) {
                     failure if error.kind() == io::ErrorKind::InvalidInput => {
@@ -236,6 +239,8 @@ impl TableFile {
 struct Printed {
     unfinished_line: Vec<u8>,
     has_begun: bool,
+    /// The CSV writer hides the kind of an error, and a closed pipe is none to report.
+    failure: Option<io::Error>,
 }
 
 impl Write for Printed {
@@ -250,11 +255,12 @@ impl Write for Printed {
 
         let lines = if self.has_begun { &lines } else { lines.trim_start_matches('\u{FEFF}') };
         self.has_begun = true;
-        if io::stdout().is_terminal() {
-            writeln!(io::stdout(), "{}", printable_lines(lines))?;
+        let written = if io::stdout().is_terminal() {
+            writeln!(io::stdout(), "{}", printable_lines(lines))
         } else {
-            io::stdout().write_all(lines.as_bytes())?;
-        }
+            io::stdout().write_all(lines.as_bytes())
+        };
+        written.map_err(|error| self.failure.insert(error).kind())?;
         Ok(bytes.len())
     }
 

@@ -61,12 +61,12 @@ async fn a_private_window_without_files_can_delete_its_data() {
         "StorageManager.prototype.getDirectory = () => Promise.reject(new DOMException('', 'SecurityError'))";
     let tab = open_with(&browser, script, &relay.link()).await;
     tab.joined().await;
-    tab.run("sessionStorage.secret = 'kept'").await;
+    tab.run("sessionStorage['wordraft secret'] = sessionStorage['another site'] = 'kept'").await;
     tab.leave().await;
     tab.until("document.querySelector('#erase')", TIMEOUT).await;
     tab.click("#erase").await;
     tab.until("document.querySelector('.notice h2').textContent == 'Deleted.'", TIMEOUT).await;
-    assert_eq!(tab.run("return sessionStorage.length").await, 0);
+    assert_eq!(tab.run("return Object.keys(sessionStorage).join()").await, "another site");
 }
 
 #[tokio::test]

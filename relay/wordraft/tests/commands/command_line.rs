@@ -139,17 +139,22 @@ fn a_server_that_is_not_a_relay_is_recognised() {
 
 #[test]
 fn a_closed_pipe_is_no_error() {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_wordraft"))
-        .args(["sample", "--bytes", "1GB"])
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut line = [0; 100];
-    child.stdout.take().unwrap().read_exact(&mut line).unwrap();
-    let output = child.wait_with_output().unwrap();
-    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
-    assert_eq!(output.status.code(), Some(0));
+    let words = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&words, (0..50_000).map(|number| format!("w{number} ")).collect::<String>()).unwrap();
+    let table = ["words", "--local", "--csv", words.path().to_str().unwrap()];
+    for arguments in [&["sample", "--bytes", "1GB"][..], &table] {
+        let mut child = Command::new(env!("CARGO_BIN_EXE_wordraft"))
+            .args(arguments)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut line = [0; 100];
+        child.stdout.take().unwrap().read_exact(&mut line).unwrap();
+        let output = child.wait_with_output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+        assert_eq!(output.status.code(), Some(0));
+    }
 }
 
 #[test]
