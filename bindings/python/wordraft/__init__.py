@@ -23,7 +23,8 @@ column
 sheet
     Reads only this sheet of workbooks. `preview` shows the sheets and columns of a file.
 read_as
-    ``"transcript"`` leaves out the speakers' labels of interviews and plays, and ``"prose"`` keeps them. By default, it is detected.
+    ``"transcript"`` leaves out the speakers' labels of interviews and plays, and ``"prose"`` keeps them.
+    By default, it is detected.
 threads
     By default, one per core.
 

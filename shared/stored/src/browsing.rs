@@ -226,7 +226,7 @@ fn summarise_field(name: &str, column: &Column, selected: &[bool]) -> Option<Fie
                 summary.values = take_periods(&mut all, spelling);
                 std::mem::take(&mut all)
             }
-            Scale::Codes | Scale::Plain => split_off_rare(&mut all),
+            _ => split_off_rare(&mut all),
         };
         summary.other_values = others.len();
         summary.other_rows = others.iter().map(|(_, rows)| rows).sum();

@@ -40,7 +40,7 @@ fn send(
     target: &JsValue,
     choice: &Choice,
     name: String,
-    RowGroup { mut rows, text_columns }: RowGroup,
+    RowGroup { mut rows, text_columns, .. }: RowGroup,
 ) -> io::Result<()> {
     rows.columns.rename_cells(|header| choice::field_of(choice, header));
     let group = Group { name, text_columns, rows: rows.columns.len(), text_bytes: rows.texts.len() as u32 };

@@ -114,7 +114,7 @@ pub(super) fn read(name: &str, mut file: impl Read, task: Task, mut receive: imp
                 return true;
             }
             texts::Event::Rows(group) => {
-                let RowGroup { rows, text_columns } = *group;
+                let RowGroup { rows, text_columns, .. } = *group;
                 let columns = rows.columns.encode().into();
                 return receive(Event::Rows(Rows { texts: rows.texts.into(), columns, text_columns }));
             }

@@ -7,6 +7,7 @@ use texts::internal::{Codes, Date, Doubt, TypeTally, is_code};
 
 /// How the values of a field are read. Grouping, sorting and selecting all use it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Scale {
     /// In the order of time.
     Dates(Spelling),
@@ -25,8 +26,8 @@ impl Scale {
     pub fn of(name: &str, values: &TypeTally) -> Scale {
         match values.codes(name) {
             Codes::Certain | Codes::Likely(_) => Scale::Codes,
-            Codes::No | Codes::Open if values.dates.are_dates() => Scale::Dates(values.dates.spelling()),
-            Codes::No | Codes::Open => Scale::Plain,
+            _ if values.dates.are_dates() => Scale::Dates(values.dates.spelling()),
+            _ => Scale::Plain,
         }
     }
 
@@ -59,7 +60,7 @@ impl Scale {
                 );
                 (Scale::Codes, Some(guess))
             }
-            Codes::No | Codes::Open => (Scale::Plain, None),
+            _ => (Scale::Plain, None),
         }
     }
 
@@ -125,7 +126,7 @@ pub(crate) fn doubtful_year(field: FieldName<'_>, value: &str, date: &Date) -> O
         Doubt::MayBeDay => Some(format!(
             "the dates are ambiguous: “{value}” is taken for {month}, but may be a day without its year. If it is a month, write {name}:ymd instead of {name}"
         )),
-        Doubt::Future => Some(format!(
+        _ => Some(format!(
             "the {name} “{value}” is taken for {month}. If that is wrong, write its year in full, in the Gregorian calendar"
         )),
     }

@@ -94,6 +94,7 @@ impl Remark {
 
 /// Who speaks in a transcript, and what is left out of its text.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Speech {
     /// The first names, separated by commas.
     pub speakers: String,

@@ -10,6 +10,7 @@ use std::io;
 
 /// Some rows of a table.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct RowGroup {
     /// Their texts and columns.
     pub rows: NewGroup,

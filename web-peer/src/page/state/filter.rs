@@ -149,7 +149,7 @@ pub fn read<'a>(selection: &str, fields: &'a [Field]) -> Option<Vec<Clause<'a>>>
 
     let mut tests: Vec<(&Field, Test)> = Vec::new();
     for condition in conditions.iter().map(|condition| condition.trim()) {
-        if let Some(Quoted { name, sign, values }) = Quoted::read(condition) {
+        if let Some(Quoted { name, sign, values, .. }) = Quoted::read(condition) {
             let is_new = tests.iter().all(|(other, _)| other.name != name);
             tests.push((
                 fields.iter().find(|field| field.name == name && sign == "=" && is_new)?,
