@@ -14,6 +14,7 @@ use crate::fields::Field;
 use crate::frequencies::{Matcher, Tally};
 use crate::report::{Block, counted, row};
 use crate::row_groups::Items;
+use crate::trend::needs_field;
 use crate::{Answer, Corpus, Error, ErrorKind, Options, Question, Syntax, check_range};
 use base::limits;
 use evidence::{Finding, Timeline};
@@ -141,11 +142,17 @@ impl ChangedWord {
         if self.from == self.to { self.from.clone() } else { format!("{} to {}", self.from, self.to) }
     }
 
-    /// `rises`, or `peaks in 2016-06`.
-    pub fn verb(&self) -> String {
+    /// `rises`, `peaks in 2016-06` or `peaks in act 3`.
+    fn verb(&self, by: &str) -> String {
+        let mut period = self.period();
+        // After a colon comes a period of dates, or a way to read the values.
+        if needs_field(&self.from) && !by.contains(':') {
+            period = format!("{by} {period}");
+        }
+
         match self.change {
-            Direction::Peaks if self.from == self.to => format!("peaks in {}", self.from),
-            Direction::Peaks => format!("peaks from {}", self.period()),
+            Direction::Peaks if self.from == self.to => format!("peaks in {period}"),
+            Direction::Peaks => format!("peaks from {period}"),
             Direction::Rises | Direction::Falls => self.change.as_str().to_owned(),
         }
     }
@@ -310,7 +317,7 @@ impl ChangeList {
         if self.changes.is_empty() {
             return "No word changes more than chance would explain".to_owned();
         }
-        let clause = |word: &ChangedWord| format!("“{}” {}", word.word, word.verb());
+        let clause = |word: &ChangedWord| format!("“{}” {}", word.word, word.verb(&self.by));
         self.leading().into_iter().map(clause).collect::<Vec<_>>().join("; ")
     }
 

@@ -5,6 +5,7 @@ mod permutation;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use headline::needs_field;
 pub(crate) use permutation::SIGNIFICANCE;
 
 use crate::budget::Budget;

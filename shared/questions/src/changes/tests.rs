@@ -76,3 +76,20 @@ fn a_word_does_not_rise_because_the_texts_get_longer() {
         assert!(timeline.test(&hits, &words, 50).is_none());
     }
 }
+
+#[test]
+fn a_peak_at_a_small_number_names_its_field() {
+    let peak = |from: &str, to: &str| ChangedWord {
+        word: "god".to_owned(),
+        change: Direction::Peaks,
+        from: from.to_owned(),
+        to: to.to_owned(),
+        within: WordInPeriod::default(),
+        elsewhere: WordInPeriod::default(),
+        p: 0.0,
+    };
+
+    assert_eq!(peak("3", "3").verb("act"), "peaks in act 3");
+    assert_eq!(peak("2", "3").verb("act"), "peaks from act 2 to 3");
+    assert_eq!(peak("1895", "1895").verb("year"), "peaks in 1895");
+}

@@ -90,12 +90,8 @@ impl Axis<'_> {
         ("shows no", format!("clear lead for any {}", each.to_lowercase()))
     }
 
-    /// A year explains itself, but a 5 does not.
     fn label(&self, name: &str) -> String {
-        match self
-            .field
-            .filter(|_| !self.has_dates && number_of(name).is_some_and(|number| number.abs() < 1000.0))
-        {
+        match self.field.filter(|_| !self.has_dates && needs_field(name)) {
             Some(field) => format!("{field} {name}"),
             None => name.to_owned(),
         }
@@ -108,6 +104,11 @@ impl Axis<'_> {
             format!("in {}", self.label(name))
         }
     }
+}
+
+/// Whether a value says nothing without the name of its field. A year explains itself, but a 5 does not.
+pub fn needs_field(value: &str) -> bool {
+    number_of(value).is_some_and(|number| number.abs() < 1000.0)
 }
 
 /// Joins findings. Peaks come first, and share their verb, as do equal findings.
