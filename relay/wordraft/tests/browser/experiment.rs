@@ -30,8 +30,8 @@ async fn a_room_without_servers_asks_for_a_third_tab() {
     first.joined().await;
     let second = browser.opened_by(first.click("#open-voter")).await;
     hints(&second, "Open one more tab").await;
-    browser.opened_by(second.click("#open-voter")).await.joined().await;
-    hints(&first, "close the leader’s tab").await;
+    let third = browser.opened_by(second.click("#open-voter")).await;
+    hints(&third, "This tab leads").await;
     let timeline = first.text("#timeline").await;
     assert!(!timeline.contains("protocol level"), "{timeline}");
 }

@@ -125,7 +125,8 @@ async fn a_text_can_be_kept_for_some_seconds_after_delete() {
     let newcomer = Browser::start().await;
     let newcomer = newcomer.open(&relay.link()).await;
     see_texts(&newcomer, &["essay"]).await;
-    assert_eq!(newcomer.run("return document.body.textContent.includes('letter')").await, false);
+    let mention = "return document.body.textContent.match(/.{0,40}letter(?!-spacing).{0,40}/s)?.[0] ?? ''";
+    assert_eq!(newcomer.run(mention).await, "");
 
     tab.click(".name[title=essay]").await;
     tab.click("[aria-label='Delete essay']").await;

@@ -20,7 +20,7 @@ const TABS: [(&str, &str, &str); 9] = [
     ("context", "steam", "#concordance tbody tr:nth-child(5)"),
     ("read", "steam", "#reader article p"),
     ("trend", "sail,steam,herring", "#trend .multiples"),
-    ("frequencies", "sail,steam,herring", ".sheet tbody tr:nth-child(3)"),
+    ("frequencies", "sail,steam,herring", ".sheet tbody tr:nth-child(3) > :nth-child(2)"),
 ];
 
 /// What is in sight, apart from the rows of lists and tables.
@@ -50,6 +50,11 @@ async fn check_tab(tab: &Tab, name: &str, chart: &str) -> Vec<String> {
             "{name}: of the leader, the headline and the chart, these are in sight: {in_sight}"
         ));
     }
+    let tabs = "const tabs = document.querySelector('.tabs'); return tabs.scrollWidth <= tabs.clientWidth";
+    if tab.run(tabs).await != true {
+        faults.push(format!("{name}: the tabs are cut off"));
+    }
+
     let controls = tab.run(CONTROLS).await;
     let number = controls.as_array().unwrap().len();
     println!("{name}: {number} controls");

@@ -72,8 +72,11 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     teacher.screenshot("round-words").await;
     teacher.click("#invite > summary").await;
     teacher.click("#hand-ins").await;
-    teacher.type_into("#round-name", "Week 2\u{e007}").await;
+    teacher.type_into("#round-name", "Week 2: what would you change in our town, and why?\u{e007}").await;
     shows(&teacher, "#handed-in", "Nobody has handed in yet").await;
+    teacher
+        .until("document.querySelector('#code')?.getBoundingClientRect().bottom < innerHeight", TIMEOUT)
+        .await;
     let errors = browser.console_errors().await;
     assert!(errors.is_empty(), "{errors:?}");
 }

@@ -40,6 +40,7 @@ async fn one_novel_has_trends_and_keywords_by_chapter_and_can_be_read() {
     shows(&tab, "#reader .hits", "32 of 90").await;
     assert_eq!(tab.text(".side h2").await, "1 text");
     tab.choose("#forms-by", "english").await;
+    tab.click("#options summary").await;
     tab.click("#tab-words").await;
     shows(&tab, "#frequent table", "ship 30, ships 30").await;
     tab.click("#tab-keywords").await;

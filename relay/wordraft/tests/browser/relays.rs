@@ -23,8 +23,14 @@ async fn a_page_keeps_working_when_its_machine_is_dead() {
     let node = tab.joined().await;
     let viewer = browser.open(links.lines().next().unwrap()).await;
     viewer.element("#documents .name").await;
-    let has_loaded = "performance.getEntriesByType('resource').some((it) => /keys/i.test(it.name))";
-    tab.until(has_loaded, TIMEOUT).await;
+
+    // Only the released page has parts.
+    let mut files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../dist")).unwrap();
+    if files.any(|file| file.unwrap().file_name().to_string_lossy().contains("split_keys")) {
+        let has_loaded =
+            "performance.getEntriesByType('resource').some((it) => it.name.includes('split_keys'))";
+        tab.until(has_loaded, TIMEOUT).await;
+    }
 
     machines[0].process().kill();
     put(&tab, "moved").await;

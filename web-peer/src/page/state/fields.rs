@@ -27,6 +27,9 @@ pub type Fields = Rc<Vec<Field>>;
 /// Numeric fields with more distinct values are also offered in ranges, such as decades.
 const NUMBERS_MAX: usize = 12;
 
+/// Such fields number the parts of a work, and rate nothing.
+const POSITIONS: [&str; 3] = ["act", "scene", "chapter"];
+
 /// Fields with more distinct values, such as titles, are useless for grouping.
 pub const VALUES_MAX: usize = 200;
 
@@ -156,8 +159,9 @@ impl Field {
             number_of(&value.label).is_some_and(|it| it.fract() == 0.0 && (0.0..=10.0).contains(&it))
         };
         let is_shared = self.values.iter().map(Value::len).sum::<usize>() >= 3 * self.values.len();
+        let is_position = POSITIONS.contains(&&*self.name.to_lowercase());
         let [one, two, .., last_but_one, last] = &self.values[..] else { return None };
-        (self.scale == Scale::Plain && is_shared && self.values.iter().all(is_point))
+        (self.scale == Scale::Plain && is_shared && !is_position && self.values.iter().all(is_point))
             .then(|| [self.union(&[one, two]), self.union(&[last_but_one, last])])
     }
 }

@@ -616,12 +616,19 @@ impl Model {
     }
 
     pub fn title_of(&self, job: &Job) -> String {
-        let name = job.documents.first().map(|id| self.document_name(*id)).unwrap_or_default();
-        let folder = Folder::of(job.documents.iter().filter_map(|id| self.documents.get(id)));
+        let counted = job.documents.iter().filter_map(|id| self.documents.get(id));
+        let folder = Folder::of(counted.clone()).with_titles(counted, &self.fields);
+        let mut name = job.documents.first().map(|id| self.document_name(*id)).unwrap_or_default();
+        if folder.has_title(&name) {
+            name = folder.shorten(&name);
+        }
+
         let texts = match (job.documents.len(), folder.name()) {
             (0 | 1, _) => name,
             (texts, Some(folder)) => format!("{folder}, {} texts", count(texts as u64)),
-            (texts @ 3.., None) if self.is_of_all_texts(job) => format!("All {} texts", count(texts as u64)),
+            (3.., None) if self.is_of_all_texts(job) => {
+                format!("All {} texts", count(self.number_of_texts() as u64))
+            }
             (texts, None) => format!("{name} and {} more", count(texts as u64 - 1)),
         };
         job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))

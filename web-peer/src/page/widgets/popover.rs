@@ -74,3 +74,10 @@ pub fn Popover(props: &Props) -> Html {
         </details>
     }
 }
+
+/// Closes the menu in which something has happened, and keeps the keyboard's focus near it.
+pub fn close_menu(event: &Event) -> Option<()> {
+    let menu = event.target_dyn_into::<Element>()?.closest(".popover").ok()??;
+    menu.remove_attribute("open").ok()?;
+    menu.first_element_child()?.dyn_into::<HtmlElement>().ok()?.focus().ok()
+}

@@ -8,7 +8,7 @@ use crate::page::state::rows::summary_path;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::widgets::markup::{value_in, value_of, warning};
-use crate::page::widgets::popover::Popover;
+use crate::page::widgets::popover::{Popover, close_menu};
 use crate::page::widgets::text_checkboxes::Ticks;
 use api::TableSummary;
 use base::ids::DocumentId;
@@ -16,7 +16,7 @@ use node::state_machine::Document;
 use questions::fields::ValueKey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use web_sys::{Element, HtmlElement, HtmlInputElement};
+use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
 /// More values can be searched, and this many are listed.
@@ -126,13 +126,6 @@ fn open_menu(field: &str) -> Option<()> {
     let summary: HtmlElement = wasm_bindgen::JsCast::dyn_into(menu.first_element_child()?).ok()?;
     summary.click();
     summary.focus().ok()
-}
-
-/// Closes the menu in which something has happened, and keeps the keyboard's focus near it.
-fn close_menu(event: &Event) -> Option<()> {
-    let menu = event.target_dyn_into::<Element>()?.closest(".popover").ok()??;
-    menu.remove_attribute("open").ok()?;
-    wasm_bindgen::JsCast::dyn_into::<HtmlElement>(menu.first_element_child()?).ok()?.focus().ok()
 }
 
 #[derive(PartialEq, Properties)]

@@ -242,16 +242,44 @@ pub fn first_comparison(texts: &[Rc<Document>], fields: &[Field], selected: &str
 
 /// The first group of a field that has several, such as an author, compared with the second or with all others.
 fn first_groups(fields: &[Field]) -> Option<(String, String)> {
-    let mut groups = fields.iter().map(groups_of);
+    // Categories come first, since the tab *Trend* already compares times.
+    let is_category =
+        |field: &&Field| !field.is_time() && !field.is_numeric() && field.values.len() <= TICKS_MAX;
+    let mut groups = fields.iter().filter(is_category).chain(fields).map(groups_of);
     let is_group = |value: &Value| value.len() > 1;
-    match groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?.as_slice() {
-        [one, other] => Some((one.written(), other.written())),
-        [one, ..] => Some((one.written(), String::new())),
-        _ => None,
+    let groups = groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?;
+    if let [one, other] = &groups[..] {
+        return Some((one.written(), other.written()));
     }
+
+    // A group of less than half the usual size, such as a servant with two lines, would show only chance.
+    let all: usize = groups.iter().map(Value::len).sum();
+    let one = groups.iter().find(|group| 2 * group.len() * groups.len() >= all)?;
+    Some((one.written(), String::new()))
 }
 
 /// The default reference corpus is all other texts.
 fn first_text(texts: &[Rc<Document>]) -> (String, String) {
     (texts.first().map(|text| text.id.to_string()).unwrap_or_default(), String::new())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::page::state::fields::tests::fields_of_rows;
+
+    #[wasm_bindgen_test::wasm_bindgen_test]
+    fn the_first_comparison_is_of_a_category_that_is_not_tiny() {
+        let speaker = |at: usize| if at == 0 { "Anna" } else { ["Jean", "Julie"][at % 2] };
+        let row = |at: usize| format!("{};{};2024-01-{:02}", speaker(at), at % 5 + 1, at % 9 + 13);
+        let rows: Vec<String> = (0..40).map(row).collect();
+        let rows: Vec<&str> = rows.iter().map(String::as_str).collect();
+
+        let sides = |header| match first_comparison(&[], &fields_of_rows(header, &rows), "") {
+            Question::Comparison { a, b } => [a, b],
+            _ => panic!("no comparison"),
+        };
+        assert_eq!(sides("speaker;scene;date"), ["speaker=Jean", ""]);
+        assert_eq!(sides("speaker;rating;date"), ["rating=1|2", "rating=4|5"]);
+    }
 }

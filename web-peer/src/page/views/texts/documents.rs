@@ -23,6 +23,7 @@ use crate::page::state::word_rules::use_mode;
 use crate::page::widgets::markup::naming;
 use crate::page::widgets::typing::use_typed;
 use api::DocumentList;
+use api::ROUND_FIELD;
 use base::ids::DocumentId;
 use node::internal::catalogue::released::round_of;
 use node::sources::{is_own_field, own_fields};
@@ -172,7 +173,13 @@ impl List {
             texts.extend(current.filter_map(|row| document_of(model, row)));
         }
 
-        let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_own_field(name));
+        // The heading already names a round that all texts share.
+        let rounds: BTreeSet<_> =
+            texts.iter().map(|text| model.fields.get(&text.id).and_then(round_of)).collect();
+        let is_one_round = rounds.len() == 1 && !rounds.contains(&None);
+        let is_shown = |name: &str| is_own_field(name) && !(is_one_round && name == ROUND_FIELD);
+
+        let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_shown(name));
         let columns = columns(own.clone().map(|(name, _)| name));
         let is_wide =
             columns.len() > 2 || own.clone().any(|(_, value)| value.chars().count() > CELL_CHARS_MAX);

@@ -13,6 +13,7 @@ use crate::page::views::ask::about::{fingerprint, names_of};
 use crate::page::views::ask::filter_bar::use_filter;
 use crate::page::widgets::export::{self, Offered, svg_of};
 use crate::page::widgets::markup::{value_in, warning};
+use crate::page::widgets::popover::close_menu;
 use crate::site::is_site;
 use base::time::Time;
 use wasm_bindgen_futures::JsFuture;
@@ -104,6 +105,10 @@ pub fn SaveForm(props: &Props) -> Html {
     });
     let show = controller
         .on_click(move |controller| controller.open(Some(Question::Saved { texts: filter.clone() })));
+    let show = show.reform(|event: MouseEvent| {
+        close_menu(&event);
+        event
+    });
     html! {
         <form autocomplete="off" {onsubmit}>
             <label>{ "Save it in this room as" }<input id="saved-title" ref={title} required=true maxlength="200" /></label>
