@@ -16,6 +16,8 @@ const NOTICE_BYTES_MAX: usize = 700;
 /// Scopus puts a notice before some abstracts, at times without a space. It ends with the first of these.
 const ENDS: [&str; 8] = ["Ltd.", "Ltd", "B.V.", "Inc.", "GmbH.", "Author(s).", "IEEE.", ". "];
 const LEADING_BYTES_MAX: usize = 120;
+/// What may stand before a notice. A further `AB` follows a semicolon.
+const SEPARATORS: [char; 3] = [' ', '\u{a0}', ';'];
 /// An item of a list may begin with another number.
 const YEARS: std::ops::Range<u16> = 1950..2100;
 
@@ -33,7 +35,7 @@ pub fn split(text: &str) -> (&str, String) {
 
     let (text, trailing) =
         text.split_at(of_databases.chain(of_ebsco).chain(of_publishers).min().unwrap_or(text.len()));
-    let text = if trailing.is_empty() { text } else { text.trim_end_matches([' ', ';']) };
+    let text = if trailing.is_empty() { text } else { text.trim_end_matches(SEPARATORS) };
     (text.trim_start(), [leading, trailing].join(" ").trim().to_owned())
 }
 
@@ -49,9 +51,9 @@ fn leading_bytes(text: &str) -> usize {
     text.len() - rest.trim_start().strip_prefix("All rights reserved.").unwrap_or(rest).len()
 }
 
-/// A further `AB` follows a semicolon. The sign after `Tides (TM)` belongs to the name.
+/// The sign after `Tides (TM)` belongs to the name.
 fn ends_sentence(text: &str) -> bool {
-    text.trim_end_matches([' ', ';']).ends_with(['.', '?', '!', ']', '"', '”']) || text.ends_with(") ")
+    text.trim_end_matches(SEPARATORS).ends_with(['.', '?', '!', ']', '"', '”']) || text.ends_with(") ")
 }
 
 /// `© Harbour Press` or `(C) 2019 Harbour Press`, but not `(c) a third point` or `Copyright law changed in 1998`.
@@ -78,7 +80,10 @@ mod tests {
             "Copyright © Holt Ltd.",
             "(C) 2019 Holt.",
         ] {
-            assert_eq!(split(&format!("Ferries run. {notice}")), ("Ferries run.", notice.to_owned()));
+            for space in [' ', '\u{a0}'] {
+                let text = format!("Ferries run.{space}{notice}");
+                assert_eq!(split(&text), ("Ferries run.", notice.to_owned()));
+            }
         }
         for text in [
             "Ferries run. Copyright law changed in 1998.",
