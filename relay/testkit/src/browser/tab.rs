@@ -335,11 +335,14 @@ impl Tab {
 
     /// Selects an option of a `<select>`.
     pub async fn choose(&self, selector: &str, value: &str) {
-        self.element(selector).await;
+        // One script finds the menu and changes it, since a newer answer can replace it at any time.
         let script = "const select = document.querySelector(arguments[0]);
             select.value = arguments[1];
             select.dispatchEvent(new Event('change', { bubbles: true }));";
-        self.run_with(script, vec![json!(selector), json!(value)]).await;
+        until(&format!("a choice in {selector}"), TIMEOUT, async || {
+            self.try_run(script, vec![json!(selector), json!(value)]).await.map_err(|error| error.to_string())
+        })
+        .await;
     }
 
     /// Any command of the DevTools protocol.

@@ -389,7 +389,7 @@ async fn a_count_survives_a_crash_and_the_closing_of_the_leading_tab() {
     let second = browser.opened_by(first.click("#open-voter")).await;
     shows(&second, "#experiment", "Open one more tab").await;
     let third = browser.opened_by(second.click("#open-voter")).await;
-    shows(&first, "#experiment", "close the leader’s tab").await;
+    shows(&third, "#experiment", "This tab leads").await;
 
     let mut tabs = vec![first, second, third];
     crate::crash::crash_the_leader(&tabs[0]).await;

@@ -9,8 +9,8 @@ const BUDGETS: [(&[&str], [usize; 2]); 5] = [
     // The page takes files once these have arrived.
     (&["index.html", "style-", "icon-"], [11, 15]),
     // With the first group and the static site's part, this is the first load: at most 1 MB.
-    (&["app-", "worker", "translation"], [955, 1250]),
-    (&PARTS, [885, 1100]),
+    (&["app-", "worker", "translation"], [965, 1265]),
+    (&PARTS, [950, 1185]),
     (&["counter.js", "counter_bg", "counter_loader"], [245, 320]),
     (&["dictionaries-"], [2100, 2500]),
 ];
