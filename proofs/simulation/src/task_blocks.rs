@@ -36,4 +36,14 @@ impl Blocks for TaskBlocks<'_> {
         self.disk.put(name, bytes)?;
         Ok(self.disk.sync_block(name)?)
     }
+
+    fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
+        let written = blocks.iter().try_for_each(|(name, bytes)| self.write(*name, bytes.clone()));
+        if written.is_err() {
+            for (name, _) in blocks.iter().filter(|(name, _)| matches!(name, BlockName::Partial(_))) {
+                self.disk.delete_block(*name);
+            }
+        }
+        written
+    }
 }

@@ -56,6 +56,8 @@ pub struct Blocks {
     capacity: Capacity,
     /// Outputs that could not be stored, by task.
     unstored: BTreeMap<Ticket, BlockError>,
+    /// The partial that each running task has stored. The node learns its name only if the task succeeds.
+    partials: BTreeMap<Ticket, BlockName>,
 }
 
 impl Blocks {
@@ -71,6 +73,7 @@ impl Blocks {
             waiting_bytes: 0,
             capacity: Capacity::Memory { held: BTreeMap::new(), bytes_max },
             unstored: BTreeMap::new(),
+            partials: BTreeMap::new(),
         }
     }
 
@@ -125,6 +128,9 @@ impl Blocks {
                     None => result,
                     Some(error) => Err(error.into()),
                 };
+                if let Some(partial) = self.partials.remove(&ticket).filter(|_| result.is_err()) {
+                    self.waiting.push_front(Work::Operation(BlockOp::Delete { names: vec![partial] }));
+                }
                 outcomes.push(Outcome::Node(Input::Computed { ticket, result }));
             }
             Some(Work::Operation(BlockOp::Put { .. }) | Work::Store { .. }) | None => {}
@@ -167,7 +173,11 @@ impl Blocks {
                     let result = result.map(|()| BlockOutcome::Stored);
                     outcomes.push(Outcome::Node(Input::Block { ticket: write.ticket, result }));
                 }
-                (true, Ok(())) => {}
+                (true, Ok(())) => {
+                    if matches!(write.name, BlockName::Partial(_)) {
+                        self.partials.insert(write.ticket, write.name);
+                    }
+                }
                 (true, Err(error)) => {
                     self.unstored.insert(write.ticket, error);
                 }

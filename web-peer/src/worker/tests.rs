@@ -171,6 +171,23 @@ fn memory_that_a_deleted_block_took_is_used_again() {
     assert_eq!(put_all(&mut blocks, &[b"another text"]), [Ok(BlockOutcome::Stored)]);
 }
 
+#[wasm_bindgen_test]
+fn a_task_that_cannot_store_its_receipt_leaves_no_partial() {
+    let mut blocks = Blocks::bounded(BlockStore::in_memory().unwrap(), 20);
+    let (ticket, hash) = (Ticket(1), base::ids::Hash::of(b"fifteen letters"));
+    for name in [BlockName::Partial(hash), BlockName::Receipt(hash)] {
+        blocks.add(Work::Store { ticket, name, bytes: "fifteen letters".into() });
+    }
+    blocks.add(Work::Computed { ticket, result: Err(node::ComputeError::Full) });
+    blocks.add(Work::Load { ticket, name: BlockName::Partial(hash) });
+
+    let mut outcomes = Vec::new();
+    while !blocks.is_idle() {
+        blocks.turn(&mut outcomes);
+    }
+    assert!(matches!(outcomes.last(), Some(Outcome::Loaded { result: Err(BlockError::Missing), .. })));
+}
+
 /// Puts blocks together and returns the answers.
 fn put_all(blocks: &mut Blocks, texts: &[&'static [u8]]) -> Vec<Result<BlockOutcome, BlockError>> {
     for (number, (name, bytes)) in texts.iter().map(|text| content(text)).enumerate() {

@@ -258,7 +258,11 @@ impl Blocks for CancellableBlocks<'_> {
 
     fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
         *self.budget.turn.lock() = None;
-        self.write_all(blocks)
+        let names = blocks.iter().map(|(name, _)| *name);
+        let partials = names.filter(|name| matches!(name, BlockName::Partial(_))).collect();
+
+        let store = self.blocks()?;
+        self.write_all(blocks).inspect_err(|_| store.delete(partials))
     }
 }
 

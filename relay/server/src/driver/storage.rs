@@ -197,9 +197,7 @@ impl Storage {
                     report(result.map(|(bytes, total)| BlockOutcome::Data { bytes, total }));
                 });
             }
-            BlockOp::Delete { names } => {
-                let _ = self.blocks.writes.send(BlockWrite::Delete { names });
-            }
+            BlockOp::Delete { names } => self.blocks.delete(names),
         }
     }
 }
@@ -228,6 +226,11 @@ impl BlockAccess {
         {
             answer(Err(BlockError::Failed("the node is stopping".to_owned())));
         }
+    }
+
+    /// Takes effect after the puts that are queued.
+    pub fn delete(&self, names: Vec<BlockName>) {
+        let _is_stopping = self.writes.send(BlockWrite::Delete { names });
     }
 }
 

@@ -154,6 +154,8 @@ pub trait Blocks {
     fn read_part(&mut self, name: BlockName, offset: u64, bytes_max: usize) -> Result<Bytes, ComputeError>;
     fn write(&mut self, name: BlockName, bytes: Bytes) -> Result<(), ComputeError>;
     /// Writes a task's final blocks, in order. They may share one sync, which may overlap with the next task.
+    ///
+    /// If that fails, a driver has to delete the partial among them. The node never learns its name, and so could not erase it.
     fn write_last(&mut self, blocks: Vec<(BlockName, Bytes)>) -> Result<(), ComputeError> {
         blocks.into_iter().try_for_each(|(name, bytes)| self.write(name, bytes))
     }
