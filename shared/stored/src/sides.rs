@@ -130,7 +130,7 @@ fn others(checkpoint: Checkpoint<'_>, catalogue: &Catalogue, a: &Side) -> Servic
     let name = match others.len() {
         0 => return Err(refusal("there are no other texts", "add one to compare with")),
         1 => first_name(catalogue, &others).unwrap_or_default(),
-        several => questions::report::counted(several as u64, "other text"),
+        several => format!("{several} other texts"),
     };
     Ok(Side { name, counted: counted(catalogue, others)?, warnings: Vec::new() })
 }
