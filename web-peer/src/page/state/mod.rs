@@ -18,6 +18,7 @@ pub mod loading;
 pub mod member_names;
 pub mod model;
 pub mod own_answers;
+pub mod plays;
 pub mod preloading;
 pub mod question;
 pub mod request;

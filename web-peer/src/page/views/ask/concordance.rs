@@ -5,6 +5,7 @@ use crate::page::browser::http::{Fetched, Stop, fetch_until};
 use crate::page::state::basis::use_reported_request;
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
+use crate::page::state::plays::PLAY;
 use crate::page::state::request::{Options, Query, use_options};
 use crate::page::state::sentences;
 use crate::page::widgets::export::{self, Quotation};
@@ -150,7 +151,7 @@ fn quotation(line: &LineView) -> Option<Quotation> {
 
 /// The text's short name, after its year if that is not part of the name.
 fn source(line: &LineView, folder: &Folder) -> String {
-    if let Some((play, speaker)) = line.fields.get("play").zip(line.fields.get("speaker")) {
+    if let Some((play, speaker)) = line.fields.get(PLAY).zip(line.fields.get("speaker")) {
         return format!("{play}: {speaker}");
     }
     let name = folder.shorten(&line.name);
@@ -198,7 +199,7 @@ pub fn Concordance(props: &Props) -> Html {
         };
         // A narrow screen leaves out the names of files, but not these.
         let is_signed = line.document.parse().is_ok_and(|id| model.labels().contains_key(&id))
-            || line.fields.contains_key("play")
+            || line.fields.contains_key(PLAY)
             || folder.has_title(&line.name);
         let is_stored = |id: &_| model.documents.contains_key(id) || model.table_of(*id).is_some();
         let document = line.document.parse().ok().filter(|id| is_open && is_stored(id));

@@ -189,10 +189,10 @@ pub fn Ask(props: &ModelProps) -> Html {
         </div>
     };
 
-    // A trend's chart fills the screen, so its remarks follow it.
+    // A trend's chart and a concordance fill the screen, so their remarks follow them.
     let mut above = html! { <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} on_ask={&on_ask} /> };
-    let is_trend = matches!(model.asked, Some(Question::Trend { .. }));
-    let remarks = if is_trend { std::mem::take(&mut above) } else { Html::default() };
+    let is_tall = matches!(model.asked, Some(Question::Trend { .. } | Question::Word { .. }));
+    let remarks = if is_tall { std::mem::take(&mut above) } else { Html::default() };
     let content = html! {
         <div id="ask" ref={frame} tabindex="-1">
             <Search model={model.clone()} chosen={filter.clone()} on_ask={&on_ask} {options} {share} />
@@ -301,7 +301,7 @@ fn in_context(word: &str, texts: &str) -> Question {
 struct AnswersProps {
     model: UseReducerHandle<Model>,
     question: Question,
-    /// Those that belong below the chart.
+    /// Those that belong below the chart or the concordance.
     remarks: Html,
     on_ask: Callback<Question>,
 }
@@ -334,7 +334,7 @@ fn Answers(props: &AnswersProps) -> Html {
         }
         Question::Rows { .. } => html! { <rows::Rows model={model.clone()} {texts} {among} {on_ask} /> },
         Question::Word { phrase, .. } if phrase.is_empty() => {
-            html! { <p class="hint">{ sentences::WILDCARDS }</p> }
+            html! { <><p class="hint">{ sentences::WILDCARDS }</p>{ remarks.clone() }</> }
         }
         Question::Trend { words, by, group, is_share, .. } => {
             html! { <trend::Trend model={model.clone()} {selected} {words} {by} {group} {is_share} {texts} {fields} {among} remarks={remarks.clone()} {on_ask} /> }
@@ -345,7 +345,7 @@ fn Answers(props: &AnswersProps) -> Html {
                 let texts = texts.clone();
                 move |by| Question::Word { phrase: phrase.clone(), by, texts: texts.clone() }
             });
-            html! { <word::Word model={model.clone()} {phrase} {by} {texts} {among} {on_by} {on_word} /> }
+            html! { <word::Word model={model.clone()} {phrase} {by} {texts} {among} remarks={remarks.clone()} {on_by} {on_word} /> }
         }
         Question::Phrases { length, .. } => {
             let on_length = on_ask.reform({
@@ -394,10 +394,8 @@ fn Answers(props: &AnswersProps) -> Html {
                 narrowing::narrowed(model, [&a, &b], &filter);
             let is_narrowed = first != a || second != b;
             let [name, other] = names;
-            let names = [
-                name,
-                other.or_else(|| (b.is_empty() && !second.is_empty()).then(|| "the other texts".to_owned())),
-            ];
+            let is_rest = b.is_empty() && (name.is_some() || !second.is_empty());
+            let names = [name, other.or(is_rest.then(|| "the other texts".to_owned()))];
             // The quotes are those of the keyword's own side.
             let counts = model.clone();
             // The other rows have no count that could select them.

@@ -3,6 +3,7 @@
 use crate::page::state::controller::use_controller;
 use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::model::Model;
+use crate::page::state::plays::PLAY;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::selection::Chosen;
 use crate::page::state::usefulness::has_groups;
@@ -245,7 +246,9 @@ fn first_groups(fields: &[Field]) -> Option<(String, String)> {
     // Categories come first, since the tab *Trend* already compares times.
     let is_category =
         |field: &&Field| !field.is_time() && !field.is_numeric() && field.values.len() <= TICKS_MAX;
-    let mut groups = fields.iter().filter(is_category).chain(fields).map(groups_of);
+    // Plays go by their titles rather than by their files.
+    let plays = fields.iter().filter(|field| field.name == PLAY);
+    let mut groups = plays.chain(fields.iter().filter(is_category)).chain(fields).map(groups_of);
     let is_group = |value: &Value| value.len() > 1;
     let groups = groups.find(|groups| groups.len() > 1 && groups.iter().any(is_group))?;
     if let [one, other] = &groups[..] {
@@ -281,5 +284,6 @@ mod tests {
         };
         assert_eq!(sides("speaker;scene;date"), ["speaker=Jean", ""]);
         assert_eq!(sides("speaker;rating;date"), ["rating=1|2", "rating=4|5"]);
+        assert_eq!(sides("speaker;play;date"), ["play=1", ""]);
     }
 }

@@ -13,6 +13,7 @@ use crate::page::state::basis::{Ids, use_reported_texts};
 use crate::page::state::fields::{Field, Fields, Value};
 use crate::page::state::folder::{Folder, use_folder};
 use crate::page::state::model::Model;
+use crate::page::state::plays::{self, PLAY};
 use crate::page::state::question::{BY_PART, BY_TEXT, Question};
 use crate::page::state::request::{Found, given, use_ask, use_options, use_options_by_part};
 use crate::page::state::rows::Selected;
@@ -100,6 +101,7 @@ pub fn axes(model: &Model, [by, group]: [&str; 2], texts: &str, selected: Option
     let first_grouping = || {
         fields.iter().find(|field| !field.groupings().is_empty()).filter(|_| has_many_rows(model, selected))
     };
+    let is_default = by.is_empty() && group.is_empty();
     let by = match by {
         "" => timeline(&fields, model.number_of_texts())
             .or_else(first_grouping)
@@ -107,6 +109,7 @@ pub fn axes(model: &Model, [by, group]: [&str; 2], texts: &str, selected: Option
         _ => fields.iter().find(|field| field.name == by).and_then(by_period).or_else(|| given(by)),
     };
     let by = by.unwrap_or_else(|| BY_TEXT.to_owned());
+    let group = if is_default && plays::mixes_acts(&fields, &by, &chosen) { PLAY } else { group };
     [by.as_str(), if group == by { "" } else { group }].map(String::from)
 }
 
@@ -143,7 +146,7 @@ pub fn Trend(props: &Props) -> Html {
 
     // Without a search, the chart shows the words that have changed most.
     let is_overview = words.is_empty();
-    let has_changes = is_overview && !is_waiting && is_ordered(&props.fields, by);
+    let has_changes = is_overview && !is_waiting && group != PLAY && is_ordered(&props.fields, by);
     let whole_texts = use_options(texts);
     let changes = use_ask(Some(whole_texts.ask(&Changes::by(by))).filter(|_| has_changes));
     let changed = changes.as_deref().and_then(|changes| changes.as_ref().ok()).map(|found| &found.answer);
@@ -229,7 +232,14 @@ pub fn Trend(props: &Props) -> Html {
         (Some(chart), _) => {
             html! { <Figure chart={chart.clone()} {selected} on_mark={on_point.as_ref().map(|it| it.reform(Some))} /> }
         }
-        _ if is_overview && !has_changes && !is_waiting => html! { <p class="hint">{ HINT }</p> },
+        _ if is_overview && !has_changes && !is_waiting => html! {
+            <>
+                <p class="hint">{ HINT }</p>
+                if group == PLAY {
+                    <p class="quiet">{ "Choose one play in the filter to see which words change from act to act." }</p>
+                }
+            </>
+        },
         (_, Some(Ok(found))) if words.is_empty() => {
             html! { <><h2 class="asked">{ &found.answer.headline }{ among.clone() }</h2><p class="hint">{ HINT }</p></> }
         }
@@ -323,7 +333,11 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
     let ask = |changed: usize| {
         let [words, texts] = [&props.words, &props.texts].map(String::clone);
         let is_share = props.is_share;
-        let values = [&props.by, &props.group].map(String::clone);
+        let mut values = [&props.by, &props.group].map(String::clone);
+        // Without an axis of its own, the question would get the default groups again.
+        if props.group.is_empty() && !group.is_empty() {
+            values[0] = by.to_owned();
+        }
         props.on_ask.reform(move |value| {
             let mut values = values.clone();
             values[changed] = value;

@@ -34,13 +34,14 @@ pub struct Props {
     pub texts: String,
     /// Says which texts, if not all.
     pub among: Html,
+    pub remarks: Html,
     pub on_by: Callback<String>,
     pub on_word: Callback<String>,
 }
 
 #[component]
 pub fn Word(props: &Props) -> Html {
-    let Props { model, phrase, by, texts, among, on_by, on_word } = props;
+    let Props { model, phrase, by, texts, among, remarks, on_by, on_word } = props;
     let options = use_options(texts).with_matches();
     let answer = use_ask(Some(options.ask(&dispersion::Dispersion { phrase: phrase.clone(), by: None })));
 
@@ -74,6 +75,7 @@ pub fn Word(props: &Props) -> Html {
                 // The first lines arrive long before all hits are counted.
                 <Concordance model={model.clone()} phrase={phrase.clone()} texts={texts.clone()} />
             }
+            { remarks.clone() }
             if let Some(answer) = answer.clone().filter(|_| spread.is_some_and(|spread| spread.hits > 0)) {
                 <div class="charts">
                     <Dispersion model={model.clone()} phrase={phrase.clone()} answer={answer.clone()} />

@@ -205,7 +205,7 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
 
     let is_play = is_play(table);
     let (heading, row, rows) = if is_play {
-        ("Count what is spoken in this play?", "speech", "speeches")
+        ("Count only what is spoken?", "speech", "speeches")
     } else {
         ("Which column has the text?", "row", "rows")
     };

@@ -1,0 +1,127 @@
+//! All that can change the page's state, and what each action does.
+
+use super::{Deletion, EncodingQuestion, End, Model, PendingTable, Problem, TableProgress, Upload};
+use crate::client::Notice;
+use crate::page::browser::reading::InputFile;
+use crate::page::state::fields::AllFields;
+use crate::page::state::lists::Changed;
+use crate::page::state::loading::Panel;
+use crate::page::state::question::Question;
+use api::{OtherVersions, TableSummary};
+use base::ids::{DocumentId, JobId};
+use bridge::UploadProgress;
+use node::program::Level;
+use node::state_machine::{Document, Job};
+use std::rc::Rc;
+use yew::Reducible;
+
+pub enum Action {
+    Notice(Notice),
+    KeptAs(String),
+    Show(u32, Panel),
+    /// Several actions, with one copy of the model and one render.
+    Batch(Vec<Action>),
+    /// This browser's data was deleted, so the page is cleared too.
+    Erased,
+    /// The lists below are requested.
+    Loading,
+    Loaded {
+        documents: Vec<Document>,
+        jobs: Vec<Job>,
+        fields: AllFields,
+        level: Level,
+    },
+    UploadStarted(Upload),
+    /// With the upload's key.
+    UploadProgress(u32, UploadProgress),
+    UploadEnded(u32),
+    WaitingForBuild(bool),
+    Problem(Problem),
+    /// The problem with this key was dismissed.
+    ProblemRead(u32),
+    Asked(EncodingQuestion),
+    TableFound(PendingTable),
+    /// The prompt or table with this key was answered or dismissed.
+    Answered(u32),
+    /// The files are read again, which replaces other prompts about them.
+    ReadAgain(Vec<InputFile>),
+    Noted(DocumentId, Vec<String>),
+    /// The user added this many files.
+    FilesAdded(usize),
+    /// This many of them have been stored, or given up.
+    FilesDone(usize),
+    Importing(Option<TableProgress>),
+    Summarised(Rc<TableSummary>),
+    Open(Option<Question>),
+    Select(Option<JobId>),
+    Pasting(bool),
+    Arrived(Vec<DocumentId>),
+    Replaced(OtherVersions),
+    Deleting(DocumentId, Deletion),
+    /// The deletion was undone or rejected.
+    Kept(DocumentId),
+}
+
+impl Reducible for Model {
+    type Action = Action;
+
+    fn reduce(self: Rc<Self>, action: Action) -> Rc<Self> {
+        let mut model = Rc::unwrap_or_clone(self);
+        match action {
+            Action::Notice(notice) => model.notice(notice),
+            Action::Show(key, panel) => model.dialog = Some((key, panel)),
+            Action::KeptAs(name) => model.kept_as = Some(name),
+            Action::Batch(actions) => return actions.into_iter().fold(Rc::new(model), Model::reduce),
+            Action::Erased => model = Model { end: Some(End::Erased), ..Model::default() },
+            Action::Loading => model.changed = Some(Changed::default()),
+            Action::Loaded { documents, jobs, fields, level } => model.load(documents, jobs, fields, level),
+            Action::UploadStarted(upload) => model.uploads.push(upload),
+            Action::UploadProgress(key, progress) => {
+                if let Some(upload) = model.uploads.iter_mut().find(|upload| upload.key == key) {
+                    upload.progress = Some(progress);
+                }
+            }
+            Action::UploadEnded(key) => model.uploads.retain(|upload| upload.key != key),
+            Action::Problem(problem) => model.problems.push(problem),
+            Action::ProblemRead(key) => model.problems.retain(|problem| problem.key != key),
+            Action::Asked(question) => model.questions.push(question),
+            Action::TableFound(table) => model.tables.push(table),
+            Action::Answered(key) => {
+                model.questions.retain(|question| question.key != key);
+                model.tables.retain(|table| table.key != key);
+            }
+            Action::ReadAgain(files) => model.questions.retain(|question| question.files != files),
+            Action::Noted(document, notes) => {
+                model.notes.insert(document, notes);
+            }
+            Action::WaitingForBuild(true) => model.waiting_for_build += 1,
+            Action::WaitingForBuild(false) => {
+                model.waiting_for_build = model.waiting_for_build.saturating_sub(1)
+            }
+            Action::FilesAdded(files) => model.files_added += files,
+            Action::FilesDone(files) => {
+                model.files_done += files;
+                if model.files_done >= model.files_added {
+                    (model.files_done, model.files_added) = (0, 0);
+                }
+            }
+            Action::Importing(table) => model.importing = table,
+            Action::Summarised(summary) => model.set_summary(summary),
+            Action::Open(question) => {
+                model.repeats += u32::from(question == model.asked || question.is_none());
+                model.asked = question;
+            }
+            Action::Select(job) => model.selected = job,
+            Action::Pasting(is_open) => model.is_pasting = is_open,
+            Action::Arrived(texts) => model.arrived = texts,
+            Action::Replaced(versions) => model.versions = versions,
+            Action::Deleting(document, deletion) => {
+                model.deletions.insert(document, deletion);
+            }
+            Action::Kept(document) => {
+                model.deletions.remove(&document);
+            }
+        }
+        Rc::new(model)
+    }
+}

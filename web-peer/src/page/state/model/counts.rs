@@ -1,0 +1,139 @@
+//! Which count the page shows, and what it calls a count.
+
+use super::Model;
+use crate::page::browser::address;
+use crate::page::browser::format::count;
+use crate::page::state::folder::Folder;
+use crate::page::state::question::Question;
+use crate::page::state::{plays, word_rules};
+use base::ids::DocumentId;
+use bridge::files::TextsOfJob;
+use node::internal::{has_read, is_table};
+use node::state_machine::{Job, JobKind, JobState};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use words::Mode;
+
+impl Model {
+    /// Whether all texts take the place of the count that came with someone's text.
+    fn prefers_all(&self) -> bool {
+        let is_kept = |id| self.documents.get(id).is_some_and(|text| text.expires_at.is_none());
+        self.follows_texts()
+            && self.latest_job().is_none_or(|job| {
+                self.selected != Some(job.id)
+                    && job.kind == JobKind::Words
+                    && job.documents.iter().all(is_kept)
+            })
+    }
+
+    /// Whether this page's questions can start the counts that they need.
+    pub fn may_count(&self) -> bool {
+        self.me.is_some() || self.kept_as.is_some()
+    }
+
+    /// The question on show: the user's, or else the words of the whole class or project.
+    pub fn shown_question(&self) -> Option<Question> {
+        let all = || Question::WordList { texts: String::new() };
+        self.asked.clone().or_else(|| (self.may_count() && self.prefers_all()).then(all))
+    }
+
+    /// The count that is shown in the absence of a question.
+    pub fn shown_job(&self) -> Option<&Rc<Job>> {
+        if !self.prefers_all() {
+            return self.latest_job();
+        }
+        // A view-only page cannot start a count, so it shows the most complete one.
+        let is_done = |job: &&Rc<Job>| job.kind == JobKind::Words && matches!(job.state, JobState::Done(_));
+        let counts = self.jobs.values().filter(is_done);
+        counts.max_by_key(|job| (job.documents.len(), job.submitted_at)).filter(|_| !self.may_count())
+    }
+
+    /// Returns the selected job, or else the newest explicit one, preferring this tab's own. Other users' questions do not affect it.
+    fn latest_job(&self) -> Option<&Rc<Job>> {
+        let is_shown = |job: &&Rc<Job>| !self.went_with_its_text(job);
+        (self.selected.and_then(|id| self.jobs.get(&id)).filter(is_shown)).or_else(|| {
+            let is_explicit = |job: &&Rc<Job>| !self.common.contains(&job.id) && !job.is_slow();
+            let ordered = self.jobs.values().filter(is_shown).filter(is_explicit);
+            let is_own = |job: &Job| job.by.as_ref().is_some_and(|by| self.is_me(by.id));
+            ordered.max_by_key(|job| (is_own(job), job.submitted_at, job.id))
+        })
+    }
+
+    /// Nothing is left of such a count but the name of the deleted text.
+    pub fn went_with_its_text(&self, job: &Job) -> bool {
+        matches!(job.state, JobState::Deleted(_))
+            && job.documents.iter().any(|id| !self.documents.contains_key(id))
+    }
+
+    /// Returns the word count of each text that has been counted in the default mode.
+    pub fn words(&self) -> BTreeMap<DocumentId, u64> {
+        let is_usual =
+            |job: &&Rc<Job>| job.kind == JobKind::Words && word_rules::has_usual_totals(job.options.mode);
+        let jobs = self.jobs.values().filter(is_usual);
+        jobs.flat_map(|job| job.totals()).map(|(text, totals)| (text, totals.total)).collect()
+    }
+
+    /// A link that cannot count again keeps the counts from before an upgrade.
+    pub fn has_rules(&self, job: &Job, (mode, kind): (Mode, JobKind)) -> bool {
+        let is_former = job.options.mode == mode.former() && address::only_watches();
+        job.kind == kind && (job.options.mode == self.mode_in_use(mode) || is_former)
+    }
+
+    /// Returns the newest count of exactly these texts with these rules, preferring a finished one.
+    pub fn count_of(&self, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> Option<&Rc<Job>> {
+        // A table keeps its id when its rows change.
+        let is_current =
+            |job: &Job, id| self.documents.get(&id).is_none_or(|text| !is_table(text) || has_read(job, text));
+        let is_same = |job: &&Rc<Job>| {
+            self.has_rules(job, rules)
+                && job.documents.len() == documents.len()
+                && job.documents.iter().all(|id| documents.contains(id) && is_current(job, *id))
+        };
+        let jobs = self.jobs.values().filter(is_same);
+        jobs.max_by_key(|job| (matches!(job.state, JobState::Done(_)), job.submitted_at, job.id))
+    }
+
+    pub fn texts_of(&self, job: &Job) -> TextsOfJob {
+        let origin = |id| self.documents.get(id)?.origin.as_ref().filter(|_| job.reports_lengths());
+        TextsOfJob {
+            names: job.documents.iter().map(|id| self.document_name(*id)).collect(),
+            words_by_space: job.documents.iter().map(|id| origin(id)?.words_by_space).sum(),
+            characters: job.documents.iter().map(|id| origin(id)?.characters).collect(),
+        }
+    }
+
+    pub fn title_of(&self, job: &Job) -> String {
+        let texts = self.name_of_plays(job).unwrap_or_else(|| self.name_of_texts(job));
+        job.kind.sequence().map_or_else(|| texts.clone(), |words| format!("{texts}, {words}-word phrases"))
+    }
+
+    fn name_of_plays(&self, job: &Job) -> Option<String> {
+        let fields = self.fields_of_texts();
+        let titles = plays::titles(&fields, self.number_of_texts())?;
+        self.is_of_all_texts(job).then(|| plays::heading(titles))
+    }
+
+    fn name_of_texts(&self, job: &Job) -> String {
+        let counted = job.documents.iter().filter_map(|id| self.documents.get(id));
+        let folder = Folder::of(counted.clone()).with_titles(counted, &self.fields);
+        let mut name = job.documents.first().map(|id| self.document_name(*id)).unwrap_or_default();
+        if folder.has_title(&name) {
+            name = folder.shorten(&name);
+        }
+
+        match (job.documents.len(), folder.name()) {
+            (0 | 1, _) => name,
+            (texts, Some(folder)) => format!("{folder}, {} texts", count(texts as u64)),
+            (3.., None) if self.is_of_all_texts(job) => {
+                format!("All {} texts", count(self.number_of_texts() as u64))
+            }
+            (texts, None) => format!("{name} and {} more", count(texts as u64 - 1)),
+        }
+    }
+
+    pub fn is_of_all_texts(&self, job: &Job) -> bool {
+        let texts = self.texts();
+        let counted = job.documents.iter().copied().collect::<BTreeSet<_>>();
+        texts.len() == job.documents.len() && texts.iter().all(|text| counted.contains(&text.id))
+    }
+}
