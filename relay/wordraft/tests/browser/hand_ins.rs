@@ -53,6 +53,7 @@ async fn a_round_hides_the_texts_until_it_is_revealed_and_the_next_starts_withou
     let ben = phone.open(link.split('#').next().unwrap()).await;
     ben.type_into("#join-code", &code).await;
     ben.type_into("#join-name", "<b>Ben\u{e007}").await;
+    shows(&teacher, "#projector .writing", "<b>Ben").await;
     hand_in(&ben, "I read in the garden.").await;
     assert!(!ben.text("body").await.contains("Ana"));
     shows(&teacher, "#handed-in", "2 handed in").await;

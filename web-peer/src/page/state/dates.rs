@@ -11,6 +11,9 @@ const STEPS_MAX: i64 = 100;
 const STEPS_FEW: i64 = 24;
 const TEXTS_PER_STEP: i64 = 5;
 
+/// With fewer texts in a step, each moves its share by more than five points.
+const THIN_TEXTS_MAX: usize = 20;
+
 /// The years or months that a filter offers.
 const RECENT_MAX: usize = 8;
 
@@ -66,15 +69,27 @@ impl Dates {
         Period::ALL.iter().filter_map(|(name, period)| Some((*name, period.around(self.last)?)))
     }
 
-    /// The grouping for a trend of so many `texts`, which have these `values`.
-    pub fn timeline(&self, field: &str, values: &mut dyn Iterator<Item = &Value>, texts: usize) -> String {
-        let dates: Vec<Interval> = values.filter_map(|value| self.read(value)).collect();
-        let length =
-            dates.iter().min().zip(dates.iter().max()).map_or(0, |(first, last)| last.end - first.start);
+    /// The grouping for a trend of so many `texts`. Each of the `values` comes with the number of its texts.
+    pub fn timeline(&self, field: &str, values: &[(&Value, usize)], texts: usize) -> String {
+        let dated = values.iter().filter_map(|(value, texts)| Some((self.read(value)?, *texts)));
+        let dated: Vec<(Interval, usize)> = dated.collect();
+        let first = dated.iter().map(|(date, _)| date.start).min().unwrap_or(0);
+        let last = dated.iter().map(|(date, _)| date.end).max().unwrap_or(0);
         let steps = (texts as i64 / TEXTS_PER_STEP).clamp(STEPS_FEW, STEPS_MAX);
-        let fits =
-            |(name, one): &(&str, Interval)| *name != "week" && length <= steps * (one.end - one.start);
-        format!("{field}:{}", self.periods().find(fits).map_or("year", |(name, _)| name))
+
+        let mut is_thinned = false;
+        for (name, period) in Period::ALL {
+            let Some(one) = period.around(self.last) else { continue };
+            // People know days and months better, so weeks only take the place of days that are too thin.
+            if last - first > steps * (one.end - one.start) || *period == Period::Week && !is_thinned {
+                continue;
+            }
+            is_thinned = is_mostly_thin(&dated, *period);
+            if !is_thinned {
+                return format!("{field}:{name}");
+            }
+        }
+        format!("{field}:year")
     }
 
     /// The entries of a menu of axes: the field, and its other reading if the dates are ambiguous.
@@ -130,10 +145,44 @@ impl Dates {
     }
 }
 
+/// Whether a few steps have most of the texts, and leave little for the many others. An export of the latest reviews is like that.
+fn is_mostly_thin(dated: &[(Interval, usize)], period: Period) -> bool {
+    let mut steps = BTreeMap::<i64, usize>::new();
+    for (date, texts) in dated {
+        if let Some(step) = period.around(*date) {
+            *steps.entry(step.start).or_default() += texts;
+        }
+    }
+
+    let mean = steps.values().sum::<usize>() / steps.len().max(1);
+    let thin = steps.values().filter(|texts| **texts < THIN_TEXTS_MAX.min(mean / 2)).count();
+    steps.len() as i64 > STEPS_FEW && 2 * thin > steps.len()
+}
+
 fn reading(order: DateOrder) -> &'static str {
     match order {
         DateOrder::DayFirst => "day first",
         DateOrder::MonthFirst => "month first",
         _ => "year first",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::page::state::fields::tests::fields_of_rows;
+
+    #[wasm_bindgen_test::wasm_bindgen_test]
+    fn a_trend_is_by_week_if_a_few_days_have_most_of_the_texts() {
+        let days: Vec<String> =
+            (0..56).map(|day| format!("2023-0{}-{:02}", 2 + day / 28, 1 + day % 28)).collect();
+        let fields = fields_of_rows("date", &days.iter().map(String::as_str).collect::<Vec<_>>());
+        let timeline = |texts_of_last_day: usize| {
+            let mut values: Vec<_> = fields[0].every().iter().map(|day| (day, 7)).collect();
+            values[55].1 = texts_of_last_day;
+            fields[0].dates.as_ref().unwrap().timeline("date", &values, 55 * 7 + texts_of_last_day)
+        };
+
+        assert_eq!(timeline(7), "date:day");
+        assert_eq!(timeline(3000), "date:week");
     }
 }

@@ -89,14 +89,11 @@ pub fn axes(model: &Model, [by, group]: [&str; 2], texts: &str, selected: Option
                 selected.is_none_or(|it| it.rows() > 0) && clause.is_none_or(|clause| clause.admits(value));
             singles + if has_rows { value.rows } else { 0 }
         };
-        let count = field
-            .every()
-            .iter()
-            .map(texts_with)
-            .sum::<usize>()
-            .min(selected.map_or(usize::MAX, |it| it.len()));
-        let mut values = field.every().iter().filter(|value| texts_with(value) > 0);
-        Some(field.dates.as_ref()?.timeline(&field.name, &mut values, count))
+        let dates = field.dates.as_ref()?;
+        let values = field.every().iter().map(|value| (value, texts_with(value)));
+        let values: Vec<(&Value, usize)> = values.filter(|(_, texts)| *texts > 0).collect();
+        let count = values.iter().map(|(_, texts)| texts).sum::<usize>();
+        Some(dates.timeline(&field.name, &values, count.min(selected.map_or(usize::MAX, |it| it.len()))))
     };
     let first_grouping = || {
         fields.iter().find(|field| !field.groupings().is_empty()).filter(|_| has_many_rows(model, selected))

@@ -3,6 +3,7 @@
 use crate::page::browser::address::{local, session};
 use crate::page::browser::format::readable;
 use crate::page::browser::http::{parameters, reason_of};
+use crate::page::browser::person;
 use api::{HAND_IN_BYTES_MAX, HandInToken, HandInView, ROOMS_PATH};
 use base::ids::DocumentId;
 use js_sys::encode_uri_component;
@@ -104,7 +105,8 @@ impl Pupil {
 
     /// It also tells the teacher who is still writing.
     pub async fn view(&self) -> Result<HandInView, String> {
-        let name = self.draft().map(|draft| draft.name).filter(|name| !name.is_empty());
+        let typed = self.draft().map(|draft| draft.name).filter(|name| !name.is_empty());
+        let name = typed.or_else(person::name);
         parsed(&self.send("", RequestInit::new(), name.as_deref()).await?)
     }
 

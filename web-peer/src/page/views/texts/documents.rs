@@ -180,7 +180,7 @@ impl List {
         let is_shown = |name: &str| is_own_field(name) && !(is_one_round && name == ROUND_FIELD);
 
         let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_shown(name));
-        let columns = columns(own.clone().map(|(name, _)| name));
+        let columns = columns(own.clone().map(|(name, _)| name), !is_one_round && !address::only_watches());
         let is_wide =
             columns.len() > 2 || own.clone().any(|(_, value)| value.chars().count() > CELL_CHARS_MAX);
         let versioned = model.sources().replaced().into_values().collect();
@@ -189,10 +189,10 @@ impl List {
 }
 
 /// The distinct names of fields, which are not case-sensitive.
-fn columns<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
+fn columns<'a>(names: impl Iterator<Item = &'a String>, offers_usual: bool) -> Vec<String> {
     let mut names: BTreeMap<String, &str> = names.map(|name| (name.to_lowercase(), name.as_str())).collect();
     // Empty columns would push a table's own out of sight.
-    if !address::only_watches() && names.keys().all(|name| USUAL.contains(&&**name) || name == "group") {
+    if offers_usual && names.keys().all(|name| USUAL.contains(&&**name) || name == "group") {
         USUAL.into_iter().for_each(|name| _ = names.entry(name.to_owned()).or_insert(name));
     }
     names.into_values().map(str::to_owned).collect()

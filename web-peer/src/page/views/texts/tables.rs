@@ -78,7 +78,7 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
         <>
             <button class="name" translate="no" onclick={act(|it, model, table| it.open(Some(Question::Rows { texts: selection(model, table) })))}>{ title }</button>
             <p class="quiet">{ size }<bdi>{ column }</bdi></p>
-            { for notes.map(|note| html! { <p class="quiet">{ note }</p> }) }
+            { for notes.map(|note| html! { <p class="quiet note">{ note }</p> }) }
             <span class="actions">
                 <button class="link" aria-label={format!("Words of {title}")}
                     onclick={act(|it, model, table| it.open(Some(Question::WordList { texts: selection(model, table) })))}>{ "Words" }</button>
