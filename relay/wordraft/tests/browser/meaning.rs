@@ -54,6 +54,24 @@ async fn a_french_text_gets_french_rules_and_a_search_names_what_it_misses() {
 
 #[tokio::test]
 #[ignore = "needs Chromium: cargo xtask test browser"]
+async fn a_word_list_that_begins_with_pieces_of_links_offers_to_keep_them_whole() {
+    let relay = TestRelay::start(1).await;
+    relay.cluster().see_final_level().await;
+    let posts = "Ferry late https://example.org/a Ferry full https://example.org/b";
+    relay.room().post("documents?name=posts.txt", posts).await.unwrap().ok();
+
+    let browser = Browser::start().await;
+    let tab = browser.open(&relay.link()).await;
+    tab.click("#all-words").await;
+    shows(&tab, "#total-words", "10").await;
+
+    tab.click("#link-rules button").await;
+    shows(&tab, "#total-words", "6").await;
+    tab.until("!document.querySelector('#link-rules')", TIMEOUT).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium: cargo xtask test browser"]
 async fn an_edited_file_replaces_its_earlier_version_which_can_be_restored() {
     let relay = TestRelay::start(1).await;
     relay.cluster().see_final_level().await;

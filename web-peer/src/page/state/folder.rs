@@ -7,6 +7,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use yew::prelude::*;
 
+/// The field that has the title of a TEI document.
+pub const TITLE: &str = "title";
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Folder {
     /// A folder with its final slash, the `survey.csv, ` before the numbers of rows, or nothing.
@@ -40,7 +43,7 @@ impl Folder {
     ) -> Folder {
         let mut names = BTreeMap::<&str, Option<&str>>::new();
         for text in texts.filter(|text| text.name.ends_with(".xml") || text.name.ends_with(".tei")) {
-            if let Some(title) = fields.get(&text.id).and_then(|fields| fields.get("title")) {
+            if let Some(title) = fields.get(&text.id).and_then(|fields| fields.get(TITLE)) {
                 names.entry(title).or_insert(Some(&text.name)).take_if(|name| *name != text.name);
             }
         }
@@ -58,6 +61,14 @@ impl Folder {
 
     pub fn name(&self) -> Option<&str> {
         self.shared.strip_suffix('/').or(self.shared.strip_suffix(", "))
+    }
+
+    /// Puts titles in the place of the names in a sentence.
+    pub fn retitle(&self, mut sentence: String) -> String {
+        for (name, title) in self.titles.iter() {
+            sentence = sentence.replace(&format!(" {name}"), &format!(" {title}"));
+        }
+        sentence
     }
 
     pub fn shorten(&self, name: &str) -> String {

@@ -22,6 +22,9 @@ const TELLING: [&str; 12] = [
     "created",
 ];
 
+/// Parts of the names of dates that belong to a text's writer, such as `user_created` in an export of posts.
+const OF_WRITERS: [&str; 7] = ["user", "account", "author", "birth", "born", "joined", "registered"];
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Scale,
@@ -52,6 +55,14 @@ fn kind(field: &Field, texts: usize) -> Kind {
 }
 
 fn telling(field: &Field) -> usize {
+    TELLING.iter().position(|part| is_in_name(field, part)).unwrap_or(TELLING.len())
+}
+
+fn is_date_of_writer(field: &Field) -> bool {
+    field.is_time() && OF_WRITERS.iter().any(|part| is_in_name(field, part))
+}
+
+fn is_in_name(field: &Field, part: &str) -> bool {
     let name = field.name.to_lowercase();
     // A part must begin a word, so that `GroundService` is no round.
     let begins_word = |at: usize| {
@@ -59,8 +70,7 @@ fn telling(field: &Field) -> usize {
         !before.is_some_and(char::is_alphabetic)
             || field.name.get(at..).is_some_and(|rest| rest.starts_with(char::is_uppercase))
     };
-    let is_in_name = |part: &&str| name.match_indices(part).any(|(at, _)| begins_word(at));
-    TELLING.iter().position(is_in_name).unwrap_or(TELLING.len())
+    name.match_indices(part).any(|(at, _)| begins_word(at))
 }
 
 /// The best field of each kind comes first, and then the others by kind.
@@ -71,7 +81,14 @@ pub fn sort(fields: Vec<Field>, texts: usize) -> Vec<Field> {
         let tenths_filled = 10 * field.texts() / texts.max(1);
         // Days say more than months.
         let fineness = if *kind == Kind::Time { field.every().len() } else { 0 };
-        (*kind, !field.is_table(), telling(field), Reverse(tenths_filled), Reverse(fineness))
+        (
+            *kind,
+            !field.is_table(),
+            is_date_of_writer(field),
+            telling(field),
+            Reverse(tenths_filled),
+            Reverse(fineness),
+        )
     });
 
     let mut first = Vec::new();
@@ -115,5 +132,11 @@ mod tests {
         let fields = fields_of_rows("Aircraft;Ground;Date;OverallRating;Seat;Title", &rows);
         let names: Vec<&str> = fields.iter().map(|field| &*field.name).collect();
         assert_eq!(names, ["OverallRating", "Date", "Seat", "Ground", "Title", "Aircraft"]);
+    }
+
+    #[wasm_bindgen_test::wasm_bindgen_test]
+    fn the_date_of_a_text_comes_before_that_of_its_writer() {
+        let fields = fields_of_rows("user_created;date", &["2009-04-18;2020-12-20", "2012-06-25;2020-12-21"]);
+        assert_eq!(fields[0].name, "date");
     }
 }

@@ -14,6 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use words::Mode;
 
+/// Further down, the piece of a link hardly shows in a word cloud.
+const LEADING_WORDS: usize = 20;
+
 impl Model {
     /// Whether all texts take the place of the count that came with someone's text.
     fn prefers_all(&self) -> bool {
@@ -71,6 +74,15 @@ impl Model {
             |job: &&Rc<Job>| job.kind == JobKind::Words && word_rules::has_usual_totals(job.options.mode);
         let jobs = self.jobs.values().filter(is_usual);
         jobs.flat_map(|job| job.totals()).map(|(text, totals)| (text, totals.total)).collect()
+    }
+
+    /// Whether the pieces of links are among the most frequent words of a count.
+    pub fn has_split_links(&self) -> bool {
+        self.jobs.values().any(|job| {
+            let JobState::Done(result) = &job.state else { return false };
+            let mut leading = result.summary.top.iter().take(LEADING_WORDS);
+            leading.any(|word| word.prefix == b"http" || word.prefix == b"https")
+        })
     }
 
     /// A link that cannot count again keeps the counts from before an upgrade.

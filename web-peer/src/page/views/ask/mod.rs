@@ -189,8 +189,10 @@ pub fn Ask(props: &ModelProps) -> Html {
         </div>
     };
 
+    let has_split_links =
+        matches!(model.asked, None | Some(Question::WordList { .. })) && model.has_split_links();
     // A trend's chart and a concordance fill the screen, so their remarks follow them.
-    let mut above = html! { <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} on_ask={&on_ask} /> };
+    let mut above = html! { <remarks::Remarks warnings={(*warnings).clone()} asked={model.asked.clone()} {has_split_links} on_ask={&on_ask} /> };
     let is_tall = matches!(model.asked, Some(Question::Trend { .. } | Question::Word { .. }));
     let remarks = if is_tall { std::mem::take(&mut above) } else { Html::default() };
     let content = html! {

@@ -7,7 +7,7 @@ use crate::page::state::question::Question;
 use crate::page::state::warnings::{Remark, Warnings};
 use crate::page::state::word_rules::{self, use_mode};
 use crate::page::widgets::markup::quoting;
-use words::Mode;
+use words::{Mode, WordOptions};
 use yew::prelude::*;
 
 /// More would push the answer out of sight.
@@ -18,11 +18,13 @@ const FORMS_MAX: usize = 4;
 pub struct Props {
     pub warnings: Warnings,
     pub asked: Option<Question>,
+    /// Whether a word list is on show that begins with the pieces of links.
+    pub has_split_links: bool,
     pub on_ask: Callback<Question>,
 }
 
 #[component]
-pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
+pub fn Remarks(Props { warnings, asked, has_split_links, on_ask }: &Props) -> Html {
     let line = |remark: &Remark| match remark {
         // It has words and names from the texts, and not all of them are in quotation marks.
         Remark::Plain(text) => {
@@ -59,6 +61,9 @@ pub fn Remarks(Props { warnings, asked, on_ask }: &Props) -> Html {
     html! {
         <div id="warnings" aria-live="polite">
             <LanguageRules />
+            if *has_split_links {
+                <LinkRules />
+            }
             { for all.into_iter().map(line) }
             if !more.is_empty() {
                 <details><summary>{ format!("{} more", more.len()) }</summary>{ for more.into_iter().map(line) }</details>
@@ -91,5 +96,26 @@ fn LanguageRules() -> Html {
         if is_applied {
             <p id="language-rules" class="quiet">{ effects.join(" ") }{ " " }<button class="link" onclick={turn_off}>{ "Turn off" }</button></p>
         }
+    }
+}
+
+/// Only offers its rules, since they also keep hashtags apart from their words, which changes what a search finds.
+#[component]
+fn LinkRules() -> Html {
+    let mode = use_mode();
+    if !mode.is_words() || mode.has(WordOptions::SOCIAL) || address::only_watches() {
+        return Html::default();
+    }
+
+    let keep_links = move |_| {
+        let wanted = mode.toggled(WordOptions::SOCIAL);
+        address::remember_mode(wanted.as_str());
+        mode.set(wanted);
+    };
+    html! {
+        <p id="link-rules" class="quiet">
+            { "Links are split into words such as “https”. " }
+            <button class="link" onclick={keep_links}>{ "Keep links and hashtags whole" }</button>
+        </p>
     }
 }

@@ -180,6 +180,11 @@ pub fn Trend(props: &Props) -> Html {
         let has_peaks = changed.is_some_and(changes::has_peaks);
         let mut chart =
             chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth && !has_peaks, is_share, &folder);
+        // Which of several dates is drawn is often the page's guess.
+        let dated = props.fields.iter().filter(|field| field.dates.is_some());
+        if let Some(axis) = dated.clone().find(|field| has_axis(field, by)).filter(|_| dated.count() > 1) {
+            chart.caption += &format!(" The dates are from “{}”.", axis.name);
+        }
         if let Some(changed) = changed {
             chart.title = sentence(changed.headline.clone());
         }
@@ -280,8 +285,14 @@ pub fn Trend(props: &Props) -> Html {
 
 /// Whether the steps of an axis follow each other, so that words can rise and fall along it.
 fn is_ordered(fields: &[Field], by: &str) -> bool {
-    let has_axis = |field: &&Field| field.name == by || field.groupings().iter().any(|[name, _]| name == by);
-    fields.iter().find(has_axis).is_some_and(|field| field.dates.is_some() || field.is_numeric())
+    fields
+        .iter()
+        .find(|field| has_axis(field, by))
+        .is_some_and(|field| field.dates.is_some() || field.is_numeric())
+}
+
+fn has_axis(field: &Field, by: &str) -> bool {
+    field.name == by || field.groupings().iter().any(|[name, _]| name == by)
 }
 
 /// `by month, split by author, share of texts`.
@@ -521,7 +532,7 @@ fn chart(table: &TrendTable, is_smooth: bool, is_share: bool, folder: &Folder) -
     }
 
     Chart {
-        title: sentence(title(table)),
+        title: sentence(folder.retitle(title(table))),
         caption: caption(table, kind, is_share, &panels),
         content: Content::Multiples(Multiples { kind, legend, panels }),
     }

@@ -13,7 +13,7 @@ use crate::page::browser::http::parameters;
 use crate::page::browser::person::as_typed;
 use crate::page::state::controller::use_controller;
 use crate::page::state::fields::AllFields;
-use crate::page::state::folder::use_folder;
+use crate::page::state::folder::{Folder, TITLE, use_folder};
 use crate::page::state::model::{ListedTable, Model, ModelProps, is_of_folder, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::rereading::{GENRES, may_reread};
@@ -58,9 +58,10 @@ pub fn Documents(props: &ModelProps) -> Html {
     let is_searching = !wanted.is_empty();
     let search = || parameters(&[("search", &wanted), ("limit", &ROWS_MAX.to_string())]);
     let found = use_rows(model, (is_searching && model.has_tables()).then(search));
-    let list = use_memo((model.texts_changed, wanted, found), |(_, wanted, found)| {
-        List::of(model, wanted, found.as_deref().and_then(|found| found.as_ref().ok()))
-    });
+    let list =
+        use_memo((model.texts_changed, wanted, found, folder.clone()), |(_, wanted, found, folder)| {
+            List::of(model, folder, wanted, found.as_deref().and_then(|found| found.as_ref().ok()))
+        });
     let List { texts, row_fields, unfetched, columns, is_wide, versioned } = &*list;
     let first = selection.deleting();
     let hidden = selection.hidden();
@@ -151,7 +152,7 @@ struct List {
 
 impl List {
     /// A search finds the rows of tables too. Those that are stored in groups were `found` by the relay.
-    fn of(model: &Model, wanted: &str, found: Option<&DocumentList>) -> List {
+    fn of(model: &Model, folder: &Folder, wanted: &str, found: Option<&DocumentList>) -> List {
         let found_rows = found.iter().flat_map(|found| &found.documents);
         let row_fields: AllFields = found_rows.clone().map(|row| (row.id, row.fields.clone())).collect();
         let unfetched =
@@ -177,7 +178,10 @@ impl List {
         let rounds: BTreeSet<_> =
             texts.iter().map(|text| model.fields.get(&text.id).and_then(round_of)).collect();
         let is_one_round = rounds.len() == 1 && !rounds.contains(&None);
-        let is_shown = |name: &str| is_own_field(name) && !(is_one_round && name == ROUND_FIELD);
+        // Titles already stand in the place of the names.
+        let are_titled = texts.iter().all(|text| folder.has_title(&text.name));
+        let is_repeated = |name: &str| is_one_round && name == ROUND_FIELD || are_titled && name == TITLE;
+        let is_shown = |name: &str| is_own_field(name) && !is_repeated(name);
 
         let own = texts.iter().take(ROWS_MAX).flat_map(fields_of).filter(|(name, _)| is_shown(name));
         let columns = columns(own.clone().map(|(name, _)| name), !is_one_round && !address::only_watches());
