@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 /// Languages and their codes. Those up to Turkish use NLTK's lists, and the rest use those lists of Stopwords ISO (MIT) that contain only
 /// function words.
-const LANGUAGES: [(&str, &str); 29] = [
+const LANGUAGES: [(&str, &str); 30] = [
     ("danish", "da"),
     ("dutch", "nl"),
     ("english", "en"),
@@ -17,6 +17,7 @@ const LANGUAGES: [(&str, &str); 29] = [
     ("portuguese", "pt"),
     ("romanian", "ro"),
     ("russian", "ru"),
+    ("slovenian", "sl"),
     ("spanish", "es"),
     ("swedish", "sv"),
     ("turkish", "tr"),

@@ -114,6 +114,7 @@ mod tests {
             (" German", "und"),
             ("french", "qu"),
             ("polish", "że"),
+            ("slovenian", "kakor"),
             ("japanese", "です"),
             ("chinese", "的"),
             ("korean", "그리고"),
