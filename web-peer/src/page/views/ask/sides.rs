@@ -274,7 +274,8 @@ mod tests {
     #[wasm_bindgen_test::wasm_bindgen_test]
     fn the_first_comparison_is_of_a_category_that_is_not_tiny() {
         let speaker = |at: usize| if at == 0 { "Anna" } else { ["Jean", "Julie"][at % 2] };
-        let row = |at: usize| format!("{};{};2024-01-{:02}", speaker(at), at % 5 + 1, at % 9 + 13);
+        let play = |at: usize| ["Fog", "Rain"][at / 20];
+        let row = |at| format!("{};{};2024-01-{:02};{}", speaker(at), at % 5 + 1, at % 9 + 13, play(at));
         let rows: Vec<String> = (0..40).map(row).collect();
         let rows: Vec<&str> = rows.iter().map(String::as_str).collect();
 
@@ -284,6 +285,6 @@ mod tests {
         };
         assert_eq!(sides("speaker;scene;date"), ["speaker=Jean", ""]);
         assert_eq!(sides("speaker;rating;date"), ["rating=1|2", "rating=4|5"]);
-        assert_eq!(sides("speaker;play;date"), ["play=1", ""]);
+        assert_eq!(sides("speaker;scene;date;play"), ["play=Fog", "play=Rain"]);
     }
 }
