@@ -27,7 +27,8 @@ pub fn heading(titles: &Field) -> String {
 pub fn mixes_acts(fields: &[Field], axis: &str, chosen: &Chosen) -> bool {
     let has_several = fields.iter().any(|field| field.name == PLAY && field.values.len() > 1);
     let mut of_plays = chosen.clauses().iter().filter(|it| it.field.name == PLAY || it.field.is_table());
-    axis == ACT && has_several && of_plays.all(|clause| clause.values().len() > 1)
+    let is_one_file = matches!(chosen, Chosen::Texts(ids) if ids.len() == 1);
+    axis == ACT && has_several && !is_one_file && of_plays.all(|clause| clause.values().len() > 1)
 }
 
 #[cfg(test)]
@@ -52,5 +53,8 @@ mod tests {
         let mixes = |axis, chosen| mixes_acts(&fields, axis, &Chosen::read(chosen, &fields));
         assert!(mixes("act", "") && mixes("act", "play=Fadren|Yerma"));
         assert!(!mixes("act", "play=Yerma") && !mixes("speaker", ""));
+
+        let file = base::ids::DocumentId::from_bytes([1; 10]);
+        assert!(!mixes_acts(&fields, "act", &Chosen::Texts([file].into())));
     }
 }

@@ -143,7 +143,8 @@ pub fn Trend(props: &Props) -> Html {
 
     // Without a search, the chart shows the words that have changed most.
     let is_overview = words.is_empty();
-    let has_changes = is_overview && !is_waiting && group != PLAY && is_ordered(&props.fields, by);
+    let mixes_acts = is_overview && plays::mixes_acts(&props.fields, by, &Chosen::read(texts, &props.fields));
+    let has_changes = is_overview && !is_waiting && !mixes_acts && is_ordered(&props.fields, by);
     let whole_texts = use_options(texts);
     let changes = use_ask(Some(whole_texts.ask(&Changes::by(by))).filter(|_| has_changes));
     let changed = changes.as_deref().and_then(|changes| changes.as_ref().ok()).map(|found| &found.answer);
@@ -181,8 +182,8 @@ pub fn Trend(props: &Props) -> Html {
         let mut chart =
             chart(&answer.as_deref()?.as_ref().ok()?.answer, *is_smooth && !has_peaks, is_share, &folder);
         // Which of several dates is drawn is often the page's guess.
-        let dated = props.fields.iter().filter(|field| field.dates.is_some());
-        if let Some(axis) = dated.clone().find(|field| has_axis(field, by)).filter(|_| dated.count() > 1) {
+        let has_several = props.fields.iter().filter(|field| field.dates.is_some()).count() > 1;
+        if let Some(axis) = field_of_axis(&props.fields, by).filter(|it| has_several && it.dates.is_some()) {
             chart.caption += &format!(" The dates are from “{}”.", axis.name);
         }
         if let Some(changed) = changed {
@@ -237,7 +238,7 @@ pub fn Trend(props: &Props) -> Html {
         _ if is_overview && !has_changes && !is_waiting => html! {
             <>
                 <p class="hint">{ HINT }</p>
-                if group == PLAY {
+                if mixes_acts {
                     <p class="quiet">{ "Choose one play in the filter to see which words change from act to act." }</p>
                 }
             </>
@@ -285,14 +286,11 @@ pub fn Trend(props: &Props) -> Html {
 
 /// Whether the steps of an axis follow each other, so that words can rise and fall along it.
 fn is_ordered(fields: &[Field], by: &str) -> bool {
-    fields
-        .iter()
-        .find(|field| has_axis(field, by))
-        .is_some_and(|field| field.dates.is_some() || field.is_numeric())
+    field_of_axis(fields, by).is_some_and(|field| field.dates.is_some() || field.is_numeric())
 }
 
-fn has_axis(field: &Field, by: &str) -> bool {
-    field.name == by || field.groupings().iter().any(|[name, _]| name == by)
+fn field_of_axis<'a>(fields: &'a [Field], by: &str) -> Option<&'a Field> {
+    fields.iter().find(|field| field.name == by || field.groupings().iter().any(|[name, _]| name == by))
 }
 
 /// `by month, split by author, share of texts`.
@@ -356,8 +354,7 @@ fn menus(props: &Props, by: &str, group: &str, is_divided: bool) -> Html {
 
     // The period of dates has its own buttons.
     let (axis, period) = by.rsplit_once(':').unwrap_or((by, ""));
-    let is_axis = |field: &&Field| field.groupings().iter().any(|[name, _]| name == by);
-    let dates = props.fields.iter().find(is_axis).and_then(|field| field.dates.as_ref());
+    let dates = field_of_axis(&props.fields, by).and_then(|field| field.dates.as_ref());
     let axis = if dates.is_some() { axis } else { by };
     let periods = dates.iter().flat_map(|dates| dates.period_names()).map(|name| {
         let by = format!("{axis}:{name}");
