@@ -1,16 +1,17 @@
 use super::cluster::{
     COMPACT_AFTER_ENTRIES, ELECTION_TICKS, HEARTBEAT_TICKS, KEPT_TAIL_ENTRIES, MEMBERS, Member,
 };
+use base::codec;
+use base::ids::NodeId;
+use base::limits;
+use base::rng::Rng;
+use base::time::{Duration, Time};
 use bytes::Bytes;
-use shared::ids::NodeId;
-use shared::limits;
-use shared::raft::{
+use node::wire;
+use std::sync::Arc;
+use wordraft_raft::{
     Config, Entry, HardState, Index, Membership, Message, Output, Payload, Raft, Stored, Term,
 };
-use shared::rng::Rng;
-use shared::time::{Duration, Time};
-use shared::{codec, wire};
-use std::sync::Arc;
 
 pub struct Ours {
     raft: Raft,

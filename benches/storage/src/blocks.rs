@@ -2,17 +2,17 @@
 
 use crate::{Sample, disk_bytes, median};
 use anyhow::ensure;
+use base::ids::Hash;
+use node::BlockName;
 use redb::backends::FileBackend;
 use redb::{Database, ReadableDatabase as _, StorageBackend, TableDefinition};
-use shared::ids::Hash;
-use shared::node::BlockName;
-use shared::storage::{BlockStore, IndexFile, StorageError};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
+use store::{BlockStore, IndexFile, StorageError};
 
 /// Length of the blocks, and how many share a sync: chunks of an upload, and a partial with its receipt.
 const SHAPES: [(usize, usize); 2] = [(1 << 20, 8), (128 << 10, 1)];

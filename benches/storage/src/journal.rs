@@ -3,15 +3,15 @@
 use crate::{Sample, disk_bytes, median};
 use anyhow::ensure;
 use bytes::Bytes;
+use node::PersistOp;
 use redb::backends::FileBackend;
 use redb::{Database, TableDefinition};
-use shared::node::PersistOp;
-use shared::raft::{Entry, Index, Payload, StorageOp, Term};
-use shared::storage::LogStore;
 use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 use std::time::Instant;
+use store::LogStore;
+use wordraft_raft::{Entry, Index, Payload, StorageOp, Term};
 
 const COMMAND_BYTES: usize = 64;
 /// Entries that share a sync: a single client's, and those of many.

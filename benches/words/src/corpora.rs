@@ -5,10 +5,10 @@
 
 use anyhow::{Context, ensure};
 use others::packages::{LANGUAGES, Packages};
-use shared::words::sample::{Sample, SampleOptions};
 use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
+use words::sample::{Sample, SampleOptions};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Corpus {

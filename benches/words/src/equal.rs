@@ -2,9 +2,9 @@
 
 use anyhow::ensure;
 use others::packages::{LANGUAGES, Packages};
-use shared::words::{Ability, Mode, count_by, reference};
 use std::collections::BTreeSet;
 use std::path::Path;
+use words::{InstructionSet, Mode, count_by, reference};
 
 /// Fewer are no proof.
 const LANGUAGES_MIN: usize = 10;
@@ -20,7 +20,7 @@ pub fn report(directory: &Path) -> anyhow::Result<()> {
         }
         for mode in Mode::ALL {
             let expected = reference::table(mode, &text);
-            for ability in Ability::all() {
+            for ability in InstructionSet::all() {
                 let is_equal = count_by(ability, mode, &text) == expected;
                 ensure!(is_equal, "{package}: another table than the reference's in {mode} by {ability:?}");
             }

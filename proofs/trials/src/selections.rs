@@ -1,7 +1,6 @@
 //! Fuzzes selections, and the dates and codes that they compare.
 
-use questions::internal::{RoomFields, equality};
-use questions::selection::Selection;
+use questions::selection::{RoomFields, Selection, equality};
 use std::collections::BTreeMap;
 
 /// The first line is a selection, and each further one a text's value of the field `at`.

@@ -5,7 +5,7 @@ use crate::pieces::{Buffer, Extracted, Pieces};
 use crate::{Error, ErrorKind, Fields, Files, Input, Note, Refused, document_names, on_threads};
 use base::limits;
 use parking_lot::Mutex;
-use questions::internal::Readings;
+use questions::Readings;
 use std::io::Read as _;
 use std::sync::atomic::Ordering;
 use texts::{Evidence, Extraction, Metadata, Preview, ReadEvent, Refusal, Share};

@@ -10,11 +10,11 @@ use base::paths::last_part;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use questions::fields::{normalised, value_of};
-use questions::internal::{GroupReader, RowList, Rows, nothing_selected, possible_names};
-use questions::selection::Selection;
+use questions::row_groups::{GroupReader, RowList, Rows};
+use questions::selection::{Selection, nothing_selected};
 use questions::{Corpus, Scan, Spool};
+use search::Segment;
 use search::collation::name_key;
-use search::{Segment, internal::whole};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use words::{Mode, Table};
@@ -74,7 +74,7 @@ fn select(
     let all: Vec<Text<Position>> = texts.iter().enumerate().map(listed).collect();
 
     let ends: Vec<String> =
-        possible_names(selection).iter().map(|name| normalised(last_part(name))).collect();
+        selection.possible_names().iter().map(|name| normalised(last_part(name))).collect();
     let slots = list.with_ends(&ends.iter().map(String::as_str).collect::<Vec<_>>());
     let row = |slot| {
         let questions::Text { id, name, .. } = list.text(slot);
@@ -123,7 +123,7 @@ impl Corpus for Source<'_> {
         let mut results = Vec::new();
         for Text { path, name, fields, value } in &tables.texts {
             let state = begin(None);
-            add(&state, &whole(value.clone()))?;
+            add(&state, &Segment::whole(value.clone()))?;
             results.push((
                 questions::Text { id: path.clone(), name: name.clone(), fields: Arc::new(fields.clone()) },
                 end(state)?,

@@ -2,7 +2,7 @@
 
 use crate::{Fields, Files, Input, NamePattern};
 use base::ids::Hash;
-use questions::internal::Readings;
+use questions::Readings;
 
 /// Removes and returns the warnings that belong to a count, which would otherwise be among the notes.
 pub fn take_warnings(files: &Files) -> Vec<String> {

@@ -37,7 +37,7 @@ pub use stop_words::{stop_list, stop_list_names, stop_lists, stop_words};
 pub use {questions, texts, words};
 
 use parking_lot::Mutex;
-use questions::internal::Readings;
+use questions::Readings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;

@@ -4,8 +4,8 @@ use crate::extract::Position;
 use crate::{Error, ErrorKind, Fields, Files, Refused, Text};
 use base::paths::is_end;
 use questions::fields::normalised;
-use questions::internal::{RoomFields, RowList, nothing_selected};
-use questions::selection::{Selection, Term};
+use questions::row_groups::RowList;
+use questions::selection::{RoomFields, Selection, Term, nothing_selected};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -7,7 +7,6 @@ const FORM_FEED: u8 = 0x0C;
 
 /// What a document says about one of its headings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Heading {
     /// From 1 for the largest divisions.
     pub level: usize,

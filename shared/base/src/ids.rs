@@ -1,6 +1,6 @@
 //! Identifiers. Each is a separate type, so that a job id cannot be passed where a document id is expected.
 
-use crate::internal::{base32, from_base32, from_hex, hex};
+use crate::digits::{base32, from_base32, from_hex, hex};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::cmp::Ordering;
 use std::fmt;

@@ -3,11 +3,11 @@
 
 pub mod backoff;
 pub mod codec;
+pub mod collections;
+pub mod digits;
 pub mod headings;
 pub mod histogram;
 pub mod ids;
-#[doc(hidden)]
-pub mod internal;
 pub mod key;
 pub mod limits;
 pub mod paths;

@@ -749,13 +749,5 @@ pub const RECORD_BYTES_MAX: usize = SOCKET_MESSAGE_BYTES_MAX + 4096;
 /// Recorded data waiting to be written. If the disk falls further behind, the recording stops and the node continues.
 pub const RECORDING_QUEUE_BYTES_MAX: usize = 64 << 20;
 
-#[doc(hidden)] // A released name that nothing uses.
-pub const DAMAGED_BLOCKS_KNOWN_MAX: usize = 4096;
-
-#[doc(hidden)] // The released names.
-pub use self::{
-    CLOSE_TIME_MAX as FAREWELL_TIME_MAX, DELAYED_KIBIBYTES_MAX as LATE_KIBIBYTES_MAX,
-    KEEP_ALIVE_INTERVAL as SIGN_OF_LIFE_INTERVAL, NGRAM_TASK_BYTES as SEQUENCE_TASK_BYTES,
-    SUSPENSION_MIN as STANDSTILL_MIN, UNRESPONSIVE_AFTER as MUTE_AFTER,
-    VERSIONS_SKIPPED as VERSIONS_LEFT_OUT,
-};
+/// The labels that a room keeps for one transcript. That is enough for 10,000 turns with their times, even before compression.
+pub const LABELS_BYTES_MAX: usize = 256 << 10;

@@ -59,7 +59,7 @@ impl RelayList {
 
     /// All addresses except the current one.
     pub fn others(&self) -> Vec<String> {
-        let all = crate::internal::set_of(self.given.iter().chain(&self.learned).cloned());
+        let all = crate::collections::set_of(self.given.iter().chain(&self.learned).cloned());
         all.into_iter().filter(|address| *address != self.current).collect()
     }
 

@@ -28,8 +28,8 @@ pub use message::{Evidence, MESH_VERSION, Message, Seat};
 pub use ownership::Replacement;
 pub use session::outbox::{Offered, Outbox};
 
+use base::collections::map_of;
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
-use base::internal::map_of;
 use base::time::{Duration, Time, TimeoutScale};
 use ledger::Ledger;
 use mesh::Peer;

@@ -1,11 +1,11 @@
 //! One atomic change: what it expects of the state, and its steps. Commits are in the log, so the meaning of a step never changes.
 
 use crate::records::{File, Folder, Place, Reading, Round, Why};
-use crate::released::is_own_field;
+use crate::reserved::is_own_field;
 use crate::texts::digest;
 use crate::{Catalogue, Fields, IndexKey, Texts, TextsMut};
+use base::collections::set_of;
 use base::ids::DocumentId;
-use base::internal::set_of;
 use base::time::Time;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -18,7 +18,7 @@ mod plan;
 pub mod project;
 mod query;
 mod records;
-pub mod released;
+pub mod reserved;
 mod state;
 mod table;
 mod tables;

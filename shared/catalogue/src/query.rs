@@ -2,7 +2,7 @@
 
 use crate::fields::named;
 use crate::records::{File, Folder, Place, Pupil, Round, Why};
-use crate::released::AUTHOR;
+use crate::reserved::AUTHOR;
 use crate::{BATCH_MAX, Catalogue, Texts};
 use base::ids::DocumentId;
 use base::time::Time;

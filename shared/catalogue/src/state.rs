@@ -1,7 +1,7 @@
 //! The catalogue's tables, and the operations that keep them consistent with each other and with the texts.
 
 use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
-use crate::released::{self, Conversion};
+use crate::reserved::{self, Conversion};
 use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};
@@ -121,7 +121,7 @@ impl Catalogue {
     pub fn fields_of(&self, text: &Text<'_>) -> Fields {
         let origins = self.entries.get(&text.id).map(|entry| &entry.origins);
         let mut fields = Fields::new();
-        for (name, value) in text.values.iter().filter(|(name, _)| released::is_own_field(name)) {
+        for (name, value) in text.values.iter().filter(|(name, _)| reserved::is_own_field(name)) {
             let origin = origins.and_then(|origins| origins.get(name)).copied().unwrap_or(Origin::Unknown);
             fields.insert(name.clone(), Field { value: value.clone(), origin });
         }

@@ -22,11 +22,6 @@ pub use report::{ComparedTexts, ComparedWord, ComparisonReport, ExplainedWord, T
 pub use spectrum::Spectrum;
 pub use variety::{Variety, Window};
 
-#[doc(hidden)] // The released names.
-pub use self::{
-    DispersionAccumulator as Gathered, Distribution as Spread, Keyword as KeyWord, Keywords as Typical,
-};
-
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;

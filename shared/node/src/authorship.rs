@@ -4,6 +4,7 @@ pub(crate) mod hand_ins;
 
 use crate::state_machine::{Document, TextFields};
 use base::ids::DocumentId;
+pub use hand_ins::UNTITLED;
 use std::collections::BTreeMap;
 
 /// Labels such as `Ana: My holidays`, for texts that their author has added, and for those that only their authors tell apart.
@@ -40,10 +41,10 @@ pub(crate) fn has_added(text: &Document, person: &str) -> bool {
 }
 
 /// The name under which `wordraft open --project` adds the files of its folder.
-pub const FOLDER: &str = catalogue::released::FOLDER;
+pub const FOLDER: &str = catalogue::reserved::FOLDER;
 
 /// The field that names a text's author.
-pub const AUTHOR: &str = catalogue::released::AUTHOR;
+pub const AUTHOR: &str = catalogue::reserved::AUTHOR;
 
 /// Field names are case-insensitive.
 pub fn author_in(fields: &TextFields) -> Option<&str> {

@@ -22,7 +22,6 @@ pub(crate) const READ_BARRIER: RequestId = RequestId(u64::MAX);
 
 /// The background work that a node has left. A host that runs nodes only on demand waits for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Chores {
     /// Something that was deleted may still be in its files.
     pub is_erasing: bool,

@@ -54,6 +54,3 @@ pub fn founder(me: NodeId, cluster: ClusterId, mut machine: StateMachine, last: 
         PersistOp::Raft(StorageOp::Snapshot(Snapshot { meta, data: machine.snapshot().into() })),
     ]
 }
-
-#[doc(hidden)] // The released name.
-pub type Knowledge = RecoveredState;

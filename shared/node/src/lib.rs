@@ -21,7 +21,6 @@ mod errors;
 mod forwarding;
 pub mod founding;
 mod inputs;
-pub mod internal;
 mod measures;
 mod membership;
 pub mod naming;
@@ -48,14 +47,12 @@ pub use chores::Chores;
 pub use config::Mutation;
 pub use config::NodeConfig;
 pub use contract::*;
+pub use data::blocks::holdings::live_blocks;
 pub use measures::Measures;
 pub use membership::autopilot::AutopilotConfig;
 pub use observe::voting_status::{NoVote, VotingStatus};
 pub use session::program;
 pub use store::{self as storage, block};
-
-#[doc(hidden)] // The released name.
-pub type Standing = VotingStatus;
 
 use crate::state_machine::State;
 use crate::wire::peer::OwnView;
@@ -258,6 +255,16 @@ impl Node {
     /// The replicated state as applied here.
     pub fn state(&self) -> &State {
         self.env.machine.state()
+    }
+
+    /// The state machine as applied here.
+    pub fn machine(&self) -> &state_machine::StateMachine {
+        &self.env.machine
+    }
+
+    /// The encoded [`TableListing`](api::TableListing) as applied here, for a driver that lists texts without a leader.
+    pub fn applied_tables(&self) -> bytes::Bytes {
+        api::TableListing::of(&self.env.machine, self.env.clock.estimate(self.env.now)).encode()
     }
 
     /// This node's cluster, once it has been admitted to one.

@@ -2,9 +2,8 @@
 //! attests each member's permission, and the other members enforce it.
 
 use super::context::Env;
-use crate::internal::Uploaded;
 use crate::program::Level;
-use crate::state_machine::{Author, Command, Rejection};
+use crate::state_machine::{Author, Command, Rejection, Uploaded};
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
 use base::ids::{DocumentId, JobId, NodeId};

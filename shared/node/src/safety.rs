@@ -9,8 +9,8 @@ use crate::membership::autopilot::majority;
 use crate::membership::machines::{self, Machine};
 use crate::program::Level;
 use crate::wire::peer::{CopyCount, IncompleteText};
+use base::collections::map_of;
 use base::ids::{Kind, NodeId};
-use base::internal::map_of;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,7 +65,6 @@ pub struct RelayFacts {
 
 /// A reason why a machine must not be stopped or wiped now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Risk {
     #[error("The cluster has no leader.")]
     NoLeader,
@@ -95,7 +94,6 @@ pub enum Risk {
 
 /// What a server still lacks after its start, before the next machine can be stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Joining {
     #[error("This node has not caught up yet, or is about to get its vote.")]
     Vote,

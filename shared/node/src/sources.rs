@@ -3,37 +3,39 @@
 //! Questions use no version that was replaced, and only one of several *copies*: equal texts that nothing tells apart.
 //! The node's catalogue records the versions, and derives the reserved fields from which they are read here.
 
+mod fingerprint;
 mod imports;
 pub(crate) mod tables;
 #[cfg(test)]
 mod tests;
 mod versions;
 
+pub use fingerprint::fingerprint;
 pub use imports::{Import, StoredTable};
-pub use tables::TableNames;
+pub use tables::{TableNames, column_of, may_be_one_table};
 pub use versions::Replacement;
 
 use crate::authorship::AUTHOR;
 use crate::state_machine::{BlockRef, Document, TextFields};
 use base::ids::DocumentId;
 use base::paths::{are_alike, last_part};
-use catalogue::released;
+use catalogue::reserved;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use tables::{file_of_row, may_be_one_table};
+use tables::file_of_row;
 
 /// The field that has the table and column from which a text was read.
-pub const TABLE: &str = released::TABLE;
+pub const TABLE: &str = reserved::TABLE;
 /// The field that has the id of the text that took this one's place.
-pub const REPLACED_BY: &str = released::REPLACED_BY;
+pub const REPLACED_BY: &str = reserved::REPLACED_BY;
 /// The field that a table's first row has until all rows are stored. Its value is an [`Import`].
-pub const IMPORTING: &str = released::IMPORTING;
+pub const IMPORTING: &str = reserved::IMPORTING;
 
 static NO_FIELDS: TextFields = TextFields::new();
 
 /// Whether a field is the user's own, and not a reserved one such as those above.
 pub fn is_own_field(name: &str) -> bool {
-    released::is_own_field(name)
+    reserved::is_own_field(name)
 }
 
 /// The fields to show.
@@ -84,7 +86,7 @@ impl<'a> Sources<'a> {
                 // The fields of a file may have been corrected. Those of a row are part of it.
                 Some(_) => {
                     name.eq_ignore_ascii_case(AUTHOR)
-                        || name == released::HAND_IN
+                        || name == reserved::HAND_IN
                         || is_own_field(name) && name != "group" && self.is_row(one)
                 }
             };
@@ -95,7 +97,7 @@ impl<'a> Sources<'a> {
 
     /// A row is named after its number or one of its cells. Version 0.3.0 stored no other sign of it.
     fn is_row(&self, text: &Document) -> bool {
-        file_of_row(text).is_some() || released::is_named_after_field(&text.name, self.fields_of(text))
+        file_of_row(text).is_some() || reserved::is_named_after_field(&text.name, self.fields_of(text))
     }
 
     /// Those of some texts to leave out, because a copy is preferred: a `named` one, then a permanent one, one with fields, and the newest.

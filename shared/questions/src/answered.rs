@@ -10,7 +10,6 @@ use tables::Sheet;
 /// The answer to an [`Ask`](crate::Ask).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(from = "Flat<A>")]
-#[non_exhaustive]
 pub struct Answered<A> {
     /// The rows and figures.
     #[serde(flatten)]

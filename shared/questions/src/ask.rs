@@ -29,7 +29,6 @@ pub type StopLists = fn(&str) -> Result<&'static str, Error>;
 #[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
 #[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Common {
     /// Only these texts: ids, names, or conditions such as `author=Jane Austen & year<1815`, separated by commas. Except in a count, a job's id stands for its texts
     #[cfg_attr(feature = "describe", arg(long, value_name = "TEXTS"), param(value_type = String, pattern = r"\S"))]

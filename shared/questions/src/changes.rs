@@ -33,7 +33,6 @@ const LEADING_MAX: usize = 4;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::Args, utoipa::IntoParams))]
 #[cfg_attr(feature = "describe", into_params(parameter_in = Query))]
-#[non_exhaustive]
 pub struct Changes {
     /// A field of numbers or dates. Dates take a period, as in date:month
     #[cfg_attr(feature = "describe", arg(long, value_name = "FIELD"), param(example = "year"))]
@@ -59,7 +58,6 @@ impl Changes {
 /// The words whose change chance does not explain.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct ChangeList {
     /// The word rules.
     pub mode: Mode,
@@ -79,7 +77,6 @@ pub struct ChangeList {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Direction {
     /// Later texts have it more often.
     Rises,
@@ -103,7 +100,6 @@ impl Direction {
 /// A word, and the period in which it is more frequent: its peak, or else about the later or the earlier half of the texts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct ChangedWord {
     /// The word, as it is counted.
     pub word: String,
@@ -124,7 +120,6 @@ pub struct ChangedWord {
 /// How often some texts have a word.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct WordInPeriod {
     /// The number of texts.
     pub texts: u64,

@@ -15,7 +15,6 @@ use base::ids::{DocumentId, Hash};
 use base::limits;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
-use search::internal::{drawn, renumbered, whole};
 use search::{
     Candidates, Concordance, ConcordanceLine, ConcordanceRequest, Sampling, Segment, Sort, SortKey,
 };
@@ -234,7 +233,7 @@ fn find_lines<C: Corpus>(
     };
 
     let Some(rows) = corpus.rows() else { return Ok((lines, texts)) };
-    let mut lines = renumbered(lines, &|text| rows.index_of_text(text), request);
+    let mut lines = lines.renumbered(&|text| rows.index_of_text(text), request);
     lines.join(search(request)?.in_rows(corpus)?.lines, request);
     Ok((lines, texts))
 }
@@ -327,13 +326,15 @@ fn sample_lines<C: Corpus>(
         candidates.entry(index as usize).or_default().get_mut().hits = hits.into();
     }
     let hits = candidates.values_mut().map(|text| text.get_mut().hits).sum();
-    let classes = drawn_rows(&items, &mut candidates, &drawn(sampling, hits));
-    read_each(corpus, Some(&classes), &|index, text| add(&candidates[&index], &whole(text.to_vec())))?;
+    let classes = drawn_rows(&items, &mut candidates, &sampling.drawn(hits));
+    read_each(corpus, Some(&classes), &|index, text| {
+        add(&candidates[&index], &Segment::whole(text.to_vec()))
+    })?;
 
     let indexes: Vec<usize> = candidates.keys().copied().collect();
     let whole_sample = ConcordanceRequest { limit: usize::MAX, after: None, ..request.clone() };
     let sample = sampling.draw(candidates.into_values().map(Mutex::into_inner).collect(), &whole_sample);
-    let sample = renumbered(sample, &|text| indexes[text], request);
+    let sample = sample.renumbered(&|text| indexes[text], request);
     if sample.hits < hits {
         corpus.warn(format!(
             "this is a random sample of {} of {}, with the seed {}",

@@ -107,19 +107,16 @@ pub trait Corpus: Sync {
 
     /// The selected rows of tables, if there are any. The methods above then leave them out, except that a [field](Corpus::field) of
     /// theirs exists, and that [`bytes`](Corpus::bytes) includes them. Such a corpus has no finished count.
-    #[doc(hidden)]
     fn rows(&self) -> Option<&Rows> {
         None
     }
 
     /// Whether the holders of their groups are faster than this machine.
-    #[doc(hidden)]
     fn surveys_rows(&self) -> bool {
         false
     }
 
     /// Runs `read` on each thread. They take these groups in turn.
-    #[doc(hidden)]
     fn read_groups(&self, _groups: &[usize], _read: GroupReader<'_>) -> Result<(), Self::Error> {
         Ok(())
     }

@@ -3,6 +3,7 @@
 pub(crate) mod scale;
 mod typed;
 
+pub use scale::{Scale, compare_codes};
 pub(crate) use typed::Field;
 pub use typed::FieldName;
 
@@ -22,7 +23,7 @@ pub fn value_of<'a>(fields: &'a BTreeMap<String, String>, name: &str) -> Option<
 }
 
 /// Whether two names differ at most in case, Unicode normalisation and surrounding space.
-pub(crate) fn is_same_field(one: &str, other: &str) -> bool {
+pub fn is_same_field(one: &str, other: &str) -> bool {
     // A selection asks this of every text in the room, and folding is slow.
     if one.is_ascii() && other.is_ascii() {
         return one.trim().eq_ignore_ascii_case(other.trim());

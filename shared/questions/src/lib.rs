@@ -34,8 +34,6 @@ pub mod forms;
 pub mod frequencies;
 mod frequency_list;
 mod hidden;
-#[doc(hidden)]
-pub mod internal;
 pub mod keywords;
 mod list;
 mod list_table;
@@ -45,7 +43,7 @@ pub mod parts;
 pub mod passage;
 mod readings;
 pub mod report;
-mod row_groups;
+pub mod row_groups;
 pub mod selection;
 mod subject;
 pub mod survey;
@@ -60,10 +58,11 @@ pub use analysis::{Analysed, Analysis};
 pub use answered::Answered;
 pub use ask::{Ask, Common, StopLists};
 pub use budget::{Budget, Cached, Paced};
-pub use corpus::{Corpus, Count, MergedCounts, Scan, Spool, Text};
+pub use corpus::{Corpus, Count, MergedCounts, Scan, Spool, Text, in_memory, vocabulary};
 pub use frequency_list::read_frequency_list;
 pub use hidden::{EXTENDED_STOP_WORDS, Hidden};
 pub use list::{is_snowball_list, named as named_row, patterns as list_patterns, sheet_of_list};
+pub use readings::Readings;
 pub use subject::{Counting, Listing, Signature, Subject};
 pub use syntax::Syntax;
 
@@ -161,7 +160,6 @@ pub trait Question: Serialize + DeserializeOwned + Send + 'static {
     }
 
     /// Whether it reads the rows of tables in their groups. Otherwise it is shown each row as a text.
-    #[doc(hidden)]
     fn takes_rows(&self) -> bool {
         false
     }

@@ -31,7 +31,6 @@ const NAME_CHARS_MAX: usize = 30;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(clap::ValueEnum, utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Listed {
     /// For up to 32 MB of text and 20 patterns
     #[default]
@@ -53,7 +52,6 @@ impl Listed {
 /// What one search pattern finds in the texts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Matches {
     /// As it was given.
     pub pattern: String,

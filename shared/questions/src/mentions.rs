@@ -30,7 +30,6 @@ same_parameters!(Mentions, Trend);
 /// A trend whose `total` is the number of texts, and whose `hits` are the texts with a mention.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
-#[non_exhaustive]
 pub struct MentionTable {
     /// The figures.
     pub table: TrendTable,

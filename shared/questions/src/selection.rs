@@ -9,8 +9,8 @@ pub(crate) mod room;
 mod span;
 
 pub use condition::{Condition, has_condition};
-#[doc(hidden)]
-pub(crate) use room::RoomFields;
+pub use quoted::{Quoted, equality, quoted_equality, split};
+pub use room::RoomFields;
 
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,6 @@ pub struct Selection(String);
 
 /// One alternative of a selection. It names texts if there are such, and otherwise is `*` or has conditions.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Term {
     /// As it was written.
     pub name: String,
@@ -43,6 +42,12 @@ impl From<&str> for Selection {
     fn from(written: &str) -> Selection {
         Selection(written.to_owned())
     }
+}
+
+/// The message for a selection without texts. Its `warnings` may say why it has none.
+pub fn nothing_selected(selection: &str, warnings: &[String]) -> String {
+    let reasons = if warnings.is_empty() { String::new() } else { format!(": {}", warnings.join("; ")) };
+    format!("no text has {selection}{reasons}")
 }
 
 impl Selection {
@@ -73,8 +78,14 @@ impl Selection {
         terms
     }
 
-    /// All that [`Selection::terms`] may ask `is_text` about, apart from ids.
-    pub(crate) fn possible_names(&self) -> Vec<String> {
+    /// If the selection takes texts only by a guess, such as that a bar means "or", says what to write instead.
+    pub fn widening_guess(&self, all: RoomFields<'_>) -> Option<String> {
+        let mut conditions = self.terms(&|_| false).into_iter().flat_map(|term| term.conditions).flatten();
+        conditions.find_map(|condition| condition.widening_guess(all))
+    }
+
+    /// The names that [`Selection::terms`] may ask `is_text` about, apart from ids. Only those rows need to be looked up.
+    pub fn possible_names(&self) -> Vec<String> {
         let pieces: Vec<&str> = self.as_str().split(',').filter(|piece| !piece.trim().is_empty()).collect();
         let is_id = |piece: &&str| piece.trim().parse::<base::ids::DocumentId>().is_ok();
 

@@ -63,7 +63,6 @@ impl Subject for Compare {
 
 /// Counts words or phrases. A cluster does that in a job, and then [lists](Listing) its words.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Counting {
     /// The number of words in a phrase, or 1.
     pub length: u8,
@@ -84,7 +83,6 @@ impl Subject for Counting {
 
 /// Lists the words of a finished count, which has its own texts and word rules.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Listing {}
 
 impl Subject for Listing {

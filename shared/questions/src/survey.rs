@@ -25,7 +25,6 @@ const VERSION: u8 = 2;
 
 /// What [`Corpus::survey`](crate::Corpus::survey) is to do.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Order {
     /// The word rules.
     pub mode: Mode,
@@ -42,7 +41,6 @@ pub struct Order {
     /// About how large the findings for one run get, however long it is.
     pub findings_bytes: u64,
     /// Whether `texts` are the numbers of row groups. Each must be one run.
-    #[doc(hidden)]
     pub reads_rows: bool,
 }
 

@@ -645,23 +645,3 @@ impl Raft {
         self.log.runs_from(index.max(self.log.compacted()).next()).flat_map(|run| run.to_vec()).collect()
     }
 }
-
-#[doc(hidden)] // The released names.
-pub use self::{PreVoteResult as Answer, SnapshotProgress as Arrival};
-
-impl Raft {
-    #[doc(hidden)] // The released name.
-    pub fn tell_commit(&mut self, to: NodeId) {
-        self.announce_commit(to);
-    }
-
-    #[doc(hidden)] // The released name.
-    pub fn set_second_disk(&mut self, learner: Option<NodeId>) {
-        self.set_required_learner(learner);
-    }
-
-    #[doc(hidden)] // The released name.
-    pub fn transfer_in_haste(&mut self, now: Time, to: NodeId) -> Result<(), TransferError> {
-        self.transfer_immediately(now, to)
-    }
-}

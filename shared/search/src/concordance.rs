@@ -102,12 +102,12 @@ impl Concordance {
     /// Searches one segment of the text with index `text`.
     pub fn of(query: &Query, text: usize, segment: &Segment, request: &ConcordanceRequest) -> Concordance {
         let mut found = Concordance::default();
-        found.search(query, segment, request, &|at| (text, at));
+        found.search_texts(query, segment, request, &|at| (text, at));
         found
     }
 
-    /// `locate` gives the text and the offset of a hit.
-    pub(crate) fn search(
+    /// Searches a segment that has several texts. `locate` turns an offset in the segment into the index of a text, and an offset in that text.
+    pub fn search_texts(
         &mut self,
         query: &Query,
         segment: &Segment,
@@ -156,6 +156,24 @@ impl Concordance {
     /// Returns the lines in order, with their keys.
     pub fn into_lines(self) -> impl Iterator<Item = (SortKey, ConcordanceLine)> {
         self.lines.into_iter()
+    }
+
+    /// The key of the last line, if the page is full.
+    pub fn last_key(&self, request: &ConcordanceRequest) -> Option<&SortKey> {
+        self.lines.keys().next_back().filter(|_| self.len() >= request.limit)
+    }
+
+    /// Gives the texts other indexes, and keeps the lines of the requested page.
+    pub fn renumbered(self, index: &dyn Fn(usize) -> usize, request: &ConcordanceRequest) -> Concordance {
+        let mut page = Concordance { hits: self.hits, ..Concordance::default() };
+        for (key, line) in self.lines {
+            let key = SortKey { text: index(key.text), ..key };
+            if request.after.as_ref().is_none_or(|after| *after < key) {
+                page.lines.insert(key, line);
+            }
+        }
+        page.cut(request.limit);
+        page
     }
 
     pub(crate) fn cut(&mut self, limit: usize) {

@@ -39,7 +39,6 @@ mod collocates;
 mod concordance;
 mod counter;
 mod hits;
-pub mod internal;
 mod needle;
 mod pattern;
 mod positions;
@@ -59,12 +58,6 @@ pub use query::{Query, QueryError};
 pub use reader::Reader;
 pub use sample::{Candidates, Sampling};
 pub use segment::{Margin, PieceSegmenter, Segment, Segmenter, Span};
-
-#[doc(hidden)] // The released names.
-pub use self::{
-    Concordance as Lines, ConcordanceLine as Line, ConcordanceRequest as Wanted, HitPositions as Marks,
-    Segment as Stretch, Segmenter as Stretches, SortKey as Place, Span as Reach,
-};
 
 #[cfg(test)]
 mod tests;

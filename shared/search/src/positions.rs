@@ -52,12 +52,13 @@ impl HitPositions {
         positions.into_iter().map(|position| position as f64 / POSITIONS as f64).collect()
     }
 
-    #[doc(hidden)] // The released name.
-    pub fn places(&self, bytes: u64) -> Vec<f64> {
-        self.positions(bytes)
+    /// Adds a hit at this offset.
+    pub fn add_hit(&mut self, position: u64) {
+        self.hits += 1;
+        self.insert(position);
     }
 
-    pub(crate) fn insert(&mut self, position: u64) {
+    fn insert(&mut self, position: u64) {
         self.buckets.insert(position >> self.step);
         while self.buckets.len() > BUCKETS_MAX {
             self.widen();

@@ -11,7 +11,6 @@ use std::ops::ControlFlow;
 
 /// The size and the seed of a sample.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Sampling {
     /// The number of hits to draw.
     pub size: usize,
@@ -21,7 +20,6 @@ pub struct Sampling {
 
 /// The hits of one text that may be drawn.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Candidates {
     /// The number of all its hits.
     pub hits: u64,
@@ -60,8 +58,8 @@ impl Sampling {
         text.lines.len() - before
     }
 
-    /// Floyd's algorithm chooses different numbers.
-    pub(crate) fn drawn(self, hits: u64) -> BTreeSet<u64> {
+    /// The numbers of the hits that [`Sampling::draw`] takes of this many, by Floyd's algorithm.
+    pub fn drawn(self, hits: u64) -> BTreeSet<u64> {
         let mut rng = Rng::from_u64(self.seed);
         let mut drawn = BTreeSet::new();
         for last in hits.saturating_sub(self.size as u64)..hits {

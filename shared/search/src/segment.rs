@@ -47,11 +47,13 @@ impl Segment {
         self.position(self.own.start)
     }
 
-    pub(crate) fn whole(text: Vec<u8>) -> Segment {
+    /// Wraps a complete text, without a copy.
+    pub fn whole(text: Vec<u8>) -> Segment {
         Segment { own: 0..text.len(), text, offset: 0, number: 0 }
     }
 
-    pub(crate) fn into_text(self) -> Vec<u8> {
+    /// Gives the buffer back.
+    pub fn into_text(self) -> Vec<u8> {
         self.text
     }
 
@@ -101,11 +103,6 @@ impl Segmenter {
             offset: position,
             given_out: 0,
         }
-    }
-
-    #[doc(hidden)] // The released name.
-    pub fn from_place(query: &Query, span: Span, position: u64) -> Segmenter {
-        Segmenter::from_position(query, span, position)
     }
 
     /// Appends a piece, and returns a segment if one is complete. Like a count, this fails if the text runs too long

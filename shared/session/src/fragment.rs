@@ -125,13 +125,13 @@ impl Fingerprint {
     }
 
     fn from_text(text: &str) -> Option<Fingerprint> {
-        base::internal::from_hex(text).map(Fingerprint)
+        base::digits::from_hex(text).map(Fingerprint)
     }
 }
 
 impl fmt::Display for Fingerprint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&base::internal::hex(&self.0))
+        f.write_str(&base::digits::hex(&self.0))
     }
 }
 

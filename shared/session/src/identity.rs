@@ -96,11 +96,11 @@ impl RoomToken {
 
     /// Formats the token for `Authorization: Bearer`.
     pub fn to_text(&self) -> String {
-        base::internal::hex(&self.0)
+        base::digits::hex(&self.0)
     }
 
     pub fn from_text(text: &str) -> Option<RoomToken> {
-        base::internal::from_hex(text).map(RoomToken)
+        base::digits::from_hex(text).map(RoomToken)
     }
 
     pub fn admits(&self, other: &RoomToken) -> bool {

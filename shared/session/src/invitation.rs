@@ -127,7 +127,7 @@ impl Invitation {
             None => (allowed, None),
         };
         let permission = Permission::BY_ACCESS.into_iter().find(|permission| permission.word() == word)?;
-        let key: [u8; TAG_BYTES + CHECK_BYTES] = base::internal::from_base32(key)?;
+        let key: [u8; TAG_BYTES + CHECK_BYTES] = base::digits::from_base32(key)?;
         let (tag, check) = key.split_at_checked(TAG_BYTES)?;
         let invitation = Invitation { permission, until, tag: tag.try_into().ok()? };
         (check == invitation.check()).then_some(invitation)
@@ -156,7 +156,7 @@ fn tag(token: &RoomToken, room: &RoomName, permission: Permission, until: Option
 /// The form used in links and in `Authorization: Bearer`.
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let key = base::internal::base32(&[&self.tag[..], &self.check()].concat());
+        let key = base::digits::base32(&[&self.tag[..], &self.check()].concat());
         write!(f, "{}.{key}", allowed(self.permission, self.until))
     }
 }

@@ -31,6 +31,8 @@ impl Level {
     pub const LOCALITY: Level = Level(6);
     /// Sources, versions, rounds and the trash are part of the state, and each change to them is one command.
     pub const CATALOGUE: Level = Level(7);
+    /// The lowest level at which a cluster serves clients, and which every member must support.
+    pub const FLOOR: Level = Level(7);
     /// The highest level that this program supports.
     pub const NEWEST: Level = Level::CATALOGUE;
 

@@ -9,10 +9,10 @@ use base::limits;
 use bytes::Bytes;
 use node::api::ErrorCode;
 use node::authorship;
-use node::internal::column_of;
-use node::sources::{Sources, TABLE};
+use node::sources::{Sources, TABLE, column_of};
 use node::state_machine::{BlockRef, Document, Job, JobKind, Origin};
-use questions::internal::{Readings, is_same_field};
+use questions::Readings;
+use questions::fields::is_same_field;
 use search::collation::name_key;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -241,7 +241,7 @@ impl Selected {
 
     /// Replaces names by [`authorship::labels`], and sorts the texts by those. Returns the fingerprint that they had before.
     pub fn label(&mut self) -> String {
-        let mut fingerprint = node::internal::fingerprint(&mut self.documents.iter(), &self.fields);
+        let mut fingerprint = node::sources::fingerprint(&mut self.documents.iter(), &self.fields);
         if self.has_rows() {
             let both = format!("{fingerprint} {}", self.tables.rows.fingerprint(&self.rows));
             fingerprint = Hash::of(both.as_bytes()).to_string()[..fingerprint.len()].to_owned();

@@ -5,15 +5,14 @@ use crate::tables::Tables;
 use crate::{Catalogue, CorpusError, ServiceResult, request_error};
 use base::ids::DocumentId;
 use base::paths::{are_alike, last_part};
+use catalogue::reserved::is_of_table;
 use node::api::{ErrorCode, RequestError};
-use node::internal::catalogue::released::is_of_table;
-use node::internal::may_be_one_table;
-use node::sources::{TABLE, is_own_field};
+use node::sources::{TABLE, is_own_field, may_be_one_table};
 use node::state_machine::{Document, TextFields};
 use questions::fields::{normalised, value_of};
-use questions::internal::{RoomFields, Slot, Standing, nothing_selected, possible_names};
 use questions::report::counted;
-use questions::selection::{Condition, Selection};
+use questions::row_groups::{Slot, Standing};
+use questions::selection::{Condition, RoomFields, Selection, nothing_selected};
 use rows::Digest;
 use search::collation::name_key;
 use std::cell::LazyCell;
@@ -239,7 +238,7 @@ fn named_rows(tables: &Tables, which: &str) -> Vec<Document> {
         return Vec::new();
     }
     let ends: Vec<String> =
-        possible_names(&which.into()).iter().map(|name| normalised(last_part(name))).collect();
+        Selection::from(which).possible_names().iter().map(|name| normalised(last_part(name))).collect();
     let ends: Vec<&str> = ends.iter().map(String::as_str).collect();
     tables.rows.with_ends(&ends).into_iter().map(|slot| tables.document(slot)).collect()
 }

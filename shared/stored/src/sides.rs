@@ -5,10 +5,10 @@ use crate::{Catalogue, Selected, ServiceResult, request_error, result_of};
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use node::api::{ErrorCode, RequestError};
-use node::internal::has_read;
 use node::program::Level;
 use node::state_machine::{Document, Job, JobKind, mode_at};
-use questions::internal::{Item, Readings};
+use questions::Readings;
+use questions::row_groups::Item;
 use questions::selection::has_condition;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -80,7 +80,7 @@ pub fn is_count_of(job: &Job, texts: &[Document], rules: (Mode, JobKind)) -> boo
         return false;
     }
     let counted: BTreeSet<&DocumentId> = job.documents.iter().collect();
-    texts.iter().all(|text| counted.contains(&text.id) && has_read(job, text))
+    texts.iter().all(|text| counted.contains(&text.id) && job.has_read(text))
 }
 
 /// What `a` and `b` name: texts, or a job by its id. Without a name, `b` is all other texts.

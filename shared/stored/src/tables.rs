@@ -21,11 +21,10 @@ use crate::{Cluster, ServiceResult, request_error};
 use base::ids::{DocumentId, Hash};
 use base::time::{Duration, Time};
 use bytes::Bytes;
-use node::api::{ErrorCode, RequestError};
-use node::internal::ListedTable;
-use node::internal::catalogue::Place;
+use catalogue::Place;
+use node::api::{ErrorCode, ListedTable, RequestError};
 use node::state_machine::{BlockRef, Document};
-use questions::internal::{RowList, Rows, Slot, Standing};
+use questions::row_groups::{RowList, Rows, Slot, Standing};
 use rows::{Malformed, Retired, Texts};
 use std::sync::Arc;
 

@@ -8,8 +8,8 @@ use base::limits;
 use node::api::ErrorCode;
 use node::sources;
 use node::state_machine::{Document, TextFields};
-use questions::internal::{Item, Slot, Standing};
 use questions::report::thousands;
+use questions::row_groups::{Item, Slot, Standing};
 
 /// Which part of a list is wanted.
 #[derive(Clone, Copy, Debug, Default)]

@@ -13,8 +13,6 @@ mod workbook;
 pub use sheet::{Cell, Sheet};
 pub use workbook::ROWS_MAX;
 
-#[doc(hidden)] // The released names.
-pub use self::{Format as Form, escape_formulas as marked};
 use measures::per_million;
 use serde::{Deserialize, Serialize, Serializer as _};
 use std::borrow::Cow;
@@ -51,16 +49,6 @@ impl Format {
     /// Returns the format with this file extension, ignoring case.
     pub fn from_extension(extension: &str) -> Option<Format> {
         Format::ALL.into_iter().find(|format| format.extension().eq_ignore_ascii_case(extension))
-    }
-
-    #[doc(hidden)] // The released name.
-    pub const fn ending(self) -> &'static str {
-        self.extension()
-    }
-
-    #[doc(hidden)] // The released name.
-    pub fn of_ending(extension: &str) -> Option<Format> {
-        Format::from_extension(extension)
     }
 }
 

@@ -35,7 +35,6 @@ impl Extract {
 
 /// The frequencies of some words in a text. A word that is hyphenated at a line end is two, until it is [rejoined](Self::rejoin).
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TextWords {
     /// The number of all words in the text.
     pub total: u64,

@@ -61,14 +61,13 @@
 mod codec;
 mod compounds;
 mod cut;
+pub mod dictionary_file;
 mod edges;
 mod engine;
 mod extract;
 mod formulas;
 mod hyphens;
 mod ideographs;
-#[doc(hidden)]
-pub mod internal;
 mod letters;
 mod local;
 mod merge;
@@ -99,8 +98,8 @@ pub use codec::{DecodeError, ENCODING_VERSION};
 pub use cut::{Chunker, is_cut, safe_cut};
 pub use edges::{CountError, Edges};
 pub use engine::{
-    CharacterCounts, InstructionSet, Pool, Probe, SINGLE_THREAD, Sums, Task, Tokenizer, Unsorted, WordCounts,
-    WordMap, count_by, next_hidden, skip_to_probes,
+    CharacterCounts, Collection, InstructionSet, Pool, Probe, SINGLE_THREAD, Sums, Task, Tokenizer, Unsorted,
+    WordCounts, WordMap, count_by, next_hidden, skip_to_probes,
 };
 pub use extract::{Extract, TextWords};
 pub use hyphens::{HyphenatedWords, hyphenated_words, is_pair};
@@ -124,15 +123,6 @@ pub use table::{Entry, Table, TableWriter, Totals, is_landmark};
 pub use top::{ByCount, CountedWord, Top};
 pub use unicode::lowercase_of;
 pub use unspaced::{lacks_dictionaries, load_dictionaries};
-
-#[doc(hidden)] // The released names.
-pub use self::{
-    EdgeMerger as Seam, HyphenatedWords as CutWords, InstructionSet as Ability, NgramCounter as Sequences,
-    NgramEdgeMerger as SequenceSeam, NgramEdges as SequenceEdges, NgramLength as SequenceLength,
-    NgramPartitions as FoundSequences, NgramStats as SeenSequences, NgramThreadCounter as SequenceLane,
-    PLACEHOLDERS as STAND_INS, SINGLE_THREAD as ALONE, ThreadCounter as Lane, Tokenizer as InOrder,
-    WordCounts as Found, WordMap as Words, for_each_token as for_each_place, hyphenated_words as cut_words,
-};
 
 #[cfg(test)]
 mod tests;

@@ -114,11 +114,6 @@ impl Mode {
         self.recipe().replace("cut words joined if they stand elsewhere", "cut words in two parts")
     }
 
-    #[doc(hidden)] // The released name.
-    pub fn recipe_in_a_row(self) -> String {
-        self.ngram_recipe()
-    }
-
     /// Whether it is `words`, with options or without.
     pub const fn is_words(self) -> bool {
         matches!(self, Mode::Words | Mode::WordsWith(_))

@@ -121,11 +121,6 @@ impl CountReport {
         self.sequence.map_or(rules.clone(), of_ngrams)
     }
 
-    #[doc(hidden)] // The released name.
-    pub fn of_sequences(self, words: Option<u8>) -> CountReport {
-        self.of_ngrams(words)
-    }
-
     /// Adds the character counts of all documents, in order. The total is known only if each of them is.
     pub fn with_characters(
         mut self,

@@ -7,7 +7,6 @@ pub const TABLE_HEADER_BYTES: usize = codec::HEADER_BYTES;
 
 /// Where a word is, or would be.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Sought {
     /// 0 if the word is absent.
     pub count: u64,

@@ -398,11 +398,6 @@ impl Table {
             is_there = if order.is_ge() { there.advance() } else { is_there };
         }
     }
-
-    #[doc(hidden)] // The released name.
-    pub fn beside(&self, other: &Table, each: impl FnMut(&[u8], [u64; 2])) {
-        self.for_each_with(other, each)
-    }
 }
 
 #[cfg(test)]

@@ -127,9 +127,6 @@ impl ByCount {
         bucket.extend_from_slice(entry.word);
     }
 
-    #[doc(hidden)] // Released. The list is always sorted.
-    pub fn sort(&mut self) {}
-
     /// Iterates over the words by descending count. Ties keep their insertion order.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], u64)> {
         self.buckets.iter().flat_map(|(&Reverse(count), bucket)| {

@@ -2,12 +2,12 @@
 
 use base::ids::{DocumentId, UploadId};
 use bridge::{CallId, ToPage, ToWorker, from_value, post};
+use catalogue::Rights;
 use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::internal::catalogue::Rights;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;

@@ -5,7 +5,7 @@ use js_sys::Uint8Array;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{AbortSignal, RequestInit, Response, WorkerGlobalScope};
-use words::internal::dictionary_file;
+use words::dictionary_file;
 
 /// Enough for a poor mobile connection.
 const DOWNLOAD_MILLIS_MAX: u32 = 5 * 60 * 1000;

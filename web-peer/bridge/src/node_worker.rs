@@ -4,7 +4,6 @@ use base::ids::{DocumentId, NodeId, RoomName};
 use base::relay_list::RelayList;
 use base::time::Duration;
 use node::api::{Event, Reply, Request, RequestError};
-use node::internal::catalogue;
 use node::state_machine::{Origin, Retention};
 use node::wire::invitation::Credential;
 use serde::{Deserialize, Serialize};

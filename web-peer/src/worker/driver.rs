@@ -254,7 +254,7 @@ impl Driver {
                 version: self.texts_version,
                 documents: state.documents.values().cloned().collect(),
                 fields: state.fields.all().iter().map(|(id, fields)| (*id, fields.clone())).collect(),
-                tables: node::internal::applied_tables(&self.node),
+                tables: self.node.applied_tables(),
             },
             Request::ListJobs => Reply::Jobs(state.jobs.values().cloned().collect()),
             _ => return None,

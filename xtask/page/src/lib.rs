@@ -15,7 +15,7 @@ use index::Entry;
 use std::path::Path;
 use wasm_bindgen_cli_support::Bindgen;
 use wasm_build::{Part, RELEASE_PROFILE};
-use words::internal::dictionary_file;
+use words::dictionary_file;
 
 /// Writes the application into `out`. Reads the compiled modules from `modules`, and everything else from the current directory.
 pub fn application(modules: &Path, out: &Path) -> anyhow::Result<()> {

@@ -160,7 +160,7 @@ mod tests {
         for package in ["shared/questions", "relay/server", "bindings/python", "web-peer"] {
             assert!(affected.iter().any(|it| it == package), "{package} is not in {affected:?}");
         }
-        for package in ["shared", "shared/node", "shared/search", "proofs/simulation"] {
+        for package in ["shared/node", "shared/search", "proofs/simulation"] {
             assert!(!affected.iter().any(|it| it == package), "{package} is in {affected:?}");
         }
     }
@@ -168,12 +168,12 @@ mod tests {
     #[test]
     fn a_change_is_in_its_innermost_package() {
         let packages = packages(&Workspace::find(false).unwrap()).unwrap();
-        let changes = Changes::Files { files: vec!["shared/node/src/lib.rs".to_owned()], packages };
+        let changes = Changes::Files { files: vec!["xtask/page/src/lib.rs".to_owned()], packages };
         assert_eq!(
-            ["shared/node", "shared", "relay/server"].map(|it| changes.are_in(it)),
+            ["xtask/page", "xtask", "relay/server"].map(|it| changes.are_in(it)),
             [true, false, false]
         );
-        assert_eq!(changes.package_names(), ["wordraft-node"]);
+        assert_eq!(changes.package_names(), ["page"]);
     }
 
     #[test]

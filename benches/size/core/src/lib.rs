@@ -2,13 +2,14 @@
 //! nothing of it is left out of the module.
 #![allow(unsafe_code, reason = "names that a module exports are unsafe to choose")]
 
+use base::ids::NodeId;
+use base::rng::Rng;
+use base::time::Time;
+use base::{codec, limits};
 use bytes::Bytes;
-use shared::ids::NodeId;
-use shared::raft::{Config, Index, MembershipChange, Message, Output, Raft, ReadToken, Stored};
-use shared::rng::Rng;
-use shared::time::Time;
-use shared::{codec, limits, wire};
+use node::wire;
 use std::cell::RefCell;
+use wordraft_raft::{Config, Index, MembershipChange, Message, Output, Raft, ReadToken, Stored};
 
 thread_local! {
     static RAFT: RefCell<Option<Raft>> = const { RefCell::new(None) };
@@ -138,8 +139,8 @@ pub extern "C" fn output() -> usize {
     })
 }
 
-fn written(operation: &shared::raft::StorageOp) -> Vec<u8> {
-    use shared::raft::StorageOp;
+fn written(operation: &wordraft_raft::StorageOp) -> Vec<u8> {
+    use wordraft_raft::StorageOp;
     match operation {
         StorageOp::HardState(hard_state) => codec::encode(0, hard_state),
         StorageOp::Append(entries) => codec::encode(1, entries),

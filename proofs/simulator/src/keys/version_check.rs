@@ -1,7 +1,7 @@
 //! Checks that versions and values correspond one to one. Every put writes a unique value, so a change that is applied
 //! twice shows as a value with two versions.
 
-use node::internal::catalogue::released::ROUND_KEY_PREFIX;
+use catalogue::reserved::ROUND_KEY_PREFIX;
 use node::state_machine::{KeyEvent, KeyHappened, State, Version};
 use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@ use super::model::{Model, Source, Version};
 use super::steps::Step;
 use base::ids::{DocumentId, Hash};
 use base::rng::Rng;
-use node::internal::catalogue::project::{Listing, Seen};
+use catalogue::project::{Listing, Seen};
 use node::sources::Sources;
 use node::state_machine::{Document, TextFields};
 use std::collections::BTreeMap;

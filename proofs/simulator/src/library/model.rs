@@ -2,7 +2,6 @@
 
 use base::ids::{DocumentId, Hash};
 use bytes::Bytes;
-use node::internal::stored_texts;
 use node::sources::Sources;
 use node::state_machine::{Document, StateMachine, TextFields};
 use std::collections::{BTreeMap, BTreeSet};
@@ -185,7 +184,7 @@ impl Model {
     /// Whether all that was acknowledged is still in the room or in its trash.
     pub fn check_nothing_erased(&self, machine: &StateMachine, may_evict: bool) -> Result<(), String> {
         let stored: BTreeSet<Version> =
-            stored_texts(machine).filter_map(|text| self.version_of(text)).collect();
+            machine.all_texts().filter_map(|text| self.version_of(text)).collect();
         match self.kept(may_evict).find(|version| !stored.contains(version)) {
             Some(Version { source, number }) => {
                 Err(format!("draft {number} of {source} was erased, although nobody deleted it"))
@@ -197,7 +196,7 @@ impl Model {
     /// Gives up what the first state of a restored or recovered cluster lacks. All that it has must stay.
     pub fn continue_from(&mut self, machine: &StateMachine) {
         let stored: BTreeSet<Version> =
-            stored_texts(machine).filter_map(|text| self.version_of(text)).collect();
+            machine.all_texts().filter_map(|text| self.version_of(text)).collect();
         for (&source, known) in &mut self.sources {
             known.stored.retain(|&number| stored.contains(&Version { source, number }));
             known.is_present &= !known.stored.is_empty();

@@ -7,10 +7,8 @@ use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use base::time::Duration;
 use bytes::Bytes;
+use catalogue::{Answer, Edit, Fields, File, Origin, Placement, Pupil, Query, Rights, RoundKey, Upload};
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::internal::catalogue::{
-    Answer, Edit, Fields, File, Origin, Placement, Pupil, Query, Rights, RoundKey, Upload,
-};
 use node::state_machine::{Author, JobKind, JobOptions, JobState, Retention, TextFields};
 use std::collections::BTreeMap;
 use words::Mode;

@@ -1,7 +1,7 @@
 //! The files that the clients import. Each row says who it is, so the model recognises it wherever it appears.
 
 use base::ids::{DocumentId, Hash};
-use node::internal::catalogue::{Fields, Reading, Rights};
+use catalogue::{Fields, Reading, Rights};
 use node::state_machine::{Origin, Retention};
 use rows::{Builder, Cell, Values};
 use std::sync::Arc;

@@ -11,7 +11,6 @@ use base::time::{Duration, Time};
 use node::api::{Reply, Request, RequestError};
 use node::compute::server::ServerTask;
 use node::compute::{self, Blocks};
-use node::internal::{is_unused, machine_of};
 use node::storage::StorageError;
 use node::{ComputeTask, Input, Outgoing, RelayNotice, RequestId};
 use simulation::checker::Violation;
@@ -144,8 +143,7 @@ impl World {
         let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
         let Some(process) = &member.process else { return Ok(()) };
         self.memory.check(&seen.raft.membership)?;
-        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !is_unused(machine_of(&process.node)))
-        {
+        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.machine().is_unused()) {
             if !self.relays.reserved.contains(&cluster) {
                 return Err(Violation::Unreserved { node });
             }

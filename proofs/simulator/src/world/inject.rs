@@ -8,9 +8,8 @@ use crate::targeted_crash::RaftState;
 use base::ids::NodeId;
 use base::limits;
 use base::time::Duration;
-use node::internal::{live_blocks, machine_of};
 use node::wire::session::Kind;
-use node::{BlockName, Input};
+use node::{BlockName, Input, live_blocks};
 use simulation::disk;
 use simulation::member::Member;
 use trace::Process;
@@ -245,11 +244,8 @@ impl World {
     fn can_spare(&self, node: NodeId) -> bool {
         let stays = |voter: &&NodeId| **voter != node && self.engine.members.contains_key(*voter);
         let others = || self.engine.members.values().filter(|member| member.id != node);
-        let states = self
-            .engine
-            .members
-            .values()
-            .filter_map(|member| Some(machine_of(&member.process.as_ref()?.node)));
+        let states =
+            self.engine.members.values().filter_map(|member| Some(member.process.as_ref()?.node.machine()));
         let stored = states.flat_map(live_blocks).map(|block| block.hash);
         if !self.workload.blocks().chain(stored).all(|hash| others().any(|member| member.keeps(&hash))) {
             return false;

@@ -5,11 +5,10 @@ use crate::workload::Call;
 use base::ids::{Hash, NodeId};
 use base::time::Duration;
 use node::api::Request;
-use node::internal::{live_blocks, machine_of};
 use node::program::Program;
 use node::state_machine::JobState;
 use node::wire::session::{Eligibility, Kind, Profile};
-use node::{Input, RequestId};
+use node::{Input, RequestId, live_blocks};
 use simulation::disk::Disk;
 use simulation::member::Member;
 
@@ -118,11 +117,8 @@ impl World {
                     && !process.node.state().jobs.values().any(|job| is_running(&job.state))
             })
         };
-        let states = self
-            .engine
-            .members
-            .values()
-            .filter_map(|member| Some(machine_of(&member.process.as_ref()?.node)));
+        let states =
+            self.engine.members.values().filter_map(|member| Some(member.process.as_ref()?.node.machine()));
         let mut promised = self.workload.blocks().chain(states.flat_map(live_blocks).map(|block| block.hash));
         if self.engine.members.values().all(has_settled) && promised.all(|hash| self.is_on_disk(&hash)) {
             self.memory.is_expendable = true;

@@ -4,10 +4,9 @@ use super::{Due, World};
 use base::ids::{Hash, Kind, NodeId};
 use base::limits;
 use base::time::Duration;
-use node::internal::{live_blocks, machine_of};
 use node::program::{Level, Program};
 use node::state_machine::{BlockRef, StateMachine};
-use node::{BlockName, Input};
+use node::{BlockName, Input, live_blocks};
 use raft::Membership;
 use simulation::checker::Violation;
 use simulation::disk;
@@ -128,7 +127,7 @@ impl World {
             return Ok(Some("a leader".to_owned()));
         };
         self.named = self.faulty.named(process.node.state())?;
-        if let Some(missing) = self.workload.missing(machine_of(&process.node))? {
+        if let Some(missing) = self.workload.missing(process.node.machine())? {
             return Ok(Some(missing));
         }
         let clients = self.workload.stored_clients.as_ref();
@@ -153,7 +152,7 @@ impl World {
         if let Some((node, name)) = rotten {
             return Ok(Some(format!("the repair of {}, which is damaged on {node}", disk::describe(name))));
         }
-        let in_danger = self.in_danger(&top.raft.membership, machine_of(&process.node));
+        let in_danger = self.in_danger(&top.raft.membership, process.node.machine());
         if in_danger.is_none() {
             let found =
                 |name| self.engine.members.values().find_map(|member| member.disk.whole(name).cloned());

@@ -9,7 +9,6 @@ use base::time::{Duration, Time};
 use bytes::Bytes;
 use node::api::{Reply, Request};
 use node::compute::server::listing;
-use node::internal::machine_of;
 use node::state_machine::{Condition, Job, JobKind, JobOptions, KeyChange, KeyOperation, Retention};
 use node::wire::session::Eligibility;
 use node::{Input, Node, RequestId};
@@ -219,6 +218,6 @@ impl World {
     }
 
     fn state_bytes(&self, id: NodeId) -> u64 {
-        self.node(id).map_or(0, |node| machine_of(node).snapshot().len() as u64)
+        self.node(id).map_or(0, |node| node.machine().snapshot().len() as u64)
     }
 }

@@ -6,7 +6,7 @@ use crate::{Error, Files, Input, Refused, Text, document_names};
 use base::ids::DocumentId;
 use base::time::Time;
 use bytes::Bytes;
-use questions::internal::SourceTable;
+use questions::row_groups::SourceTable;
 use rows::{GroupRecord, Table};
 use texts::internal::{RowGroup, grouped_events};
 use texts::{Event, Extraction, ReadEvent, Refusal, Share};

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{ErrorCode, RequestError};
 use node::block::BlockRef;
-use node::internal::{count_texts, live_blocks, shown_text, stored_texts};
+use node::live_blocks;
 use node::state_machine::{JobState, State, StateMachine};
 use raft::Index;
 use rooms::{Purpose, Status};
@@ -238,8 +238,8 @@ impl Collector {
 /// A block that the state still refers to cannot be read.
 fn unreadable(machine: &StateMachine, hash: Hash, error: &RequestError) -> Stop {
     let has_it = |blocks: &[BlockRef]| blocks.iter().any(|block| block.hash == hash);
-    let text = stored_texts(machine).find(|document| has_it(&document.blocks));
-    let what = match text.map(|text| shown_text(machine, text)) {
+    let text = machine.all_texts().find(|document| has_it(&document.blocks));
+    let what = match text.map(|text| machine.shown_text(text)) {
         Some(text) if machine.state().documents.contains_key(&text.id) => {
             format!("the text \"{}\"", text.name)
         }
@@ -273,7 +273,7 @@ pub fn manifest(cluster: Option<ClusterId>, index: Index, machine: &StateMachine
         index,
         digest: format!("{:016x}", machine.digest()),
         keys: keys.len() as u64,
-        texts: count_texts(machine),
+        texts: machine.count_texts(),
         results: results as u64,
         program: env!("CARGO_PKG_VERSION").to_owned(),
         missing: Missing::default(),

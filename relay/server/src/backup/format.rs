@@ -66,11 +66,10 @@ pub struct Missing {
 impl Missing {
     pub fn of(machine: &StateMachine, is_present: impl Fn(&BlockRef) -> bool) -> Missing {
         let jobs = &machine.state().jobs;
-        let texts =
-            node::internal::stored_texts(machine).filter(|document| !document.blocks.iter().all(&is_present));
+        let texts = machine.all_texts().filter(|document| !document.blocks.iter().all(&is_present));
         let is_incomplete = |job: &&Job| matches!(&job.state, JobState::Done(result) if !result.table.iter().all(&is_present));
         Missing {
-            texts: texts.map(|document| node::internal::shown_text(machine, document).name.clone()).collect(),
+            texts: texts.map(|document| machine.shown_text(document).name.clone()).collect(),
             results: jobs.values().filter(is_incomplete).map(|job| job.id).collect(),
         }
     }

@@ -26,7 +26,6 @@ use base::limits;
 use catalogue::{Reading, Rights};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{ClusterView, ErrorCode};
-use node::internal::is_table;
 use node::sources::is_own_field;
 use node::state_machine::{Document, Retention, TextFields, check_fields};
 use serde::{Deserialize, Serialize};
@@ -359,7 +358,7 @@ pub async fn show(
 ) -> ApiResult<Json<DocumentView>> {
     let incomplete = missing_chunks(&access.node.cluster().await?, document);
     let known = access.node.document(document).await;
-    if known.as_ref().map_or_else(|error| error.code == ErrorCode::NotFound, is_table)
+    if known.as_ref().map_or_else(|error| error.code == ErrorCode::NotFound, Document::is_table)
         && let Some(view) = access.node.catalogue_for(access.may_read()).await?.view_in_tables(document)
     {
         return Ok(Json(DocumentView { incomplete, ..view }));
@@ -368,7 +367,7 @@ pub async fn show(
     let known = known?;
     let fields = access.node.fields_of(document).await?;
     let mut replaced_by = None;
-    if catalogue::released::has_successor(&fields) {
+    if catalogue::reserved::has_successor(&fields) {
         replaced_by = access.node.catalogue().await?.sources().replaced().remove(&document);
     }
     Ok(Json(DocumentView { incomplete, replaced_by, ..view::described(&known, Some(&fields)) }))
@@ -492,7 +491,7 @@ async fn with_labels(node: NodeHandle, id: DocumentId, range: ByteRange) -> ApiR
 
 pub async fn content_of(node: NodeHandle, document: DocumentId, range: ByteRange) -> ApiResult<Response> {
     let document = match node.document(document).await {
-        Ok(table) if is_table(&table) => {
+        Ok(table) if table.is_table() => {
             let hint = "read its rows, which GET documents lists, or download the room";
             return Err(ApiError::bad_request("a table has no text of its own").hint(hint));
         }

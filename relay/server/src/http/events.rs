@@ -18,7 +18,6 @@ use axum::response::{IntoResponse as _, Response};
 use base::ids::{JobId, RelayId};
 use futures_util::{Stream, StreamExt as _, stream};
 use node::api::{Event, stream as frames};
-use node::internal::is_table;
 use node::state_machine::{BlockRef, Document, Job, JobState};
 use node::wire::host::RELAYS_HEADER;
 use relay::broker::RelayState;
@@ -309,7 +308,7 @@ fn digest_of(blocks: &[BlockRef]) -> BlockRef {
 
 fn frame(event: Option<Event>, shows_passages: bool) -> Bytes {
     let event = event.map(|event| match event {
-        Event::DocumentAdded(document) if !is_table(&document) => Event::DocumentAdded(Box::new(Document {
+        Event::DocumentAdded(document) if !document.is_table() => Event::DocumentAdded(Box::new(Document {
             blocks: vec![digest_of(&document.blocks)],
             ..*document
         })),

@@ -196,7 +196,7 @@ pub async fn add(
     let file = tidy(parameters.name)?;
     let title = tidy(parameters.title)?
         .or_else(|| file.clone())
-        .unwrap_or_else(|| node::internal::UNTITLED.to_owned());
+        .unwrap_or_else(|| node::authorship::UNTITLED.to_owned());
     let permit = quotas::CONTRIBUTED.admit(Contributor::Client(author.id)).await?;
 
     let is_proxied = pupil.is_proxied;

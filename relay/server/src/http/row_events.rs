@@ -4,7 +4,6 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use base::limits;
 use node::api::Event;
-use node::internal::{catalogue_of, count_texts, is_table, machine_of};
 use std::sync::Arc;
 use std::time::Duration;
 use stored::tables::Tables;
@@ -31,7 +30,7 @@ impl RowEvents {
     pub async fn translate(&mut self, event: Event) -> Vec<Event> {
         let is_known = |id| self.known.as_ref().is_some_and(|known| known.position(id).is_some());
         let rest = match &event {
-            Event::DocumentAdded(text) if is_table(text) => None,
+            Event::DocumentAdded(text) if text.is_table() => None,
             Event::DocumentRemoved(id) if is_known(*id) => None,
             Event::Fields(texts) if texts.keys().any(|id| is_known(*id)) => {
                 let mut others = texts.clone();
@@ -49,8 +48,8 @@ impl RowEvents {
 
     async fn read(&self) -> Option<Arc<Tables>> {
         let texts = self.node.inspect(|node| {
-            let machine = machine_of(node);
-            catalogue_of(machine).tables().next().map(|_| count_texts(machine))
+            let machine = node.machine();
+            machine.catalogue().tables().next().map(|_| machine.count_texts())
         });
         match texts.await? {
             None => Some(Arc::default()),

@@ -5,7 +5,7 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use api::OtherVersions;
 use base::ids::DocumentId;
-use catalogue::released::is_of_table;
+use catalogue::reserved::is_of_table;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Report, Rights, TrashPage};
 use node::api::{ErrorCode, Reply, Request};
 use node::state_machine::{JobState, TextFields};

@@ -10,7 +10,7 @@ use node::api::{ErrorCode, Request, RequestError};
 use node::sources::TABLE;
 use node::state_machine::{Document, FIELDS_MAX, TextFields, check_fields};
 use questions::fields::{normalised, value_of};
-use questions::internal::Standing;
+use questions::row_groups::Standing;
 use rows::rows_of;
 use std::collections::BTreeSet;
 use stored::Catalogue;

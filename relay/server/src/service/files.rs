@@ -12,7 +12,7 @@ use api::OtherVersions;
 use base::ids::DocumentId;
 use base::limits;
 use bytes::Bytes;
-use catalogue::released::{is_of_table, is_own_field};
+use catalogue::reserved::{is_of_table, is_own_field};
 use catalogue::{Answer, BATCH_MAX, Container, Edit, Fields, Origin, Placement, Query, Report, Upload};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Stream, StreamExt as _};

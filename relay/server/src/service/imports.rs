@@ -12,7 +12,7 @@ use local::NamePattern;
 use node::program::Level;
 use node::sources::TableNames;
 use node::state_machine::TextFields;
-use questions::internal::is_same_field;
+use questions::fields::is_same_field;
 use rows::{Column, Columns, NewGroup};
 use stored::tables::{Import, Imported, NewTable, Replacing, has_single_rows};
 use tokio::sync::mpsc;

@@ -6,7 +6,7 @@ use crate::driver::NodeHandle;
 use crate::long_work;
 use futures_util::future::{FutureExt as _, try_join_all};
 use node::state_machine::{Document, Job, JobResult, WorkerShare};
-use questions::internal::Slot;
+use questions::row_groups::Slot;
 use rows::Texts;
 use words::{Chunker, CountReport, CountedWord, ReportDocument, ReportWord, ReportWorker, SummaryWord};
 

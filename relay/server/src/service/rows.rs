@@ -9,7 +9,7 @@ use crate::driver::NodeHandle;
 use crate::intake::Extraction;
 use api::OtherVersions;
 use base::ids::DocumentId;
-use catalogue::released::is_derived;
+use catalogue::reserved::is_derived;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Reading, Rights};
 use node::program::Level;
 use node::sources::{IMPORTING, Import, REPLACED_BY, Sources, TABLE, TableNames, own_fields};

@@ -7,7 +7,6 @@ use base::ids::{DocumentId, UploadId};
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Either, ready};
 use node::api::{Event, Reply, Request};
-use node::internal::is_table;
 use relay::os::random_bytes;
 use std::time::Duration;
 use stored::Cluster;
@@ -110,7 +109,7 @@ async fn next_change(events: &mut Receiver<Event>) {
     while events
         .recv()
         .await
-        .is_ok_and(|event| !matches!(event, Event::DocumentAdded(text) if is_table(&text)))
+        .is_ok_and(|event| !matches!(event, Event::DocumentAdded(text) if text.is_table()))
     {}
 }
 
@@ -122,13 +121,7 @@ impl NodeHandle {
 
     async fn tidy_tables(&self) -> ServiceResult<Outlook> {
         // Listing the texts of a large room is expensive.
-        if self
-            .inspect(|node| {
-                node::internal::catalogue_of(node::internal::machine_of(node)).tables().next().is_some()
-            })
-            .await
-            == Some(false)
-        {
+        if self.inspect(|node| node.machine().catalogue().tables().next().is_some()).await == Some(false) {
             return Ok(Outlook::Tidy);
         }
 

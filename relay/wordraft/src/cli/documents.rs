@@ -17,8 +17,8 @@ use api::{
 use base::ids::DocumentId;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use local::Input;
-use node::internal::rows::rows_of;
-use questions::internal::{RoomFields, widening_guess};
+use questions::selection::{RoomFields, Selection};
+use rows::rows_of;
 use server::service::{some_of, sort_key};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -391,7 +391,8 @@ async fn delete_all(
 fn check_guesses(selections: &[String], all: &[DocumentView]) -> Result<(), Failure> {
     let fields: Vec<_> = all.iter().map(|text| &text.fields).collect();
     for which in selections {
-        if let Some(hint) = widening_guess(&which.as_str().into(), RoomFields { texts: &fields, rows: None })
+        if let Some(hint) =
+            Selection::from(which.as_str()).widening_guess(RoomFields { texts: &fields, rows: None })
         {
             return Err(Failure::conflict(format!("no text has exactly {}", printable(which))).hint(hint));
         }

@@ -10,8 +10,8 @@ mod roster;
 pub use records::{Owner, Records, RelayRecord, Stage};
 
 use crate::{Config, Mutation};
+use base::collections::set_of;
 use base::ids::{ClusterId, RelayId, RoomName};
-use base::internal::set_of;
 use base::limits;
 use base::time::Time;
 use paxos::Proposal;

@@ -6,8 +6,8 @@
 use super::records::RelayRecord;
 use super::{Ledger, Reported};
 use crate::Mutation;
+use base::collections::set_of;
 use base::ids::RelayId;
-use base::internal::set_of;
 use base::limits;
 use base::time::{Duration, Time};
 use std::collections::BTreeMap;

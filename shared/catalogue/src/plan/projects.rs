@@ -4,7 +4,7 @@ use super::{Candidate, Planner};
 use crate::commit::Lookup;
 use crate::fields::Inheritance;
 use crate::records::{Folder, Place, Reading, Why};
-use crate::released::has_successor;
+use crate::reserved::has_successor;
 use crate::texts::digest;
 use crate::{Container, EARLIER_VERSIONS_MAX, Move, Origin, Refusal, Step, Text};
 use base::ids::DocumentId;

@@ -3,7 +3,7 @@
 use super::{Candidate, Planner};
 use crate::fields::is_same_name;
 use crate::records::{Place, Pupil, Round, RoundKey, RoundState};
-use crate::released::{AUTHOR, ROUND};
+use crate::reserved::{AUTHOR, ROUND};
 use crate::{Field, Origin, ROUNDS_MAX, Refusal, Step};
 use base::ids::DocumentId;
 

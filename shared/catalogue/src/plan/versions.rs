@@ -3,7 +3,7 @@
 use super::{Candidate, Planner};
 use crate::fields::{Inheritance, Inherited, contradict, named};
 use crate::records::Place;
-use crate::released::{AUTHOR, is_from_folder, is_named_after_field, is_of_table};
+use crate::reserved::{AUTHOR, is_from_folder, is_named_after_field, is_of_table};
 use crate::{Container, Fields, IndexKey, Origin, Refusal, Step, Text};
 use base::ids::{DocumentId, Hash};
 use base::paths::{are_alike, last_part};

@@ -1,5 +1,5 @@
 use super::*;
-use crate::released::{Conversion, FOLDER, REPLACED_BY, TABLE};
+use crate::reserved::{Conversion, FOLDER, REPLACED_BY, TABLE};
 
 /// Stores a text as release 0.4.0 did.
 fn store(room: &mut Room, name: &str, words: &str, pairs: &[(&str, &str)]) -> DocumentId {

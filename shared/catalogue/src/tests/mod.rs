@@ -5,7 +5,7 @@ mod projects;
 mod rounds;
 mod versions;
 
-use crate::released::is_own_field;
+use crate::reserved::is_own_field;
 use crate::*;
 use base::ids::{DocumentId, Hash, NodeId};
 use base::time::Time;
@@ -145,7 +145,7 @@ impl Room {
     }
 
     fn convert(&mut self) {
-        while self.catalogue.conversion() != released::Conversion::Complete {
+        while self.catalogue.conversion() != reserved::Conversion::Complete {
             self.catalogue.convert_more(&mut self.shelf);
         }
     }
@@ -237,7 +237,7 @@ impl Room {
     fn counted(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for text in self.shelf.shown() {
-            let is_current = !released::has_successor(text.values);
+            let is_current = !reserved::has_successor(text.values);
             assert_eq!(is_current, self.catalogue.is_current(text.id), "{}", text.name);
             if is_current {
                 let mut line = format!("{}: {}", text.name, self.shelf.texts[&text.id].words);

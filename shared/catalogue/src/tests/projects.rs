@@ -213,7 +213,7 @@ fn a_replacement_by_name_becomes_a_version_of_the_projects_text() {
 #[test]
 fn below_the_level_a_project_replaces_its_own_texts() {
     let mut room = Room::of_earlier_level();
-    room.member.1 = released::FOLDER.to_owned();
+    room.member.1 = reserved::FOLDER.to_owned();
     let (id, text) = room.new_text("a", "ants");
     room.shelf.texts.insert(id, text);
     room.convert();

@@ -63,11 +63,11 @@ fn no_field_or_upload_puts_a_text_into_a_round() {
     open(&mut room, "Monday").unwrap();
     let (hers, _) = hand_in(&mut room, 1, "Ada", "hers").unwrap().upload.unwrap();
 
-    let fields = typed(&[("round", "Monday"), ("author", "Ada"), (released::HAND_IN, "1 1")]);
+    let fields = typed(&[("round", "Monday"), ("author", "Ada"), (reserved::HAND_IN, "1 1")]);
     let (id, _) = room.upload("essay", "forged", Placement::Namesake { file: None }, fields).upload.unwrap();
-    room.set(id, &[(released::HAND_IN, "1 1")]);
-    room.set(id, &[(released::REPLACED_BY, &hers.to_string())]);
-    assert_eq!(released::round_of(&room.shelf.texts[&id].values), None);
+    room.set(id, &[(reserved::HAND_IN, "1 1")]);
+    room.set(id, &[(reserved::REPLACED_BY, &hers.to_string())]);
+    assert_eq!(reserved::round_of(&room.shelf.texts[&id].values), None);
     assert_eq!(handed_in(&room, 1), ["hers"]);
 }
 

@@ -2,12 +2,12 @@
 
 mod happening;
 pub mod stream;
-pub mod trouble;
+mod table_listing;
+pub(crate) mod trouble;
 mod view;
 
-#[doc(hidden)] // The released name.
-pub use crate::naming as node_name;
 pub use happening::{Happening, What};
+pub use table_listing::{ListedTable, TableListing};
 pub use trouble::{Trouble, TroubleCode};
 pub use view::{
     BlockedView, ClusterView, IncompleteView, MemberView, Problem, ProblemCode, QuorumView, RoleView,
@@ -365,7 +365,7 @@ pub enum Reply {
         version: u64,
         documents: Vec<Document>,
         fields: BTreeMap<DocumentId, TextFields>,
-        /// An encoded [`TableListing`](crate::internal::TableListing).
+        /// An encoded [`TableListing`](crate::api::TableListing).
         tables: Bytes,
     },
 }

@@ -2,7 +2,7 @@
 
 use super::author_in;
 use crate::state_machine::TextFields;
-use catalogue::released::{HAND_IN, round_of};
+use catalogue::reserved::{HAND_IN, round_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The title of a hand-in whose pupil gave none.

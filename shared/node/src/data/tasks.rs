@@ -6,7 +6,6 @@ mod rows;
 
 use crate::compute::{CountedRows, Function, Plan, RowList, pack_key, task_key};
 use crate::contract::BlockName;
-use crate::internal::is_table;
 use crate::program::Level;
 use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State, StateMachine};
 use crate::steps;
@@ -147,7 +146,7 @@ impl Draft {
             self.next += 1;
 
             match (shape, document.blocks.as_slice()) {
-                _ if is_table(document) && shape != Some(&Shape::InBase) => {
+                _ if document.is_table() && shape != Some(&Shape::InBase) => {
                     self.tables.add(machine, document.id, *id, position)
                 }
                 (None, &[block]) if packs && document.bytes <= pack_bytes_max / 4 => {

@@ -4,15 +4,15 @@
 use super::{Progress, Stage, Wish, Work};
 use crate::api::{Reply, RequestError};
 use crate::context::Env;
-use crate::internal::{NewText, Uploaded};
 use crate::program::Level;
 use crate::proposals::Change;
 use crate::state_machine::{
-    Command, Condition, KeyChange, KeyOperation, Lent, StateMachine, TextFields, content_of,
+    Command, Condition, KeyChange, KeyOperation, Lent, NewText, StateMachine, TextFields, Uploaded,
+    content_of,
 };
 use crate::{errors, requests};
 use base::ids::DocumentId;
-use catalogue::released::{REPLACED_BY, ROUND_KEY_PREFIX, is_own_field};
+use catalogue::reserved::{REPLACED_BY, ROUND_KEY_PREFIX, is_own_field};
 use catalogue::{
     Catalogue, Edit, IndexKey, Placement, Plan, Query, Refusal, Report, Round, Step, Texts as _, Upload,
 };

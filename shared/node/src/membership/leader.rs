@@ -14,7 +14,7 @@ use crate::state_machine::{Command, MemberRecord};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Kind, NodeId};
 use base::time::{Duration, Time};
-use catalogue::released::Conversion;
+use catalogue::reserved::Conversion;
 use raft::{Index, PeerState, PeerStatus, Status, Term};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -10,8 +10,8 @@ use crate::context::Env;
 use crate::membership::machines::SHARING_MACHINES;
 use crate::safety::Safety;
 use crate::state_machine::MemberPolicy;
+use base::collections::set_of;
 use base::ids::{Kind, NodeId};
-use base::internal::set_of;
 
 pub(crate) fn problems(
     env: &Env,

@@ -4,8 +4,9 @@ use crate::api::{KeyQuery, RequestError};
 use crate::context::Env;
 use crate::contract::RequestId;
 use crate::errors;
-use crate::internal::Uploaded;
-use crate::state_machine::{Author, Call, Command, Key, KeyChange, Outcome, Rejection, TextFields, Version};
+use crate::state_machine::{
+    Author, Call, Command, Key, KeyChange, Outcome, Rejection, TextFields, Uploaded, Version,
+};
 use crate::wire::peer::ForwardError;
 use base::codec;
 use base::ids::{DocumentId, JobId, NodeId};

@@ -21,9 +21,6 @@ mod transcript;
 pub use frames::MAGIC;
 pub use transcript::{Topic, Transcriber, TranscriptLine};
 
-#[doc(hidden)] // The released names.
-pub use self::{Transcriber as Teller, TranscriptLine as Told};
-
 use crate::state_machine::STATE_VERSION;
 use crate::wire::PEER_VERSION;
 use crate::wire::session::Profile;

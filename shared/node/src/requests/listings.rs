@@ -2,10 +2,9 @@
 //!
 //! Records that change after they were copied are copied again, so a list shows the state at the time of the reply.
 
-use crate::api::Reply;
+use crate::api::{Reply, TableListing};
 use crate::context::Context;
 use crate::contract::RequestId;
-use crate::internal::TableListing;
 use crate::state_machine::{Change, Document, Job, State, TextFields};
 use crate::steps::Map;
 use base::codec;

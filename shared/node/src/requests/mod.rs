@@ -9,15 +9,14 @@ use super::context::{Acting, Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
-use crate::internal::has_read;
 use crate::program::Level;
 use crate::state_machine::{
     Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State,
     TextFields, Version, mode_at,
 };
 use crate::wire::session::Eligibility;
+use base::collections::map_of;
 use base::ids::{DocumentId, JobId, NodeId};
-use base::internal::map_of;
 use base::limits;
 use base::time::Time;
 use bytes::Bytes;
@@ -310,7 +309,7 @@ fn outcome_of(command: &Command, context: &Context<'_>) -> Result<Reply, Request
 
 fn is_of_former_texts(state: &State, job: JobId) -> bool {
     let Some(job) = state.jobs.get(&job).filter(|job| job.state != JobState::Running) else { return false };
-    job.documents.iter().filter_map(|id| state.documents.get(id)).any(|text| !has_read(job, text))
+    job.documents.iter().filter_map(|id| state.documents.get(id)).any(|text| !job.has_read(text))
 }
 
 fn document(state: &State, id: DocumentId) -> Result<Reply, RequestError> {

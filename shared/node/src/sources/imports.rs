@@ -10,7 +10,6 @@ use std::fmt;
 
 /// An import that is running, or was interrupted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Import {
     /// The value that the rows get for the field [`TABLE`](super::TABLE).
     pub table: String,
@@ -46,7 +45,6 @@ impl fmt::Display for Import {
 
 /// The rows of one table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StoredTable {
     /// Its file, sheet and column.
     pub source: String,

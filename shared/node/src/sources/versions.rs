@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// What it takes to make some texts the current versions of their sources.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Replacement {
     /// The fields to set.
     pub changes: BTreeMap<DocumentId, TextFields>,

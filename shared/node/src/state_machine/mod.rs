@@ -22,6 +22,7 @@ mod tables;
 #[cfg(test)]
 mod tests;
 mod texts;
+mod uploaded;
 mod versions;
 
 pub use crate::block::BlockRef;
@@ -45,4 +46,5 @@ pub use state::{
     Retention, State, TablePart, TableRange, WorkerShare,
 };
 pub(crate) use texts::{Lent, content_of};
+pub use uploaded::{NewText, Uploaded};
 pub use versions::STATE_VERSION;

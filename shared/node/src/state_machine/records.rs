@@ -10,7 +10,7 @@ use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
 use base::time::Time;
-use catalogue::released::is_own_field;
+use catalogue::reserved::is_own_field;
 use catalogue::{Catalogue, IndexKey, Table};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};

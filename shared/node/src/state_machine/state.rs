@@ -64,6 +64,11 @@ pub struct Document {
 }
 
 impl Document {
+    /// Whether a listed text stands for a table. It then has the size of the table's blocks, but only the catalogue has those.
+    pub fn is_table(&self) -> bool {
+        self.blocks.is_empty() && self.bytes > 0
+    }
+
     /// The name of the list, if this is a list of lemmas or frequencies. Questions do not take such a list for one of the texts.
     ///
     /// Released clients mark a list by its name alone, so that remains its stored form.
@@ -179,6 +184,12 @@ pub struct Job {
 }
 
 impl Job {
+    /// Whether this job, which lists the id of `text`, has counted that very text. An id that follows from a client's key is free
+    /// again some time after its text was deleted, and a job can outlast that.
+    pub fn has_read(&self, text: &Document) -> bool {
+        text.added_at <= self.submitted_at
+    }
+
     /// The job as clients see it. The reason for a failure outlasts the text that it quotes, so the state has only that text's id.
     pub(crate) fn shown(mut self, state: &State) -> Job {
         if let JobState::Failed { reason, .. } = &mut self.state

@@ -4,7 +4,7 @@ use super::apply::{Change, Results, StateMachine};
 use super::command::Rejection;
 use super::state::{Author, Document};
 use super::texts::Trashed;
-use crate::internal::{NewText, is_table};
+use crate::state_machine::NewText;
 use base::ids::DocumentId;
 use base::limits;
 use base::time::Time;
@@ -13,6 +13,30 @@ use rows::RowEdit;
 use std::ops::RangeInclusive;
 
 impl StateMachine {
+    /// The texts in the trash and outside it.
+    pub fn all_texts(&self) -> impl Iterator<Item = &Document> {
+        self.stored_texts(None).filter_map(|id| self.stored_text(id))
+    }
+
+    /// The table whose blocks this hidden text lists, or else the text itself.
+    pub fn shown_text<'a>(&'a self, text: &'a Document) -> &'a Document {
+        let catalogue = self.catalogue();
+        let table =
+            catalogue.tables().find(|id| catalogue.table(*id).is_some_and(|table| table.manifest == text.id));
+        table.and_then(|id| self.stored_text(id)).unwrap_or(text)
+    }
+
+    /// The number of texts outside the trash. A table stands for its rows.
+    pub fn count_texts(&self) -> u64 {
+        let catalogue = self.catalogue();
+        let texts_in = |id: &DocumentId| {
+            let Some(table) = catalogue.table(*id) else { return 1 };
+            let deleted = catalogue.edits_of(*id).filter(|(_, edit)| edit.is_deleted).count();
+            u64::from(table.record.rows).saturating_sub(deleted as u64)
+        };
+        self.state.documents.keys().map(texts_in).sum()
+    }
+
     /// A table with its manifest.
     pub(crate) fn table(&self, id: DocumentId) -> Option<(&StoredTable, &Document)> {
         let table = self.catalogue.table(id)?;
@@ -35,7 +59,7 @@ impl StateMachine {
 
     /// The ids by which a job can read some of a text.
     pub(super) fn ids_of(&self, id: DocumentId) -> RangeInclusive<DocumentId> {
-        if self.stored_text(id).is_some_and(is_table) { rows::rows_of(id) } else { id..=id }
+        if self.stored_text(id).is_some_and(Document::is_table) { rows::rows_of(id) } else { id..=id }
     }
 
     /// The planner has checked the version against the table, and the commit expects what it has read.

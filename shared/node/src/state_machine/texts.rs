@@ -5,11 +5,11 @@ use super::command::{Outcome, Rejection};
 use super::fields::{TextFields, check_fields, check_name, merge_fields};
 use super::state::{Author, Document};
 use crate::block::BlockRef;
-use crate::internal::{NewText, Uploaded};
 use crate::program::Level;
+use crate::state_machine::{NewText, Uploaded};
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
-use catalogue::released::{Conversion, ROUND_KEY_PREFIX};
+use catalogue::reserved::{Conversion, ROUND_KEY_PREFIX};
 use catalogue::{Catalogue, Commit, IndexKey, Person, Step, Text, Texts, TextsMut};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -158,7 +158,7 @@ impl TextsMut for LentMut<'_> {
 }
 
 impl StateMachine {
-    pub(crate) fn catalogue(&self) -> &Catalogue {
+    pub fn catalogue(&self) -> &Catalogue {
         &self.catalogue
     }
 
@@ -182,7 +182,7 @@ impl StateMachine {
         !(self.state.documents.is_empty() && self.trash.is_empty() && self.state.jobs.is_empty())
     }
 
-    pub(crate) fn is_unused(&self) -> bool {
+    pub fn is_unused(&self) -> bool {
         self.state.is_unused() && self.catalogue.is_unused()
     }
 
@@ -275,7 +275,7 @@ impl StateMachine {
             }
             Step::Rename { name, .. } => check_name(name).map_err(Rejection::Invalid),
             Step::Recover(_) => self.check_document_limit(),
-            Step::Label { labels, .. } if labels.len() > base::internal::LABELS_BYTES_MAX => {
+            Step::Label { labels, .. } if labels.len() > base::limits::LABELS_BYTES_MAX => {
                 Err(Rejection::Invalid("a transcript has too many labels".into()))
             }
             Step::Label { .. } => self.sums.check_room(),
@@ -300,7 +300,7 @@ impl StateMachine {
             let mut typed =
                 self.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
             merge_fields(&mut typed, set);
-            typed.retain(|name, _| catalogue::released::is_own_field(name));
+            typed.retain(|name, _| catalogue::reserved::is_own_field(name));
             check_fields(&typed).map_err(Rejection::Invalid)?;
             rows.push((*id, typed));
         }
@@ -316,7 +316,7 @@ impl StateMachine {
             // The derived fields take none of the user's.
             let mut limited = fields.clone();
             if is_recorded(self, *id, set) {
-                limited.retain(|name, _| !catalogue::released::is_derived(name));
+                limited.retain(|name, _| !catalogue::reserved::is_derived(name));
             }
             check_fields(&limited).map_err(Rejection::Invalid)?;
             changed.push((*id, fields));

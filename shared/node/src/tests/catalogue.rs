@@ -12,7 +12,7 @@ use crate::wire::invitation::Permission;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
 use base::time::Duration;
 use bytes::Bytes;
-use catalogue::released::{REPLACED_BY, has_successor, is_own_field};
+use catalogue::reserved::{REPLACED_BY, has_successor, is_own_field};
 use catalogue::{Answer, Edit, Fate, Origin, Placement, Pupil, Query, Reading, Rights, RoundKey, Upload};
 
 /// The manual's promise for an erasure.

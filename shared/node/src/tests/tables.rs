@@ -2,8 +2,7 @@
 
 use super::catalogue::{MINUTE, is_on_disk};
 use super::stories::with_servers;
-use crate::api::{ErrorCode, Reply, Request, RequestError};
-use crate::internal::TableListing;
+use crate::api::{ErrorCode, Reply, Request, RequestError, TableListing};
 use crate::state_machine::Retention;
 use crate::testing::Cluster;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};

@@ -6,8 +6,6 @@ pub use ::session::{
     PIECES_SINCE, SESSION_VERSION, SESSION_VERSION_MIN, cutter, fragment, frames as session, host, identity,
     invitation, link, minute, outbox, pieces,
 };
-#[doc(hidden)] // The released paths.
-pub use base::codec::{DecodeError, decode, decode_in_place, encode, encoded_bytes};
 
 /// Version of the frames between members.
 pub const PEER_VERSION: u8 = 4;

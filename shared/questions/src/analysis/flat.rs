@@ -8,7 +8,6 @@ use crate::survey::{Order, Take};
 use crate::{Corpus, Error, Scan, Spool, Syntax, Text};
 use parking_lot::Mutex;
 use rows::ROW_END;
-use search::internal::whole;
 use search::{Segment, Segmenter};
 use std::sync::atomic::AtomicBool;
 use words::Mode;
@@ -160,7 +159,7 @@ impl<C: Corpus> Corpus for Flat<'_, C> {
         if are_listed(layout.rows) {
             read_each(self.corpus, None, &|index, text| {
                 let state = begin(layout.told(index));
-                add(&state, &whole(text.to_vec()))?;
+                add(&state, &Segment::whole(text.to_vec()))?;
                 *results[index].lock() = Some(end(state)?);
                 Ok(())
             })?;

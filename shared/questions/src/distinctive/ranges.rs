@@ -37,7 +37,6 @@ impl WithRanges {
 /// The keywords of each text, part or group.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema), schema(as = KeywordList))]
-#[non_exhaustive]
 pub struct RangedKeywords {
     /// The word rules.
     pub mode: Mode,
@@ -50,7 +49,6 @@ pub struct RangedKeywords {
 /// A word that is more frequent in one text, part or group than in the others (G2 above 3.84), or that only it has.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "describe", derive(utoipa::ToSchema), schema(as = KeywordView))]
-#[non_exhaustive]
 pub struct RangedKeyword {
     /// The name of the text or part, or the value. `null` for the texts without the field.
     pub name: Option<String>,

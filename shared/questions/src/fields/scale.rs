@@ -7,7 +7,6 @@ use texts::internal::{Codes, Date, Doubt, TypeTally, is_code};
 
 /// How the values of a field are read. Grouping, sorting and selecting all use it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Scale {
     /// In the order of time.
     Dates(Spelling),

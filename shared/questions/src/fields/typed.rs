@@ -26,7 +26,6 @@ const STATED: [(&str, Scale); 2] = [("code", Scale::Codes), ("number", Scale::Pl
 
 /// A field's name with its options, as in `date:dmy:month`.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct FieldName<'a> {
     /// Without the options.
     pub name: &'a str,

@@ -5,8 +5,7 @@
 use super::Pick;
 use crate::Error;
 use rows::{ROW_END, Texts};
-use search::Counter;
-use search::internal::{into_text, whole};
+use search::{Counter, Segment};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 use words::{Mode, SINGLE_THREAD, Table, WordCounts};
@@ -59,9 +58,9 @@ impl Class {
 
     fn count_waiting(&mut self, mode: Mode) -> Result<(), Error> {
         let (counter, bytes) = self.counter.get_or_insert_with(|| (Counter::new(mode), 0));
-        let segment = whole(std::mem::take(&mut self.waiting));
+        let segment = Segment::whole(std::mem::take(&mut self.waiting));
         *bytes = counter.add(&segment)?;
-        self.waiting = into_text(segment);
+        self.waiting = segment.into_text();
         self.waiting.clear();
         Ok(())
     }

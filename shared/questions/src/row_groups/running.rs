@@ -9,7 +9,6 @@ use crate::survey::{self, Aim, Holder, Probe, Run, Search};
 use crate::{Corpus, Error};
 use bytes::Bytes;
 use parking_lot::Mutex;
-use search::internal::last_key;
 use search::{ConcordanceRequest, Sort};
 use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
@@ -83,7 +82,7 @@ pub fn run<C: Corpus>(corpus: &C, task: &Task, classes: Option<&[u32]>) -> Resul
             }
             worker.add(&texts, &picks, corpus.budget())?;
 
-            if let Some(last) = page.and_then(|request| last_key(&worker.findings.found.lines, request)) {
+            if let Some(last) = page.and_then(|request| worker.findings.found.lines.last_key(request)) {
                 last_needed.fetch_min(last.text, Relaxed);
             }
             let more = worker.bytes().saturating_sub(own_bytes);

@@ -9,7 +9,6 @@ use crate::syntax::PortableQuery;
 use crate::{Budget, Error};
 use measures::{Comparison, DispersionAccumulator, Part};
 use rows::Texts;
-use search::internal::{add_lines, add_position, into_text, whole};
 use search::{Query, Segment, Span, for_each_hit};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -196,7 +195,7 @@ impl<'a> Worker<'a> {
 
     fn search(&mut self, picks: &[Pick], budget: &dyn Budget) -> Result<(), Error> {
         let Findings { found, hits, .. } = &mut self.findings;
-        let segment = whole(std::mem::take(&mut self.stretch.text));
+        let segment = Segment::whole(std::mem::take(&mut self.stretch.text));
         let locate = |at: u64| {
             let row = self.stretch.starts.partition_point(|start| *start as u64 <= at) - 1;
             (picks[row].index as usize, at - self.stretch.starts[row] as u64)
@@ -221,7 +220,7 @@ impl<'a> Worker<'a> {
                 Task::Count | Task::Spread { .. } | Task::Ranges { .. } => {}
             }
         }
-        self.stretch.text = into_text(segment);
+        self.stretch.text = segment.into_text();
         Ok(())
     }
 
@@ -250,12 +249,12 @@ fn add_to(
     locate: &dyn Fn(u64) -> (usize, u64),
 ) {
     match aim {
-        Aim::Lines(request) => add_lines(&mut found.lines, query, segment, request, locate),
+        Aim::Lines(request) => found.lines.search_texts(query, segment, request, locate),
         Aim::Collocates(span) => found.collocates.search(query, segment, *span),
         Aim::Phrases => found.phrases.search(query, segment),
         Aim::Positions | Aim::Hits => for_each_position(query, segment, &mut |at| {
             let (index, at) = locate(at);
-            add_position(found.positions.entry(index).or_default(), at);
+            found.positions.entry(index).or_default().add_hit(at);
         }),
     }
 }

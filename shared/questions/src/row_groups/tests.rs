@@ -10,7 +10,6 @@ use base::time::Time;
 use bytes::Bytes;
 use rows::{Builder, Cell, GroupRecord, Retired, Table};
 use search::Segment;
-use search::internal::whole;
 use serde_json::{Value, json};
 use words::Mode;
 
@@ -68,7 +67,7 @@ impl Corpus for Memory {
     ) -> Result<Vec<(Text, T)>, Error> {
         let read = |(index, text): (usize, &Text)| {
             let state = begin(Some(index));
-            add(&state, &whole(self.contents[index].clone().into_bytes()))?;
+            add(&state, &Segment::whole(self.contents[index].clone().into_bytes()))?;
             Ok((text.clone(), end(state)?))
         };
         self.texts.iter().enumerate().map(read).collect()

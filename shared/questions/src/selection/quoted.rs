@@ -7,7 +7,6 @@ pub const SIGNS: [char; 4] = ['=', '!', '<', '>'];
 
 /// A condition whose name is in quotes, as its values may be. Inside those, two quotes stand for one.
 #[derive(Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Quoted<'a> {
     /// That of the field.
     pub name: String,

@@ -7,11 +7,11 @@ use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use api::OtherVersions;
 use base::ids::DocumentId;
 use base::paths::are_alike;
-use node::api::{ErrorCode, RequestError};
-use node::internal::catalogue::{Fields, Rights};
-use node::internal::{ListedTable, TableListing};
+use catalogue::{Fields, Rights};
+use node::api::{ErrorCode, ListedTable, RequestError, TableListing};
 use node::state_machine::{FIELDS_MAX, Retention, TextFields};
-use questions::internal::{Standing, is_same_field};
+use questions::fields::is_same_field;
+use questions::row_groups::Standing;
 use rows::{Pairing, Retired, RowEdit, Table, Tally, is_in_table};
 use std::collections::BTreeSet;
 

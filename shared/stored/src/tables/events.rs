@@ -4,7 +4,7 @@ use super::Tables;
 use node::api::Event;
 use node::sources::{REPLACED_BY, TABLE};
 use node::state_machine::TextFields;
-use questions::internal::{Slot, Standing};
+use questions::row_groups::{Slot, Standing};
 use std::collections::BTreeMap;
 
 impl Tables {

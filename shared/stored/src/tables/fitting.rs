@@ -3,8 +3,7 @@
 use crate::names::some_of;
 use node::sources::is_own_field;
 use node::state_machine::{FIELDS_MAX, TextFields, check_fields};
-use questions::fields::normalised;
-use questions::internal::is_same_field;
+use questions::fields::{is_same_field, normalised};
 use rows::{Columns, Strings};
 use std::collections::BTreeMap;
 

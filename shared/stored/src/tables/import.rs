@@ -9,15 +9,13 @@ use api::OtherVersions;
 use base::ids::{DocumentId, Hash};
 use base::limits;
 use base::paths::are_alike;
+use catalogue::reserved::is_named_after_field;
+use catalogue::{Edit, Fields, Home, Place, Reading, Rights};
 use node::api::{ErrorCode, Request, RequestError};
 use node::authorship::AUTHOR;
-use node::internal::catalogue::released::is_named_after_field;
-use node::internal::catalogue::{Edit, Fields, Home, Place, Reading, Rights};
-use node::internal::may_be_one_table;
-use node::sources::TABLE;
+use node::sources::{TABLE, may_be_one_table};
 use node::state_machine::{Document, Origin, Retention, TextFields};
-use questions::fields::value_of;
-use questions::internal::is_same_field;
+use questions::fields::{is_same_field, value_of};
 use questions::report::counted;
 use rows::{Columns, GroupRecord, Leaving, NewGroup, Paired, Pairing, Table, TableRecord, Tally};
 use std::ops::Range;
@@ -152,7 +150,7 @@ impl NewTable {
             };
             let is_namesake = table.text.name == self.name && !(needs_same_fields && is_other_file)
                 || !is_other_file && are_alike(&table.text.name, &self.name);
-            let contradicts = |(name, given): (&String, &node::internal::catalogue::Field)| {
+            let contradicts = |(name, given): (&String, &catalogue::Field)| {
                 (needs_same_fields || is_same_field(name, AUTHOR))
                     && value_of(&source.table.fields, name).is_some_and(|own| *own != given.value)
             };

@@ -5,12 +5,11 @@ use crate::chosen::AllFields;
 use crate::cluster::{joined, read_each, unexpected_reply};
 use crate::{Catalogue, Cluster, ServiceResult};
 use base::ids::Hash;
-use node::api::{ErrorCode, Reply, Request};
-use node::internal::{ListedTable, TableListing, is_table};
+use node::api::{ErrorCode, ListedTable, Reply, Request, TableListing};
 use node::sources::own_fields;
 use node::state_machine::{BlockRef, Document};
 use parking_lot::Mutex;
-use questions::internal::{RowList, SourceTable};
+use questions::row_groups::{RowList, SourceTable};
 use rows::{Columns, Group, Table};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -54,7 +53,7 @@ impl Listing {
     /// Reads the columns that the cache lacks.
     pub async fn load<C: Cluster>(self, cluster: &C, cache: &ColumnCache) -> ServiceResult<Catalogue> {
         let Listing { version, mut texts, mut fields, tables: listing } = self;
-        let mut stubs: Vec<Document> = texts.extract_if(.., |text| is_table(text)).collect();
+        let mut stubs: Vec<Document> = texts.extract_if(.., |text| text.is_table()).collect();
         let mut tables = Tables {
             trashed: listing.trashed,
             last_edit: listing.last_edit,

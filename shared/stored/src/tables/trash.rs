@@ -5,7 +5,7 @@ use super::{ColumnCache, Tables};
 use crate::{Cluster, ServiceResult};
 use base::ids::DocumentId;
 use base::time::Time;
-use node::internal::catalogue::{BATCH_MAX, Rights, TrashPage, TrashedText, Why};
+use catalogue::{BATCH_MAX, Rights, TrashPage, TrashedText, Why};
 use rows::{Retired, Row, Table, is_in_table};
 
 /// Adds them to a page of the trash, which begins `after` this text.

@@ -6,8 +6,8 @@ use crate::{Catalogue, Cluster, ServiceResult, request_error};
 use base::ids::{DocumentId, Hash, UploadId};
 use base::limits;
 use bytes::Bytes;
+use catalogue::{Fields, Home, Placement, Report, Rights, TableVersion, Upload};
 use node::api::{ErrorCode, Reply, Request, RequestError};
-use node::internal::catalogue::{Fields, Home, Placement, Report, Rights, TableVersion, Upload};
 use node::state_machine::{JobState, Origin, Retention};
 use rows::{
     Columns, GROUP_BYTES, Group, GroupRecord, Retired, Table, TableRecord, Texts, TextsWriter, rows_of,

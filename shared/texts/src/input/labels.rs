@@ -8,7 +8,7 @@ use flate2::read::{DeflateDecoder, DeflateEncoder};
 use std::io::Read as _;
 
 /// Before compression, which adds at most a few bytes to each block.
-const LABELS_BYTES_MAX: usize = base::internal::LABELS_BYTES_MAX - 1024;
+const LABELS_BYTES_MAX: usize = base::limits::LABELS_BYTES_MAX - 1024;
 
 /// The speakers' labels, the title and the stage directions of a transcript, each with the line before which it stood.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -87,11 +87,6 @@ impl WordCounts {
         self.lists.extend(other.lists);
     }
 
-    #[doc(hidden)] // The released name.
-    pub fn put_beside(&mut self, other: WordCounts) {
-        self.append(other)
-    }
-
     /// Returns the approximate memory use.
     pub fn memory_bytes(&self) -> usize {
         self.lists.iter().map(WordMap::memory_bytes).sum()

@@ -96,11 +96,6 @@ impl Tokenizer {
         }
     }
 
-    #[doc(hidden)] // The released name.
-    pub fn for_each_place(&mut self, text: &[u8], each: impl FnMut(&[u8], Range<usize>)) {
-        self.for_each_token(text, each)
-    }
-
     /// Tokenizes, ignoring the mode's options.
     fn for_each_plain(&mut self, text: &[u8], mut each: impl FnMut(&[u8], Range<usize>)) {
         let mode = self.mode.without_options();

@@ -83,11 +83,6 @@ impl NgramPartitions {
         }
     }
 
-    #[doc(hidden)] // The released name.
-    pub fn look_at<'a>(&self, parts: &mut dyn FnMut() -> Option<Vec<Blocks<'a>>>, stats: &mut NgramStats) {
-        self.count_partitions(parts, stats)
-    }
-
     fn count<'a, const WORDS: usize, K: Key>(
         &self,
         parts: &mut dyn FnMut() -> Option<Vec<Blocks<'a>>>,

@@ -9,11 +9,10 @@ use api::TableSummary;
 use api::naming::NameIndex;
 use base::ids::DocumentId;
 use js_sys::JsString;
-use node::internal::is_table;
 use node::sources::{TABLE, is_own_field};
 use node::state_machine::{Document, TextFields};
-use questions::fields::{ValueKey, number_of};
-use questions::internal::{Scale, equality, quoted_equality};
+use questions::fields::{Scale, ValueKey, number_of};
+use questions::selection::{equality, quoted_equality};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::rc::Rc;
@@ -217,7 +216,7 @@ pub fn table_title(source: &str) -> &str {
 
 /// The fields that occur in any of these texts or in the summarised rows, the most useful first.
 pub fn fields_of(texts: &[Rc<Document>], said: &AllFields, summary: Option<&TableSummary>) -> Vec<Field> {
-    let singles = texts.iter().filter(|text| !is_table(text));
+    let singles = texts.iter().filter(|text| !text.is_table());
 
     // Most values recur, so they are gathered as they are written before any is parsed.
     let mut written = BTreeMap::<&str, BTreeMap<&str, (Vec<DocumentId>, usize)>>::new();

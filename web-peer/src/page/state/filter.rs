@@ -3,8 +3,8 @@
 
 use super::fields::{Field, Value, written};
 use base::ids::DocumentId;
-use questions::fields::number_of;
-use questions::internal::{Quoted, Scale, compare_codes, split};
+use questions::fields::{Scale, compare_codes, number_of};
+use questions::selection::{Quoted, split};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use texts::internal::is_code;

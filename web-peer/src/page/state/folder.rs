@@ -1,7 +1,6 @@
 //! Shortens the names of texts by the folder, or the table, that all of them share. A TEI document is shown by its title.
 
 use super::fields::AllFields;
-use node::internal::is_table;
 use node::state_machine::Document;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -21,7 +20,7 @@ pub struct Folder {
 impl Folder {
     pub fn of<'a>(texts: impl Iterator<Item = &'a Rc<Document>> + Clone) -> Folder {
         if let Some(table) =
-            texts.clone().next().filter(|only| is_table(only) && texts.clone().nth(1).is_none())
+            texts.clone().next().filter(|only| only.is_table() && texts.clone().nth(1).is_none())
         {
             return Folder { shared: format!("{}, ", table.name).into(), ..Folder::default() };
         }

@@ -9,7 +9,6 @@ use api::ROUND_FIELD;
 use base::ids::DocumentId;
 use bridge::files::Choice;
 use js_sys::Uint8Array;
-use node::internal::is_table;
 use node::sources::{TABLE, own_fields};
 use node::state_machine::Document;
 use texts::Genre;
@@ -30,7 +29,7 @@ pub fn may_reread(model: &Model, id: DocumentId) -> bool {
         .fields
         .get(&id)
         .is_some_and(|fields| fields.contains_key(TABLE) || fields.contains_key(ROUND_FIELD));
-    !has_owner && model.documents.get(&id).is_some_and(|text| !is_table(text) && !is_of_folder(text))
+    !has_owner && model.documents.get(&id).is_some_and(|text| !text.is_table() && !is_of_folder(text))
 }
 
 async fn with_labels(text: &Document) -> Result<Vec<u8>, String> {

@@ -13,15 +13,13 @@ use base::ids::{DocumentId, JobId};
 use base::limits;
 use bridge::files::RefusedFile;
 use bridge::{UploadOptions, UploadProgress, Uploaded};
+use catalogue::reserved::{is_of_table, is_own_field};
+use catalogue::{Container, Fate, Field, Origin, Placement, Report, Upload as Details, file_in_download};
 use futures_util::future::{AbortHandle, Abortable};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request, RequestError};
 use node::authorship::{AUTHOR, author_in};
-use node::internal::catalogue::released::{is_of_table, is_own_field};
-use node::internal::catalogue::{
-    Container, Fate, Field, Origin, Placement, Report, Upload as Details, file_in_download,
-};
 use node::state_machine::{JobKind, Retention, TextFields};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,9 +4,9 @@ use super::controller::Controller;
 use super::model::Model;
 use super::question::Question;
 use base::ids::DocumentId;
+use catalogue::reserved::is_of_table;
+use catalogue::{BATCH_MAX, Edit, Rights};
 use node::api::Request;
-use node::internal::catalogue::released::is_of_table;
-use node::internal::catalogue::{BATCH_MAX, Edit, Rights};
 use std::collections::BTreeSet;
 
 /// Some texts, with the rows of tables apart.

@@ -5,8 +5,9 @@ use base::ids::{DocumentId, Hash, JobId, NodeId, UploadId};
 use base::rng::Rng;
 use base::time::Time;
 use catalogue::Query;
-use node::api::{ClusterView, ErrorCode, Event, QuorumView, Reply, Request, RequestError, TroubleCode};
-use node::internal::TableListing;
+use node::api::{
+    ClusterView, ErrorCode, Event, QuorumView, Reply, Request, RequestError, TableListing, TroubleCode,
+};
 use node::program::Level;
 use node::state_machine::{
     Author, BlockRef, Document, Job, JobKind, JobOptions, JobResult, JobState, Retention, TableRange,

@@ -26,7 +26,7 @@ use api::{FolderView, ProjectChange, Replace};
 use base::ids::Hash;
 use cache::{Cache, Paths};
 use catalogue::project::{Listing, Seen};
-use catalogue::released::FOLDER;
+use catalogue::reserved::FOLDER;
 use catalogue::{File, Move, Reading};
 use futures_util::{StreamExt as _, stream};
 use handover::Record;

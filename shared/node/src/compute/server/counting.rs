@@ -12,8 +12,7 @@ use base::ids::Hash;
 use base::time::Time;
 use bytes::Bytes;
 use partials::{PartialReader, Source as _};
-use words::internal::Collection;
-use words::{Mode, Partial, Table, Totals};
+use words::{Collection, Mode, Partial, Table, Totals};
 
 struct Counted {
     partial: Bytes,

@@ -18,7 +18,6 @@ use words::{Extract, HyphenatedWords, Mode, Stream as _, Table, WordRange};
 const LOOKUP_ENTRIES: u64 = 4;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Survey {
     pub mode: Mode,
     /// For the [`Surveyor`].
@@ -42,7 +41,6 @@ impl Survey {
 
 /// Consecutive chunks of a text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TextRun {
     /// The client's number for the text.
     pub text: u32,

@@ -328,6 +328,11 @@ fn batches(sent: impl Iterator<Item = (Manifest, Bytes)>) -> Vec<Vec<(Manifest, 
     batches
 }
 
+/// Every block that must be kept: those of the texts, the trash and the results. One that several of them share is repeated.
+pub fn live_blocks(machine: &StateMachine) -> impl Iterator<Item = BlockRef> {
+    manifests(machine).flat_map(|manifest| refs_of(machine, manifest)).copied()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

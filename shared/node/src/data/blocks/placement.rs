@@ -4,8 +4,8 @@
 use crate::config::Mutation;
 use crate::context::Context;
 use crate::wire::session::{Eligibility, Profile};
+use base::collections::set_of;
 use base::ids::{Hash, Kind, NodeId};
-use base::internal::set_of;
 use raft::Membership;
 
 /// A connected member that can hold replicas.

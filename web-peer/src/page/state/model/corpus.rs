@@ -5,10 +5,9 @@ use crate::page::browser::collation::sort_by_name;
 use crate::page::state::fields::{Fields, fields_of};
 use api::TableShare;
 use base::ids::DocumentId;
-use node::internal::is_table;
-use node::internal::rows::rows_of;
 use node::sources::{Import, Sources};
 use node::state_machine::Document;
+use rows::rows_of;
 use std::any::Any;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
@@ -74,12 +73,12 @@ impl Model {
 
     /// Whether any rows are stored in groups.
     pub fn has_tables(&self) -> bool {
-        *self.corpus.has_tables.get_or_init(|| self.documents.values().any(|text| is_table(text)))
+        *self.corpus.has_tables.get_or_init(|| self.documents.values().any(|text| text.is_table()))
     }
 
     /// The table that has this id, or a row with it.
     pub fn table_of(&self, id: DocumentId) -> Option<&Rc<Document>> {
-        self.documents.range(rows_of(id)).map(|(_, text)| text).find(|text| is_table(text))
+        self.documents.range(rows_of(id)).map(|(_, text)| text).find(|text| text.is_table())
     }
 
     /// The rows of a table that count.
@@ -95,12 +94,12 @@ impl Model {
     /// The number of [`Model::texts`], with each row of a table as one.
     pub fn number_of_texts(&self) -> usize {
         let texts = self.corpus.texts.get_or_init(|| Rc::new(self.distinct_texts()));
-        texts.iter().filter(|text| !is_table(text)).count() + self.rows()
+        texts.iter().filter(|text| !text.is_table()).count() + self.rows()
     }
 
     /// Those that are stored one by one.
     pub fn single_texts(&self) -> impl Iterator<Item = &Rc<Document>> {
-        self.documents.values().filter(|text| !is_table(text))
+        self.documents.values().filter(|text| !text.is_table())
     }
 
     pub fn sources(&self) -> Sources<'_> {
@@ -118,7 +117,7 @@ impl Model {
         if texts.iter().any(|text| text.expires_at.is_none()) {
             texts.retain(|text| text.expires_at.is_none());
         }
-        let singles: Vec<&Document> = texts.iter().map(Rc::as_ref).filter(|text| !is_table(text)).collect();
+        let singles: Vec<&Document> = texts.iter().map(Rc::as_ref).filter(|text| !text.is_table()).collect();
         let redundant = self.sources().redundant(&singles, &BTreeSet::new());
         texts.retain(|text| !redundant.contains(&text.id));
         for text in &mut texts {
@@ -142,7 +141,7 @@ impl Model {
     fn listing(&self) -> Rc<Listing> {
         cached(&self.corpus.listing, || {
             let rows = self.distinct_rows();
-            let grouped = self.documents.values().filter(|text| is_table(text)).map(|table| ListedTable {
+            let grouped = self.documents.values().filter(|text| text.is_table()).map(|table| ListedTable {
                 source: self.rows_of(table.id).map_or(&table.name, |share| &share.label).clone(),
                 rows: vec![table.id],
                 import: None,
@@ -162,7 +161,7 @@ impl Model {
     fn distinct_rows(&self) -> Vec<Rc<Document>> {
         let sources = self.sources();
         let mut texts = self.current_texts();
-        texts.retain(|text| !is_table(text));
+        texts.retain(|text| !text.is_table());
         texts.sort_by_cached_key(|text| {
             let by = text.by.as_ref().map(|by| by.id);
             let is_bare = !self.fields.contains_key(&text.id);

@@ -8,7 +8,6 @@ use crate::page::state::question::Question;
 use crate::page::state::{plays, word_rules};
 use base::ids::DocumentId;
 use bridge::files::TextsOfJob;
-use node::internal::{has_read, is_table};
 use node::state_machine::{Job, JobKind, JobState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -95,7 +94,7 @@ impl Model {
     pub fn count_of(&self, documents: &BTreeSet<DocumentId>, rules: (Mode, JobKind)) -> Option<&Rc<Job>> {
         // A table keeps its id when its rows change.
         let is_current =
-            |job: &Job, id| self.documents.get(&id).is_none_or(|text| !is_table(text) || has_read(job, text));
+            |job: &Job, id| self.documents.get(&id).is_none_or(|text| !text.is_table() || job.has_read(text));
         let is_same = |job: &&Rc<Job>| {
             self.has_rules(job, rules)
                 && job.documents.len() == documents.len()

@@ -5,13 +5,12 @@ use crate::client::Notice;
 use crate::page::state::fields::AllFields;
 use crate::page::state::lists::merge;
 use api::TableSummary;
+use base::collections::{map_of, set_of};
 use base::ids::DocumentId;
-use base::internal::{map_of, set_of};
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
-use node::internal::is_table;
-use node::internal::rows::is_in_table;
 use node::program::Level;
 use node::state_machine::{Document, Job, JobState};
+use rows::is_in_table;
 use std::rc::Rc;
 
 /// The number of timeline entries kept.
@@ -99,14 +98,14 @@ impl Model {
             Event::Job(job) => self.job(*job),
             Event::DocumentAdded(document) => {
                 self.tables_changed +=
-                    u32::from(is_table(&document) && self.documents.contains_key(&document.id));
+                    u32::from(document.is_table() && self.documents.contains_key(&document.id));
                 let is_list = document.word_list().is_some();
                 let all = if is_list { &mut self.word_lists } else { Rc::make_mut(&mut self.documents) };
                 all.insert(document.id, Rc::new(*document));
             }
             Event::DocumentRemoved(id) => {
                 let document = Rc::make_mut(&mut self.documents).remove(&id);
-                if document.as_deref().is_some_and(is_table) {
+                if document.as_deref().is_some_and(Document::is_table) {
                     self.summary = None;
                 }
                 let is_own = |text: &Document| text.by.as_ref().is_some_and(|by| self.is_me(by.id));

@@ -115,7 +115,7 @@ pub fn use_selection(model: &Model, which: &str) -> Selection {
 /// Of these texts as this tab has them now.
 pub fn fingerprint(model: &Model, texts: &Selected) -> String {
     let mut singles = texts.singles.iter().filter_map(|id| Some(&**model.documents.get(id)?));
-    texts.fingerprint.clone().unwrap_or_else(|| node::internal::fingerprint(&mut singles, &model.fields))
+    texts.fingerprint.clone().unwrap_or_else(|| node::sources::fingerprint(&mut singles, &model.fields))
 }
 
 /// The ids and the names of these texts. A table stands for its selected rows.

@@ -10,7 +10,6 @@ use crate::page::state::usefulness::has_groups;
 use crate::page::state::{sentences, word_lists};
 use crate::page::widgets::markup::{menu, value_in};
 use crate::page::widgets::word_list_file;
-use node::internal::is_table;
 use node::state_machine::{Document, JobKind, JobState};
 use std::cell::Cell;
 use std::rc::Rc;
@@ -155,7 +154,7 @@ pub fn kinds(
     selected: &str,
     on_ask: &Callback<Question>,
 ) -> Html {
-    let has_several = texts.len() > 1 || texts.iter().any(|text| is_table(text));
+    let has_several = texts.len() > 1 || texts.iter().any(|text| text.is_table());
     let usual = [
         ["", if has_several { "two sides" } else { "with a list" }],
         [BY_PART, "each part"],

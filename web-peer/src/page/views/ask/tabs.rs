@@ -7,7 +7,6 @@ use crate::page::state::model::Model;
 use crate::page::state::question::{BY_PART, BY_TEXT, Question, WINDOWS};
 use crate::page::state::selection::Chosen;
 use crate::page::state::table_questions::Input;
-use node::internal::is_table;
 use node::state_machine::Document;
 use node::wire::invitation::Permission;
 use std::rc::Rc;
@@ -98,11 +97,11 @@ impl Tab {
         let clauses = selection.clauses();
         let may_have_rows = !clauses.is_empty() && clauses.iter().all(|clause| clause.value.rows > 0);
         let is_selected = |text: &&Rc<Document>| {
-            ids.as_ref().is_none_or(|ids| ids.contains(&text.id)) || may_have_rows && is_table(text)
+            ids.as_ref().is_none_or(|ids| ids.contains(&text.id)) || may_have_rows && text.is_table()
         };
         let mut selected = known.iter().filter(is_selected);
         let first = selected.next();
-        let is_one = selected.next().is_none() && !first.is_some_and(|text| is_table(text));
+        let is_one = selected.next().is_none() && !first.is_some_and(|text| text.is_table());
         let first = first.map(|text| text.id.to_string()).unwrap_or_default();
 
         match self {

@@ -29,9 +29,9 @@ use questions::Analysis;
 use questions::changes::Changes;
 use questions::fields::{number_of, positions};
 use questions::forms::WithForms;
-use questions::internal::equality;
 use questions::mentions::{self, Mentions};
 use questions::parts::FRONT_MATTER;
+use questions::selection::equality;
 use questions::trend::{self, TrendPoint, TrendTable};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -429,7 +429,7 @@ fn texts_of(
 ) -> Option<String> {
     let is_table =
         |id: &String| id.parse().is_ok_and(|id| model.table_of(id).is_some_and(|table| table.id == id));
-    if !point.documents.iter().any(is_table) {
+    if !point.documents.iter().any(Document::is_table) {
         return Some(point.documents.join(","));
     }
 

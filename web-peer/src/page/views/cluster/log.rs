@@ -127,7 +127,7 @@ fn command(model: &Model, logged: &Command) -> String {
         Command::For { client, command: inner } => format!("{} (by {})", command(model, inner), client.name),
         Command::AddDocument { name, .. } | Command::AddText { name, .. } => format!("Add {name}"),
         Command::Commit { uploaded, .. } => match uploaded.as_deref() {
-            Some(node::internal::Uploaded::New(text)) => format!("Add {}", text.name),
+            Some(node::state_machine::Uploaded::New(text)) => format!("Add {}", text.name),
             _ => "Change the catalogue of texts".to_owned(),
         },
         Command::Convert { .. } => "Enter older texts in the catalogue".to_owned(),

@@ -8,7 +8,6 @@ use crate::page::widgets::markup::{value_in, warning};
 use api::{HandInToken, HandInView, HandedIn, RoundState};
 use base::ids::DocumentId;
 use gloo_timers::callback::Timeout;
-use node::internal::catalogue;
 use web_sys::{Blob, HtmlInputElement};
 use yew::platform::spawn_local;
 use yew::prelude::*;

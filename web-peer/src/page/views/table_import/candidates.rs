@@ -9,7 +9,6 @@ use api::DocumentView;
 use api::naming::NameIndex;
 use base::ids::DocumentId;
 use futures_util::future::{AbortHandle, Abortable};
-use node::internal::is_table;
 use node::state_machine::Document;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -23,7 +22,7 @@ pub fn sheets(text: &PreviewedText) -> impl DoubleEndedIterator<Item = &Table> {
 
 fn changeable_tables(model: &Model) -> impl Iterator<Item = &Rc<Document>> {
     let permission = address::permission();
-    model.documents.values().filter(move |text| is_table(text) && may_change(model, text, permission))
+    model.documents.values().filter(move |text| text.is_table() && may_change(model, text, permission))
 }
 
 /// The stored rows that a file may name. `None` while they are being looked up.

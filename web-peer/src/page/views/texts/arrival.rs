@@ -4,7 +4,6 @@ use crate::page::browser::{address, person};
 use crate::page::state::controller::use_controller;
 use crate::page::state::model::{Action, ModelProps};
 use node::authorship::{AUTHOR, author_in};
-use node::internal::is_table;
 use node::state_machine::TextFields;
 use node::wire::invitation::Permission;
 use yew::prelude::*;
@@ -21,7 +20,7 @@ pub fn Arrival(ModelProps { model }: &ModelProps) -> Html {
         .iter()
         .filter(|_| is_wanted)
         .filter_map(|id| model.documents.get(id))
-        .filter(|text| !is_table(text))
+        .filter(|text| !text.is_table())
         .collect();
     // This scrolls to it, and screen readers read it.
     use_effect_with(texts.first().map(|text| text.id), |_| _ = address::focus("arrival"));

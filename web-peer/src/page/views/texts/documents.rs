@@ -25,7 +25,7 @@ use crate::page::widgets::typing::use_typed;
 use api::DocumentList;
 use api::ROUND_FIELD;
 use base::ids::DocumentId;
-use node::internal::catalogue::released::round_of;
+use catalogue::reserved::round_of;
 use node::sources::{is_own_field, own_fields};
 use node::state_machine::{Document, TextFields};
 use std::cell::RefCell;

@@ -10,7 +10,6 @@ use crate::page::state::model::{ListedTable, Model, ModelProps, may_change};
 use crate::page::state::question::Question;
 use crate::page::state::sentences;
 use crate::page::state::word_rules::use_mode;
-use node::internal::is_table;
 use node::sources::Import;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;
@@ -65,7 +64,7 @@ pub fn TableEntry(Props { model, table }: &Props) -> Html {
     let title = table_title(&table.source);
     let size = match &table.import {
         Some(import) => progress(table, import),
-        None if !is_table(last) => plural(table.rows.len() as u64, "row", "rows"),
+        None if !last.is_table() => plural(table.rows.len() as u64, "row", "rows"),
         None if model.summary.is_none() => "…".to_owned(),
         None => plural(model.rows_of(last.id).map_or(0, |share| share.rows) as u64, "row", "rows"),
     };

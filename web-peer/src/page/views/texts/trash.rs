@@ -6,8 +6,8 @@ use crate::page::state::controller::{Controller, use_controller};
 use crate::page::state::model::ModelProps;
 use base::ids::DocumentId;
 use base::time::Time;
+use catalogue::{Answer, Edit, Query, TrashPage, TrashedText};
 use node::api::{Reply, Request};
-use node::internal::catalogue::{Answer, Edit, Query, TrashPage, TrashedText};
 use yew::prelude::*;
 
 async fn page_after(controller: &Controller, after: Option<(Time, DocumentId)>) -> Option<TrashPage> {

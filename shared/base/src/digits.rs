@@ -1,23 +1,8 @@
-//! Small stand-ins for general code that every tab would have to download. See `docs/decisions/0010-the-page-in-parts.md`.
+//! Bytes as hexadecimal or base 32 digits, for ids, keys and links.
 
 use base32ct::{Base32Unpadded, Encoding as _};
-use std::collections::{BTreeMap, BTreeSet};
 
-/// For small sets in a node. `collect` sorts first, which adds a sorting function for each type.
-pub fn set_of<T: Ord>(items: impl IntoIterator<Item = T>) -> BTreeSet<T> {
-    let mut set = BTreeSet::new();
-    set.extend(items);
-    set
-}
-
-/// The same for maps.
-pub fn map_of<K: Ord, V>(items: impl IntoIterator<Item = (K, V)>) -> BTreeMap<K, V> {
-    let mut map = BTreeMap::new();
-    map.extend(items);
-    map
-}
-
-/// In lower case.
+/// Encodes in lower case.
 pub fn hex(bytes: &[u8]) -> String {
     base16ct::lower::encode_string(bytes)
 }
@@ -44,9 +29,6 @@ pub fn from_base32<const N: usize>(text: &str) -> Option<[u8; N]> {
     let mut bytes = [0; N];
     Base32Unpadded::decode(text.to_ascii_lowercase(), &mut bytes).ok()?.try_into().ok()
 }
-
-/// What a room keeps beside a transcript. That is enough for 10,000 turns with their times, even before compression.
-pub const LABELS_BYTES_MAX: usize = 256 << 10;
 
 #[cfg(test)]
 mod tests {

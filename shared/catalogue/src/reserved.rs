@@ -10,8 +10,8 @@ use crate::fields::{is_same_name, named};
 use crate::records::{File, Place, Pupil, Round, RoundState, SourceId};
 use crate::texts::digest;
 use crate::{BATCH_MAX, Catalogue, Origin, Text, Texts, TextsMut, Values};
+use base::collections::set_of;
 use base::ids::DocumentId;
-use base::internal::set_of;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -1,0 +1,72 @@
+//! The tables of a room, as a listing of its texts carries them.
+
+use crate::state_machine::{BlockRef, StateMachine};
+use base::ids::DocumentId;
+use base::time::{Duration, Time};
+use catalogue::{Place, StoredTable};
+use rows::RowEdit;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The tables of a room. [`Reply::Texts`](crate::api::Reply::Texts) has them encoded, so that the page needs no code
+/// for them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TableListing {
+    pub tables: Vec<ListedTable>,
+    /// Those in the trash, which return if their files do.
+    pub trashed: Vec<(DocumentId, Place)>,
+    /// The stamp of the latest edit of a row.
+    pub last_edit: u64,
+    /// The cluster's time.
+    pub now: Time,
+    pub trash_period: Duration,
+    /// The texts that were read as transcripts.
+    pub transcripts: BTreeSet<DocumentId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ListedTable {
+    pub id: DocumentId,
+    pub stored: StoredTable,
+    pub blocks: Vec<BlockRef>,
+    pub place: Place,
+    pub edits: Vec<(DocumentId, RowEdit)>,
+}
+
+impl TableListing {
+    pub(crate) fn of(machine: &StateMachine, now: Time) -> TableListing {
+        let catalogue = machine.catalogue();
+        let mut tables = Vec::new();
+        let mut trashed = Vec::new();
+        for id in catalogue.tables() {
+            if catalogue.why_trashed(id).is_some() {
+                trashed.push((id, catalogue.place_of(id).clone()));
+                continue;
+            }
+            let Some((stored, manifest)) = machine.table(id) else { continue };
+            tables.push(ListedTable {
+                id,
+                stored: stored.clone(),
+                blocks: manifest.blocks.clone(),
+                place: catalogue.place_of(id).clone(),
+                edits: catalogue.edits_of(id).map(|(row, edit)| (*row, edit.clone())).collect(),
+            });
+        }
+        TableListing {
+            tables,
+            trashed,
+            last_edit: catalogue.last_edit(),
+            now,
+            trash_period: catalogue.trash_period(),
+            transcripts: catalogue.transcripts().clone(),
+        }
+    }
+
+    pub fn encode(&self) -> bytes::Bytes {
+        base::codec::encode(0, self).into()
+    }
+
+    pub fn decode(bytes: &[u8]) -> Option<TableListing> {
+        base::codec::decode(0, bytes, bytes.len()).ok()
+    }
+}

@@ -1,0 +1,41 @@
+//! The upload that a commit turns into a stored text or table.
+
+use super::{BlockRef, Origin, Retention};
+use base::ids::DocumentId;
+use catalogue::TableVersion;
+use serde::{Deserialize, Serialize};
+
+/// The upload that a [commit](crate::state_machine::Command::Commit) ends.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "a command has it in a box")]
+pub enum Uploaded {
+    New(NewText),
+    /// The stored `text` has the same blocks, so the upload's own id is never used.
+    Repeated {
+        upload: DocumentId,
+        text: DocumentId,
+    },
+    /// The text is the hidden manifest of a table, with all its blocks.
+    Table(NewText, TableVersion),
+}
+
+impl Uploaded {
+    /// The text that it adds.
+    pub(crate) fn new_text(&self) -> Option<DocumentId> {
+        match self {
+            Uploaded::New(text) => Some(text.id),
+            Uploaded::Table(_, version) if version.earlier.is_none() => Some(version.table),
+            Uploaded::Table(..) | Uploaded::Repeated { .. } => None,
+        }
+    }
+}
+
+/// A text whose blocks are stored.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NewText {
+    pub id: DocumentId,
+    pub name: String,
+    pub blocks: Vec<BlockRef>,
+    pub retention: Retention,
+    pub origin: Option<Origin>,
+}
