@@ -8,7 +8,7 @@
 
 use super::index::{EXTENTS, Index};
 use super::space::{Space, pages};
-use super::{CopyOnWrite, IndexStorage, StorageError, erasure, guarded, legacy, lock};
+use super::{CopyOnWrite, IndexFile, StorageError, erasure, guarded, lock};
 use crate::block::{BlockError, BlockName};
 use base::ids::Hash;
 use base::limits;
@@ -20,7 +20,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use twox_hash::xxhash3_128;
 
-pub(super) const NAME_BYTES: usize = 33;
+const NAME_BYTES: usize = 33;
 
 pub(super) type NameKey = [u8; NAME_BYTES];
 
@@ -55,13 +55,12 @@ type Written = BTreeMap<BlockName, Arc<Extent>>;
 impl BlockStore {
     /// Opens the store with its data `file`, and lists the blocks with their lengths.
     pub fn open(
-        index: impl Into<IndexStorage>,
+        index: impl IndexFile + 'static,
         file: impl StorageBackend,
     ) -> Result<(BlockStore, BTreeMap<BlockName, u64>), StorageError> {
         guarded(|| {
-            let index = Index::new(index.into());
-            let former = index.read()?;
-            let contents = Contents::read(&former, &file)?;
+            let index = Index::new(Box::new(index));
+            let contents = Contents::read(&*index.read()?, &file)?;
             file.set_len(contents.space.end())?;
             let store = BlockStore {
                 index: Mutex::new(index),
@@ -69,12 +68,6 @@ impl BlockStore {
                 contents: Mutex::new(contents),
                 buffers: Mutex::default(),
             };
-            legacy::blocks(&former, |name, bytes| {
-                let written = store.write_missing(&[(name, bytes)])?;
-                store.contents().held.extend(written);
-                Ok(())
-            })?;
-            drop(former);
             let rewritten = store.restore(&mut lock(&store.index));
             match rewritten {
                 // The driver repeats an erasure that fails.
@@ -417,7 +410,7 @@ pub(super) fn key_of(name: BlockName) -> NameKey {
     key
 }
 
-pub(super) fn name_of(key: &NameKey) -> Option<BlockName> {
+fn name_of(key: &NameKey) -> Option<BlockName> {
     let mut hash = [0; 32];
     hash.copy_from_slice(&key[1..]);
     match key[0] {

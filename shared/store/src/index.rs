@@ -1,10 +1,9 @@
 //! The block store's index: a `redb` table of extents, in a file that can be replaced atomically.
 
 use super::blocks::{Extent, NameKey, key_of};
-use super::{CopyOnWrite, FORMAT_TABLE, MemoryBackend, StorageError, Tables, guarded, open_database};
+use super::{CopyOnWrite, StorageError, Tables, guarded, open_database};
 use crate::block::BlockName;
-use redb::backends::{FileBackend, InMemoryBackend};
-use redb::{Database, StorageBackend, Table, TableDefinition, TableHandle as _, WriteTransaction};
+use redb::{Database, StorageBackend, Table, TableDefinition};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
@@ -13,64 +12,21 @@ use std::sync::Arc;
 /// Maps a name to (offset, length, checksum).
 pub(super) const EXTENTS: TableDefinition<&NameKey, (u64, u64, u128)> = TableDefinition::new("places");
 
-/// Where a block store keeps its index: an [`IndexFile`], or a backend that is [changed in place](IndexStorage::in_place).
-#[derive(Debug)]
-pub struct IndexStorage(Kind);
-
-#[derive(Debug)]
-enum Kind {
-    Replaced(Box<dyn IndexFile>),
-    /// With [`delete_tables`]. As a pointer, it stays out of the page, which never changes an index in place.
-    InPlace(OpenFile, Prepare),
-}
-
-type Prepare = fn(&WriteTransaction) -> Result<(), StorageError>;
-
-impl IndexStorage {
-    /// An index in a single backend. It survives crashes, but not a failed sync after which the page cache shows data that the
-    /// disk lacks. Prefer an [`IndexFile`], such as [`CopiedFile`].
-    pub fn in_place(backend: impl StorageBackend) -> IndexStorage {
-        IndexStorage(Kind::InPlace(OpenFile(Arc::new(backend)), delete_tables))
-    }
-}
-
-impl<F: IndexFile + 'static> From<F> for IndexStorage {
-    fn from(file: F) -> IndexStorage {
-        IndexStorage(Kind::Replaced(Box::new(file)))
-    }
-}
-
-// A blanket implementation for all backends would be ambiguous for a type that is an `IndexFile` too.
-macro_rules! from_backends {
-    ($($backend:ty),*) => {
-        $(impl From<$backend> for IndexStorage {
-            fn from(backend: $backend) -> IndexStorage {
-                IndexStorage::in_place(backend)
-            }
-        })*
-    };
-}
-
-from_backends!(FileBackend, InMemoryBackend, MemoryBackend);
-
 #[derive(Debug)]
 pub(super) struct Index {
-    file: Kind,
+    file: Box<dyn IndexFile>,
     /// `None` after a failure: the file's durable content is unknown, so the next change replaces it.
     database: Option<Tables>,
 }
 
 impl Index {
     /// The index has to be rewritten before it can be changed.
-    pub fn new(IndexStorage(file): IndexStorage) -> Index {
+    pub fn new(file: Box<dyn IndexFile>) -> Index {
         Index { file, database: None }
     }
 
     fn open(&self) -> Result<OpenFile, StorageError> {
-        match &self.file {
-            Kind::Replaced(file) => Ok(OpenFile(file.open()?.into())),
-            Kind::InPlace(file, _) => Ok(file.clone()),
-        }
+        Ok(OpenFile(self.file.open()?))
     }
 
     /// Opens the file without writing to it, even for repair: the disk may lack pages that the page cache shows.
@@ -85,20 +41,16 @@ impl Index {
     /// Replaces the index by one that has these rows.
     pub fn rewrite(&mut self, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<(), StorageError> {
         self.database = None;
-        if let Kind::Replaced(file) = &self.file {
-            let content = CopyOnWrite::default();
-            let mut database = open_database(content.clone())?;
-            fill(&database, held, |_| Ok(()))?;
-            // A new database has a megabyte of free pages.
-            let _only_longer = database.compact();
-            drop(database);
-            file.replace(&content.bytes()?)?;
-        }
-        let database = open_database(self.open()?)?;
-        if let Kind::InPlace(_, prepare) = self.file {
-            fill(&database, held, prepare)?;
-        }
-        self.database = Some(database);
+
+        let content = CopyOnWrite::default();
+        let mut database = open_database(content.clone())?;
+        fill(&database, held)?;
+        // A new database has a megabyte of free pages.
+        let _only_longer = database.compact();
+        drop(database);
+
+        self.file.replace(&content.bytes()?)?;
+        self.database = Some(open_database(self.open()?)?);
         Ok(())
     }
 
@@ -121,23 +73,9 @@ impl Index {
     }
 }
 
-/// Deletes all rows, including those of earlier formats.
-fn delete_tables(transaction: &WriteTransaction) -> Result<(), StorageError> {
-    let tables: Vec<_> = transaction.list_tables()?.collect();
-    for table in tables.into_iter().filter(|table| table.name() != FORMAT_TABLE.name()) {
-        transaction.delete_table(table)?;
-    }
-    Ok(())
-}
-
-/// Calls `prepare` and writes the rows in one transaction.
-fn fill(
-    database: &Database,
-    held: &BTreeMap<BlockName, Arc<Extent>>,
-    prepare: Prepare,
-) -> Result<(), StorageError> {
+/// Writes the rows in one transaction.
+fn fill(database: &Database, held: &BTreeMap<BlockName, Arc<Extent>>) -> Result<(), StorageError> {
     let transaction = database.begin_write()?;
-    prepare(&transaction)?;
     {
         let mut table = transaction.open_table(EXTENTS)?;
         for (name, extent) in held {
@@ -148,8 +86,8 @@ fn fill(
 }
 
 /// `redb` does not accept a backend behind a pointer.
-#[derive(Clone, Debug)]
-struct OpenFile(Arc<dyn StorageBackend>);
+#[derive(Debug)]
+struct OpenFile(Box<dyn StorageBackend>);
 
 impl StorageBackend for OpenFile {
     fn len(&self) -> io::Result<u64> {

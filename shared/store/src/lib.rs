@@ -11,7 +11,6 @@ mod copy_on_write;
 mod erasure;
 mod index;
 mod journal;
-mod legacy;
 mod log;
 mod memory;
 mod space;
@@ -22,7 +21,7 @@ mod tests;
 pub use base::read_buffer::{READ_BYTES, ReadBuffer};
 pub use blocks::BlockStore;
 pub use copy_on_write::CopyOnWrite;
-pub use index::{CopiedFile, IndexFile, IndexStorage};
+pub use index::{CopiedFile, IndexFile};
 pub use log::{LogStore, PersistOp};
 pub use memory::{MemoryBackend, MemoryDisk, MemoryName};
 
@@ -36,7 +35,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// Pages that a database keeps in memory, dirty ones included.
 const CACHE_BYTES_MAX: usize = 4 << 20;
 
-/// The version of the table layout. Newer files are rejected, and [`legacy`] ones are migrated.
+/// The version of the table layout. Files with another one are refused.
 const FORMAT: u64 = 3;
 
 const FORMAT_TABLE: TableDefinition<(), u64> = TableDefinition::new("format");
@@ -150,17 +149,15 @@ fn open_database(backend: impl StorageBackend) -> Result<Tables, StorageError> {
     let format = {
         let mut table = transaction.open_table(FORMAT_TABLE)?;
         let stored = table.get(())?.map(|format| format.value());
-        if stored.is_none_or(|stored| stored < FORMAT) {
+        if stored.is_none() {
             table.insert((), FORMAT)?;
         }
         stored
     };
     match format {
         Some(FORMAT) => transaction.abort()?,
-        Some(theirs) if theirs > FORMAT => {
-            return Err(StorageError::OtherFormat { theirs, ours: FORMAT });
-        }
-        _ => transaction.commit()?,
+        Some(theirs) => return Err(StorageError::OtherFormat { theirs, ours: FORMAT }),
+        None => transaction.commit()?,
     }
     Ok(database)
 }

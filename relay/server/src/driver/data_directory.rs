@@ -13,8 +13,6 @@ const LOG: &str = "relay::driver::data_directory";
 const LOCK_FILE: &str = "LOCK";
 const KEY_FILE: &str = "node.key";
 const LOG_FILE: &str = "log.journal";
-/// The log file of earlier versions.
-const FORMER_LOG_FILE: &str = "log.redb";
 const BLOCKS_FILE: &str = "blocks.redb";
 
 /// The most default data directories for one user, relay and room.
@@ -44,11 +42,6 @@ pub enum DataError {
     BadKey { path: PathBuf },
     #[error("{} has a log but no {KEY_FILE}: restore the key, or choose another data directory", path.display())]
     KeyMissing { path: PathBuf },
-    #[error(
-        "{} was written by an earlier version of wordraft: use that version, or another data directory",
-        path.display()
-    )]
-    FormerLog { path: PathBuf },
     #[error("{}: {source}; rename this file, and the node joins under a new id and fetches from the others what they have. If they are too few, restore a backup", path.display())]
     DamagedLog { path: PathBuf, source: StorageError },
     #[error("{}: {source}; rename this file, and the node fetches its blocks from the others. Texts of which no other member has a copy are lost with it", path.display())]
@@ -122,10 +115,6 @@ impl DataDirectory {
     /// The node's key, created on the first start. A node that lost its log has forgotten its votes and
     /// acknowledgements, so it gets a new key, and with it a new id.
     pub(super) fn identity(&self) -> Result<Identity, DataError> {
-        let former_log = self.path.join(FORMER_LOG_FILE);
-        if former_log.exists() {
-            return Err(DataError::FormerLog { path: former_log });
-        }
         let path = self.path.join(KEY_FILE);
         let has_log = DataDirectory::has_log(&self.path);
         match fs::read(&path) {
@@ -208,16 +197,6 @@ mod tests {
         let _inherited = directory.lock.try_clone().unwrap();
         drop(directory);
         DataDirectory::open(folder.path()).unwrap();
-    }
-
-    #[test]
-    fn a_log_of_an_earlier_version_is_not_passed_over() {
-        let temporary = tempfile::tempdir().unwrap();
-        let directory = DataDirectory::open(temporary.path()).unwrap();
-        fs::write(temporary.path().join("log.redb"), "a log").unwrap();
-        let error = directory.identity().expect_err("another format");
-        assert!(matches!(&error, DataError::FormerLog { .. }), "{error}");
-        assert!(error.to_string().contains("log.redb"), "{error}");
     }
 
     #[test]

@@ -94,19 +94,20 @@ pub(super) fn open(
     in_memory: bool,
     completions: UnboundedSender<Completion>,
 ) -> Result<(Identity, Stored, Storage), DataError> {
-    let (identity, (mut log, cluster, raft)) = if in_memory {
-        let log = LogStore::open(InMemoryBackend::new());
-        let log = log.map_err(|source| DataError::Storage { path: directory.log_path(), source })?;
-        (Identity::from_seed(random_bytes()), log)
-    } else {
-        (directory.identity()?, open_log(&directory)?)
-    };
+    // The blocks come first: a folder of another format has to be refused before its key is replaced for lack of a log.
     let path = directory.blocks_path();
     let (store, inventory) = if in_memory {
         BlockStore::open(CopyOnWrite::default(), InMemoryBackend::new())
             .map_err(|source| DataError::Storage { path: path.clone(), source })?
     } else {
         open_blocks(&path)?
+    };
+    let (identity, (mut log, cluster, raft)) = if in_memory {
+        let log = LogStore::open(InMemoryBackend::new());
+        let log = log.map_err(|source| DataError::Storage { path: directory.log_path(), source })?;
+        (Identity::from_seed(random_bytes()), log)
+    } else {
+        (directory.identity()?, open_log(&directory)?)
     };
     let meter = Arc::new(DiskMeter::new(path.clone()));
     let file = Arc::new(BlockFile { path, store });
@@ -326,5 +327,32 @@ fn put_group(file: &BlockFile, group: Vec<(BlockName, Bytes, Answer)>) {
             Err(_) if !alone => answer(file.with(|store| store.put(name, &bytes))),
             result => answer(result.clone()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_of_another_format_is_refused_and_keeps_its_key() {
+        let folder = tempfile::tempdir().unwrap();
+        let directory = DataDirectory::open(folder.path()).unwrap();
+        let key = directory.identity().unwrap().seed();
+        let database = redb::Database::create(directory.blocks_path()).unwrap();
+        let transaction = database.begin_write().unwrap();
+        transaction
+            .open_table(redb::TableDefinition::<(), u64>::new("format"))
+            .unwrap()
+            .insert((), 2)
+            .unwrap();
+        transaction.commit().unwrap();
+        drop(database);
+
+        let (completions, _completed) = tokio::sync::mpsc::unbounded_channel();
+        let Err(error) = open(directory, false, completions) else { panic!("it has opened") };
+        assert!(error.to_string().contains("has format 2, this program reads format 3"), "{error}");
+        assert_eq!(std::fs::read(folder.path().join("node.key")).unwrap(), key);
+        assert!(!DataDirectory::has_log(folder.path()));
     }
 }

@@ -35,31 +35,6 @@ pub fn block(seed: u64, bytes: usize) -> (BlockName, Vec<u8>) {
 }
 
 #[test]
-fn an_index_in_a_plain_backend_survives_a_crash_at_any_sync() {
-    let [kept, deleted, added] = [1, 2, 3].map(|seed| block(seed, 3000));
-    for syncs in 0..12 {
-        let disks = Disks::default();
-        let open = || BlockStore::open(disks.index.backend(), disks.data.backend());
-        let (store, _) = open().unwrap();
-        store.put_all([(kept.0, &kept.1[..]), (deleted.0, &deleted.1[..])]).unwrap();
-        store.delete([deleted.0]).unwrap();
-        drop(store);
-
-        disks.index.fail_syncs_after(syncs);
-        let store = open().ok();
-        let is_added = store.as_ref().is_some_and(|(store, _)| store.put(added.0, &added.1).is_ok());
-        assert!(is_added || syncs < 11, "the last round has no fault");
-        let mut rng = Rng::from_u64(syncs);
-        [&disks.index, &disks.data].into_iter().for_each(|disk| disk.crash(&mut rng));
-        drop(store);
-
-        let (store, inventory) = open().unwrap();
-        assert_eq!(store.get(kept.0, 0, u32::MAX).unwrap().0, kept.1, "after {syncs} syncs");
-        assert!(!inventory.contains_key(&deleted.0) && (inventory.contains_key(&added.0) || !is_added));
-    }
-}
-
-#[test]
 fn blocks_are_read_whole_or_in_parts() {
     let disks = Disks::default();
     let (store, inventory) = disks.open().unwrap();
@@ -144,66 +119,26 @@ fn a_block_that_is_there_is_not_written_again() {
     assert_eq!(store.get(name, 0, u32::MAX).unwrap().0, bytes);
 }
 
-/// A store of an earlier or a later format, with these rows: kind, bytes, and what their hash says.
-fn store_of(format: u64, rows: &[(u8, &[u8], Hash)], disk: &MemoryDisk) {
-    let formats: TableDefinition<(), u64> = TableDefinition::new("format");
-    let index: TableDefinition<&[u8; 33], (u64, &[u8; 32])> = TableDefinition::new("blocks");
-    let pieces: TableDefinition<&[u8; 37], &[u8]> = TableDefinition::new("pieces");
-    let database = Database::builder().create_with_backend(disk.backend()).unwrap();
-    let transaction = database.begin_write().unwrap();
-    transaction.open_table(formats).unwrap().insert((), format).unwrap();
-    for (kind, bytes, hash) in rows {
-        let mut key = [*kind; 37];
-        key[1..33].copy_from_slice(hash.as_bytes());
-        let name: &[u8; 33] = key[..33].try_into().unwrap();
-        transaction.open_table(index).unwrap().insert(name, (bytes.len() as u64, hash.as_bytes())).unwrap();
-        for (number, piece) in (0_u32..).zip(bytes.chunks(65_280)) {
-            key[33..].copy_from_slice(&number.to_be_bytes());
-            transaction.open_table(pieces).unwrap().insert(&key, piece).unwrap();
-        }
-    }
-    transaction.commit().unwrap();
-}
-
 #[test]
-fn earlier_formats_migrate_despite_power_loss_at_any_point() {
-    let (long, long_bytes) = block(1, 200_000);
-    let (short, short_bytes) = block(2, 10);
-    let (rotten, _) = block(3, 10);
-    let hash = |bytes: &[u8]| Hash::of(bytes);
-    let receipt = BlockName::Receipt(hash(b"counts"));
-    let BlockName::Content(name_of_rotten) = rotten else { unreachable!("blocks are content") };
-    let rows = [
-        (0, &long_bytes[..], hash(&long_bytes)),
-        (0, &short_bytes, hash(&short_bytes)),
-        (0, b"other bytes", name_of_rotten),
-        (1, b"a partial of format 1", hash(b"a partial of format 1")),
-        (4, b"counts", hash(b"counts")),
-    ];
-    for syncs in 0..40 {
+fn another_format_is_refused() {
+    for format in [1, 2, 4] {
         let disks = Disks::default();
-        store_of(2 - syncs % 2, &rows, &disks.index);
-        disks.index.fail_syncs_after(syncs);
-        let was_interrupted = disks.open().is_err();
-        disks.index.crash(&mut Rng::from_u64(syncs));
-        disks.data.crash(&mut Rng::from_u64(syncs));
-        let (store, inventory) = disks.open().unwrap();
-        assert_eq!(inventory, [(long, 200_000), (short, 10), (receipt, 6)].into(), "{syncs}");
-        assert_eq!(store.get(long, 0, u32::MAX).unwrap().0, long_bytes[..]);
-        assert_eq!(store.get(receipt, 0, u32::MAX).unwrap().0, b"counts"[..]);
-        if syncs == 39 {
-            assert!(!was_interrupted, "some interruption came after the end");
-            assert!(disks.index.bytes() < 200_000, "the room is given back: {}", disks.index.bytes());
+        let database = Database::builder().create_with_backend(disks.index.backend()).unwrap();
+        let transaction = database.begin_write().unwrap();
+        transaction
+            .open_table(TableDefinition::<(), u64>::new("format"))
+            .unwrap()
+            .insert((), format)
+            .unwrap();
+        transaction.commit().unwrap();
+        drop(database);
+
+        // The first attempt must not relabel the store.
+        for _ in 0..2 {
+            let error = disks.open().expect_err("another format");
+            assert_eq!(error, StorageError::OtherFormat { theirs: format, ours: 3 });
         }
     }
-}
-
-#[test]
-fn a_later_format_is_refused() {
-    let disks = Disks::default();
-    store_of(4, &[], &disks.index);
-    let error = disks.open().expect_err("a later format");
-    assert_eq!(error, StorageError::OtherFormat { theirs: 4, ours: 3 });
 }
 
 #[test]
