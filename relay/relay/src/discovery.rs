@@ -60,7 +60,7 @@ pub enum Certificate {
 pub struct FoundRelay {
     pub name: String,
     pub room: RoomName,
-    /// `None` if the room has none yet, or the relay is of an earlier release.
+    /// `None` if the room has none yet.
     pub cluster: Option<ClusterId>,
     /// One of its addresses, preferably one that is reachable from here.
     pub address: SocketAddr,

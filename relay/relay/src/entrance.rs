@@ -63,9 +63,6 @@ pub enum Origin {
     },
 }
 
-#[doc(hidden)] // The released name.
-pub type Place = Origin;
-
 impl Entrance {
     /// One link for each address, the best first. Never empty.
     pub fn links(&self, pass: Option<&Pass>) -> Vec<String> {

@@ -1,15 +1,15 @@
 //! The server side of the members' WebSocket, `/ws/{room}`: handshake, frames, keep-alives and closing.
 
 use crate::fair_share::{FairShare, Share};
-use crate::http::{ApiError, ApiResult, origin};
+use crate::http::{ApiError, ApiResult};
 use crate::room_host::RoomHost;
 use api::code;
 use axum::Router;
-use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::rejection::PathRejection;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade};
-use axum::extract::{ConnectInfo, Path, Query, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::extract::{ConnectInfo, Path, State};
+use axum::http::{StatusCode, header};
 use axum::response::Response;
 use axum::routing::any;
 use base::ids::RoomName;
@@ -18,15 +18,12 @@ use base::time::TimeoutScale;
 use bytes::Bytes;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
-use node::program::Level;
 use node::wire::cutter::Cutter;
 use node::wire::pieces::{Arrived, Joiner, SIGN_OF_LIFE};
 use node::wire::session::{ClientFrame, Kind, Refusal, RelayFrame};
-use node::wire::{PIECES_SINCE, SESSION_VERSION, SESSION_VERSION_MIN};
 use relay::broker::hub::{Attachment, Hub};
 use relay::broker::mailbox::pass;
 use relay::broker::{Admitted, Evidence, checked, decode, protocol};
-use serde::Deserialize;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,20 +44,7 @@ type Relay = (Arc<Hub>, Arc<RoomHost>);
 
 type Stream = SplitStream<WebSocket>;
 
-/// The sending half, with the protocol version that the node reads.
-struct Sink {
-    socket: SplitSink<WebSocket, Message>,
-    version: u8,
-    /// The other side is a server, not a browser.
-    is_server: bool,
-}
-
-/// The query parameters of the socket's URL.
-#[derive(Deserialize)]
-struct Offer {
-    /// The newest session version that the node supports.
-    session: Option<u8>,
-}
+type Sink = SplitSink<WebSocket, Message>;
 
 /// How a connection ended.
 enum End {
@@ -81,24 +65,16 @@ async fn upgrade(
     State((relay, handshakes)): State<(Relay, Arc<FairShare>)>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     room: Result<Path<String>, PathRejection>,
-    offer: Result<Query<Offer>, QueryRejection>,
-    headers: HeaderMap,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> ApiResult<Response> {
     let Path(room) = room.map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
     let room: RoomName = room.parse().map_err(|error| ApiError::not_found(format!("{error}")))?;
-    let Query(offer) = offer.map_err(|rejection| ApiError::bad_request(rejection.body_text()))?;
-    let newest = offer.session.unwrap_or(SESSION_VERSION_MIN);
-    let version = newest.clamp(SESSION_VERSION_MIN, SESSION_VERSION);
     let upgrade = upgrade.map_err(|rejection| {
         ApiError::new(rejection.status(), "bad_request", rejection.body_text())
             .hint("this is the socket of the cluster's members: open /r/ROOM in a browser, or use /api/v1")
     })?;
     let share = handshake_share(&handshakes, from).await?;
-    let origin = headers.get(header::ORIGIN).and_then(|origin| origin.to_str().ok());
-    // Newer pages report this themselves.
-    let has_disk = version > SESSION_VERSION_MIN || origin::gives_disk(origin);
-    Ok(limited(upgrade).on_upgrade(move |socket| serve(relay, room, from, socket, version, has_disk, share)))
+    Ok(limited(upgrade).on_upgrade(move |socket| serve(relay, room, from, socket, share)))
 }
 
 /// Waits briefly for a place among the handshakes: all members of a failed relay arrive at once, and Firefox backs off after a refusal.
@@ -122,19 +98,10 @@ pub(crate) fn limited(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {
         .max_frame_size(limits::SOCKET_MESSAGE_BYTES_MAX)
 }
 
-async fn serve(
-    (hub, rooms): Relay,
-    room: RoomName,
-    from: SocketAddr,
-    socket: WebSocket,
-    version: u8,
-    has_disk: bool,
-    mut share: Share,
-) {
-    let (socket, mut stream) = socket.split();
-    let mut sink = Sink { socket, version, is_server: false };
+async fn serve((hub, rooms): Relay, room: RoomName, from: SocketAddr, socket: WebSocket, mut share: Share) {
+    let (mut sink, mut stream) = socket.split();
     let scale = hub.timeout_scale();
-    let handshake = handshake(&hub, &room, from, has_disk, &mut sink, &mut stream);
+    let handshake = handshake(&hub, &room, from, &mut sink, &mut stream);
     let admitted = tokio::select! {
         admitted = timeout(scale.of(limits::HANDSHAKE_TIME_MAX), handshake) => {
             // Not a refusal, which would be final: a member on a busy machine has to try again.
@@ -162,7 +129,7 @@ async fn serve(
 async fn close(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: End) -> Result<(), End> {
     let reason = match end {
         End::Disconnected => return Ok(()),
-        End::Closed => return sink.socket.flush().await.map_err(|_| End::Disconnected),
+        End::Closed => return sink.flush().await.map_err(|_| End::Disconnected),
         End::Refused(reason) => reason,
     };
     match &reason {
@@ -175,31 +142,29 @@ async fn close(room: &RoomName, from: SocketAddr, sink: &mut Sink, end: End) -> 
     }
     let mut text = reason.to_string();
     text.truncate(text.floor_char_boundary(CLOSE_REASON_BYTES_MAX));
-    sink.send(&RelayFrame::Refused(sink.understood(reason))).await?;
+    send(sink, &RelayFrame::Refused(reason)).await?;
     let close = CloseFrame { code: CLOSE_REFUSED, reason: text.into() };
-    sink.socket.send(Message::Close(Some(close))).await.map_err(|_| End::Disconnected)
+    sink.send(Message::Close(Some(close))).await.map_err(|_| End::Disconnected)
 }
 
 async fn handshake(
     hub: &Arc<Hub>,
     room: &RoomName,
     from: SocketAddr,
-    has_disk: bool,
     sink: &mut Sink,
     stream: &mut Stream,
 ) -> Result<Admitted, End> {
     let salt = relay::os::random_bytes();
-    sink.send(&RelayFrame::Challenge { nonce: Evidence::challenge(hub.gate().relay, &salt) }).await?;
+    send(sink, &RelayFrame::Challenge { nonce: Evidence::challenge(hub.gate().relay, &salt) }).await?;
     let hello = loop {
         if let Some(bytes) = next(stream).await? {
             break bytes;
         }
     };
     let mut admitted = hub.gate().check(room, &salt, &hello).map_err(End::Refused)?;
-    admitted.profile.durable &= has_disk;
     // All members see the address, so it is set only for servers, to protect the privacy of browser users.
-    sink.is_server = admitted.profile.kind == Kind::Server;
-    admitted.profile.address = sink.is_server.then(|| from.ip().to_canonical().to_string());
+    let is_server = admitted.profile.kind == Kind::Server;
+    admitted.profile.address = is_server.then(|| from.ip().to_canonical().to_string());
     Ok(admitted)
 }
 
@@ -259,14 +224,14 @@ fn handle(attachment: &Attachment, joiner: &mut Joiner, message: Bytes) -> Resul
 }
 
 async fn write(attachment: &Attachment, sink: &mut Sink) -> End {
-    let mut cutter = Cutter::new(sink.version);
+    let mut cutter = Cutter::default();
     let mut alive = interval(limits::KEEP_ALIVE_INTERVAL);
     alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         let sent = tokio::select! {
-            _ = alive.tick() => sink.send_keep_alive().await,
+            _ = alive.tick() => send_keep_alive(sink).await,
             message = attachment.next_message(&mut cutter) => match message {
-                Ok(message) => pass(&mut sink.socket, message, Message::Binary, &mut cutter, attachment.is_silent())
+                Ok(message) => pass(sink, message, Message::Binary, &mut cutter, attachment.is_silent())
                     .await
                     .map_err(|_| End::Disconnected),
                 Err(reason) => Err(End::Refused(reason)),
@@ -300,29 +265,13 @@ fn refusal_of(error: &axum::Error) -> End {
     }
 }
 
-impl Sink {
-    async fn send(&mut self, frame: &RelayFrame) -> Result<(), End> {
-        let message = Message::Binary(frame.encode_as(self.version).into());
-        self.socket.send(message).await.map_err(|_| End::Disconnected)
-    }
+async fn send(sink: &mut Sink, frame: &RelayFrame) -> Result<(), End> {
+    sink.send(Message::Binary(frame.encode().into())).await.map_err(|_| End::Disconnected)
+}
 
-    /// Earlier servers print their own message for a cluster that is too new, which does not name `--level-max`. Pages need the refusal
-    /// itself: they reload.
-    fn understood(&self, reason: Refusal) -> Refusal {
-        match &reason {
-            Refusal::Level { program, .. } if self.is_server && program.to < Level::RETENTION => {
-                protocol(&reason.to_string())
-            }
-            _ => reason,
-        }
-    }
-
-    /// Sends a ping, which browsers answer even for a frozen page, and a message, because pages cannot see pings.
-    async fn send_keep_alive(&mut self) -> Result<(), End> {
-        if self.version >= PIECES_SINCE {
-            let message = Message::Binary(Bytes::from_static(&SIGN_OF_LIFE));
-            self.socket.feed(message).await.map_err(|_| End::Disconnected)?;
-        }
-        self.socket.send(Message::Ping(Bytes::new())).await.map_err(|_| End::Disconnected)
-    }
+/// Sends a ping, which browsers answer even for a frozen page, and a message, because pages cannot see pings.
+async fn send_keep_alive(sink: &mut Sink) -> Result<(), End> {
+    let message = Message::Binary(Bytes::from_static(&SIGN_OF_LIFE));
+    sink.feed(message).await.map_err(|_| End::Disconnected)?;
+    sink.send(Message::Ping(Bytes::new())).await.map_err(|_| End::Disconnected)
 }

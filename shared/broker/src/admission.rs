@@ -8,6 +8,7 @@ use base::limits;
 use base::time::{Duration, Time};
 use session::frames::{Attempt, Claim, Class, Eligibility, Kind, Profile, Refusal, RelayFrame, Welcome};
 use session::invitation::Permission;
+use session::program::Level;
 use std::collections::BTreeSet;
 
 /// How often a tab may ask for the room of its cluster, for about 3 s in total. The other members of that cluster would have asked by
@@ -32,7 +33,7 @@ enum Verdict {
     /// As a member or the founder of this owner, which may have to get the room first.
     Joins(Owner),
     /// It leaves its own cluster for the room's, through the member `by`.
-    Follows { own: ClusterId, by: NodeId },
+    Follows { by: NodeId },
 }
 
 impl Broker {
@@ -66,29 +67,22 @@ impl Broker {
         if let Some(refusal) = self.cut_off(name, owner) {
             return Err(refusal);
         }
-        let mut welcome = Welcome {
+        let follows = match verdict {
+            Verdict::Joins(_) => None,
+            Verdict::Follows { by } => Some(by),
+        };
+        let welcome = Welcome {
             node,
             cluster: owner.cluster,
             founder: matches!(owner.stage, Stage::Founding { .. }),
             reserved: owner.is_reserved(),
-            follows: None,
+            follows,
             present: room.peers_of(node),
         };
-        let mut succeeded = None;
-        match verdict {
-            Verdict::Joins(_) => {}
-            Verdict::Follows { by, .. } if profile.speaks_session_4() => welcome.follows = Some(by),
-            // Earlier programs need two frames for this.
-            Verdict::Follows { own, by } => {
-                (welcome.cluster, succeeded) =
-                    (own, Some(RelayFrame::Succeeded { cluster: owner.cluster, by }));
-            }
-        }
-        for frame in [RelayFrame::Welcome(welcome)].into_iter().chain(succeeded) {
-            link.offer(Class::Control, frame);
-        }
-        self.offer_addresses(&profile, &link);
-        let follows = matches!(verdict, Verdict::Follows { .. });
+        link.offer(Class::Control, RelayFrame::Welcome(welcome));
+        self.offer_addresses(&link);
+
+        let follows = follows.is_some();
         let seat = Seat { cluster: owner.cluster, attempt, profile, frozen: false, follows, evidence };
         let at = Location::Here(Connection { id, link: Box::new(link), has_founded: false });
         self.connections.insert(id, (name.clone(), node));
@@ -102,6 +96,10 @@ impl Broker {
         let Admitted { node, claim, profile, .. } = admitted;
         if self.closed {
             return Err(Refusal::ShuttingDown);
+        }
+        // A room that is still below the floor is about to be raised to it.
+        if profile.program.to < Level::FLOOR {
+            return Err(Refusal::Level { room: Level::FLOOR, program: profile.program.clone() });
         }
         if self.ledger.is_deleted(name) {
             return Err(protocol(base::ROOM_DELETED));
@@ -160,7 +158,7 @@ impl Broker {
     fn judge(&mut self, name: &RoomName, admitted: &Admitted) -> Result<Verdict, Refusal> {
         let &Admitted { node, ref claim, ref profile, .. } = admitted;
         let (own, former) = match *claim {
-            Claim::Fresh { proposed } => return self.judge_fresh(name, node, proposed, profile),
+            Claim::Fresh { proposed } => return self.judge_fresh(name, node, proposed),
             Claim::Member(own) => (own, None),
             Claim::Successor { cluster, former, .. } => (cluster, Some(former)),
         };
@@ -185,7 +183,7 @@ impl Broker {
             }
         }
         if owner.cluster == own {
-            return Ok(Verdict::Joins(self.for_program(owner, profile)));
+            return Ok(Verdict::Joins(owner));
         }
         if let Claim::Successor { former, voters, .. } = claim
             && *former == owner.cluster
@@ -196,10 +194,10 @@ impl Broker {
         let missed_takeover = owner.former == Some(own) && room.in_memory().is_some();
         let is_here = |by: &NodeId| *by == node || room.members.contains_key(by);
         if let Some(by) = owner.taken_by.filter(|by| missed_takeover && is_here(by)) {
-            return Ok(Verdict::Follows { own, by });
+            return Ok(Verdict::Follows { by });
         }
         if is_unused {
-            return Ok(Verdict::Follows { own, by: contact(room).ok_or(Refusal::Founding)? });
+            return Ok(Verdict::Follows { by: contact(room).ok_or(Refusal::Founding)? });
         }
         if owner.is_reserved() {
             return Err(Refusal::OtherCluster { node: own, room: owner.cluster });
@@ -228,27 +226,13 @@ impl Broker {
         if sees_all && !self.ledger.is_disputed(name) { Ok(()) } else { Err(Refusal::Founding) }
     }
 
-    fn judge_fresh(
-        &self,
-        name: &RoomName,
-        node: NodeId,
-        proposed: ClusterId,
-        profile: &Profile,
-    ) -> Result<Verdict, Refusal> {
-        let founding = Owner::new(proposed, Stage::Founding { founder: node, reserves: profile.reserves });
+    fn judge_fresh(&self, name: &RoomName, node: NodeId, proposed: ClusterId) -> Result<Verdict, Refusal> {
+        let founding = Owner::new(proposed, Stage::Founding { founder: node, reserves: true });
         match self.owner_of(name) {
             None => Ok(Verdict::Joins(founding)),
             Some(owner) if owner == founding => Ok(Verdict::Joins(founding)),
             Some(Owner { stage: Stage::Founding { .. }, .. }) => Err(Refusal::Founding),
-            Some(owner) => Ok(Verdict::Joins(self.for_program(owner, profile))),
-        }
-    }
-
-    /// Earlier programs store data without asking. One relay reserves the room when they start to vote; several may be too slow for that.
-    fn for_program(&self, owner: Owner, profile: &Profile) -> Owner {
-        match owner.stage == Stage::Unused && !profile.reserves && !self.ledger.is_alone() {
-            true => Owner { stage: Stage::Reserved, ..owner },
-            false => owner,
+            Some(owner) => Ok(Verdict::Joins(owner)),
         }
     }
 
@@ -263,7 +247,7 @@ impl Broker {
     ) -> Result<(), Refusal> {
         let room = self.rooms.get_mut(name).ok_or(Refusal::Founding)?;
         let current = room.owner.ok_or(Refusal::Founding)?.cluster;
-        // An observer has no data to lose, and earlier programs do not say who votes.
+        // An observer has no data to lose, and neither has a member without a log.
         if profile.observer || profile.voters.is_empty() {
             return Err(Refusal::OtherCluster { node: own, room: current });
         }

@@ -35,7 +35,6 @@ use ledger::Ledger;
 use mesh::Peer;
 use room::{Location, Room};
 use session::frames::{Class, ClientFrame, Frame, Refusal, RelayFrame};
-use session::program::Program;
 use std::collections::BTreeMap;
 use std::fmt;
 use takeover::Candidate;
@@ -298,12 +297,6 @@ impl Broker {
     /// Whether a node other than an observer is connected to the room.
     pub fn has_members(&self, name: &RoomName) -> bool {
         self.rooms.get(name).is_some_and(|room| room.profiles().any(|profile| !profile.observer))
-    }
-
-    /// Whether a member runs the first release, which would let an observer vote and keep copies.
-    pub fn has_first_release(&self, name: &RoomName) -> bool {
-        let is_first = |room: &Room| room.profiles().any(|profile| profile.program == Program::first());
-        self.rooms.get(name).is_some_and(is_first)
     }
 
     /// Whether the room's founder waits only for the end of [`Config::founding_delay`].

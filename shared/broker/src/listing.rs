@@ -74,7 +74,7 @@ impl Broker {
         self.propose(name, Some(Owner::tombstone(self.cluster_of(name))));
     }
 
-    /// Records a deletion that is in effect already: one in a backup, or one that release 0.3.0 has acknowledged.
+    /// Records a deletion that is in effect already: one in a backup, or in the index of the rooms.
     pub fn import_deletion(&mut self, name: &RoomName) {
         self.ledger.import_deletion(name);
     }

@@ -5,7 +5,7 @@ use crate::{Broker, ConnectionId, Link, Message, Mutation, Offered, Seat, Stage,
 use base::ids::{ClusterId, NodeId, RelayId, RoomName};
 use base::limits;
 use base::time::Duration;
-use session::frames::{Class, Profile, Refusal, RelayFrame};
+use session::frames::{Class, Refusal, RelayFrame};
 use std::collections::BTreeMap;
 
 /// A linked relay.
@@ -252,16 +252,15 @@ impl Broker {
         if addresses != self.addresses {
             self.addresses = addresses;
             for room in self.rooms.values() {
-                for (node, connection) in room.connections() {
-                    self.offer_addresses(&room.members[&node].seat.profile, &*connection.link);
+                for (_, connection) in room.connections() {
+                    self.offer_addresses(&*connection.link);
                 }
             }
         }
     }
 
-    /// Earlier programs use one relay, and would take this frame for [`RelayFrame::Founded`].
-    pub(crate) fn offer_addresses(&self, profile: &Profile, link: &dyn Link<RelayFrame>) {
-        if profile.speaks_session_4() && !self.addresses.is_empty() {
+    pub(crate) fn offer_addresses(&self, link: &dyn Link<RelayFrame>) {
+        if !self.addresses.is_empty() {
             link.offer(Class::Control, RelayFrame::Relays(self.addresses.clone()));
         }
     }

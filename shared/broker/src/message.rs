@@ -98,7 +98,7 @@ impl Carrier for Message {
         }
     }
 
-    fn encode_as(&self, _session: u8) -> Vec<u8> {
+    fn encode(&self) -> Vec<u8> {
         encode(MESH_VERSION, self)
     }
 }

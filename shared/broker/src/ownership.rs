@@ -95,18 +95,10 @@ impl Broker {
             return self.propose(name, Some(Owner::new(cluster, Stage::Kept)));
         }
         let stage = match owner.stage {
-            Stage::Founding { founder, reserves }
+            Stage::Founding { founder, .. }
                 if room.connection(founder).is_some_and(|it| it.has_founded) && !self.is_early() =>
             {
-                if reserves {
-                    Stage::Unused
-                } else {
-                    Stage::stored(room.profiles().any(is_durable))
-                }
-            }
-            // Earlier programs store data without asking.
-            Stage::Unused if room.profiles().any(|profile| profile.votes && !profile.reserves) => {
-                Stage::stored(is_on_disk(room))
+                Stage::Unused
             }
             Stage::Reserved if is_on_disk(room) => Stage::Kept,
             _ => return,
@@ -205,9 +197,7 @@ impl Broker {
         {
             slow.push(founder);
         }
-        // Earlier programs never ask for a reservation, and cannot decode its confirmation.
-        let asks = matches!(old.stage, Stage::Unused | Stage::Founding { reserves: true, .. });
-        if asks && new.is_reserved() {
+        if !old.is_reserved() && new.is_reserved() {
             slow.extend(room.broadcast(None, &RelayFrame::Reserved));
         }
         self.cut_slow(name, slow);

@@ -167,9 +167,9 @@ impl Room {
     }
 }
 
-/// Whether the member has yet to receive its first entry. Earlier programs do not say.
+/// Whether the member has yet to receive its first entry.
 pub(crate) fn has_no_log(profile: &Profile) -> bool {
-    profile.speaks_session_4() && !profile.votes && profile.voters.is_empty()
+    !profile.votes && profile.voters.is_empty()
 }
 
 /// Whether this member stores the cluster on disk.

@@ -1,4 +1,4 @@
-//! Keeps the labels in line with the ledger, and brings rooms of backups and of release 0.3.0 into it.
+//! Keeps the labels in line with the ledger, and brings the rooms that only the index has into it.
 
 use crate::index::Catalogue;
 use crate::{Label, Role, Rooms};
@@ -25,8 +25,6 @@ pub enum Status {
 pub enum Unserved {
     #[error("no member is in the room")]
     Empty,
-    #[error("a member runs wordraft 0.1")]
-    FirstRelease,
     #[error("the relay serves {} other rooms already", limits::OBSERVED_ROOMS_MAX)]
     TooMany,
 }
@@ -63,8 +61,6 @@ impl Rooms {
             |room: &&RoomName| self.status(room) == Status::Unlisted && *room != broker.main_room();
         if !broker.has_members(room) {
             Err(Unserved::Empty)
-        } else if broker.has_first_release(room) {
-            Err(Unserved::FirstRelease)
         } else if self.lives.keys().filter(is_observed).count() >= limits::OBSERVED_ROOMS_MAX {
             Err(Unserved::TooMany)
         } else {
@@ -135,7 +131,7 @@ impl Rooms {
         }
     }
 
-    fn merge_reports(&mut self, broker: &mut Broker) {
+    fn merge_reports(&mut self, broker: &Broker) {
         let main = broker.cluster_of(broker.main_room());
         for relay in self.relays.reports.keys().copied().collect::<Vec<_>>() {
             let is_linked = self.relays.linked().any(|linked| linked == relay);
@@ -151,11 +147,6 @@ impl Rooms {
             }
             report.checks.retain(|room, _| !self.index.deleted().contains(room));
             let catalogue = std::mem::take(&mut report.catalogue);
-            if report.is_of_third_release() {
-                for room in &catalogue.deleted {
-                    broker.import_deletion(room);
-                }
-            }
             self.merge(catalogue);
         }
 

@@ -30,7 +30,7 @@ pub struct Index {
 #[serde(default)]
 pub(crate) struct Catalogue {
     pub rooms: BTreeMap<RoomName, Label>,
-    /// A copy of the ledger's list, which release 0.3.0 reads here.
+    /// A copy of the ledger's list. A backup has only this one.
     pub deleted: BTreeSet<RoomName>,
     pub doors: BTreeMap<RoomName, Door>,
 }

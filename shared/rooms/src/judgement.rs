@@ -178,10 +178,7 @@ impl Rooms {
     /// The relay's node in this check, if the relay confirms that it still has that node.
     fn vouched(&self, check: &Check, relay: RelayId, room: &RoomName) -> Option<NodeId> {
         let node = check.nodes.get(&relay)?;
-        let is_confirmed = match self.relays.reports.get(&relay) {
-            Some(report) if report.is_of_third_release() => report.behind == Some(0),
-            _ => self.check_at(relay, room)?.nodes.get(&relay) == Some(node),
-        };
+        let is_confirmed = self.check_at(relay, room)?.nodes.get(&relay) == Some(node);
         is_confirmed.then_some(*node)
     }
 

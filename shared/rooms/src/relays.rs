@@ -18,7 +18,7 @@ pub(crate) struct Relays {
     /// The number of those that keep rooms.
     pub keepers: usize,
     pub linked_keepers: BTreeSet<RelayId>,
-    /// A report precedes its relay's records on a link, so a linked relay without one is older than kept rooms.
+    /// A report precedes its relay's records on a link, so every linked relay has one.
     pub reports: BTreeMap<RelayId, Report>,
     /// This relay's latest question.
     pub asked: u64,
@@ -88,9 +88,7 @@ impl Rooms {
 
     /// Whether this relay knows every room that existed when it asked.
     pub fn is_answered(&self, question: u64) -> bool {
-        let has_answered = |report: &Report| {
-            report.is_of_third_release() || report.answered.get(&self.config.me) >= Some(&question)
-        };
+        let has_answered = |report: &Report| report.answered.get(&self.config.me) >= Some(&question);
         self.knows_all() && self.relays.linked_reports().all(has_answered)
             || self.config.broken(Mutation::DeniesUnasked)
     }
@@ -115,7 +113,7 @@ impl Rooms {
         let keeps = |known: &RelayOfCluster| match self.relays.reports.get(&known.relay) {
             _ if known.relay == self.config.me => self.keeps_rooms(),
             Some(report) => report.keeps_rooms(broker.cluster_of(main)),
-            None => !known.is_linked && !self.index.without_nodes.contains(&known.relay),
+            None => !self.index.without_nodes.contains(&known.relay),
         };
         let relays: BTreeSet<RelayId> = self.relays.known.iter().map(|known| known.relay).collect();
         let without_nodes: BTreeSet<RelayId> =

@@ -1,4 +1,4 @@
-//! A relay's report on its rooms to the other relays. It travels as JSON, and release 0.3.0 knows only the first three fields.
+//! A relay's report on its rooms to the other relays. It travels as JSON.
 
 use crate::Rooms;
 use crate::index::{Catalogue, Check};
@@ -21,8 +21,8 @@ pub struct Report {
     /// `None` for a room whose state it does not know.
     pub(crate) checks: BTreeMap<RoomName, Option<Check>>,
     pub(crate) setbacks: BTreeMap<RoomName, Setback>,
-    /// Its latest [question](Rooms::ask). `None` from release 0.3.0.
-    pub(crate) asked: Option<u64>,
+    /// Its latest [question](Rooms::ask).
+    pub(crate) asked: u64,
     /// The latest question that it has received from each relay.
     pub(crate) answered: BTreeMap<RelayId, u64>,
     /// See [`Index::restored`](crate::Index::restored).
@@ -70,11 +70,6 @@ impl Report {
             None => self.behind.is_some(),
         }
     }
-
-    /// Whether it is from release 0.3.0, which reports no checks and deletes rooms by itself.
-    pub(crate) fn is_of_third_release(&self) -> bool {
-        self.asked.is_none()
-    }
 }
 
 fn changed<T: Clone + PartialEq>(
@@ -92,8 +87,7 @@ impl Rooms {
         let rooms_that = |are: fn(&Life) -> bool| {
             lives().filter(|(_, life)| are(life)).map(|(room, _)| room.clone()).collect()
         };
-        let questions =
-            self.relays.reports.iter().filter_map(|(relay, report)| Some((*relay, report.asked?)));
+        let questions = self.relays.reports.iter().map(|(relay, report)| (*relay, report.asked));
         Report {
             catalogue: self.index.catalogue.clone(),
             // A broken disk must not wake all rooms of the other relays at each attempt.
@@ -104,7 +98,7 @@ impl Rooms {
             setbacks: lives()
                 .filter_map(|(room, life)| Some((room.clone(), life.setback.clone()?)))
                 .collect(),
-            asked: Some(self.relays.asked),
+            asked: self.relays.asked,
             answered: questions.collect(),
             restored_as: self.index.restored_as,
             is_partial: false,

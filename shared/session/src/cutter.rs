@@ -2,7 +2,6 @@
 //!
 //! The piece size adapts to the connection's speed, which bounds head-of-line blocking of heartbeats.
 
-use super::PIECES_SINCE;
 use super::frames::{Carrier, Class};
 use super::outbox::{Outbox, SizeLimits};
 use super::pieces::{Cut, LANES, Lane};
@@ -18,18 +17,18 @@ const SHORT_BULK_BYTES: usize = 5 * limits::FETCH_BYTES_MIN;
 
 #[derive(Debug)]
 pub struct Cutter {
-    version: u8,
     /// The frame in progress on each [`Lane`].
     lanes: [Option<Cut>; LANES],
     piece_bytes: usize,
 }
 
-impl Cutter {
-    /// `version` is the connection's session version.
-    pub fn new(version: u8) -> Cutter {
-        Cutter { version, lanes: Default::default(), piece_bytes: limits::PIECE_BYTES_MIN }
+impl Default for Cutter {
+    fn default() -> Cutter {
+        Cutter { lanes: Default::default(), piece_bytes: limits::PIECE_BYTES_MIN }
     }
+}
 
+impl Cutter {
     /// Returns the next message, from a frame in progress or from `take`, or `None` if there is nothing to send.
     pub fn next<T: Carrier>(
         &mut self,
@@ -39,15 +38,15 @@ impl Cutter {
             let taken = self.wanted().and_then(&mut take);
             let Some((class, mut frame)) = taken else { return self.piece() };
             let carried = frame.carried().filter(|carried| carried.bytes() > self.piece_bytes);
-            let Some(carried) = carried.filter(|_| self.version >= PIECES_SINCE).map(std::mem::take) else {
-                return Some(frame.encode_as(self.version));
+            let Some(carried) = carried.map(std::mem::take) else {
+                return Some(frame.encode());
             };
             let lane = match class {
                 Class::Control => Lane::Control,
                 Class::Bulk if carried.bytes() <= SHORT_BULK_BYTES => Lane::ShortBulk,
                 Class::Bulk => Lane::Bulk,
             };
-            self.lanes[lane as usize] = Some(Cut::new(lane, &frame.encode_as(self.version), carried));
+            self.lanes[lane as usize] = Some(Cut::new(lane, &frame.encode(), carried));
         }
     }
 
@@ -111,6 +110,7 @@ mod tests {
     const FAST: Duration = Duration::from_millis(1);
     const SLOW: Duration = Duration::from_secs(1);
 
+    #[derive(Default)]
     struct Line {
         outbox: Outbox<ClientFrame>,
         cutter: Cutter,
@@ -118,10 +118,6 @@ mod tests {
     }
 
     impl Line {
-        fn new(version: u8) -> Line {
-            Line { outbox: Outbox::default(), cutter: Cutter::new(version), joiner: Joiner::default() }
-        }
-
         fn send(&mut self, class: Class, bytes: usize) -> ClientFrame {
             let frame = match class {
                 Class::Control => Frame { head: vec![1; bytes].into(), bulk: Default::default() },
@@ -149,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_heartbeat_waits_for_one_small_piece_on_a_slow_connection() {
-        let mut line = Line::new(PIECES_SINCE);
+        let mut line = Line::default();
         let bulk = line.send(Class::Bulk, 1 << 20);
         let append = line.send(Class::Control, 256 << 10);
         for _ in 0..3 {
@@ -167,7 +163,7 @@ mod tests {
 
     #[test]
     fn a_fast_connection_keeps_the_order_of_control_in_few_pieces() {
-        let mut line = Line::new(PIECES_SINCE);
+        let mut line = Line::default();
         line.send(Class::Bulk, 4 << 20);
         line.next(FAST).unwrap();
         let frames = [256 << 10, 30, 200 << 10].map(|bytes| line.send(Class::Control, bytes));
@@ -178,7 +174,7 @@ mod tests {
 
     #[test]
     fn requested_frames_overtake_whole_blocks_on_a_slow_connection() {
-        let mut line = Line::new(PIECES_SINCE);
+        let mut line = Line::default();
         let block = line.send(Class::Bulk, 1 << 20);
         let piece = line.cutter.next(|wanted| line.outbox.take(wanted)).unwrap();
         line.cutter.sent(piece.len(), SLOW);
@@ -192,7 +188,7 @@ mod tests {
     #[test]
     fn a_small_control_frame_passes_larger_ones_on_a_slow_connection_alone() {
         for (took, passes) in [(SLOW, true), (FAST, false)] {
-            let mut line = Line::new(PIECES_SINCE);
+            let mut line = Line::default();
             line.send(Class::Bulk, 4 << 20);
             line.next(took).unwrap();
             assert!(line.cutter.lets_pass(&line.outbox), "nothing waits");
@@ -201,12 +197,5 @@ mod tests {
             line.cutter.next(|wanted| line.outbox.take(wanted)).unwrap();
             assert_eq!(line.cutter.lets_pass(&line.outbox), passes, "one is under way");
         }
-    }
-
-    #[test]
-    fn earlier_versions_get_whole_frames() {
-        let mut line = Line::new(2);
-        let bulk = line.send(Class::Bulk, 1 << 20);
-        assert_eq!(line.next(SLOW), Some((1, bulk)));
     }
 }

@@ -1,7 +1,7 @@
 //! The session protocol between a node and its relay.
 //!
-//! The node puts its newest version in the socket's URL; the default is 2. The relay opens with [`RelayFrame::Challenge`], in
-//! the version that both use from then on. The node answers with [`ClientFrame::Hello`], and the relay with
+//! The relay opens with [`RelayFrame::Challenge`]. A node of another version cannot decode it, and learns from its first byte which
+//! side has to be upgraded. The node answers with [`ClientFrame::Hello`], and the relay with
 //! [`RelayFrame::Welcome`] or [`RelayFrame::Refused`]. The node then sends [`ClientFrame::Send`] and updates about itself.
 //! The relay sends [`RelayFrame::Deliver`] with the authenticated sender, presence updates, and one [`RelayFrame::Founded`]
 //! to a founder.
@@ -10,11 +10,11 @@
 //! even for frozen pages; a frozen node is shown as hidden. The close frame repeats a refusal as text, so that nodes of any
 //! version can show the reason.
 
+use super::SESSION_VERSION;
 use super::identity::{Nonce, Proof, PublicKey};
 use super::invitation::{Credential, Permission};
 use super::minute::Minute;
 use super::pieces::Joined;
-use super::{SESSION_VERSION, version2, version3};
 use crate::program::{Level, Program};
 use base::codec::{DecodeError, decode, encode};
 use base::ids::{ClusterId, NodeId};
@@ -69,7 +69,7 @@ pub struct Hello {
 /// Orders the connections of one node, so that all relays agree on which is the current one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
-    /// When the node's process started. Earlier versions do not say, and the relay fills in the time of the connection.
+    /// When the node's process started.
     pub run: Time,
     /// Counts the connections of that process.
     pub number: u32,
@@ -130,7 +130,7 @@ pub struct Profile {
     pub votes: bool,
     /// All voters of its cluster, as far as it knows. Only the relay uses this.
     pub voters: BTreeSet<NodeId>,
-    /// As leader, it sends [`ClientFrame::Reserve`] before its cluster stores anything.
+    /// As leader, it sends [`ClientFrame::Reserve`] before its cluster stores anything. Every member does, so this is always true.
     pub reserves: bool,
     pub program: Program,
     /// The level that its cluster has reached, as far as it knows.
@@ -184,7 +184,7 @@ impl Profile {
             observer: false,
             votes: false,
             voters: BTreeSet::new(),
-            reserves: false,
+            reserves: true,
             program: Program::this(),
             level: Level::FIRST,
             host: String::new(),
@@ -192,11 +192,6 @@ impl Profile {
             eligibility: Eligibility::AtOnce,
             address: None,
         }
-    }
-
-    /// Whether the node speaks version 4 of the session protocol. Exactly those nodes reserve their room.
-    pub fn speaks_session_4(&self) -> bool {
-        self.reserves
     }
 }
 
@@ -346,7 +341,6 @@ pub enum Refusal {
         "the members that have this room's texts in memory are offline: the relay waits a few minutes for them"
     )]
     Deserted,
-    /// Version 3 and earlier have [`Refusal::AlreadyConnected`] instead.
     #[error(
         "this identity belongs to the member {name:?}, which is connected: stop the other node, or use another data directory"
     )]
@@ -404,11 +398,10 @@ impl Refusal {
 pub trait Carrier {
     fn carried(&mut self) -> Option<&mut Frame>;
 
-    /// Encodes the frame in the given session version.
-    fn encode_as(&self, version: u8) -> Vec<u8>;
+    fn encode(&self) -> Vec<u8>;
 }
 
-/// Implements the codec. Both sides write their newest common version, and read all versions.
+/// Implements the codec.
 macro_rules! coded {
     ($name:ident, $carrier:ident) => {
         impl Carrier for $name {
@@ -419,8 +412,8 @@ macro_rules! coded {
                 }
             }
 
-            fn encode_as(&self, version: u8) -> Vec<u8> {
-                $name::encode_as(self, version)
+            fn encode(&self) -> Vec<u8> {
+                $name::encode(self)
             }
         }
 
@@ -429,26 +422,8 @@ macro_rules! coded {
                 encode(SESSION_VERSION, self)
             }
 
-            /// Encodes the frame in the given session version.
-            pub fn encode_as(&self, version: u8) -> Vec<u8> {
-                match version {
-                    version2::VERSION => encode(version, &version2::$name::from(self.clone())),
-                    version3::VERSION => encode(version, &version3::$name::from(self.clone())),
-                    _ => self.encode(),
-                }
-            }
-
             pub fn decode(bytes: &[u8]) -> Result<$name, DecodeError> {
-                let bytes_max = limits::SOCKET_MESSAGE_BYTES_MAX;
-                match bytes.first() {
-                    Some(&version2::VERSION) => {
-                        decode::<version2::$name>(version2::VERSION, bytes, bytes_max).map($name::from)
-                    }
-                    Some(&version3::VERSION) => {
-                        decode::<version3::$name>(version3::VERSION, bytes, bytes_max).map($name::from)
-                    }
-                    _ => decode(SESSION_VERSION, bytes, bytes_max),
-                }
+                decode(SESSION_VERSION, bytes, limits::SOCKET_MESSAGE_BYTES_MAX)
             }
 
             /// Decodes a frame that was reassembled from pieces.

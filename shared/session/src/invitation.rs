@@ -26,16 +26,6 @@ pub enum Permission {
     Read,
 }
 
-#[doc(hidden)] // The released name.
-pub type Right = Permission;
-
-#[doc(hidden)] // The released names.
-#[expect(non_upper_case_globals, reason = "they were variants")]
-impl Permission {
-    pub const Watch: Permission = Permission::View;
-    pub const TakePart: Permission = Permission::Manage;
-}
-
 const TAG_BYTES: usize = 12;
 
 /// The length of the checksum after the tag, which distinguishes an invitation from a user-chosen secret.
@@ -67,9 +57,6 @@ pub enum Denial {
 impl Permission {
     pub const BY_ACCESS: [Permission; 4] =
         [Permission::View, Permission::Read, Permission::Contribute, Permission::Manage];
-
-    #[doc(hidden)] // Its length is part of its released type.
-    pub const ALL: [Permission; 3] = [Permission::View, Permission::Contribute, Permission::Manage];
 
     /// Returns the prefix in a link. `join` predates contributors, and grants full access.
     const fn word(self) -> &'static str {
@@ -108,11 +95,6 @@ impl Invitation {
     }
 
     pub fn permission(&self) -> Permission {
-        self.permission
-    }
-
-    #[doc(hidden)] // The released name.
-    pub fn right(&self) -> Permission {
         self.permission
     }
 
@@ -192,11 +174,6 @@ impl Credential {
 }
 
 impl RoomToken {
-    #[doc(hidden)] // The released name.
-    pub fn right_of(&self, shown: &Credential, room: &RoomName, now: Time) -> Result<Permission, Denial> {
-        self.permission_of(shown, room, now)
-    }
-
     /// Verifies a credential for this token's room at time `now`, and returns its permission.
     pub fn permission_of(
         &self,

@@ -17,14 +17,6 @@ pub mod minute;
 pub mod outbox;
 pub mod pieces;
 pub mod program;
-mod version2;
-mod version3;
 
 /// Version of the frames between a node and its relay.
 pub const SESSION_VERSION: u8 = 4;
-
-/// The first session version with [`pieces`] and keep-alives.
-pub const PIECES_SINCE: u8 = 3;
-
-/// The oldest supported session version, assumed if a node specifies none.
-pub const SESSION_VERSION_MIN: u8 = version2::VERSION;

@@ -114,9 +114,6 @@ impl<T> Queue<T> {
     }
 }
 
-#[doc(hidden)] // The released name.
-pub type Wanted = SizeLimits;
-
 #[cfg(test)]
 mod tests {
     use super::*;

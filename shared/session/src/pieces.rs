@@ -10,9 +10,8 @@
 //! | | the envelope: the session frame, with an empty peer frame inside |
 //! | | head and bulk of the peer frame |
 //!
-//! The single byte [`PIECES_SINCE`] is a keep-alive, in that version and all later ones.
+//! The message [`SIGN_OF_LIFE`] is a keep-alive.
 
-use super::PIECES_SINCE;
 use super::frames::Frame;
 use base::limits;
 use bytes::Bytes;
@@ -26,8 +25,8 @@ const PIECE_HEAD_BYTES: usize = 5;
 /// Lengths of envelope and head.
 const LENGTHS_BYTES: usize = 8;
 
-/// The keep-alive message.
-pub const SIGN_OF_LIFE: [u8; 1] = [PIECES_SINCE];
+/// The keep-alive message. Every frame and every piece is longer.
+pub const SIGN_OF_LIFE: [u8; 1] = [3];
 
 /// Frames on different lanes are interleaved. Earlier lanes have priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -208,7 +207,7 @@ mod tests {
                     Arrived::Joined(whole) => joined[at] = Some(whole),
                     Arrived::Whole(_) => panic!("a piece is no frame"),
                 }
-                let passing = Bytes::from_static(&[PIECES_SINCE, 7]);
+                let passing = Bytes::from_static(&[crate::SESSION_VERSION, 7]);
                 assert_eq!(joiner.take(passing.clone()), Ok(Arrived::Whole(passing)));
                 assert_eq!(joiner.take(Bytes::from_static(&SIGN_OF_LIFE)), Ok(Arrived::Nothing));
             }

@@ -23,8 +23,6 @@ const PUMP_INTERVAL: Duration = Duration::from_millis(2);
 /// A socket that closes when it is dropped.
 pub struct Socket {
     wire: Wire,
-    /// The session version that the relay speaks.
-    version: u8,
     connection: u64,
     signals: Signals,
     outbox: Outbox<ClientFrame>,
@@ -78,11 +76,10 @@ impl Socket {
         };
         Ok(Socket {
             wire,
-            version: SESSION_VERSION,
             connection,
             signals: signals.clone(),
             outbox: Outbox::default(),
-            cutter: Cutter::new(SESSION_VERSION),
+            cutter: Cutter::default(),
             joiner: Joiner::default(),
             held: None,
             is_too_slow: false,
@@ -90,18 +87,9 @@ impl Socket {
         })
     }
 
-    pub fn set_version(&mut self, version: u8) {
-        self.version = version;
-        self.cutter = Cutter::new(version);
-    }
-
-    pub fn version(&self) -> u8 {
-        self.version
-    }
-
     /// Sends immediately, bypassing the queue.
     pub fn send(&self, frame: &ClientFrame) {
-        self.give(&frame.encode_as(self.version));
+        self.give(&frame.encode());
     }
 
     fn give(&self, message: &[u8]) {

@@ -17,7 +17,6 @@ use node::wire::identity::Identity;
 use node::wire::invitation::Credential;
 use node::wire::pieces::Arrived;
 use node::wire::session::{Attempt, Claim, ClientFrame, Hello, Profile, Refusal, RelayFrame};
-use node::wire::{PIECES_SINCE, SESSION_VERSION};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
@@ -157,8 +156,7 @@ impl Link {
         }
     }
 
-    /// Drops a connection that is silent, or too slow even for control frames. Earlier relays send no keep-alives that
-    /// a page can see.
+    /// Drops a connection that is silent, or too slow even for control frames.
     fn check_connection(&mut self) -> LinkOutcome {
         self.unanswered += 1;
         let is_silent = self.unanswered > SILENT_INTERVALS_MAX;
@@ -166,9 +164,7 @@ impl Link {
             State::Up(socket, _) if socket.is_too_slow() => {
                 self.retry("the connection to the relay is too slow".to_owned())
             }
-            State::Up(socket, _) if is_silent && socket.version() >= PIECES_SINCE => {
-                self.retry("the relay has been silent for too long".to_owned())
-            }
+            State::Up(..) if is_silent => self.retry("the relay has been silent for too long".to_owned()),
             _ => LinkOutcome::Nothing,
         }
     }
@@ -225,7 +221,6 @@ impl Link {
         };
         self.unanswered = 0;
         let message = js_sys::Uint8Array::new(buffer).to_vec();
-        let version = message.first().copied().unwrap_or(SESSION_VERSION);
         let (State::Handshaking(socket, _) | State::Up(socket, _)) = &mut self.state else {
             return LinkOutcome::Nothing;
         };
@@ -245,7 +240,6 @@ impl Link {
         match (frame, &mut self.state) {
             (RelayFrame::Refused(refusal), _) => self.refused(refusal),
             (RelayFrame::Challenge { nonce }, State::Handshaking(socket, _)) => {
-                socket.set_version(version);
                 let Credentials { room, token, identity, proposed, .. } = &self.credentials;
                 socket.send(&ClientFrame::Hello(Hello {
                     public_key: identity.public_key(),

@@ -106,7 +106,7 @@ impl Chaos {
         self.capture.lock()
     }
 
-    /// Refuses a member that the lab keeps away. Members of every release reconnect after this refusal.
+    /// Refuses a member that the lab keeps away. Members reconnect after this refusal.
     pub(super) fn admit(&self, room: &RoomName, node: NodeId) -> Result<(), Refusal> {
         let is_away = self.captured.as_ref() == Some(room) && self.capture().keeps_away(node);
         if is_away { Err(Refusal::ShuttingDown) } else { Ok(()) }

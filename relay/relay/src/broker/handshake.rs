@@ -5,8 +5,7 @@ use crate::os;
 use base::codec::DecodeError;
 use base::ids::{RelayId, RoomName};
 use base::limits;
-use base::time::Time;
-use session::frames::{Attempt, ClientFrame, Eligibility, Profile, Refusal, Statement};
+use session::frames::{ClientFrame, Eligibility, Profile, Refusal, Statement};
 use session::identity::RoomToken;
 use session::invitation::{Credential, Denial, Permission};
 
@@ -58,9 +57,7 @@ impl Gate {
             return Err(Refusal::BadProof);
         }
         check_profile(&profile)?;
-        let attempt =
-            if hello.attempt.run == Time::ZERO { Attempt::of_run(os::now()) } else { hello.attempt };
-        Ok(Admitted { node, claim: hello.claim, profile, attempt, evidence: Some(evidence) })
+        Ok(Admitted { node, claim: hello.claim, profile, attempt: hello.attempt, evidence: Some(evidence) })
     }
 }
 
@@ -143,7 +140,7 @@ mod tests {
             token: secret.map(RoomToken::member).map(Credential::Member),
             claim: Claim::Fresh { proposed: ClusterId::from_bytes([1; 10]) },
             profile: profile(),
-            attempt: Attempt::default(),
+            attempt: Default::default(),
         }
     }
 

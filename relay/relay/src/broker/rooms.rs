@@ -1,7 +1,7 @@
 //! Keeps the broker's [`Records`] in small JSON files that are replaced atomically.
 //!
-//! Three of them list the clusters of the rooms, as every release reads them, and a fourth the kept and the deleted rooms. A relay that is linked to others also writes
-//! `relays.json`, which has everything.
+//! Three of them list the clusters of the rooms, and a fourth the kept and the deleted rooms. A relay that is linked to others also
+//! writes `relays.json`, which has everything.
 
 use super::{Owner, Records, Stage};
 use crate::os;
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_single_relay_writes_only_the_files_of_earlier_releases() {
+    fn a_single_relay_keeps_its_records_without_the_file_of_the_mesh() {
         let directory = tempfile::tempdir().unwrap();
         let owner = |number, stage| Owner::new(ClusterId::from_bytes([number; 10]), stage);
         let owners = [("attic", owner(1, Stage::Kept)), ("cellar", owner(2, Stage::Reserved))];

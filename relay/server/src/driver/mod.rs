@@ -137,7 +137,6 @@ fn open(launch: Launch, prepare: fn(&NodeHandle)) -> Result<NodeHandle, StartErr
         observer,
         program: Program::up_to(config.level_max),
         host: host_name(),
-        reserves: true,
         permission: way.permission(),
         eligibility: way.eligibility(voter),
         ..Profile::new(name.unwrap_or_else(host_name), Kind::Server)

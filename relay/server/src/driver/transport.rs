@@ -276,7 +276,7 @@ mod tests {
         assert_eq!(
             LinkError::Refused(Refusal::AlreadyConnected).is_final(false),
             None,
-            "from an earlier relay"
+            "the relay has yet to find out whether the other process is alive"
         );
     }
 

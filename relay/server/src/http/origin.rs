@@ -101,11 +101,6 @@ fn behind_proxy() -> ApiError {
     )
 }
 
-/// Whether a page from `origin` is a secure context, and so has a disk. Early pages do not report this themselves.
-pub fn gives_disk(origin: Option<&str>) -> bool {
-    origin.and_then(|origin| origin.strip_prefix("http://")).is_none_or(is_loopback)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -241,15 +236,5 @@ mod tests {
         assert_eq!(answer(&open, Version::HTTP_11, "/", &[("wordraft-host", "localhost:3000")]), Ok(()));
         let development = [("x-forwarded-host", "127.0.0.1:8080"), ("x-forwarded-proto", "http")];
         assert_eq!(answer(&open, Version::HTTP_11, "/", &development), Ok(()));
-    }
-
-    #[test]
-    fn a_page_without_tls_from_another_machine_has_no_disk() {
-        for origin in
-            [None, Some("https://192.168.1.5:3000"), Some("http://localhost:3000"), Some("http://[::1]")]
-        {
-            assert!(gives_disk(origin), "{origin:?}");
-        }
-        assert!(!gives_disk(Some("http://192.168.1.5:3000")) && !gives_disk(Some("http://relay.local")));
     }
 }

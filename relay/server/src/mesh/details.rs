@@ -1,6 +1,6 @@
 //! The facts that relays send each other about themselves, at the start of a link and after each change.
 //!
-//! They are JSON in the WebSocket's text messages, which earlier releases ignore.
+//! They are JSON in the WebSocket's text messages.
 
 use super::problems::log;
 use super::{LOG, Mesh, MeshOptions, RelayDetails};
@@ -64,7 +64,7 @@ impl Peer {
 }
 
 impl Mesh {
-    /// Of this relay or a linked one. `None` if that has not sent them: its program may be older.
+    /// Of this relay or a linked one. `None` if that has not sent them yet.
     pub fn details(&self, relay: RelayId) -> Option<RelayDetails> {
         let details = match self.linked_peers().get(&relay) {
             Some(peer) => peer.details.lock().clone()?,

@@ -88,6 +88,10 @@ impl Mesh {
             Answered::Myself => self.me(),
             Answered::Relay { peer, is_linked } => {
                 let relay = peer.relay;
+                // The link would end for the same reason, but only a failure to dial is shown in the status.
+                if is_linked {
+                    socket.check_age().await?;
+                }
                 if let Some(local) = local {
                     let own = SocketAddr::new(local.ip().to_canonical(), self.options.listen.port());
                     self.update_address(|it| it.connected_from(format!("{}://{own}", self.options.scheme)));

@@ -42,7 +42,7 @@ struct Credentials {
     /// A signature of both greetings.
     proof: Proof,
     /// A MAC of both greetings for each secret that the relay has: the current one, and possibly the previous. The last is the
-    /// [mark](crate::secret::Secrets::mark) of the current one, which earlier releases neither send nor need.
+    /// [mark](crate::secret::Secrets::mark) of the current one.
     tags: Vec<RoomToken>,
 }
 

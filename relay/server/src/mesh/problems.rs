@@ -77,7 +77,7 @@ impl Mesh {
         let message = format!(
             "{who} known to have the key of the certificate authority. Without the key, no relay can get or renew a certificate."
         );
-        let remedy = "Start all relays with an up-to-date program and the same link in --join, with https:// and &ca=. They then pass the key on.";
+        let remedy = "Start all relays with the same link in --join, with https:// and &ca=. They then pass the key on.";
         Some(problem(ProblemCode::AuthorityAtRisk, message, remedy))
     }
 

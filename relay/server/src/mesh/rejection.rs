@@ -20,7 +20,7 @@ pub(super) enum MeshError {
 /// A failure that lasts until an operator acts.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Rejection {
-    // Relays recognise these two by their text, which all releases send.
+    // Relays recognise these two by their text.
     #[error("the two relays have different secrets")]
     OtherSecret,
     #[error("the dialling relay has a revoked secret")]
@@ -31,6 +31,8 @@ pub(super) enum Rejection {
     CopiedFolder,
     #[error("it speaks version {theirs} of the protocol between relays, and this relay version {ours}")]
     Version { ours: u8, theirs: u8 },
+    #[error("its program is too old")]
+    TooOld,
     #[error("its certificate comes from an unknown authority")]
     UnknownAuthority,
     #[error("its certificate is not valid ({0})")]
@@ -77,6 +79,7 @@ impl Rejection {
             Rejection::OtherRoom { .. } => "Start all relays with the same room.",
             Rejection::CopiedFolder => "Stop the copy, and start it with an empty folder.",
             Rejection::Version { .. } => "Update the older one.",
+            Rejection::TooOld => "Upgrade that relay, and start it with the same folder.",
             Rejection::UnknownAuthority => {
                 "Choose the relay whose link is in use. Restart the others with that link in --join, including the part from &ca= on."
             }
@@ -122,10 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rejection_of_the_secret_is_recognised_in_every_release() {
-        let released =
-            "the two relays have different secrets: give --join the whole link, with the part after #";
-        assert_eq!(Rejection::from_text(released), Rejection::OtherSecret);
+    fn a_rejection_of_the_secret_is_recognised_by_its_text() {
         for rejection in [Rejection::OtherSecret, Rejection::RevokedSecret] {
             assert_eq!(Rejection::from_text(&MeshError::from(rejection.clone()).to_string()), rejection);
         }

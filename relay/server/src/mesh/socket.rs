@@ -2,14 +2,14 @@
 
 use super::Mesh;
 use super::details::Peer;
-use super::rejection::MeshError;
+use super::rejection::{MeshError, Rejection};
 use crate::driver::Raw;
 use axum::extract::ws::{self, WebSocket};
 use base::limits;
 use bytes::Bytes;
 use futures_util::future::ready;
+use futures_util::stream::{BoxStream, Peekable};
 use futures_util::{Sink, SinkExt as _, Stream, StreamExt as _};
-use node::wire::SESSION_VERSION;
 use node::wire::cutter::Cutter;
 use node::wire::pieces::{Arrived, Joiner, SIGN_OF_LIFE};
 use node::wire::session::Refusal;
@@ -21,7 +21,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_tungstenite::{MaybeTlsStream, tungstenite};
 
 type Outgoing = Pin<Box<dyn Sink<Payload, Error = MeshError> + Send>>;
-type Incoming = Pin<Box<dyn Stream<Item = Payload> + Send>>;
+type Incoming = Peekable<BoxStream<'static, Payload>>;
 
 enum Payload {
     /// The handshake, and the broker's messages.
@@ -73,7 +73,7 @@ impl Socket {
         let outgoing = sink.sink_map_err(|_| MeshError::Broken).with(move |payload| ready(Ok(wrap(payload))));
         let messages = stream.take_while(|message| ready(message.is_ok()));
         let incoming = messages.filter_map(move |message| ready(message.ok().and_then(unwrap)));
-        Socket { outgoing: Box::pin(outgoing), incoming: Box::pin(incoming), is_encrypted }
+        Socket { outgoing: Box::pin(outgoing), incoming: incoming.boxed().peekable(), is_encrypted }
     }
 
     pub async fn send(&mut self, message: Vec<u8>) -> Result<(), MeshError> {
@@ -88,6 +88,11 @@ impl Socket {
         }
     }
 
+    /// Waits for the first message of a link that the other relay has accepted, and checks that relay's age.
+    pub async fn check_age(&mut self) -> Result<(), MeshError> {
+        check_age(&mut self.incoming).await
+    }
+
     /// Runs until the link ends, and says why. `None` if this relay has replaced it, or is shutting down.
     pub async fn carry(mut self, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Option<String> {
         tokio::select! {
@@ -99,9 +104,21 @@ impl Socket {
     }
 }
 
+/// Fails unless the next message has details with a question about the rooms. Relays without that question delete rooms without
+/// a majority. The message stays in the stream.
+async fn check_age(incoming: &mut Incoming) -> Result<(), MeshError> {
+    let Payload::Text(details) = Pin::new(incoming).peek().await.ok_or(MeshError::Broken)? else {
+        return Err(Rejection::TooOld.into());
+    };
+    let details: serde_json::Value = serde_json::from_str(details).unwrap_or_default();
+    if details["rooms"]["asked"].is_u64() { Ok(()) } else { Err(Rejection::TooOld.into()) }
+}
+
 async fn read(incoming: &mut Incoming, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Result<(), MeshError> {
     let malformed = |error: &dyn std::fmt::Display| MeshError::Malformed(error.to_string());
     let silence_max = mesh.hub.timeout_scale().of(limits::SILENCE_MAX);
+    timeout(silence_max, check_age(incoming)).await.map_err(|_| MeshError::Late)??;
+
     let mut joiner = Joiner::default();
     loop {
         let next = timeout(silence_max, incoming.next()).await.map_err(|_| MeshError::Late)?;
@@ -123,7 +140,7 @@ async fn read(incoming: &mut Incoming, link: &PeerLink, mesh: &Mesh, peer: &Peer
 
 /// `Ok` if the broker has cut the link.
 async fn write(outgoing: &mut Outgoing, link: &PeerLink, mesh: &Mesh, peer: &Peer) -> Result<(), MeshError> {
-    let mut cutter = Cutter::new(SESSION_VERSION);
+    let mut cutter = Cutter::default();
     let mut alive = interval(limits::KEEP_ALIVE_INTERVAL);
     alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut details = mesh.own_details.subscribe();
@@ -139,6 +156,29 @@ async fn write(outgoing: &mut Outgoing, link: &PeerLink, mesh: &Mesh, peer: &Pee
                 let Ok(message) = message else { return Ok(()) };
                 pass(outgoing, message, Payload::Binary, &mut cutter, link.mailbox.is_empty()).await?;
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mesh::details::Details;
+
+    #[tokio::test]
+    async fn a_link_must_begin_with_details_that_ask_about_the_rooms() {
+        let too_old = Err(MeshError::Rejected(Rejection::TooOld));
+        let without_question = r#"{"machine":7,"rooms":{"registry":{},"wanted":[],"behind":0}}"#;
+        let cases = [
+            (Payload::Text(serde_json::to_string(&Details::default()).unwrap()), Ok(())),
+            (Payload::Text(without_question.to_owned()), too_old.clone()),
+            (Payload::Binary(Bytes::from_static(&SIGN_OF_LIFE)), too_old),
+        ];
+
+        for (first, expected) in cases {
+            let mut incoming = futures_util::stream::iter([first]).boxed().peekable();
+            assert_eq!(check_age(&mut incoming).await, expected);
+            assert!(incoming.next().await.is_some(), "the link still has to read it");
         }
     }
 }

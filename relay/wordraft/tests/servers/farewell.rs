@@ -1,11 +1,9 @@
 //! The last frames of a WebSocket. Close frames are answered: browsers and proxies report a failure otherwise.
 
 use crate::kit::{TIMEOUT, TestRelay};
-use crate::peer::{Peer, Read, profile};
+use crate::peer::Peer;
 use base::ids::RoomName;
 use futures_util::StreamExt as _;
-use node::program::Level;
-use node::wire::session::{ClientFrame, Kind, Profile, RelayFrame};
 use server::driver::{NodeOptions, RelayAddress, start_node};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
@@ -65,24 +63,4 @@ async fn a_node_answers_a_relay_that_closes() {
     let (stream, _) = listener.accept().await.unwrap();
     close(&mut accept_async(stream).await.unwrap()).await;
     node.shutdown().await;
-}
-
-#[tokio::test]
-async fn a_server_that_is_too_old_learns_of_the_option_that_would_help() {
-    let relay = TestRelay::start(0).await;
-    let (mut member, _) = Peer::enter(&relay, 1).await;
-    member.send(&ClientFrame::Profile(Profile { level: Level::PROGRAMS, ..profile("peer") })).await;
-    let mut server = Peer::dial_at(&relay, 2, "lobby").await;
-    let mut hello = server.hello_frame(None).await;
-    hello.profile.kind = Kind::Server;
-    server.send_bytes(ClientFrame::Hello(hello).encode_as(2)).await;
-    // It may join before the cluster's new level is known.
-    let refusal = loop {
-        match server.read().await {
-            Read::Frame(RelayFrame::Refused(refusal)) => break refusal,
-            Read::Frame(_) => {}
-            ended => panic!("no refusal: {ended:?}"),
-        }
-    };
-    assert!(refusal.to_string().contains("--level-max") && !refusal.is_temporary(), "{refusal}");
 }

@@ -7,7 +7,7 @@ use node::wire::SESSION_VERSION;
 use node::wire::identity::{Identity, RoomToken};
 use node::wire::invitation::Credential;
 use node::wire::pieces::{Arrived, Joiner};
-use node::wire::session::{Claim, ClientFrame, Hello, Kind, Profile, RelayFrame, Welcome};
+use node::wire::session::{Attempt, Claim, ClientFrame, Hello, Kind, Profile, RelayFrame, Welcome};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
@@ -65,7 +65,7 @@ impl Peer {
             token: secret.map(RoomToken::member).map(Credential::Member),
             claim: Claim::Member(cluster(1)),
             profile: profile("peer"),
-            attempt: Default::default(),
+            attempt: Attempt::of_run(wordraft_relay::os::now()),
         }
     }
 

@@ -110,20 +110,9 @@ async fn pieces_are_reassembled_and_one_out_of_order_ends_the_connection() {
 
 /// Pages see no pings.
 #[tokio::test]
-async fn a_relay_sends_keep_alive_messages_to_programs_that_support_them() {
+async fn a_relay_sends_keep_alive_messages() {
     let relay = TestRelay::start(0).await;
     let (mut page, _) = Peer::enter(&relay, 1).await;
-    let mut earlier = Peer::dial_at(&relay, 2, "lobby").await;
-    let hello = earlier.hello_frame(None).await;
-    earlier.send_bytes(ClientFrame::Hello(hello).encode_as(2)).await;
-    let mut pings = 0;
-    while pings < 2 {
-        match earlier.socket.next().await {
-            Some(Ok(Message::Ping(_))) => pings += 1,
-            Some(Ok(Message::Binary(bytes))) => assert!(bytes.len() > 1),
-            other => panic!("{other:?}"),
-        }
-    }
     let mut signs = 0;
     while signs < 2 {
         let message = page.socket.next().await;
@@ -156,52 +145,46 @@ async fn a_version_mismatch_names_both_versions() {
     );
 }
 
+/// An older node takes this byte for a refusal: a server stops and names both versions, and a tab reloads.
 #[tokio::test]
-async fn a_node_is_spoken_to_in_the_version_that_it_names() {
+async fn the_challenge_has_the_relays_version_whichever_a_node_names() {
     let relay = TestRelay::start(0).await;
-    for (place, version) in
-        [("lobby", 2), ("lobby?session=2", 2), ("lobby?session=3", 3), ("lobby?session=200", SESSION_VERSION)]
-    {
+    for place in ["lobby", "lobby?session=3", "lobby?session=200"] {
         let mut peer = Peer::dial_at(&relay, 1, place).await;
         let Some(Ok(Message::Binary(challenge))) = peer.socket.next().await else { panic!() };
-        assert_eq!(challenge[0], version, "{place}");
+        assert_eq!(challenge[0], SESSION_VERSION, "{place}");
     }
 }
 
 #[tokio::test]
-async fn programs_below_the_clusters_level_are_asked_to_update() {
+async fn a_program_below_the_floor_is_asked_to_update() {
     let relay = TestRelay::start(0).await;
-    let mut first = Peer::dial_at(&relay, 1, "lobby").await;
-    let hello = first.hello_frame(None).await;
-    first.send_bytes(ClientFrame::Hello(hello).encode_as(2)).await;
-    let Read::Frame(RelayFrame::Welcome(_)) = first.read().await else { panic!("the cluster is at level 1") };
+    let mut old = Peer::dial(&relay, 1).await;
+    let mut hello = old.hello_frame(None).await;
+    hello.profile.program = Program { version: "0.1.0".to_owned(), from: Level::FIRST, to: Level::FIRST };
+    let refusal = Refusal::Level { room: Level::FLOOR, program: hello.profile.program.clone() };
 
-    let (mut newer, welcome) = Peer::enter(&relay, 2).await;
-    assert_eq!(welcome.present[0].profile.program, Program::first());
-    let Read::Frame(RelayFrame::Presence(Presence::Joined(_))) = first.read().await else { panic!() };
-    let reached = Profile { level: Level::PROGRAMS, ..profile("peer") };
-    newer.send(&ClientFrame::Profile(reached)).await;
-    let refusal = Refusal::Version { relay: SESSION_VERSION, node: 2 };
+    old.send(&ClientFrame::Hello(hello)).await;
+    assert_refused(old.read().await, old.read().await, &refusal);
+}
+
+#[tokio::test]
+async fn a_member_is_asked_to_update_once_its_cluster_passes_its_level() {
+    let relay = TestRelay::start(0).await;
+    let (mut first, _) = Peer::enter(&relay, 1).await;
+    let (mut newer, _) = Peer::enter(&relay, 2).await;
+
+    let level = Level::NEWEST.next();
+    let program = Program { to: level, ..Program::this() };
+    newer.send(&ClientFrame::Profile(Profile { program, level, ..profile("peer") })).await;
+
     let mut said = first.read().await;
-    if matches!(said, Read::Frame(RelayFrame::Presence(_))) {
+    while matches!(said, Read::Frame(RelayFrame::Presence(_))) {
         said = first.read().await;
     }
-    assert_eq!(said, Read::Frame(RelayFrame::Refused(refusal)));
-    let Read::Closed { reason, .. } = first.read().await else { panic!("not closed") };
-    assert_eq!(
-        reason,
-        "the room's cluster is at level 2, this program speaks up to 1: update it, or reload the page (see --level-max)"
-    );
+    assert_refused(said, first.read().await, &Refusal::Level { room: level, program: Program::this() });
     let left = newer.read().await;
     assert_eq!(left, Read::Frame(RelayFrame::Presence(Presence::Left(first.identity.id()))));
-
-    let mut held_back = Peer::dial(&relay, 3).await;
-    let mut hello = held_back.hello_frame(None).await;
-    hello.profile.program = Program::up_to(Level::FIRST);
-    let refusal = Refusal::Level { room: Level::PROGRAMS, program: hello.profile.program.clone() };
-    assert!(refusal.is_for_old_nodes());
-    held_back.send(&ClientFrame::Hello(hello)).await;
-    assert_refused(held_back.read().await, held_back.read().await, &refusal);
 }
 
 async fn relay_with_secret() -> TestRelay {
@@ -218,8 +201,8 @@ async fn relay_with_secret() -> TestRelay {
 async fn the_socket_opens_to_links_that_contribute_or_manage() {
     let relay = relay_with_secret().await;
     assert!(relay.relay.link.ends_with("#open%20sesame"));
-    let come = async |session: &str, token: Option<Credential>| {
-        let mut peer = Peer::dial_at(&relay, 1, &format!("lobby{session}")).await;
+    let come = async |token: Option<Credential>| {
+        let mut peer = Peer::dial(&relay, 1).await;
         let hello = Hello { token, ..peer.hello_frame(None).await };
         peer.send(&ClientFrame::Hello(hello)).await;
         let answer = peer.read().await;
@@ -240,20 +223,15 @@ async fn the_socket_opens_to_links_that_contribute_or_manage() {
         (link("lobby", Permission::View, None), Refusal::OnlyWatches),
     ];
     for (token, refusal) in refused {
-        let (mut peer, answer) = come("?session=3", token.clone()).await;
+        let (mut peer, answer) = come(token).await;
         assert_refused(answer, peer.read().await, &refusal);
-        if matches!(refusal, Refusal::Expired { .. } | Refusal::OnlyWatches) {
-            let (_, answer) = come("", token).await;
-            let known = Read::Frame(RelayFrame::Refused(Refusal::WrongSecret));
-            assert_eq!(answer, known, "version 2 has no word for it");
-        }
     }
     for token in [
         link("lobby", Permission::Contribute, Some(Minute::LAST)),
         link("lobby", Permission::Manage, None),
         member("open sesame"),
     ] {
-        let (_peer, answer) = come("?session=3", token).await;
+        let (_peer, answer) = come(token).await;
         assert!(matches!(answer, Read::Frame(RelayFrame::Welcome(_))), "{answer:?}");
     }
 }
@@ -262,19 +240,16 @@ async fn the_socket_opens_to_links_that_contribute_or_manage() {
 async fn a_duplicate_identity_is_refused_while_the_first_is_connected() {
     let relay = TestRelay::start(0).await;
     let (mut first, _) = Peer::enter(&relay, 1).await;
-    for (version, refusal) in
-        [(SESSION_VERSION, Refusal::InUse { name: "peer".to_owned() }), (3, Refusal::AlreadyConnected)]
-    {
-        let mut second = Peer::dial_at(&relay, 1, &format!("lobby?session={version}")).await;
-        let hello = second.hello_frame(None).await;
-        second.send(&ClientFrame::Hello(hello)).await;
-        // Reading answers the relay's pings.
-        let answer = tokio::select! {
-            answer = second.read() => answer,
-            said = first.read() => panic!("{said:?}"),
-        };
-        assert_eq!(answer, Read::Frame(RelayFrame::Refused(refusal)), "version {version}");
-    }
+    let mut second = Peer::dial(&relay, 1).await;
+    let hello = second.hello_frame(None).await;
+    second.send(&ClientFrame::Hello(hello)).await;
+
+    // Reading answers the relay's pings.
+    let answer = tokio::select! {
+        answer = second.read() => answer,
+        said = first.read() => panic!("{said:?}"),
+    };
+    assert_eq!(answer, Read::Frame(RelayFrame::Refused(Refusal::InUse { name: "peer".to_owned() })));
 
     drop(first);
     Peer::enter(&relay, 1).await;

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 /// How many clusters without data are remembered. Members of one that is forgotten are refused, as are those of any other cluster.
 const UNUSED_MAX: usize = limits::ROOMS_MAX;
 
-// Reserved ids mark a room as listed or as deleted. Unlike a new stage, they let relays of earlier releases take part in these decisions.
+// Reserved ids mark a room as listed or as deleted, on disk and between relays.
 const THE_RELAYS: NodeId = NodeId::from_bytes([0; 10]);
 const NO_CLUSTER: ClusterId = ClusterId::from_bytes([0; 10]);
 
@@ -59,7 +59,7 @@ pub struct Owner {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
-    /// The founder is writing the new cluster to disk. `reserves`: its program asks before it stores anything.
+    /// The founder is writing the new cluster to disk. `reserves` is part of the format, and is always written as true.
     Founding { founder: NodeId, reserves: bool },
     /// The cluster has stored nothing.
     Unused,
@@ -243,7 +243,7 @@ impl Records {
         let Some(Owner { cluster, stage, former, .. }) = version.owner else { return };
         match stage {
             Stage::Reserved | Stage::Kept => self.unused.retain(|it| *it != cluster && Some(*it) != former),
-            Stage::Unused | Stage::Founding { reserves: true, .. } if !self.unused.contains(&cluster) => {
+            Stage::Unused | Stage::Founding { .. } if !self.unused.contains(&cluster) => {
                 if self.unused.len() >= UNUSED_MAX {
                     self.unused.pop_front();
                 }

@@ -399,21 +399,13 @@ fn relays_that_share_an_address_do_not_remove_each_other_in_a_partition() {
 }
 
 #[test]
-fn an_earlier_program_gets_no_addresses() {
-    let has_addresses = |reserves| {
-        let mut scene = running();
-        let (link, profile) = (FakeLink::default(), Profile { reserves, ..server('x', "") });
-        let admitted = Admitted {
-            node: node('x'),
-            claim: member(1),
-            profile,
-            attempt: Attempt::default(),
-            evidence: None,
-        };
-        scene.brokers[0].admit(&RoomName::default(), admitted, link.clone()).unwrap();
-        format!("{link:?}").contains("Relays")
-    };
-    assert_eq!([true, false].map(has_addresses), [true, false]);
+fn a_member_gets_the_addresses_of_all_relays() {
+    let mut scene = running();
+    let link = FakeLink::default();
+    scene.admit(node('x'), member(1), server('x', ""), &link).unwrap();
+
+    let mut frames = std::iter::from_fn(|| link.take());
+    assert!(frames.any(|frame| matches!(frame, RelayFrame::Relays(addresses) if addresses.len() == 3)));
 }
 
 #[test]

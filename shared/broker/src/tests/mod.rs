@@ -11,6 +11,7 @@ use base::limits;
 use scene::*;
 use session::frames::{Claim, Profile};
 use session::invitation::Permission;
+use session::program::{Level, Program};
 
 #[test]
 fn the_first_in_a_room_founds_it_and_others_wait_for_its_disk() {
@@ -136,6 +137,20 @@ fn members_that_a_leader_keeps_out_are_cut_and_refused() {
     scene.enter('b', member(1)).expect(&["b refused: Blocked"]);
     scene.say('a', block("")).enter('b', member(1));
     assert!(scene.log.contains("b < welcome"), "{}", scene.log);
+}
+
+#[test]
+fn a_program_below_the_floor_is_refused_by_every_room() {
+    let program = Program { version: "0.4.0".to_owned(), from: Level::FIRST, to: Level::FIRST.next() };
+    let old = Profile { program: program.clone(), ..profile('b') };
+    let refusal = Refusal::Level { room: Level::FLOOR, program };
+    assert!(refusal.is_for_old_nodes() && !refusal.is_temporary(), "a tab reloads, and a server stops");
+    let refused = format!("b refused: {refusal:?}");
+
+    let mut scene = Scene::new();
+    scene.enter_as('b', fresh(2), old.clone()).expect(&[&refused]);
+    scene.enter('a', member(1)).skip();
+    scene.enter_as('b', member(1), old).expect(&[&refused]);
 }
 
 #[test]

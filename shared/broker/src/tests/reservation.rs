@@ -113,11 +113,3 @@ fn the_level_of_a_cluster_that_has_to_go_is_not_that_of_the_room() {
     scene.profile('x', newest);
     assert_eq!(room(&scene), Level::NEWEST, "it speaks of the room's cluster again");
 }
-
-#[test]
-fn the_room_of_an_earlier_program_that_votes_is_reserved_for_it() {
-    let mut scene = unused();
-    scene.enter('b', fresh(2)).expect(&["b < welcome, member of 1, present [x]", "x < b joined"]);
-    scene.profile('b', Profile { votes: true, ..profile('b') });
-    scene.expect(&["record 1", "b < Reserved", "x < b is b and shown", "x < Reserved"]);
-}

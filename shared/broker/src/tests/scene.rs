@@ -79,10 +79,10 @@ pub fn profile(letter: char) -> Profile {
     Profile { durable, observer, ..Profile::new(letter.to_string(), Kind::Tab) }
 }
 
-/// The profile of a current server whose cluster has these `voters`.
+/// The profile of a server whose cluster has these `voters`.
 pub fn server(who: char, voters: &str) -> Profile {
     let (votes, voters) = (voters.contains(who), voters.chars().map(node).collect());
-    Profile { reserves: true, votes, voters, kind: Kind::Server, ..profile(who) }
+    Profile { votes, voters, kind: Kind::Server, ..profile(who) }
 }
 
 pub fn fresh(number: u8) -> Claim {

@@ -3,8 +3,8 @@
 pub mod peer;
 
 pub use ::session::{
-    PIECES_SINCE, SESSION_VERSION, SESSION_VERSION_MIN, cutter, fragment, frames as session, host, identity,
-    invitation, link, minute, outbox, pieces,
+    SESSION_VERSION, cutter, fragment, frames as session, host, identity, invitation, link, minute, outbox,
+    pieces,
 };
 
 /// Version of the frames between members.

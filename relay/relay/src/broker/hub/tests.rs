@@ -155,10 +155,9 @@ async fn the_room_is_recorded_before_anything_is_stored_there() {
         let hub = hub_in(directory.path(), is_known);
         let founder = admitted(1, Claim::Fresh { proposed: cluster });
         let profile = founder.profile.clone();
-        let founder = Admitted { profile: Profile { reserves: true, ..profile.clone() }, ..founder };
         let founder = hub.attach(&room, founder).unwrap();
         founder.handle(ClientFrame::Founded).unwrap();
-        founder.handle(ClientFrame::Profile(Profile { reserves: true, votes: true, ..profile })).unwrap();
+        founder.handle(ClientFrame::Profile(Profile { votes: true, ..profile })).unwrap();
         founder
     };
     let founder = today(true);

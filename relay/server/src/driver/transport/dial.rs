@@ -35,10 +35,8 @@ pub(super) struct Stream {
     scale: TimeoutScale,
 }
 
-/// The sending half, with the protocol version that the relay reads.
 pub(super) struct Sink {
     socket: SplitSink<Raw, Message>,
-    version: u8,
 }
 
 /// Connects to the current one of `relays`, and authenticates.
@@ -54,7 +52,7 @@ pub(super) async fn connect(
     let attempt = async {
         let dialled = timeout(scale.of(relays.timeout()), dial(relays.current(), &path, address.authority));
         let (socket, stream) = dialled.await.map_err(late)??.split();
-        let mut sink = Sink { socket, version: SESSION_VERSION };
+        let mut sink = Sink { socket };
         let mut stream = Stream { socket: stream, joiner: Joiner::default(), scale };
         match handshake(&mut sink, &mut stream, address, identity, introduction).await {
             Ok(welcome) => Ok((sink, stream, welcome)),
@@ -72,13 +70,12 @@ async fn handshake(
     Introduction { claim, profile, attempt }: Introduction,
 ) -> Result<Welcome, LinkError> {
     let first = next_message(stream).await?;
-    sink.version = first.first().copied().unwrap_or(SESSION_VERSION);
     let RelayFrame::Challenge { nonce } = checked(RelayFrame::decode(&first))? else {
         return Err(LinkError::NoRelay("it does not begin with a challenge".to_owned()));
     };
     let (public_key, proof) = (identity.public_key(), identity.prove(&address.room, &nonce));
     let hello = Hello { public_key, proof, token: address.token.clone(), claim, profile, attempt };
-    let hello = Message::Binary(ClientFrame::Hello(hello).encode_as(sink.version).into());
+    let hello = Message::Binary(ClientFrame::Hello(hello).encode().into());
     sink.socket.send(hello).await.map_err(|_| LinkError::Broken)?;
     match next(stream).await? {
         RelayFrame::Welcome(welcome) => Ok(welcome),
@@ -136,13 +133,13 @@ pub(super) async fn read(
 
 /// Sends the node's frames. When idle, resends its profile as a keep-alive.
 pub(super) async fn write(sink: &mut Sink, link: &Uplink) -> LinkError {
-    let mut cutter = Cutter::new(sink.version);
+    let mut cutter = Cutter::default();
     loop {
         let next = timeout(limits::KEEP_ALIVE_INTERVAL, link.outbox.next_message(&mut cutter)).await;
         let message = match next {
             Ok(Ok(message)) => message,
             Ok(Err(refusal)) => return LinkError::Refused(refusal),
-            Err(_) => ClientFrame::Profile(link.introduction.lock().profile.clone()).encode_as(sink.version),
+            Err(_) => ClientFrame::Profile(link.introduction.lock().profile.clone()).encode(),
         };
         let is_last = link.outbox.is_empty();
         if pass(&mut sink.socket, message, Message::Binary, &mut cutter, is_last).await.is_err() {

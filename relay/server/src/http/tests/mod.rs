@@ -13,7 +13,7 @@ use super::{AppState, OpenUploads, router};
 use crate::driver::NodeHandle;
 use base::ids::RoomName;
 use node::wire::identity::RoomToken;
-use relay::entrance::{Entrance, Place};
+use relay::entrance::{Entrance, Origin};
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -108,7 +108,7 @@ impl Server {
 }
 
 fn entrance() -> Entrance {
-    let place = Place::Known("http://relay.example".to_owned());
+    let place = Origin::Known("http://relay.example".to_owned());
     Entrance { place, room: RoomName::default(), authority: None }
 }
 
