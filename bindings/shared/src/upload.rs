@@ -3,7 +3,7 @@
 use crate::cluster::Room;
 use crate::files::left_out;
 use crate::{Error, Table, file_error};
-use api::client::{Details, Placing, Transport, Upload, read_piece};
+use api::client::{Details, Transport, Upload, read_piece};
 use api::{AddedDocument, AddedFile, DocumentView, Replace, code};
 use futures_util::{StreamExt as _, stream};
 use local::{Input, document_names, internal};
@@ -23,22 +23,19 @@ impl<T: Transport> Room<'_, T> {
         let Adding { replace } = self.call.own()?;
         options.check(&inputs)?;
         let pattern = options.settings(self.call.common.mode)?.fields;
-        let placing = self.client.placing().await;
         let mut documents = Vec::new();
         let mut warnings = Vec::new();
         let mut first_refusal = None;
         for (input, name) in inputs.iter().zip(document_names(&inputs)) {
-            let derive = |text: &str| internal::fields_of(input, text, pattern.as_ref());
             let details = Details {
                 replace: replace.then_some(Replace::Name),
                 source: internal::source_of(input),
                 bytes: input.size(),
                 fields: BTreeMap::new(),
-                path_fields: derive(&name),
+                path_fields: internal::fields_of(input, &name, pattern.as_ref()),
                 name_fields: pattern.as_ref().map(internal::written),
-                derive: &derive,
             };
-            let stored = match self.upload(&placing, input, &name, &details).await {
+            let stored = match self.upload(input, &name, &details).await {
                 Err(error) if error.is(code::UNREADABLE_FILE) => {
                     warnings.push(left_out(&name, &error.message, &error.hint));
                     first_refusal.get_or_insert(Error {
@@ -83,13 +80,7 @@ impl<T: Transport> Room<'_, T> {
         }))
     }
 
-    async fn upload(
-        &self,
-        placing: &Placing<'_, T>,
-        input: &Input,
-        name: &str,
-        details: &Details<'_>,
-    ) -> Result<AddedFile, Error> {
+    async fn upload(&self, input: &Input, name: &str, details: &Details) -> Result<AddedFile, Error> {
         let options = &self.call.options;
         let reading = match input.is_text() {
             true => vec![("as", Some("plain".to_owned()))],
@@ -113,7 +104,7 @@ impl<T: Transport> Room<'_, T> {
             Ok(stream::iter(std::iter::from_fn(piece)).boxed())
         };
         let is_rereadable = input.size().is_some();
-        placing
+        self.client
             .store(Upload { name, parameters, is_rereadable, open: &open, waiting: &|_| {} }, details)
             .await
     }

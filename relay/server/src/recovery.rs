@@ -25,9 +25,6 @@ pub struct Recovery {
     relay: Option<(RoomRecords, DataDirectory)>,
 }
 
-#[doc(hidden)] // The released name.
-pub type Remains = Recovery;
-
 #[derive(Debug, thiserror::Error)]
 pub enum RecoveryError {
     #[error(transparent)]
@@ -104,11 +101,6 @@ impl Recovery {
         let mut index = files::read_index(data).unwrap_or_default();
         index.compare_with(&files::folders(data).unwrap_or_default());
         index.labels().map(|(room, _)| room.clone()).filter(|room| !is_complete(room)).collect()
-    }
-
-    #[doc(hidden)] // The released name.
-    pub fn go_on(self, room: &RoomName) -> Result<ClusterId, RecoveryError> {
-        self.recover(room)
     }
 
     /// Founds the new cluster. `room` is used if the relay has no record of the old cluster's room.

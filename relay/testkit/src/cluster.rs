@@ -124,7 +124,7 @@ impl Cluster {
         }
         let counted = result["workers"].as_array().expect("a list").iter().map(|worker| &worker["bytes"]);
         assert_eq!(counted.filter_map(Value::as_u64).sum::<u64>(), text.bytes, "each byte counted once");
-        let path = format!("jobs/{job}/words?format=csv");
+        let path = format!("jobs/{job}/words?format=csv&raw=true");
         let table = until("the complete table", TIMEOUT, async || {
             let answer = self.room.get(&path).await.map_err(|error| error.to_string())?;
             if answer.status == 200 { Ok(answer.text()) } else { Err(answer.text()) }

@@ -24,9 +24,6 @@ pub mod code {
     pub const UNREACHABLE: &str = "unreachable";
 }
 
-/// Up to 0.3.0, relays and clients have only this beginning of a hint in place of [`Error::received`].
-pub const GAP_HINT: &str = "resume at byte";
-
 /// The body of every error response.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

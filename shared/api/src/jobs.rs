@@ -135,7 +135,7 @@ pub struct Submitted {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Options {
-    /// The word rules. Earlier releases do not support the default, `words`.
+    /// The word rules.
     #[serde(default, skip_serializing_if = "is_default")]
     pub mode: Mode,
     /// How many of the most frequent words the report lists.

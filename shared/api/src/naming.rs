@@ -58,7 +58,6 @@ impl NameIndex {
     }
 
     /// For an index of cells: whether any may name this text. It sifts texts that are too many for an index of their own.
-    #[doc(hidden)]
     pub fn may_name(&self, text: &str) -> bool {
         let name = self.key(text);
         [&name, stem(&name)].into_iter().any(|form| self.names.contains_key(last_part(form)))

@@ -32,7 +32,7 @@ pub struct ClusterView {
     pub trouble: Option<String>,
     /// How to fix the trouble, as a sentence.
     pub remedy: Option<String>,
-    /// Like `trouble_kind`, but `null` for codes that the first releases cannot parse.
+    /// Like `trouble_kind`, but `null` for some of its codes. Prefer `trouble_kind`.
     pub trouble_code: Option<TroubleCode>,
     /// The trouble as a machine-readable code.
     #[serde(default)]
@@ -227,7 +227,7 @@ pub struct MemberAnswer {
     pub name: String,
     /// Whether it is connected.
     pub online: bool,
-    /// `null`: it did not answer within two seconds, or its program is too old to be asked.
+    /// `null`: it did not answer within two seconds.
     pub answer: Option<OwnView>,
 }
 

@@ -89,7 +89,7 @@ pub fn job(job: &Job) -> JobView {
         JobState::Done(result) => {
             (StateView::Done, None, figures(&result.summary.totals, result.micros), None)
         }
-        // Older clients know no separate state for deleted results.
+        // The API shows a deleted result as `done`, with `deleted`.
         JobState::Deleted(result) => {
             let why = match result.why {
                 Deletion::WithText(_) => WhyDeleted::TextDeleted,

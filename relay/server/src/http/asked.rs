@@ -32,7 +32,7 @@ impl<Q: Subject + Send> FromRequestParts<Shared> for Asked<Q> {
     }
 }
 
-/// Describes the shared parameters and the route's `own`. Generated clients take them by position, so the released order stays: those
+/// Describes the shared parameters and the route's `own`. Generated clients take them by position, so the order must stay: those
 /// named in `first`, the own ones, and then the others.
 pub fn parameters<Q: Subject>(first: &[&str], own: Vec<Parameter>) -> Vec<Parameter> {
     let names = first.iter().copied().chain(own.iter().map(|it| it.name.as_str()));

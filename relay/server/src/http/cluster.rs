@@ -4,7 +4,6 @@ use super::access::{Access, Id, Permit};
 use super::body::{Buffered, json};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
-use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use super::room_problems::{self, Audience};
@@ -36,10 +35,9 @@ const LOG: &str = "relay::server::backup";
 pub async fn show(
     access: Access,
     State(state): State<Shared>,
-    sender: Sender,
     _: NoParameters,
 ) -> ApiResult<Json<ClusterView>> {
-    Ok(Json(sender.cluster(complete(access.node.cluster().await?, &access, &state).await)))
+    Ok(Json(complete(access.node.cluster().await?, &access, &state).await))
 }
 
 /// Adds what only this server knows to a node's view: the relays, and its own problems.
@@ -117,7 +115,6 @@ pub async fn members(access: Access, _: NoParameters) -> ApiResult<Json<MemberLi
 pub async fn transfer(
     access: Access,
     _: NoParameters,
-    sender: Sender,
     key: IdempotencyKey,
     Buffered(body): Buffered<Bytes>,
 ) -> ApiResult<Json<ClusterView>> {
@@ -132,7 +129,7 @@ pub async fn transfer(
     }
     access.node.transfer_leadership(to).await?;
     let view = ClusterView::new(access.node.cluster().await?, &access.node.connected_since().await);
-    Ok(Json(sender.cluster(view)))
+    Ok(Json(view))
 }
 
 /// Pardon a member
@@ -161,7 +158,7 @@ pub async fn pardon(access: Access, Id(node): Id<NodeId>, _: NoParameters) -> Ap
     request_body = PolicyChange,
     responses(
         (status = 204, description = "The policy is set"),
-        (status = 409, description = "`conflict`: a member cannot block itself, or some members run an earlier program"),
+        (status = 409, description = "`conflict`: a member cannot block itself"),
         (status = 413, description = "`too_large`"),
     ),
 )]

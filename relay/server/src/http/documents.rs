@@ -4,7 +4,6 @@ use super::access::{Access, Id, not_permitted};
 use super::body::{Buffered, announced_length, check_announced, text};
 use super::description::Binary;
 use super::error::{ApiError, ApiResult};
-use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::keep_alive;
 use super::query::{NoParameters, Query};
@@ -183,7 +182,6 @@ pub async fn describe(
 )]
 pub async fn add(
     access: Access,
-    sender: Sender,
     Query(parameters): Query<AddParameters>,
     key: IdempotencyKey,
     headers: HeaderMap,
@@ -191,11 +189,8 @@ pub async fn add(
 ) -> ApiResult<Response> {
     check_announced(&headers, Some(&parameters.name))?;
     let parameters = AddParameters { bytes: parameters.bytes.or(announced_length(&headers)), ..parameters };
-    let mut adding = parameters.check(access.rights())?;
+    let adding = parameters.check(access.rights())?;
     let permit = access.admit_upload().await?;
-    if sender.expects_one_text {
-        adding.expect_one_text();
-    }
     let is_proxied = access.is_proxied;
     let add = |reading| async move {
         let _permit = permit;
@@ -208,23 +203,8 @@ pub async fn add(
 /// Validated [`AddParameters`].
 pub struct Adding {
     file: NewFile,
-    intake: Intake,
-}
-
-enum Intake {
-    /// The bytes are stored unchanged.
-    Plain,
-    /// Each text in it is a document.
-    Texts(Extraction),
-    /// All texts in it are one document.
-    OneText,
-}
-
-impl Adding {
-    /// For a program of the first release: it counts exactly one document for each file, and reads stored files back.
-    fn expect_one_text(&mut self) {
-        self.intake = if self.file.retention == Retention::Keep { Intake::Plain } else { Intake::OneText };
-    }
+    /// How the texts in the file are read. `None`: its bytes are stored unchanged.
+    extraction: Option<Extraction>,
 }
 
 impl AddParameters {
@@ -241,10 +221,7 @@ impl AddParameters {
             })?;
             column.by_row = true;
         }
-        Ok(Adding {
-            file: NewFile { name, retention, placing },
-            intake: options.map_or(Intake::Plain, Intake::Texts),
-        })
+        Ok(Adding { file: NewFile { name, retention, placing }, extraction: options })
     }
 
     fn placing(&self, rights: Rights) -> ApiResult<Placing> {
@@ -322,18 +299,15 @@ pub fn named(name: String) -> ApiResult<String> {
 /// `route` is the namespace of the idempotency key.
 pub async fn store(
     node: &NodeHandle,
-    Adding { file, intake }: Adding,
+    Adding { file, extraction }: Adding,
     key: &IdempotencyKey,
     route: &str,
     content: impl Stream<Item = ApiResult<Bytes>>,
 ) -> ApiResult<AddedFile> {
     let id = |number| key.document(route, number);
-    let taken = match intake {
-        Intake::Texts(options) => node.store_file(file, options, id, content).await?,
-        Intake::Plain => node.store_unchanged(file, id(0), content).await?,
-        Intake::OneText => {
-            return Ok(view::added_text(&node.store_as_one_text(file.name, file.retention, content).await?));
-        }
+    let taken = match extraction {
+        Some(options) => node.store_file(file, options, id, content).await?,
+        None => node.store_unchanged(file, id(0), content).await?,
     };
     let catalogue = if taken.tables.is_empty() { Arc::default() } else { node.catalogue().await? };
     long_work::run(move || view::added_file(&taken, &catalogue))

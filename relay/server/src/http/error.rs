@@ -1,6 +1,6 @@
 //! The errors of all routes, and the mapping from a node's errors to HTTP statuses.
 
-use api::{Error, ErrorResponse, GAP_HINT, code};
+use api::{Error, ErrorResponse, code};
 use axum::Json;
 use axum::extract::rejection::{BytesRejection, JsonRejection};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
@@ -54,7 +54,7 @@ impl ApiError {
     pub fn gap(first: u64, received: u64) -> ApiError {
         let message = format!("this part begins with byte {first}, and only {received} bytes are here");
         ApiError { received: Some(received), ..ApiError::conflict(message) }
-            .hint(format!("{GAP_HINT} {received}"))
+            .hint(format!("resume at byte {received}"))
     }
 
     /// The request has stopped arriving.

@@ -4,7 +4,6 @@ use super::access::{Access, Id, without_passages};
 use super::description::Binary;
 use super::error::ApiResult;
 use super::event_schemas::{ClusterEvent, Forgotten, JobEvent, Removed};
-use super::first_release::Sender;
 use super::query::NoParameters;
 use super::row_events::RowEvents;
 use super::{Shared, cluster};
@@ -49,7 +48,6 @@ type SseItem = Result<sse::Event, Infallible>;
 )]
 pub async fn of_job(
     access: Access,
-    sender: Sender,
     Id(job): Id<JobId>,
     _: NoParameters,
 ) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
@@ -57,14 +55,13 @@ pub async fn of_job(
     let events = access.node.events();
     let found = access.node.job(job).await?;
     let waiting_for = access.node.cluster().await?.waiting_for(&found);
-    let watch = JobWatch { node: access.node, sender, events, job: found, waiting_for };
+    let watch = JobWatch { node: access.node, events, job: found, waiting_for };
     let first = stream::iter([watch.job_event()]);
     Ok(Sse::new(first.chain(stream::unfold(watch, JobWatch::next))).keep_alive(KeepAlive::default()))
 }
 
 struct JobWatch {
     node: NodeHandle,
-    sender: Sender,
     events: Receiver<Event>,
     job: Job,
     waiting_for: Vec<String>,
@@ -111,7 +108,7 @@ impl JobWatch {
     }
 
     fn job_event(&self) -> SseItem {
-        let mut view = self.sender.view(&self.job);
+        let mut view = view::job(&self.job);
         if self.job.state == JobState::Running {
             view.waiting_for.clone_from(&self.waiting_for);
         }
@@ -131,7 +128,6 @@ impl JobWatch {
 pub async fn of_cluster(
     access: Access,
     State(state): State<Shared>,
-    sender: Sender,
     _: NoParameters,
 ) -> ApiResult<Sse<impl Stream<Item = SseItem>>> {
     let events = access.node.events();
@@ -141,7 +137,7 @@ pub async fn of_cluster(
     let rows = RowEvents::new(access.node.clone(), access.may_read()).await;
     let unsent = VecDeque::new();
     let mut watch =
-        ClusterWatch { access, state, sender, events, rows, unsent, check, relays: Vec::new(), rooms: None };
+        ClusterWatch { access, state, events, rows, unsent, check, relays: Vec::new(), rooms: None };
     let first = stream::iter([Ok(watch.cluster_event(first).await)]);
     Ok(Sse::new(first.chain(stream::unfold(watch, ClusterWatch::next))).keep_alive(KeepAlive::default()))
 }
@@ -152,7 +148,6 @@ const RELAY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 struct ClusterWatch {
     access: Access,
     state: Shared,
-    sender: Sender,
     events: Receiver<Event>,
     rows: RowEvents,
     unsent: VecDeque<Event>,
@@ -167,7 +162,7 @@ impl ClusterWatch {
     async fn next(mut self) -> Option<(SseItem, ClusterWatch)> {
         loop {
             while let Some(event) = self.unsent.pop_front() {
-                if let Some(item) = to_sse(event, &self.sender) {
+                if let Some(item) = to_sse(event) {
                     return Some((Ok(item), self));
                 }
             }
@@ -197,7 +192,7 @@ impl ClusterWatch {
     async fn cluster_event(&mut self, view: node::api::ClusterView) -> sse::Event {
         self.relays = self.current_relays();
         self.rooms = self.current_rooms();
-        event("cluster", &self.sender.cluster(cluster::complete(view, &self.access, &self.state).await))
+        event("cluster", &cluster::complete(view, &self.access, &self.state).await)
     }
 
     fn current_rooms(&self) -> Option<Arc<Judgement>> {
@@ -224,16 +219,12 @@ pub async fn next_event(node: &NodeHandle, events: &mut Receiver<Event>) -> Resu
     }
 }
 
-fn to_sse(happened: Event, sender: &Sender) -> Option<sse::Event> {
+fn to_sse(happened: Event) -> Option<sse::Event> {
     match happened {
         Event::Progress(jobs) => {
             Some(event("progress", &jobs.iter().map(view::progress).collect::<Vec<_>>()))
         }
-        Event::Job(job) => {
-            let mut view = view::job(&job);
-            view.mode = sender.mode(view.mode);
-            Some(event("job", &view))
-        }
+        Event::Job(job) => Some(event("job", &view::job(&job))),
         Event::DocumentAdded(document) => Some(event("document", &view::document(&document))),
         Event::DocumentRemoved(id) => Some(event("removed", &Removed { document: id })),
         Event::JobForgotten(id) => Some(event("forgotten", &Forgotten { job: id })),

@@ -3,7 +3,6 @@
 use super::access::{Access, Id};
 use super::body::Buffered;
 use super::error::{ApiError, ApiResult};
-use super::first_release::Sender;
 use super::idempotency::IdempotencyKey;
 use super::query::{NoParameters, Query};
 use crate::api::view;
@@ -58,9 +57,9 @@ pub struct ShowParameters {
     get, path = "/jobs", tag = "counts", operation_id = "list_jobs",
     responses((status = 200, body = JobList)),
 )]
-pub async fn list(access: Access, sender: Sender, _: NoParameters) -> ApiResult<Json<JobList>> {
+pub async fn list(access: Access, _: NoParameters) -> ApiResult<Json<JobList>> {
     let (jobs, cluster) = (access.node.jobs().await?, access.node.cluster().await?);
-    let view = |job: &Job| JobView { waiting_for: cluster.waiting_for(job), ..sender.view(job) };
+    let view = |job: &Job| JobView { waiting_for: cluster.waiting_for(job), ..view::job(job) };
     Ok(Json(JobList { jobs: jobs.iter().map(view).collect() }))
 }
 
@@ -100,19 +99,15 @@ pub async fn submit(
 pub async fn show(
     access: Access,
     Id(job): Id<JobId>,
-    sender: Sender,
     Query(parameters): Query<ShowParameters>,
 ) -> ApiResult<Json<JobView>> {
     check_top(parameters.top)?;
     let job = access.shown(access.node.job(job).await?);
     let waiting_for = access.node.cluster().await?.waiting_for(&job);
     let mut view = JobView { waiting_for, ..view::job(&job) };
-    view.mode = sender.mode(view.mode);
     if let JobState::Done(result) = &job.state {
         let top = if access.check_table(&job).is_ok() { parameters.top } else { 0 };
-        let mut report = report(&access.node, &job, result, top).await?;
-        report.mode = sender.mode(report.mode);
-        view.result = Some(report);
+        view.result = Some(report(&access.node, &job, result, top).await?);
     }
     Ok(Json(view))
 }

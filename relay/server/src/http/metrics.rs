@@ -181,7 +181,7 @@ pub async fn show(State(state): State<Shared>, reader: MetricsReader, _: NoParam
     let mut measured = join_all(state.nodes.iter().map(measure)).await;
     let rooms: Vec<_> =
         state.rooms.iter().map(|rooms| (String::new(), Judgement::clone(&rooms.judgement()))).collect();
-    // The alerts of earlier releases then cover the kept rooms, too.
+    // The alerts about a node's figures then cover the kept rooms, too.
     for (Measured { node, .. }, (_, kept)) in measured.iter_mut().flatten().zip(rooms.iter().cycle()) {
         room_problems::of_all(&state, &mut node.quorum, Audience::Others);
         node.texts_lost += kept.texts_lost;

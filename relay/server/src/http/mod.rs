@@ -21,7 +21,6 @@ mod event_schemas;
 pub(crate) mod events;
 mod faults;
 pub mod files;
-mod first_release;
 mod hand_ins;
 mod health;
 mod idempotency;

@@ -110,7 +110,7 @@ fn machines(
         machines.entry(key).or_insert_with(|| new(machine)).members.push(*node);
     }
     for relay in relays {
-        // Relays that are away or run an earlier program do not say, but their nodes have their address.
+        // Relays that are away do not say, but their nodes have their address.
         let of_node = || servers().find(|it| it.http.is_some() && it.http == relay.address)?.machine.clone();
         let machine = machine_of(relay).map(|domain| format!("{domain:016x}")).or_else(of_node);
         let key = machine.clone().unwrap_or_else(|| relay.relay.to_string());

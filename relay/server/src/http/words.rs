@@ -4,7 +4,6 @@ use super::access::{Access, Id};
 use super::asked::{Asked, parameters};
 use super::documents::attachment;
 use super::error::{ApiError, ApiResult};
-use super::first_release::Sender;
 use super::query::Query;
 use crate::api::WordList;
 use crate::budget::{self, Queue};
@@ -51,8 +50,7 @@ pub struct Parameters {
     #[serde(default)]
     format: Format,
     /// `true`: leave all words as they are. By default, CSV has a `'` before words that a spreadsheet would run as a formula, such as
-    /// `=1+1` and `@bob`, but not before numbers such as `-5`. JSON is always raw, and so is CSV for requests whose `User-Agent` is
-    /// missing or starts with `wordraft/`
+    /// `=1+1` and `@bob`, but not before numbers such as `-5`. JSON is always raw
     #[param(default = false)]
     #[serde(default)]
     raw: bool,
@@ -87,7 +85,6 @@ impl IntoParams for AllParameters {
 )]
 pub async fn words(
     access: Access,
-    sender: Sender,
     Id(job): Id<JobId>,
     Asked(mut ask): Asked<Listing>,
     Query(parameters): Query<Parameters>,
@@ -109,7 +106,7 @@ pub async fn words(
         if rows.ask.groups_forms() {
             rows.first(1).await?;
         }
-        let is_for_people = !raw && !sender.is_command;
+        let is_for_people = !raw;
         return Ok(csv(rows, limit.unwrap_or(u64::MAX), is_for_people));
     }
 

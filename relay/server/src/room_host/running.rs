@@ -2,7 +2,7 @@
 
 use super::{LOG, RoomHost, State, files, keep_time};
 use crate::driver::idle::IdleNode;
-use crate::driver::{self, Connection, DataDirectory, Launch, NodeEnd, NodeHandle, StartError};
+use crate::driver::{self, Connection, Launch, NodeEnd, NodeHandle, StartError};
 use crate::{event_log, long_work};
 use base::ids::RoomName;
 use node::wire::session::Refusal;
@@ -33,9 +33,6 @@ impl State {
 impl RoomHost {
     /// Starts the main room's nodes in these folders, and from then on the others as they are needed.
     pub async fn start(self: &Arc<Self>, folders: &[PathBuf]) -> Result<Vec<NodeHandle>, StartError> {
-        // The disk may be full when the first request needs an observer.
-        drop(DataDirectory::open(&self.folder(&self.main_room, Role::Observer))?);
-
         let mut nodes = Vec::with_capacity(folders.len());
         for (number, folder) in folders.iter().enumerate() {
             let threads = share(self.hosting.threads, folders.len(), number);

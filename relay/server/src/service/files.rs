@@ -509,7 +509,7 @@ impl From<RequestError> for End {
 }
 
 /// Shortens a long archive path to a valid name, keeping its end.
-pub(super) fn document_name(path: String) -> String {
+fn document_name(path: String) -> String {
     let over = path.len().saturating_sub(limits::DOCUMENT_NAME_BYTES_MAX);
     path[path.ceil_char_boundary(over)..].to_owned()
 }

@@ -11,7 +11,6 @@ mod files;
 mod imports;
 mod keys;
 mod listing;
-mod one_text;
 mod placing;
 mod report;
 mod requests;
@@ -32,11 +31,6 @@ pub(crate) use listing::CatalogueCache;
 pub use local::{stop_list, stop_lists};
 pub use placing::{Placing, Target};
 pub use questions::fields::value_of;
-#[doc(hidden)] // The released names.
-pub use questions::{
-    Hidden, MergedCounts as Whole,
-    word_list::{Order, Rank as Place, Selection},
-};
 pub use report::report;
 pub(crate) use rounds::HandIn;
 pub use search::collation::{compare_names as by_name, name_key as sort_key};

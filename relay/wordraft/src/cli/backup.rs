@@ -79,12 +79,7 @@ async fn save(global: &Global, path: &Path, output: &mut Output) -> Result<(), F
             "wordraft: this link gives only the room {}, and no other that the relays keep",
             global.relay.room()
         );
-    }
-    // Earlier versions do not know these parameters, and a link to one room does not give the others.
-    for path in ["backup?incomplete=true", "backup"] {
-        if response.as_ref().is_err_and(|error| error.is(api::code::BAD_REQUEST)) {
-            response = client.send(Request::get(path)).await;
-        }
+        response = client.send(Request::get("backup?incomplete=true")).await;
     }
     let (manifest, bytes) = receive(response?, |piece| match &mut file {
         Some(file) => file.write_all(piece).map_err(unwritable),

@@ -3,7 +3,6 @@
 use super::failure::Failure;
 use super::link::Link;
 use super::output::Output;
-use ::relay::tls::trust;
 use api::client::{Body, Broken, HeaderMap, HeaderName, Outgoing, StatusCode, Timeouts, Transport};
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -12,6 +11,7 @@ use node::wire::invitation::Permission;
 use server::http::{KEY_HEADER, NAME_HEADER};
 use server::person;
 use std::error::Error;
+use wordraft_relay::tls::trust;
 
 pub type Client = api::client::Client<Http>;
 pub type Response = api::client::Response<Http>;
@@ -29,7 +29,6 @@ pub fn of(link: &Link) -> Result<Client, Failure> {
 
 /// The same, for a client whose changes bear this name.
 pub fn named(link: &Link, author: &str) -> Result<Client, Failure> {
-    // Clients without a user agent get responses in the format of the first release.
     let name = concat!("wordraft/", env!("CARGO_PKG_VERSION"));
     let builder = reqwest::Client::builder().user_agent(name).connect_timeout(CONNECT_TIMEOUT);
     let builder = builder.default_headers(identity_headers(link, author));

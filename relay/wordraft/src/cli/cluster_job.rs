@@ -95,24 +95,10 @@ impl Cleanup {
     async fn forget(&self, client: &Client) {
         let documents = self.documents.lock().clone();
         let has_result = self.result.lock().is_some();
-        let mut is_result_lost = false;
         for document in documents {
-            let mut deleted = documents::delete(client, document, has_result).await;
-            // Earlier programs refuse to keep the result, and deleting the texts matters more.
-            if has_result
-                && deleted.as_ref().is_err_and(|it| it.is(code::BAD_REQUEST) || it.is(code::CONFLICT))
-            {
-                deleted = documents::delete(client, document, false).await;
-                is_result_lost |= deleted.is_ok();
-            }
-            if let Err(failure) = deleted {
+            if let Err(failure) = documents::delete(client, document, has_result).await {
                 tracing::warn!(%document, "the text could not be deleted: {failure}");
             }
-        }
-        if is_result_lost {
-            tracing::warn!(
-                "the count's result may be deleted with its texts, because the cluster has earlier programs"
-            );
         }
     }
 }
@@ -163,14 +149,9 @@ async fn run_on_cluster(
     let bar = ProgressBar::hidden();
     let fetch = async || client.get(&path).await;
     let view: JobView = client.retry(true, &upload::show_waiting(&bar), fetch).await.map_err(later)?;
-    if view.sequence.unwrap_or(1) != sequence {
-        return Err(Failure::failed("the relay runs an earlier version, which counted single words")
-            .hint("update it, or count with --local"));
-    }
-    warn_of_other_rules(&view, mode);
 
     let listing = client.listing(id, &ask, arguments.min).await?;
-    let csv = listing.clone().query(&[("format", "csv")]).query(&[("limit", ask.limit)]);
+    let csv = listing.clone().query(&[("format", "csv"), ("raw", "true")]).query(&[("limit", ask.limit)]);
     if arguments.export.is_printed() {
         let response = client.send(csv).await.map_err(later)?;
         client::copy(response, output).await?;
@@ -187,21 +168,6 @@ async fn run_on_cluster(
         write_report(&report, &ask, &omissions, output)?;
     }
     reading::check_refused(&omissions.refused)
-}
-
-fn warn_of_other_rules(view: &JobView, wanted: words::Mode) {
-    if view.mode != wanted {
-        let mode = view.mode;
-        print_message!(
-            "wordraft: counted in the mode {mode}: not all members are known to support {wanted}\n  \
-             `wordraft status` shows the program of each; in a new cluster, wait some seconds"
-        );
-    } else if view.result.as_ref().is_some_and(|report| report.rules().former() != report.mode.former()) {
-        print_message!(
-            "wordraft: counted with the earlier word rules, since the cluster is below level 4\n  \
-             `wordraft status` shows the program of each member"
-        );
-    }
 }
 
 /// Writes the CSV of `response` to the file, row by row.

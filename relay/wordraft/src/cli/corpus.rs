@@ -78,11 +78,9 @@ impl CorpusArguments {
         check_number(inputs.len())?;
         let names = local::document_names(&inputs);
         let mut sent = Vec::new();
-        let placing = client.placing().await;
         let fields = Fields::of_names(self.fields.clone());
-        let send = async |input: &Input, file: Upload<'_>| {
-            fields.store(&placing, input, file, Place::default()).await
-        };
+        let send =
+            async |input: &Input, file: Upload<'_>| fields.store(client, input, file, Place::default()).await;
         let refused = upload::all(send, &inputs, names, &self.reading, false, |added| {
             sent.extend(added.into_documents().iter().map(|text| text.document.id));
             Ok(())

@@ -1,6 +1,6 @@
 //! `wordraft documents`: lists, adds, prints, renames and deletes stored texts.
 
-use super::client::{self, Client, Http};
+use super::client::{self, Client};
 use super::failure::Failure;
 use super::fields::{Fields, Place};
 use super::output::{Output, printable};
@@ -9,7 +9,7 @@ use super::shared_options::print_warnings;
 use super::size::{counted, thousands};
 use super::text_table::{self, left, right};
 use super::{Global, fields, input, time, upload, versions};
-use api::client::{Method, Placing, Request, Upload};
+use api::client::{Method, Request, Upload};
 use api::{
     AddedDocument, AddedFile, DescribedText, DocumentList, DocumentView, MissingChunks, OtherVersions,
     Renaming, Replace,
@@ -135,7 +135,7 @@ impl Storing {
     /// Sends a file with its fields.
     pub async fn send(
         &self,
-        placing: &Placing<'_, Http>,
+        client: &Client,
         input: &Input,
         file: Upload<'_>,
         replace: Option<Replace>,
@@ -144,9 +144,7 @@ impl Storing {
         // A pipe has no source, so only its name can say what it replaces.
         let replace =
             if replace == Some(Replace::File) && source.is_none() { Some(Replace::Name) } else { replace };
-        self.fields
-            .store(placing, input, file, Place { replace, source, folder: self.folder_of(input) })
-            .await
+        self.fields.store(client, input, file, Place { replace, source, folder: self.folder_of(input) }).await
     }
 
     /// The ids of these options.
@@ -295,10 +293,9 @@ pub async fn store(
     // Scripts write one file again and again, and give each text its own name.
     let has_source = name.is_none();
     let names = name.map_or_else(|| local::document_names(inputs), |name| vec![name]);
-    let placing = client.placing().await;
     let send = async |input: &Input, file: Upload<'_>| {
         storing
-            .send(&placing, input, file, replace, local::internal::source_of(input).filter(|_| has_source))
+            .send(client, input, file, replace, local::internal::source_of(input).filter(|_| has_source))
             .await
     };
 
@@ -429,14 +426,10 @@ async fn remove(
     documents.splice(..0, earlier.map(|text| text.id));
 
     // One request deletes a table of which nothing is to stay.
-    let tables = client.fetch::<DocumentList>(Request::get("documents?tables=true")).await;
+    let tables = client.fetch::<DocumentList>(Request::get("documents?tables=true")).await?;
     let doomed: BTreeSet<DocumentId> = documents.iter().copied().collect();
-    let mut whole: Vec<DocumentId> = tables
-        .iter()
-        .flat_map(|list| &list.documents)
-        .filter(|text| text.rows.is_some())
-        .map(|table| table.id)
-        .collect();
+    let mut whole: Vec<DocumentId> =
+        tables.documents.iter().filter(|text| text.rows.is_some()).map(|table| table.id).collect();
     whole.retain(|table| {
         let mut rows = all.iter().filter(|text| rows_of(*table).contains(&text.id)).peekable();
         rows.peek().is_some() && rows.all(|row| doomed.contains(&row.id))

@@ -1,11 +1,11 @@
 //! Sets the metadata fields of texts, from options, file names or a table.
 
-use super::client::{Client, Http};
+use super::client::Client;
 use super::failure::Failure;
 use super::output::Output;
 use super::reading::remark_on;
 use super::{documents, name_fields};
-use api::client::{Details, Placing, Upload};
+use api::client::{Details, Upload};
 use api::naming::NameIndex;
 use api::{AddedFile, Described, DescribedText, DocumentView, Replace};
 use base::ids::DocumentId;
@@ -59,28 +59,18 @@ impl Fields {
     /// Uploads a file with these fields, and warns of each text whose name does not match the pattern.
     pub async fn store(
         &self,
-        placing: &Placing<'_, Http>,
+        client: &Client,
         input: &Input,
         file: Upload<'_>,
         place: Place,
     ) -> Result<AddedFile, api::Error> {
         let Place { replace, source, folder } = place;
-        let derive = |name: &str| {
-            let mut fields = local::internal::fields_of(input, name, self.pattern.as_ref());
-            fields.extend(folder.clone().map(|folder| (GROUP.to_owned(), folder)));
-            fields
-        };
+        let mut path_fields = local::internal::fields_of(input, input.name(), self.pattern.as_ref());
+        path_fields.extend(folder.map(|folder| (GROUP.to_owned(), folder)));
         let name_fields = self.pattern.as_ref().map(local::internal::written);
-        let details = Details {
-            replace,
-            source,
-            bytes: input.size(),
-            fields: self.all(),
-            path_fields: derive(input.name()),
-            name_fields,
-            derive: &derive,
-        };
-        let added = placing.store(file, &details).await?;
+        let details =
+            Details { replace, source, bytes: input.size(), fields: self.all(), path_fields, name_fields };
+        let added = client.store(file, &details).await?;
 
         if let Some(pattern) = &self.pattern {
             for text in added.clone().into_documents() {

@@ -187,7 +187,7 @@ async fn words(client: &Client, arguments: WordsArguments, output: &mut Output) 
 
     let request = client.listing(job, &ask, 1).await?.query(&[("prefix", prefix)]).query(&[("order", order)]);
     if csv {
-        let request = request.query(&[("format", "csv")]).query(&[("limit", limit)]);
+        let request = request.query(&[("format", "csv"), ("raw", "true")]).query(&[("limit", limit)]);
         return client::copy(client.send(request).await?, output).await;
     }
     let found = client.words(&request, limit.unwrap_or(limits::WORDS_PAGE_DEFAULT)).await?;

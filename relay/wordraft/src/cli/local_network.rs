@@ -3,11 +3,11 @@
 use super::failure::{Failure, Kind};
 use super::link::Link;
 use super::output::printable;
-use ::relay::discovery::{self, Announcement, Certificate, FoundRelay};
 use node::wire::fragment::Pass;
 use server::host::RunningRelay;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use wordraft_relay::discovery::{self, Announcement, Certificate, FoundRelay};
 
 const CLUSTER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -53,7 +53,7 @@ pub struct Arguments {
 }
 
 pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> Result<(), Failure> {
-    relay::allow_open_files();
+    wordraft_relay::os::allow_open_files();
     let Arguments { data, name, http, public_url, threads, voter, record, record_limit, .. } = arguments;
     if matches!(global.relay.pass(), Some(Pass::Invitation(invitation)) if invitation.permission() < Permission::Contribute)
     {

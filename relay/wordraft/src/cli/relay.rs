@@ -6,7 +6,6 @@ use super::logging::LogFormat;
 use super::output::{self, Output};
 use super::tls::TlsChoice;
 use super::{invite, local_network, signals, size};
-use ::relay::tls::TlsError;
 use base::ids::RoomName;
 use base::limits;
 use base::time::TimeoutScale;
@@ -24,6 +23,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::time::Duration;
+use wordraft_relay::tls::TlsError;
 
 /// Run a relay and its own nodes
 ///
@@ -144,7 +144,7 @@ impl Arguments {
 }
 
 pub async fn start(arguments: Arguments) -> Result<RunningRelay, Failure> {
-    relay::allow_open_files();
+    wordraft_relay::os::allow_open_files();
     host::start(arguments.options()?).await.map_err(not_started)
 }
 

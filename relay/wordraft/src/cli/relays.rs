@@ -43,8 +43,7 @@ pub async fn run(global: &Global, arguments: Arguments, output: &mut Output) -> 
         Failure::new(Kind::NotFound, format!("there is no relay \"{}\"", printable(&which)))
             .hint("`wordraft relays ls` lists their ids and addresses")
     })?;
-    // Earlier relays do not know the parameter.
-    client.delete(&format!("cluster/relays/{relay}{}", if force { "?force=true" } else { "" })).await?;
+    client.delete(&format!("cluster/relays/{relay}?force={force}")).await?;
     if relays.len() <= 3 {
         print_message!("wordraft: warning: fewer than three relays are left, so new rooms need all of them");
     }

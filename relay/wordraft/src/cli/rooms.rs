@@ -235,13 +235,7 @@ impl Rooms<'_> {
         let unwritable = |error| Failure::unwritable(to, &error);
         let mut file = temporary_file(to).map_err(unwritable)?;
         let room = self.find(room).await?;
-        let ask =
-            async |route| self.client.send(Request::get(path(&room, route))).await.map_err(Failure::from);
-        let mut response = match ask("/download?partial=true").await {
-            // Release 0.3.0 does not know the parameter.
-            Err(failure) if failure.kind == Kind::Usage => ask("/download").await?,
-            response => response?,
-        };
+        let mut response = self.client.send(Request::get(path(&room, "/download?partial=true"))).await?;
         while let Some(piece) = response.piece().await? {
             file.write_all(&piece).map_err(unwritable)?;
         }

@@ -255,7 +255,6 @@ fn headline(view: &ClusterView) -> String {
     let leads = leader_of(view)
         .map_or_else(|| "no leader".to_owned(), |leader| format!("leader {}", printable(&leader.name)));
     let QuorumView { voters, online, can_lose, machines, machines_can_lose, .. } = view.quorum;
-    // Earlier versions do not report machines.
     let machines = match (machines, machines_can_lose) {
         (0, _) => String::new(),
         (1, _) => ", all on one machine".to_owned(),
@@ -269,16 +268,11 @@ fn headline(view: &ClusterView) -> String {
     )
 }
 
-/// All problems and warnings, with their remedies. Earlier relays report only the worst.
+/// All problems and warnings, with their remedies.
 fn problem_lines(view: &ClusterView, output: &Output) -> Vec<String> {
-    let plain = |line: &String| printable(line);
-    if view.problems.is_empty() {
-        let trouble = view.trouble.iter().map(|trouble| output.bold(printable(trouble)));
-        return trouble.chain(view.remedy.iter().chain(&view.warning).map(plain)).collect();
-    }
     let lines = |problem: &Problem| {
         let message = output.bold(printable(&problem.message));
-        [message].into_iter().chain(problem.remedy.as_ref().map(|remedy| format!("  {}", plain(remedy))))
+        [message].into_iter().chain(problem.remedy.as_ref().map(|remedy| format!("  {}", printable(remedy))))
     };
     view.problems.iter().flat_map(lines).collect()
 }
@@ -384,17 +378,16 @@ mod tests {
     #[test]
     fn names_and_troubles_cannot_command_the_terminal() {
         let output = Output::new(false);
-        let of_earlier_relay = problem_lines(&view(true), &output);
         let problem = serde_json::json!({"code": "mute", "member": null, "message": "\u{1b}[2J", "remedy": "\u{1b}[2J"});
         let problems = vec![serde_json::from_value(problem).unwrap()];
         let listed = problem_lines(&ClusterView { problems, ..view(true) }, &output);
-        assert_eq!([of_earlier_relay.len(), listed.len()], [2, 2]);
+        assert_eq!(listed.len(), 2);
         let others = [
             headline(&view(true)),
             leader_line(leader_of(&view(true)).unwrap(), 1),
             no_leader(&view(false)).to_string(),
         ];
-        let lines = others.into_iter().chain(of_earlier_relay).chain(listed);
+        let lines = others.into_iter().chain(listed);
         for line in lines {
             assert!(line.contains("\\u{1b}[2J") && !line.contains("\u{1b}[2J"), "{line}");
         }

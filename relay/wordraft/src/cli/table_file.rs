@@ -5,6 +5,7 @@ use super::failure::Failure;
 use super::output::{Output, printable_lines};
 use super::size::counted;
 use api::client::Request;
+use api::{DocumentList, JobView};
 use base::ids::JobId;
 use parking_lot::Mutex;
 use questions::Answer;
@@ -105,22 +106,20 @@ impl TableFile {
         client: &Client,
         which: Option<&str>,
     ) -> Result<(), Failure> {
-        if self.form == Format::Workbook {
-            // Only their number is needed. An earlier relay has no pages.
-            let list = |path: &str| client.fetch::<Value>(Request::get(path).query(&[("documents", which)]));
-            if let Some(total) =
-                list("documents?copies=false&limit=0").await.ok().and_then(|list| list["total"].as_u64())
-            {
-                self.note(label, &total);
-                return Ok(());
-            }
-            let texts = list("documents?copies=false");
-            let texts = match (texts.await, which.and_then(|id| id.parse::<JobId>().ok())) {
-                (Err(_), Some(job)) => client.fetch(Request::get(format!("jobs/{job}"))).await?,
-                (texts, _) => texts?,
-            };
-            self.note(label, &texts["documents"].as_array().map(Vec::len));
+        if self.form != Format::Workbook {
+            return Ok(());
         }
+
+        // Only their number is needed.
+        let request = Request::get("documents?copies=false&limit=0").query(&[("documents", which)]);
+        let job = which.and_then(|id| id.parse::<JobId>().ok());
+        let total = match (client.fetch::<DocumentList>(request).await, job) {
+            (Err(_), Some(job)) => {
+                Some(client.get::<JobView>(&format!("jobs/{job}")).await?.documents.len() as u64)
+            }
+            (list, _) => list?.total,
+        };
+        self.note(label, &total);
         Ok(())
     }
 

@@ -1,11 +1,11 @@
 //! The TLS options of `wordraft relay`: its own authority, a given certificate, or ACME.
 
 use super::failure::Failure;
-use ::relay::tls::{AcmeOptions, Source, own_authority_covers};
 use rustls::pki_types::DnsName;
 use server::http::origin::PublicUrl;
 use std::path::PathBuf;
 use url::{Host, Url};
+use wordraft_relay::tls::{AcmeOptions, Source, own_authority_covers};
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 

@@ -17,7 +17,6 @@ mod failed_sync;
 mod failover;
 mod farewell;
 mod faults;
-mod first_release;
 mod folders;
 mod hand_ins;
 mod idempotency;

@@ -44,7 +44,7 @@ async fn write(relay: &TestRelay, memcached: SocketAddr) {
 #[tokio::test]
 #[ignore = "needs prlimit: cargo xtask test operations"]
 async fn thousands_of_unfinished_requests_leave_memory_for_others() {
-    relay::allow_open_files();
+    wordraft_relay::os::allow_open_files();
     let folder = tempfile::tempdir().expect("a directory for a test can be made");
     let program = folder.path().join("wordraft");
     let script =

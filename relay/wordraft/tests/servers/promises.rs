@@ -1,4 +1,4 @@
-//! Scripts that were written for earlier releases still work, or have an option that makes them work.
+//! Options that scripts rely on: who votes, which results stay, and in which order words are listed.
 
 use base::time::Duration;
 use serde_json::Value;
@@ -68,24 +68,6 @@ async fn a_count_can_outlive_its_texts() {
     let job = count("--keep").await;
     run(&link, &["documents", "rm", "*"], "").await.output();
     assert_eq!(table(&job).await.code, Some(5));
-}
-
-#[tokio::test]
-async fn at_level_4_results_cannot_be_kept_and_forgotten_texts_are_deleted_anyway() {
-    let relay = TestRelay::start_with(1, &["--level-max", "4"]).await;
-    let link = relay.link();
-    let kept = run(&link, &["documents", "add", "-"], "the sky").await.output();
-    let refused = run(&link, &["documents", "rm", "--keep-results", kept.trim()], "").await;
-    assert!(refused.code == Some(5) && refused.stderr.contains("do not support"), "{refused:?}");
-
-    let refused = run(&link, &["documents", "rename", kept.trim(), "sky"], "").await;
-    assert!(refused.code == Some(5) && refused.stderr.contains("do not support"), "{refused:?}");
-
-    let counted = run(&link, &["count", "-", "--forget"], "the sea").await;
-    assert!(counted.code == Some(0) && counted.stderr.contains("result may be deleted"), "{counted:?}");
-    let left = run(&link, &["documents", "ls", "--json"], "").await.json();
-    assert_eq!(left["documents"].as_array().map(Vec::len), Some(1), "{left}");
-    assert_eq!(left["documents"][0]["id"], kept.trim());
 }
 
 #[tokio::test]
@@ -167,21 +149,5 @@ async fn forget_all_leaves_neither_text_nor_result() {
 
     for kind in ["documents", "jobs"] {
         assert_eq!(run(&link, &[kind, "ls", "--json"], "").await.json()[kind], Value::Array(Vec::new()));
-    }
-}
-
-#[tokio::test]
-async fn the_option_social_is_hidden_from_clients_that_cannot_parse_it() {
-    let relay = TestRelay::start(1).await;
-    let report =
-        run(&relay.link(), &["count", "-", "--json", "--mode", "words,case,social"], "#sea").await.json();
-    let job = format!("jobs/{}", report["job"].as_str().expect("a job"));
-
-    for (client, mode) in [("wordraft/0.2.0", "words,case"), ("wordraft/0.3.0", "words,case,social")] {
-        for (path, field) in [("jobs", "/jobs/0/mode"), (&job, "/mode"), (&job, "/result/mode")] {
-            let request = relay.room().request(reqwest::Method::GET, path).header("user-agent", client);
-            let answer = testkit::Answer::of(request).await.unwrap().json();
-            assert_eq!(answer.pointer(field).unwrap(), mode, "{client}: {path}");
-        }
     }
 }

@@ -35,7 +35,7 @@ async fn metric(machine: &Machine, name: &str) -> u64 {
 #[tokio::test]
 #[cfg_attr(target_os = "macos", ignore = "needs Linux or Windows: the address 127.0.0.2")]
 async fn watches_and_idle_connections_leave_room_for_others() {
-    relay::allow_open_files();
+    wordraft_relay::os::allow_open_files();
     let [mut machine] = start_all([Machine::local()]).await;
     let (address, token) = (machine.address, token(SECRET));
     let watch = async |client| {

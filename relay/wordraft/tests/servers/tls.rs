@@ -4,7 +4,6 @@ use crate::kit::{TIMEOUT, TestRelay};
 use crate::relay_secrets::{cluster, make_new_secret};
 use crate::relay_settings::{restart, see_logged, see_problem, see_three_in_order};
 use node::wire::fragment::{Fingerprint, Fragment};
-use relay::tls::{Source, trust};
 use reqwest::{Client, StatusCode, header, redirect};
 use server::driver::{Connection, NodeHandle, NodeOptions, RelayAddress, start_node};
 use sha2::{Digest as _, Sha256};
@@ -12,6 +11,7 @@ use std::path::Path;
 use testkit::machine::{self, Machine, SECRET, leader};
 use testkit::wordraft;
 use tokio::time::timeout;
+use wordraft_relay::tls::{Source, trust};
 
 async fn start() -> (TestRelay, Fingerprint) {
     let relay = TestRelay::start_with(0, |options, _| options.tls = Some(Source::Own)).await;

@@ -34,7 +34,7 @@ impl Request {
         let mut request = Request::get(path);
         for pair in given.path.split(['?', '&']) {
             let Some((name, _)) = pair.split_once('=') else { continue };
-            // An earlier relay refuses an option that it does not know, so those that were not given are left out.
+            // The length of a path is limited, so defaults are left out.
             let is_default = defaults.path.split(['?', '&']).any(|default| default == pair);
             if !is_default && (route.takes(name) || route.analysis.contains(&name)) {
                 request = request.encoded_query(pair);
@@ -67,8 +67,6 @@ impl<T: Transport> Client<T> {
         let limit = ask.limit.unwrap_or(u64::MAX);
         let (mut first, next) = self.page::<Q>(request.clone(), limit, Progress::default()).await?;
 
-        // Earlier relays send no warnings.
-        first.warn(ask.warnings(&first.found));
         if let Some(paging) = Q::PAGING
             && paging.cursor.is_none()
             && limit > paging.page_max
@@ -114,10 +112,7 @@ impl<T: Transport> Client<T> {
             None => None,
         };
         let request = request.sides(sides.target, sides.reference, list.as_deref(), ask.top());
-
-        let mut compared: Answered<Compared> = self.fetch(request).await?;
-        compared.warn(ask.option_warnings());
-        Ok(compared)
+        self.fetch(request).await
     }
 
     /// The request for the words of a finished count that occur at least `min` times.

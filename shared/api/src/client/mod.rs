@@ -29,7 +29,7 @@ pub use hosts::are_loopback;
 pub use http::{HeaderMap, HeaderName, Method, StatusCode};
 pub use jobs::{JobEvent, check_done};
 pub use lease::Lease;
-pub use placing::{Details, Placing};
+pub use placing::Details;
 pub use request::Request;
 pub use transport::{Body, Broken, Outgoing, Transport, race};
 pub use upload::{Pieces, Upload, read_piece};

@@ -3,12 +3,12 @@
 
 use super::upload::{Pieces, Transfer};
 use super::{Request, Transport};
-use crate::{AddedFile, Error, GAP_HINT, Received, code};
+use crate::{AddedFile, Error, Received, code};
 use base::time::Duration;
 use bytes::{Buf as _, Bytes};
 use futures_util::{StreamExt as _, stream};
+use http::Method;
 use http::header::CONTENT_RANGE;
-use http::{Method, StatusCode};
 use serde::Deserialize;
 
 /// A part from a slow pipe is sent after this time, because the cluster aborts uploads that idle for two minutes.
@@ -48,7 +48,7 @@ impl<T: Transport> Transfer<'_, T> {
                 Ok(Some(added)) => return Ok(added),
                 Ok(None) => part.first + part.bytes,
                 Err(error) if !is_lost(&error) => return Err(error),
-                // Earlier relays do not support resumable uploads.
+                // Nothing beyond the first part has been read, so even a pipe can still be sent whole.
                 Err(_) if part.first == 0 => {
                     return self.send_whole(part.from(0).chain(pieces).boxed()).await;
                 }
@@ -122,11 +122,9 @@ impl<T: Transport> Transfer<'_, T> {
     }
 }
 
-/// Whether the relay lacks the route, the upload or one of its earlier parts.
+/// Whether the relay lacks the upload, or one of its earlier parts.
 fn is_lost(error: &Error) -> bool {
-    error.status() == Some(StatusCode::NOT_FOUND)
-        || error.received.is_some()
-        || error.is(code::CONFLICT) && error.hint.starts_with(GAP_HINT)
+    error.is(code::NOT_FOUND) || error.received.is_some()
 }
 
 impl Part {

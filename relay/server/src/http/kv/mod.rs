@@ -269,7 +269,7 @@ pub async fn list(
         return Err(ApiError::bad_request(message).hint("use the cursor to get the next page"));
     }
     check_prefix(&prefix)?;
-    // Released clients watch without this parameter, and would give up if the stream kept ending.
+    // Only a watch that names its consistency ends without a leader. A client with one relay has no other to move to.
     let (needs_leader, consistency) = (consistency.is_some(), consistency.unwrap_or_default());
     if watch {
         let after = last_event(&headers)?.or(after);

@@ -2,7 +2,6 @@
 
 use super::Server;
 use reqwest::Method;
-use reqwest::header::USER_AGENT;
 
 #[tokio::test]
 async fn words_that_look_like_formulas_stay_words() {
@@ -13,12 +12,10 @@ async fn words_that_look_like_formulas_stay_words() {
     let jobs = server.json("jobs").await;
     let path = format!("jobs/{}/words?format=csv&order=bytes", jobs["jobs"][0]["id"].as_str().unwrap());
     let (escaped, raw) = ("+1.5 '- -5 '-5+a1 '=1+1 '@bob two", "+1.5 - -5 -5+a1 =1+1 @bob two");
-    for (program, parameter, expected) in
-        [("Mozilla/5.0", "", escaped), ("curl/8.5.0", "&raw=true", raw), ("wordraft/0.2.0", "", raw)]
-    {
-        let request = server.request(Method::GET, &format!("{path}{parameter}")).header(USER_AGENT, program);
+    for (parameter, expected) in [("", escaped), ("&raw=true", raw)] {
+        let request = server.request(Method::GET, &format!("{path}{parameter}"));
         let table = request.send().await.unwrap().text().await.unwrap();
         let words: Vec<&str> = table.lines().filter_map(|line| line.strip_suffix(",1")).collect();
-        assert_eq!(words.join(" "), expected, "{program}");
+        assert_eq!(words.join(" "), expected, "{parameter}");
     }
 }

@@ -25,7 +25,7 @@ struct Record<'a> {
     #[serde(flatten)]
     said: BTreeMap<&'a str, &'a Value>,
     target: &'a str,
-    /// The same fields, nested as in the first release.
+    /// The same fields, nested.
     fields: &'a Map<String, Value>,
 }
 

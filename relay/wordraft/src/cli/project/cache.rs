@@ -59,7 +59,7 @@ impl Paths {
         Ok(Paths { stem: directory.join(format!("{:.32}", name.to_string())) })
     }
 
-    /// The [record](super::handover) of release 0.4.0.
+    /// The [record](super::migrate) of release 0.4.0.
     pub fn record(&self) -> PathBuf {
         self.stem.with_extension(RECORD)
     }

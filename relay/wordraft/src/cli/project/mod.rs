@@ -3,7 +3,7 @@
 //! [`catalogue::project`] says what differs. This module looks at the folder, and sends the requests.
 
 mod cache;
-mod handover;
+mod migrate;
 mod options;
 mod room;
 mod scan;
@@ -25,12 +25,12 @@ use api::client::Upload;
 use api::{FolderView, ProjectChange, Replace};
 use base::ids::Hash;
 use cache::{Cache, Paths};
-use catalogue::project::{Listing, Seen};
+use catalogue::project::Listing;
 use catalogue::reserved::FOLDER;
 use catalogue::{File, Move, Reading};
 use futures_util::{StreamExt as _, stream};
-use handover::Record;
 use local::Input;
+use migrate::Record;
 use questions::fields::normalised;
 use scan::{Scanner, Stamps};
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,8 +67,6 @@ pub struct Project {
     lock: Option<fs::File>,
     /// Files that changed while they were uploaded, so that the room may have a later state than it knows.
     suspect: BTreeSet<String>,
-    /// What was sent to a room that is too old to know its files.
-    sent: BTreeMap<String, File>,
 }
 
 /// What one pass has changed, in files.
@@ -138,7 +136,7 @@ impl Project {
         let link = relay.to_room(cache.room.clone());
         let client = client::named(&link, FOLDER)?;
         if given.words.is_empty() && lock.is_some() {
-            let followed = room::read(&client).await?.and_then(|known| known.folder);
+            let followed = room::read(&client).await?.folder;
             folder.options = followed.map_or_else(|| cache.options.clone(), |followed| followed.options);
             if !folder.options.is_empty() {
                 print_message!("The files are read as before, with {}", printable(&folder.options.join(" ")));
@@ -161,7 +159,6 @@ impl Project {
             record,
             lock,
             suspect: BTreeSet::new(),
-            sent: BTreeMap::new(),
         })
     }
 
@@ -238,19 +235,17 @@ impl Project {
     }
 
     async fn mirror(&mut self, listing: &Listing) -> Result<Changes, Failure> {
-        let outcome = match self.known_files().await? {
-            Some(known) => self.apply_difference(listing, known).await,
-            None => self.send_changed_files(listing).await,
-        };
+        let known = self.known_files().await?;
+        let outcome = self.apply_difference(listing, known).await;
         if self.cache.stamps != self.saved_stamps {
             self.save()?;
         }
         outcome
     }
 
-    /// The room's files, once it follows this folder. `None` if it is too old for that.
-    async fn known_files(&mut self) -> Result<Option<BTreeMap<String, File>>, Failure> {
-        let Some(mut known) = room::read(&self.client).await? else { return Ok(None) };
+    /// The room's files, once it follows this folder.
+    async fn known_files(&mut self) -> Result<BTreeMap<String, File>, Failure> {
+        let mut known = room::read(&self.client).await?;
         if known.folder.as_ref() != Some(&self.folder) {
             room::change(
                 &self.client,
@@ -266,9 +261,9 @@ impl Project {
             record.hand_over(&self.client, &known.files).await?;
             discard(&self.paths.record())?;
             self.record = None;
-            known = room::read(&self.client).await?.unwrap_or(known);
+            known = room::read(&self.client).await?;
         }
-        Ok(Some(known.files))
+        Ok(known.files)
     }
 
     async fn apply_difference(
@@ -307,34 +302,7 @@ impl Project {
         changes.added += difference.returned.iter().filter(|path| !is_unread(path)).count();
         let counted: BTreeSet<&String> =
             known.iter().filter(|(_, file)| !file.is_missing).map(|(path, _)| path).collect();
-        self.upload(&difference.unread, Replace::Project, &counted, &mut changes).await?;
-        Ok(changes)
-    }
-
-    /// A room without a trash gets new and edited files, and loses nothing. It catches up once it has reached the level.
-    async fn send_changed_files(&mut self, listing: &Listing) -> Result<Changes, Failure> {
-        if self.sent.is_empty() {
-            print_message!(
-                "wordraft: renamed and deleted files are not followed until the relay and all members are updated"
-            );
-        }
-
-        let options = self.options();
-        let mut unread = Vec::new();
-        for (path, seen) in &listing.files {
-            if let Seen::Content(content) = *seen
-                && self.sent.get(path).is_none_or(|file| file.content != Some(content))
-            {
-                unread.push(Reading { path: path.clone(), content, options });
-            }
-        }
-
-        let mut changes = Changes::default();
-        let sent = self.sent.clone();
-        self.upload(&unread, Replace::File, &sent.keys().collect(), &mut changes).await?;
-        for Reading { path, content, .. } in unread {
-            self.sent.insert(path, File { content: Some(content), ..File::default() });
-        }
+        self.upload(&difference.unread, &counted, &mut changes).await?;
         Ok(changes)
     }
 
@@ -342,7 +310,6 @@ impl Project {
     async fn upload(
         &mut self,
         files: &[Reading],
-        replace: Replace,
         counted: &BTreeSet<&String>,
         changes: &mut Changes,
     ) -> Result<(), Failure> {
@@ -353,18 +320,13 @@ impl Project {
             return Ok(());
         }
 
-        let placing = &self.client.placing().await;
+        let client = &self.client;
         let bar = &progress::bytes("sending", files.iter().map(|(_, input)| input.size()).sum());
         let storing = &self.storing;
         let uploads = files.iter().map(|(reading, input)| async move {
             let send = async |input: &Input, mut file: Upload<'_>| {
-                if replace != Replace::Project {
-                    return storing
-                        .send(placing, input, file, Some(replace), local::internal::source_of(input))
-                        .await;
-                }
                 file.parameters.push(("reading", format!("{}.{}", reading.content, reading.options)));
-                storing.send(placing, input, file, Some(replace), None).await
+                storing.send(client, input, file, Some(Replace::Project), None).await
             };
             upload::one(&send, input, reading.path.clone(), &storing.reading, true, bar).await
         });

@@ -5,7 +5,7 @@ use crate::cli::failure::Failure;
 use crate::cli::link::Link;
 use crate::cli::rooms;
 use api::client::{Method, Request};
-use api::{FileView, FolderView, MovedFile, ProjectChange, ProjectChanged, ProjectView, code};
+use api::{FileView, FolderView, MovedFile, ProjectChange, ProjectChanged, ProjectView};
 use base::ids::RoomName;
 use catalogue::{Edit, File, Move};
 use std::collections::BTreeMap;
@@ -17,27 +17,18 @@ pub struct Known {
     pub files: BTreeMap<String, File>,
 }
 
-/// `None` if the relay or another member is too old for projects.
-pub async fn read(client: &Client) -> Result<Option<Known>, api::Error> {
+pub async fn read(client: &Client) -> Result<Known, api::Error> {
     let mut known = Known::default();
     let mut request = Request::get("project");
     loop {
-        let page: ProjectView = match client.fetch(request).await {
-            Err(error)
-                if error.is(code::CONFLICT) || error.lacks_route() && !error.is(code::ROOM_DELETED) =>
-            {
-                return Ok(None);
-            }
-            page => page?,
-        };
-
+        let page: ProjectView = client.fetch(request).await?;
         known.folder = page.folder;
         for FileView { path, digest, options, complete, missing } in page.files {
             known
                 .files
                 .insert(path, File { content: digest, options, is_complete: complete, is_missing: missing });
         }
-        let Some(cursor) = page.cursor else { return Ok(Some(known)) };
+        let Some(cursor) = page.cursor else { return Ok(known) };
         request = Request::get("project").query(&[("cursor", cursor)]);
     }
 }
@@ -45,7 +36,7 @@ pub async fn read(client: &Client) -> Result<Option<Known>, api::Error> {
 /// The room that follows this folder, among those that are called after it.
 pub async fn find(relay: &Link, title: &str, folder: &FolderView) -> Result<Option<RoomName>, Failure> {
     for room in rooms::called_after(relay, title).await? {
-        let followed = read(&client::of(&relay.to_room(room.clone()))?).await?.and_then(|known| known.folder);
+        let followed = read(&client::of(&relay.to_room(room.clone()))?).await?.folder;
         if followed
             .is_some_and(|followed| (followed.path, followed.computer) == (folder.path, folder.computer))
         {

@@ -4,7 +4,7 @@ mod clock;
 
 use super::upload::Transfer;
 use super::*;
-use crate::{AddedFile, GAP_HINT, code, idempotency};
+use crate::{AddedFile, code, idempotency};
 use base::time::Time;
 use clock::{now, run, sleep};
 use futures_util::{StreamExt as _, stream};
@@ -308,12 +308,9 @@ fn a_text_starts_over_if_the_relay_has_lost_it() {
 #[test]
 fn a_text_is_sent_whole_if_parts_do_not_work() {
     run(async {
-        // Another relay has no part at all, or only earlier ones. An old relay lacks the route.
-        let cases = [
-            (true, refusal(404, code::NOT_FOUND, "")),
-            (true, refusal(409, code::CONFLICT, GAP_HINT)),
-            (false, reply(404, json!(""))),
-        ];
+        // Another relay has no part at all, or only earlier ones.
+        let gap = reply(409, json!({"error": {"code": code::CONFLICT, "message": "a gap", "received": 0}}));
+        let cases = [(true, refusal(404, code::NOT_FOUND, "")), (true, gap.clone()), (false, gap)];
         for (takes_first, fault) in cases {
             let (client, _) = client("a", move |seen, earlier| match seen.method {
                 Method::POST => reply(201, added(&seen.body)),

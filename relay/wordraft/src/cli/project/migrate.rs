@@ -105,7 +105,6 @@ impl Record {
 
 impl FormerFile {
     async fn store_fields(&self, client: &Client) -> Result<(), Failure> {
-        let placing = client.placing().await;
         let reading = format!("{}.{}", self.content.unwrap_or_else(unknown), unknown());
         for (number, text) in (1..).zip(&self.texts) {
             let name = if self.texts.len() == 1 {
@@ -127,9 +126,8 @@ impl FormerFile {
                 fields: text.fields.clone(),
                 path_fields: TextFields::new(),
                 name_fields: None,
-                derive: &|_| TextFields::new(),
             };
-            placing.store(file, &details).await?;
+            client.store(file, &details).await?;
         }
         Ok(())
     }
