@@ -1,6 +1,7 @@
 //! Writes the licences of a package's dependencies, which most of them require in every binary copy.
 //!
 //! cargo-about finds the licence of each crate. It leaves out notices, and the licences of bundled libraries and data, so we add those files.
+//! `xtask/notices` has the notices that the crates themselves lack.
 
 use crate::tools;
 use crate::workspace::{Step, Workspace, check, printed_by};
@@ -28,10 +29,33 @@ const NOTICE_NAMES: [&str; 6] = ["COPYING", "COPYRIGHT", "LICENCE", "LICENSE", "
 /// Where a crate has its own licences, among which cargo-about chooses.
 const USUAL_FILES: [&str; 4] = ["LICENSE", "LICENSE-APACHE", "LICENSE-MIT", "UNLICENSE"];
 
-/// This crate has the notice only inside an archive.
-const SWAGGER_UI: &str = "utoipa-swagger-ui-vendored";
-const SWAGGER_UI_NOTICE: &str =
-    "Swagger UI: Copyright 2020-2021 SmartBear Software Inc. For its terms, see LICENSE-APACHE.";
+/// Work that crates contain without its notice.
+struct Bundled {
+    title: &'static str,
+    /// The crates and versions for which the notice was compared with its source.
+    crates: &'static [&'static str],
+    notice: &'static str,
+}
+
+const BUNDLED: [Bundled; 3] = [
+    // The sections of ICU 78's `LICENSE` that cover the dictionaries.
+    Bundled {
+        title: "ICU's dictionaries",
+        crates: &["icu_segmenter_data v2.3.0"],
+        notice: include_str!("../notices/icu-dictionaries.txt"),
+    },
+    Bundled {
+        title: "Stopwords ISO",
+        crates: &["stop-words v0.9.0", "stop-words v0.10.1"],
+        notice: include_str!("../notices/stopwords-iso.txt"),
+    },
+    // From the npm package swagger-ui-dist 5.32.6: `NOTICE`, `swagger-ui-bundle.js.LICENSE.txt` and the comment in `swagger-ui.css`.
+    Bundled {
+        title: "Swagger UI and its libraries",
+        crates: &["utoipa-swagger-ui-vendored v0.2.0"],
+        notice: include_str!("../notices/swagger-ui.txt"),
+    },
+];
 
 /// Each text, with the crates that it belongs to.
 type Texts = BTreeMap<String, BTreeSet<String>>;
@@ -55,7 +79,7 @@ pub fn write(workspace: &Workspace, packages: &[&str], folder: &Path) -> anyhow:
 pub fn check_package(workspace: &Workspace, folder: &Path) -> anyhow::Result<()> {
     check_own(workspace, folder)?;
     let texts = fs::read_to_string(folder.join(FILE)).unwrap_or_default();
-    for holder in ["Martin Porter", "Unicode, Inc."] {
+    for holder in ["Gene Diaz", "Martin Porter", "Nara Institute of Science", "Unicode, Inc."] {
         ensure!(texts.contains(holder), "{} lacks the notice of {holder} in {FILE}", folder.display());
     }
     Ok(())
@@ -137,8 +161,10 @@ fn texts_of(report: &Value, wanted: &BTreeSet<String>) -> anyhow::Result<Texts> 
         }
     }
 
-    for name in wanted.iter().filter(|name| name.starts_with(SWAGGER_UI)) {
-        add(SWAGGER_UI_NOTICE, name.clone());
+    for Bundled { title, crates, notice } in BUNDLED {
+        for name in crates.iter().filter(|name| wanted.contains(**name)) {
+            add(notice, format!("{name}: {title}"));
+        }
     }
     ensure!(missing.is_empty(), "cargo-about has found no licence for {missing:?}");
     Ok(texts)
@@ -158,4 +184,48 @@ fn notices_in(root: &Path, inner: &Path) -> std::io::Result<Vec<PathBuf>> {
         }
     }
     Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    /// The notices for the dependencies of these packages, if no crate had a licence file.
+    fn notices_for(packages: &[&str]) -> String {
+        let wanted = dependencies(&Workspace::find(false).unwrap(), packages).unwrap();
+        let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("features/Cargo.toml");
+        let users = wanted.iter().map(|name| {
+            let (name, version) = name.split_once(" v").unwrap();
+            json!({ "crate": { "name": name, "version": version, "manifest_path": manifest } })
+        });
+        let report = json!({ "licenses": [{ "id": "MIT", "text": "", "used_by": Vec::from_iter(users) }] });
+        texts_of(&report, &wanted).unwrap().into_keys().collect()
+    }
+
+    #[test]
+    fn bundled_work_is_credited_in_the_packages_that_contain_it() {
+        let data = ["Google Inc.", "TaBE Project", "Academia", "NAIST", "Brian Eugene Wilson", "Gene Diaz"];
+        let swagger_ui = ["SmartBear", "DOMPurify"];
+
+        let program = notices_for(&PROGRAM);
+        for holder in data.iter().chain(&swagger_ui) {
+            assert!(program.contains(holder), "the program lacks the notice of {holder}");
+        }
+
+        let page = notices_for(&[PAGE]);
+        assert_eq!(data.map(|holder| page.contains(holder)), [true; 6]);
+        assert_eq!(swagger_ui.map(|holder| page.contains(holder)), [false; 2]);
+    }
+
+    /// Another version of a crate may bundle other work.
+    #[test]
+    fn the_notices_are_for_the_versions_in_use() {
+        let used = dependencies(&Workspace::find(false).unwrap(), &PROGRAM).unwrap();
+        for Bundled { title, crates, .. } in BUNDLED {
+            for name in crates {
+                assert!(used.contains(*name), "{name} is no longer used: renew the notice of {title}");
+            }
+        }
+    }
 }
