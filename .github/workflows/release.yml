@@ -33,6 +33,12 @@ jobs:
           key: ${{ matrix.system }}
           # A tag finds the cache of a run on main, but no other run would find the tag's.
           save-if: ${{ github.ref_name == 'main' }}
+      # rust-cache empties this folder when it restores and before it saves. A later step restores later, and saves earlier.
+      - uses: actions/cache@v5
+        with:
+          path: target/tools/bin
+          key: tools-release-${{ matrix.system }}/${{ hashFiles('Cargo.toml', 'xtask/src/*tools.rs') }}
+          restore-keys: tools-release-${{ matrix.system }}/
       - run: cargo xtask release
       - uses: actions/upload-artifact@v7
         with:

@@ -26,6 +26,12 @@ jobs:
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.ref_name == 'main' }}
+      # rust-cache empties this folder when it restores and before it saves. A later step restores later, and saves earlier.
+      - uses: actions/cache@v5
+        with:
+          path: target/tools/bin
+          key: tools-site/${{ hashFiles('Cargo.toml', 'xtask/src/*tools.rs') }}
+          restore-keys: tools-site/
       - run: cargo xtask site
       - uses: actions/upload-pages-artifact@v5
         with:

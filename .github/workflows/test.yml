@@ -111,6 +111,12 @@ jobs:
         with:
           shared-key: ${{ matrix.suite == 'released-page' && 'released-page' || 'suites' }}
           save-if: ${{ github.ref_name == 'main' && (matrix.suite == 'released-page' || matrix.suite == 'browser:1') }}
+      # rust-cache empties this folder when it restores and before it saves. A later step restores later, and saves earlier.
+      - uses: actions/cache@v5
+        with:
+          path: target/tools/bin
+          key: tools-${{ matrix.suite }}/${{ hashFiles('Cargo.toml', 'xtask/src/*tools.rs') }}
+          restore-keys: tools-${{ matrix.suite }}/
       # After the released page, Firefox tests that one too.
       - run: cargo xtask test ${{ matrix.suite }} ${{ matrix.suite == 'released-page' && 'firefox' || '' }}
 
