@@ -228,11 +228,11 @@ pub static RULES: [Rule; 48] = [
         "A bit flips in a block that no client reads again, so the damage stays until the good copies are needed.",
     ),
     simulated(
-        "ahead-of-level",
-        "Write commands that older members cannot read",
-        "normal operation",
-        67,
-        "The leader writes a new kind of command while another member still runs an older program.",
+        "converts-alone",
+        "Convert old data without a log entry",
+        "state machine safety",
+        2,
+        "Each member converts the snapshot of an earlier release by itself, at another index, so their states differ.",
     ),
     simulated(
         "memory-votes",

@@ -9,7 +9,6 @@ use base::ids::{DocumentId, Hash};
 use base::time::Duration;
 use cluster::Cluster;
 use node::api::{Reply, Request};
-use node::program::Level;
 use node::state_machine::{JobKind, JobOptions, JobState, Retention};
 use std::error::Error;
 use std::path::Path;
@@ -23,7 +22,7 @@ pub fn point(folder: &Path, members: usize, link_megabytes: u64) -> Result<Strin
     cluster.run_until(|cluster| {
         let state = cluster.first().state();
         state.members.len() == members
-            && state.programs.level() == Level::NEWEST
+            && cluster.first().machine().is_converted()
             && cluster.first().inspect().raft.membership.members().len() == members
     })?;
     cluster.run_for(Duration::from_secs(5))?;

@@ -15,6 +15,7 @@ mod keys;
 mod library;
 mod memory;
 mod network;
+mod old_disks;
 mod operator;
 pub mod pinned;
 mod procedures;
@@ -26,7 +27,6 @@ mod stored_clients;
 mod stores;
 mod targeted_crash;
 mod transcript;
-mod upgrades;
 mod workload;
 mod world;
 

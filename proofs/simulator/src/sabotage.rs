@@ -31,8 +31,8 @@ enum Rule {
     Verification,
     /// Corruption is never found and repaired.
     Scrub,
-    /// Members stop at entries that they cannot decode.
-    Levels,
+    /// Members convert an old state at different indexes.
+    Conversion,
     /// Members without a disk vote alongside those with one.
     Votes,
     /// Blocks in memory count as replicas.
@@ -81,7 +81,7 @@ const ALL: &[Sabotage] = &[
     broken("first-opinion-is-believed", Rule::Opinions, 100),
     broken("reads-not-verified", Rule::Verification, 500),
     broken("no-scrub", Rule::Scrub, 200),
-    broken("ahead-of-level", Rule::Levels, 100),
+    broken("converts-alone", Rule::Conversion, 100),
     broken("memory-votes", Rule::Votes, 100),
     broken("memory-keeps", Rule::Copies, 300),
     broken("guests-vote", Rule::Guests, 200),
@@ -152,7 +152,7 @@ impl Sabotage {
             Rule::Reassignment => config.mutation = Some(node::Mutation::NoReassignment),
             Rule::Opinions => config.mutation = Some(node::Mutation::FirstOpinionIsBelieved),
             Rule::Scrub => config.mutation = Some(node::Mutation::NoScrub),
-            Rule::Levels => config.mutation = Some(node::Mutation::AheadOfLevel),
+            Rule::Conversion => config.mutation = Some(node::Mutation::ConvertsAlone),
             Rule::Votes => config.mutation = Some(node::Mutation::MemoryVotes),
             Rule::Reservation => config.mutation = Some(node::Mutation::StoresUnreserved),
             Rule::Guests => config.mutation = Some(node::Mutation::GuestsVote),
@@ -194,6 +194,10 @@ impl Sabotage {
                 | Rule::Leftovers
                 | Rule::Broker(DeletesAlone | SleepersAreLost | TrustsOtherCluster)
         )
+    }
+
+    pub(crate) fn needs_old_disks(self) -> bool {
+        self.rule == Rule::Conversion
     }
 
     pub(crate) fn needs_library(self) -> bool {
@@ -268,7 +272,7 @@ impl Sabotage {
             Rule::OfflineMachines => matches!(violation, Violation::MachineMajority { .. }),
             Rule::Judgement => matches!(violation, Violation::TextLost { .. }),
             Rule::Machines => matches!(violation, Violation::NoRecovery(missing) if missing == SHARED_VOTES),
-            Rule::Levels => matches!(violation, Violation::Fatal { .. }),
+            Rule::Conversion => matches!(violation, Violation::OtherState { .. }),
             Rule::Storage(_) => matches!(violation, Violation::Lost { .. }),
             Rule::Catalogue(node::Mutation::TrashIsGarbage) => {
                 matches!(violation, Violation::NoRecovery(missing) if missing.contains("block"))

@@ -7,7 +7,6 @@ use base::rng::Rng;
 use bytes::Bytes;
 use node::api::{Reply, Request, RequestError};
 use node::compute::server::listing;
-use node::program::Level;
 use node::state_machine::{
     BlockRef, DeletedResult, Deletion, JobKind, JobOptions, JobState, Retention, State, StateMachine,
 };
@@ -32,7 +31,7 @@ pub struct Workload {
     jobs: BTreeMap<JobId, Vec<DocumentId>>,
     ended: BTreeSet<JobId>,
     deleted: BTreeSet<DocumentId>,
-    /// Deleted documents whose results must be deleted too, because all members supported that.
+    /// Deleted documents whose results must be deleted too.
     deleted_with_results: BTreeSet<DocumentId>,
     /// If so, results may have been evicted.
     had_full_disks: bool,
@@ -103,20 +102,20 @@ impl Workload {
             retention: Retention::Keep,
             document: None,
         };
-        // Every fourth job counts n-grams. The cluster refuses those until all members support them.
+        // Every fourth job counts n-grams.
         let words = if self.next_text.is_multiple_of(4) { 2 + self.next_text / 4 % 4 } else { 1 };
         let kind = JobKind::of_sequence(words as u8).expect("few words");
         self.ask(Session { node, text, mode, kind, step: Step::Opening }, request)
     }
 
-    /// Deletes a random document. `level` is the cluster's protocol level.
-    pub fn delete(&mut self, node: NodeId, level: Level, rng: &mut Rng) -> Option<Call> {
+    /// Deletes a random document.
+    pub fn delete(&mut self, node: NodeId, rng: &mut Rng) -> Option<Call> {
         let candidates: Vec<DocumentId> =
             self.texts.keys().copied().filter(|id| !self.deleted.contains(id)).collect();
         let id = *candidates.get(rng.below(candidates.len() as u64) as usize)?;
         self.deleted.insert(id);
-        let keeps_results = level >= Level::KEPT_RESULTS && self.deleted.len().is_multiple_of(2);
-        if level >= Level::RETENTION && !keeps_results {
+        let keeps_results = self.deleted.len().is_multiple_of(2);
+        if !keeps_results {
             self.deleted_with_results.insert(id);
         }
         let request = match keeps_results {
@@ -248,6 +247,16 @@ impl Workload {
             Session { step: Step::Submitting, ..session },
             Request::SubmitJob { job: None, documents: vec![document], options, kind },
         )
+    }
+
+    /// Records a text and its count that an earlier release has acknowledged. Returns the options of that count.
+    pub fn inherit(&mut self, document: DocumentId, chunks: &[Bytes], mode: Mode, job: JobId) -> JobOptions {
+        let blocks = chunks.iter().map(|chunk| Hash::of(chunk)).collect();
+        let table = reference(JobKind::Words, mode, &chunks.concat());
+        self.texts.insert(document, Text { blocks, kind: JobKind::Words, table });
+        self.jobs.insert(job, vec![document]);
+        self.acknowledged += 1;
+        JobOptions { mode, top: TOP as u32, verify: self.verify }
     }
 
     pub fn is_idle(&self) -> bool {

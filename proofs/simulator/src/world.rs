@@ -6,6 +6,7 @@ use crate::keys::{Clients, Judgement, Turn};
 use crate::library::{Library, SECOND_DAY};
 use crate::memory::MemoryTabs;
 use crate::network::{FrameId, Network};
+use crate::old_disks::OldCluster;
 use crate::operator::Operator;
 use crate::procedures::{Procedure, Setup};
 use crate::relays::Relays;
@@ -14,7 +15,6 @@ use crate::stored_clients::StoredClients;
 use crate::stores::Disks;
 use crate::targeted_crash::{RaftState, TargetedCrash};
 use crate::transcript::Transcript;
-use crate::upgrades::Upgrades;
 use crate::workload::Workload;
 use base::ids::{ClusterId, NodeId};
 use base::rng::Rng;
@@ -35,6 +35,7 @@ mod driver;
 mod failover;
 mod foreign_version;
 mod freezing;
+mod inheriting;
 mod inject;
 mod keeping;
 mod lifecycle;
@@ -269,7 +270,8 @@ pub(crate) struct World {
     keys: Clients,
     clock_bounds: ClockBounds,
     faulty: FaultyMembers,
-    upgrades: Upgrades,
+    /// The cluster whose disks the first members get, until they have them.
+    old_cluster: Option<OldCluster>,
     memory: MemoryTabs,
     named: u64,
     /// A member of another version.
@@ -379,6 +381,12 @@ fn library(options: Options) -> Option<Library> {
     is_wanted.then(|| Library::new(options.seed, has_script(options)))
 }
 
+/// The other seeds begin with empty disks, of which some are real stores. Most broken rules are found sooner there.
+fn old_cluster(options: Options, variety: u64) -> Option<OldCluster> {
+    let is_wanted = variety % 4 >= 2 && options.sabotage.is_none_or(Sabotage::needs_old_disks);
+    is_wanted.then(|| OldCluster::of_seed(options.seed))
+}
+
 fn stored_clients(options: Options, verify: u8) -> Option<StoredClients> {
     if options.tables {
         StoredClients::of_tables(options.seed, verify)
@@ -436,10 +444,9 @@ impl World {
         let has_operator = options.operator || options.sabotage.is_some_and(Sabotage::needs_operator);
         let is_slow =
             HAS_SLOW_RUNS && (options.slow || options.sabotage.is_some_and(Sabotage::needs_slow_run));
-        // An operator's servers, and those of a slow run, are all alike, as in seed 0: they count right, run this program, and have modelled stores.
+        // An operator's servers, and those of a slow run, are all alike, as in seed 0: they count right, start empty, and have modelled stores.
         let variety = if has_operator || is_slow { 0 } else { options.seed };
         let faulty = FaultyMembers::of_seed(variety);
-        let upgrades = Upgrades::of_seed(variety, &mut config);
         let keys = Clients::new(&mut rng);
         let clock_bounds = ClockBounds::draw(&mut rng);
         config.raft.lease_reads = rng.below(4) == 0;
@@ -469,7 +476,7 @@ impl World {
             keys,
             clock_bounds,
             faulty,
-            upgrades,
+            old_cluster: old_cluster(options, variety),
             memory: MemoryTabs::of_seed(options.seed),
             named: 0,
             foreign: None,
@@ -509,6 +516,7 @@ impl World {
     fn draw_members(&mut self) {
         let servers = if self.is_slow { 3 } else { 1 } + self.engine.rng.below(4);
         let tabs = if servers < 2 { 2 + self.engine.rng.below(2) } else { self.engine.rng.below(3) };
+        self.inherit_room();
         self.start_relays();
         for _ in 0..servers {
             self.newcomer(Kind::Server);
@@ -520,6 +528,7 @@ impl World {
         while self.engine.members.len() < self.faulty.members_min() {
             self.newcomer(Kind::Tab);
         }
+        self.inherit_disks();
         self.faulty.begin(self.engine.members.keys().copied());
     }
 

@@ -1,5 +1,6 @@
 //! Fuzzes the state machine with encoded commands and snapshots.
 
+use base::ids::NodeId;
 use node::state_machine::{Stamped, StateMachine};
 
 /// The input is a snapshot, or commands with two-byte length prefixes.
@@ -14,15 +15,16 @@ pub fn run(bytes: &[u8]) {
         }
         rest = after;
     }
-    check_snapshot(&machine);
+    check_snapshot(machine);
     if let Ok(machine) = StateMachine::restore(bytes) {
-        check_snapshot(&machine);
+        check_snapshot(machine);
     }
 }
 
-fn check_snapshot(machine: &StateMachine) {
+fn check_snapshot(mut machine: StateMachine) {
+    machine.convert_alone(NodeId::from_bytes([0; 10]));
     let restored = StateMachine::restore(&machine.snapshot()).expect("our own snapshot");
-    assert_eq!((restored.digest(), &restored), (machine.digest(), machine));
+    assert_eq!((restored.digest(), &restored), (machine.digest(), &machine));
 }
 
 pub fn seeds() -> Vec<Vec<u8>> {

@@ -55,21 +55,21 @@ fn digest_of(modes: &[Mode], ending: &str) -> String {
     Hash::of(&hashes).to_string()
 }
 
-/// The hashes of all tables with the legacy rules, and of those with the former rules. Each text also takes one option in turn.
+/// The hashes of all tables in the modes other than `words`, and of those with its former rules. Each text also takes one option in turn.
 fn digests(texts: u64) -> [Hash; 2] {
     let released = WordOptions::each().filter(|option| *option != WordOptions::SOCIAL);
     let options: Vec<WordOptions> = released.chain([WordOptions::ALL]).collect();
-    let mut legacy = Vec::new();
+    let mut plain = Vec::new();
     let mut former = Vec::new();
     for (seed, option) in (0..texts).zip(options.into_iter().cycle()) {
         let mut rng = Rng::from_u64(seed);
         let text = texts::text(&mut rng);
         let mut hash = |mode| *Hash::of(check(mode, &text, &mut rng).as_bytes()).as_bytes();
-        legacy.extend(Mode::ALL.into_iter().filter_map(Mode::legacy).flat_map(&mut hash));
+        plain.extend([Mode::Unicode, Mode::Whitespace, Mode::Ascii].into_iter().flat_map(&mut hash));
         former.extend([Mode::Words, Mode::WordsWith(option)].into_iter().map(Mode::former).flat_map(hash));
         check(Mode::Words, &text, &mut rng);
     }
-    [Hash::of(&legacy), Hash::of(&former)]
+    [Hash::of(&plain), Hash::of(&former)]
 }
 
 /// The input is a mode byte, a seed byte and a text.

@@ -153,9 +153,6 @@ pub const RAFT_TERM_JUMP_MAX: u64 = 1 << 32;
 /// still fit within [`RAFT_SNAPSHOT_BYTES_MAX`].
 pub const STATE_BYTES_MAX: u64 = 176 << 20;
 
-/// [`STATE_BYTES_MAX`] before protocol level 4.
-pub const EARLY_STATE_BYTES_MAX: u64 = 128 << 20;
-
 /// Documents in the replicated state.
 pub const DOCUMENTS_MAX: usize = 100_000;
 
@@ -480,9 +477,6 @@ pub const UNBOUNDED: u64 = u64::MAX;
 
 /// Documents per job. Their ids fit in one command.
 pub const JOB_DOCUMENTS_MAX: usize = DOCUMENTS_MAX;
-
-/// [`JOB_DOCUMENTS_MAX`] before protocol level 4.
-pub const EARLY_JOB_DOCUMENTS_MAX: usize = 10_000;
 
 /// Counting tasks per job. Their list fits in one message to the reducer.
 pub const JOB_TASKS_MAX: usize = 1 << 16;

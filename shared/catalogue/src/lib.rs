@@ -14,6 +14,7 @@
 mod commit;
 mod edit;
 mod fields;
+pub mod migrate;
 mod plan;
 pub mod project;
 mod query;

@@ -1,18 +1,16 @@
-//! Release 0.4.0 kept versions in reserved fields, and rounds in keys. This module alone translates between those and the catalogue.
+//! The reserved fields, which show a text's version and round to the readers of its fields.
 //!
-//! - The reserved fields of a text are derived from its source, for those who read them.
+//! - The reserved fields of a text are derived from its source.
 //! - A command that sets such a field changes the catalogue accordingly.
-//! - A room that reaches the catalogue's level is converted.
 //!
 //! The rows of tables still are texts with reserved fields, and have no entries unless they belong to a project.
 
-use crate::fields::{is_same_name, named};
-use crate::records::{File, Place, Pupil, Round, RoundState, SourceId};
+use crate::migrate::Conversion;
+use crate::records::{Place, SourceId};
 use crate::texts::digest;
-use crate::{BATCH_MAX, Catalogue, Origin, Text, Texts, TextsMut, Values};
+use crate::{Catalogue, Origin, Text, Texts, TextsMut, Values};
 use base::collections::set_of;
 use base::ids::DocumentId;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The table and column from which a text was read.
@@ -31,9 +29,6 @@ pub const AUTHOR: &str = "author";
 
 /// The name under which a project adds its texts.
 pub const FOLDER: &str = "the project's folder";
-
-/// Followed by the round's number.
-pub const ROUND_KEY_PREFIX: &str = "wordraft/rounds/";
 
 pub fn is_own_field(name: &str) -> bool {
     name != TABLE && name != IMPORTING && !is_derived(name)
@@ -54,12 +49,12 @@ pub fn has_successor(values: &Values) -> bool {
     values.contains_key(REPLACED_BY)
 }
 
-/// Whether a project has added it. Below the catalogue's level, nothing else shows that.
+/// Whether a project has added it.
 pub(crate) fn is_from_folder(text: &Text<'_>) -> bool {
     text.by.is_some_and(|by| by.name == FOLDER)
 }
 
-fn has_table(values: &Values) -> bool {
+pub(crate) fn has_table(values: &Values) -> bool {
     values.contains_key(TABLE) || values.contains_key(IMPORTING)
 }
 
@@ -73,13 +68,6 @@ pub fn is_named_after_field(name: &str, values: &Values) -> bool {
     let is_name =
         |cell: &String| name.strip_prefix(cell).is_some_and(|rest| rest.is_empty() || rest.starts_with(" ("));
     values.values().any(is_name)
-}
-
-/// How far the texts of an earlier level have been converted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Conversion {
-    After(Option<DocumentId>),
-    Complete,
 }
 
 impl Catalogue {
@@ -158,12 +146,12 @@ impl Catalogue {
         }
     }
 
-    fn live_text(&self, id: &str, texts: &dyn Texts) -> Option<DocumentId> {
+    pub(crate) fn live_text(&self, id: &str, texts: &dyn Texts) -> Option<DocumentId> {
         id.parse().ok().filter(|id| texts.text(*id).is_some() && self.why_trashed(*id).is_none())
     }
 
     /// Makes `old` an earlier version of whatever `successor` has become.
-    fn join(&mut self, old: DocumentId, successor: DocumentId, texts: &dyn Texts) {
+    pub(crate) fn join(&mut self, old: DocumentId, successor: DocumentId, texts: &dyn Texts) {
         // A text without an entry may have a successor of its own, which is not converted yet.
         let mut chain = vec![old, successor];
         while let Some(last) = chain.last().filter(|last| !self.entries.contains_key(last))
@@ -179,90 +167,5 @@ impl Catalogue {
                 self.supersede(pair[0], *current);
             }
         }
-    }
-
-    pub fn conversion(&self) -> Conversion {
-        self.settings.conversion
-    }
-
-    /// Takes over a round from the value of its key. Must come before the texts.
-    pub fn convert_round(&mut self, value: &[u8]) {
-        if let Some(round) = std::str::from_utf8(value).ok().and_then(Round::from_key) {
-            self.rounds.insert(round.number, round);
-        }
-    }
-
-    /// Converts the next texts. It deletes nothing, and changes no field of a user.
-    pub fn convert_more(&mut self, texts: &mut dyn TextsMut) {
-        let Conversion::After(after) = self.settings.conversion else { return };
-        let batch = texts.ids_after(after, CONVERTED_AT_ONCE);
-        for id in &batch {
-            self.convert_text(*id, texts);
-            if let Some(entry) = self.entries.get(id) {
-                self.derive_fields(entry.source, texts);
-            }
-        }
-
-        let is_complete = batch.len() < CONVERTED_AT_ONCE;
-        self.settings.conversion =
-            if is_complete { Conversion::Complete } else { Conversion::After(batch.last().copied()) };
-    }
-
-    /// Gives a text the entry that its fields and its author imply, if they imply any.
-    pub fn convert_text(&mut self, id: DocumentId, texts: &dyn Texts) {
-        let Some(text) = texts.text(id).filter(|text| !has_table(text.values)) else { return };
-        if let Some(successor) = text.values.get(REPLACED_BY).and_then(|id| self.live_text(id, texts)) {
-            self.join(id, successor, texts);
-        }
-
-        let Some(by) = text.by.filter(|_| self.is_current(id) && *self.place_of(id) == Place::Loose) else {
-            return;
-        };
-        let label = named(text.values, ROUND);
-        let round =
-            self.rounds.values().find(|round| label.is_some_and(|label| is_same_name(label, &round.name)));
-        let place = match round {
-            Some(round) => Place::HandIn { round: round.number, pupil: Pupil::new(by.id, by.name) },
-            None if is_from_folder(&text) => {
-                Place::Project { path: text.name.to_owned(), part: String::new() }
-            }
-            None => return,
-        };
-
-        if let Some(path) = place.path() {
-            self.files.insert(path.to_owned(), File::default());
-        }
-        let source = self.enter(id);
-        self.set_place(source, place);
-    }
-}
-
-/// Most texts need no entry, so a step can be larger than an edit.
-const CONVERTED_AT_ONCE: usize = 4 * BATCH_MAX;
-
-const STATES: [(RoundState, &str); 3] =
-    [(RoundState::Open, "open"), (RoundState::Closed, "closed"), (RoundState::Revealed, "revealed")];
-
-/// The JSON of a round's key always has one form, so a tab's node needs no parser for it.
-impl Round {
-    fn from_key(json: &str) -> Option<Round> {
-        let (number, rest) = json.strip_prefix(r#"{"number":"#)?.split_once(r#","name":""#)?;
-        let (escaped, state) = rest.strip_suffix(r#""}"#)?.rsplit_once(r#"","state":""#)?;
-        let (state, _) = STATES.into_iter().find(|(_, word)| *word == state)?;
-
-        // A name has no control characters, so only quotes and backslashes are escaped.
-        let mut name = String::new();
-        let mut letters = escaped.chars();
-        while let Some(letter) = letters.next() {
-            name.push(if letter == '\\' { letters.next()? } else { letter });
-        }
-        Some(Round { number: number.parse().ok()?, key: None, name, state })
-    }
-
-    /// The value of its key, below the catalogue's level.
-    pub fn to_key(&self) -> String {
-        let name = self.name.replace('\\', r"\\").replace('"', r#"\""#);
-        let state = STATES.iter().find(|(state, _)| *state == self.state).map_or("", |(_, word)| word);
-        format!(r#"{{"number":{},"name":"{name}","state":"{state}"}}"#, self.number)
     }
 }

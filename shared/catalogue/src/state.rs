@@ -1,7 +1,8 @@
 //! The catalogue's tables, and the operations that keep them consistent with each other and with the texts.
 
+use crate::migrate::Conversion;
 use crate::records::{Entry, File, Folder, Place, Pupil, Round, Source, SourceId, Why};
-use crate::reserved::{self, Conversion};
+use crate::reserved;
 use crate::{BATCH_MAX, Field, Fields, Origin, TRASH_DAYS_DEFAULT, Table, Text, Texts, TextsMut};
 use base::ids::DocumentId;
 use base::time::{Duration, Time};

@@ -63,8 +63,8 @@ pub enum Mutation {
     AbsentVotersArePruned,
     /// So many voters are pruned at once that a minority is left.
     MajoritiesArePruned,
-    /// Commands are written before every member can read them.
-    AheadOfLevel,
+    /// A member converts an old snapshot as soon as it has loaded it.
+    ConvertsAlone,
     /// Diskless members vote alongside members with a disk.
     MemoryVotes,
     /// Invited members can become voters.

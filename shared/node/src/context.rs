@@ -9,7 +9,7 @@ use super::forwarding::Forwarding;
 use super::membership::machines::Machine;
 use super::membership::reservation::Reservation;
 use super::observe::names::LoggedMembers;
-use crate::program::{Level, Program};
+use crate::program::Program;
 use crate::state_machine::{Author, Command, NewText, State, StateMachine};
 use crate::wire::peer::{LostEntries, PeerMessage, Redundancy};
 use crate::wire::session::{Class, Profile};
@@ -34,7 +34,7 @@ pub(super) struct Context<'a> {
     pub peers: &'a Peers,
     /// The replicated state, as far as this node has applied the log.
     pub state: &'a State,
-    /// The same, with the trash, the catalogue and the indexes.
+    /// The same, with its indexes.
     pub machine: &'a StateMachine,
     pub applied: Index,
     pub clock: &'a ClusterClock,
@@ -49,8 +49,6 @@ pub(super) struct Context<'a> {
     /// See [`Health::avoided`].
     pub stalled: &'a BTreeSet<NodeId>,
     pub holds_writes: bool,
-    /// See [`Env::awaits_level`].
-    pub awaits_level: bool,
     pub config: &'a NodeConfig,
     pub tickets: &'a mut Tickets,
     pub ready: &'a mut Ready,
@@ -178,24 +176,10 @@ impl Env {
         if node == self.me { Some(&self.profile) } else { self.peers.get(&node) }
     }
 
-    /// Whether another node is connected, and its program supports this level.
-    pub fn peer_speaks(&self, node: NodeId, level: Level) -> bool {
-        self.peers.get(&node).is_some_and(|profile| profile.program.speaks(level))
-    }
-
     /// A node's program, from its profile or else from the replicated state.
     pub fn program_of(&self, node: NodeId) -> Option<&Program> {
         let said = self.profile_of(node).map(|profile| &profile.program);
         said.or_else(|| self.machine.state().programs.get(node))
-    }
-
-    /// Whether the cluster is new, and is about to reach a higher level. What is stored before that would lack the level's features.
-    pub fn awaits_level(&self) -> bool {
-        let next = self.machine.state().programs.level().next();
-        let speaks = |node: &NodeId| self.program_of(*node).is_some_and(|program| program.speaks(next));
-        self.profile.program.speaks(next)
-            && self.machine.is_unused()
-            && self.membership.members().iter().all(speaks)
     }
 
     /// A node's machine, from its profile or else from its member record.
@@ -216,7 +200,6 @@ impl Env {
     }
 
     pub fn context<'a>(&'a mut self, ready: &'a mut Ready) -> Context<'a> {
-        let awaits_level = self.awaits_level();
         Context {
             now: self.now,
             me: self.me,
@@ -234,7 +217,6 @@ impl Env {
             unresponsive: &self.health.unresponsive,
             stalled: &self.health.avoided,
             holds_writes: self.holds_writes,
-            awaits_level,
             config: &self.config,
             tickets: &mut self.tickets,
             ready,
@@ -268,7 +250,8 @@ impl Acting<'_> {
     /// Whether the command may be proposed. If the room has to be reserved first, that is requested.
     pub fn admits(&mut self, command: &Command) -> bool {
         let is_held = self.holds_writes && command.is_for_members();
-        !is_held && self.0.reservation.admits(command, &self.0.config)
+        let may_apply = self.machine.is_converted() || command.converts();
+        !is_held && may_apply && self.0.reservation.admits(command, &self.0.config)
     }
 
     pub fn context<'a>(&'a mut self, ready: &'a mut Ready) -> Context<'a> {

@@ -78,7 +78,7 @@ impl Node {
                 requests::submit(env, proposals, id, Command::DeleteDocument { id: document })?
             }
             Request::DeleteDocumentOnly { document } => {
-                requests::submit(env, proposals, id, requests::delete_only_command(env, document))?
+                requests::submit(env, proposals, id, Command::DeleteDocumentOnly { id: document })?
             }
             Request::SubmitJob { job, documents, options, kind } => {
                 let command = requests::job_command(env, job, documents, options, kind)?;

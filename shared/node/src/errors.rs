@@ -2,7 +2,6 @@
 
 use super::api::{ErrorCode, RequestError, Trouble, TroubleCode};
 use super::context::Env;
-use crate::program::Level;
 use crate::state_machine::{Rejection, Version};
 use base::ids::NodeId;
 use base::limits;
@@ -38,6 +37,7 @@ fn timed_out(env: &Env, fate: &str) -> RequestError {
         | TroubleCode::Refused
         | TroubleCode::NotLetIn
         | TroubleCode::Installing
+        | TroubleCode::Converting
         | TroubleCode::CatchingUp => ErrorCode::NotReady,
         TroubleCode::NoMajority | TroubleCode::Mute | TroubleCode::NoTermLeft | TroubleCode::Electing => {
             ErrorCode::NoQuorum
@@ -134,31 +134,11 @@ pub(super) fn refused(refusal: Refusal) -> RequestError {
     failure(code, refusal.to_string(), hint)
 }
 
-pub(super) fn not_known_to_all() -> RequestError {
+pub(super) fn not_converted() -> RequestError {
     failure(
         ErrorCode::NotReady,
-        "not all members are known to support this",
-        "wait some seconds if the cluster is new; otherwise, `wordraft status` shows the version of each member",
-    )
-}
-
-/// Names the members that are not known to support `level`.
-pub(super) fn unsupported_level(env: &Env, level: Level) -> RequestError {
-    let state = env.machine.state();
-    let speaks = |node: &NodeId| env.program_of(*node).is_some_and(|program| program.speaks(level));
-    let name = |node: NodeId| {
-        let record = state.members.get(&node).map(|record| record.name.clone());
-        record.or_else(|| Some(env.profile_of(node)?.name.clone())).unwrap_or_else(|| node.to_string())
-    };
-    let earlier: Vec<String> =
-        env.membership.members().into_iter().filter(|node| !speaks(node)).map(name).collect();
-    if earlier.is_empty() {
-        return not_known_to_all();
-    }
-    failure(
-        ErrorCode::Conflict,
-        format!("some members do not support this: {}", earlier.join(", ")),
-        "update these members",
+        "the cluster is still starting, or converting the data of an earlier release",
+        "try again in a moment; `wordraft status` shows what it is waiting for",
     )
 }
 

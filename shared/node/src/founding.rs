@@ -41,9 +41,10 @@ impl RecoveredState {
     }
 }
 
-/// The founder's initial writes: a snapshot of the state, with itself as the only voter. Founding modifies the state, so
+/// The founder's initial writes: a snapshot of the converted state, with itself as the only voter. Founding modifies the state, so
 /// the snapshot takes the index after `last`: one index must never denote two states.
 pub fn founder(me: NodeId, cluster: ClusterId, mut machine: StateMachine, last: Position) -> [PersistOp; 3] {
+    machine.convert_alone(me);
     machine.begin_anew();
     let last = Position { index: last.index.next(), ..last };
     let meta = SnapshotMeta { last, membership: Membership::of_voters([me]) };

@@ -287,8 +287,8 @@ impl Node {
         }
         self.bootstrap.taken_over(cluster);
         (self.joining, self.env.health.redundancy) = (Some(Joining::Vote), Default::default());
-        self.is_new |= self.env.machine.is_unused();
-        if by != self.env.me && self.env.machine.is_unused() {
+        self.is_new |= self.env.machine.state().is_unused();
+        if by != self.env.me && self.env.machine.state().is_unused() {
             self.env.machine = StateMachine::default();
             // Their chunks have only as many copies as the empty cluster needed, which may be one.
             self.data.drop_uploads(&mut self.env.context(ready));

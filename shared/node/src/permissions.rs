@@ -2,7 +2,6 @@
 //! attests each member's permission, and the other members enforce it.
 
 use super::context::Env;
-use crate::program::Level;
 use crate::state_machine::{Author, Command, Rejection, Uploaded};
 use crate::wire::invitation::Permission;
 use crate::wire::session::Eligibility;
@@ -74,10 +73,10 @@ pub(super) fn is_forged(env: &Env, from: NodeId, message: &Message) -> bool {
     );
     let is_invited = env.peers.get(&from).is_some_and(|profile| profile.eligibility == Eligibility::Never);
     // Exceptions: a new member knows no voters yet, an invited founder votes until a member with the secret joins, and
-    // older versions promoted any member.
+    // an old log may have promoted any member.
     let may_vote = env.membership.voters.is_empty()
         || env.membership.is_voter(from)
         || env.settled.is_voter(from)
-        || env.machine.state().programs.level() < Level::RETENTION;
+        || !env.machine.rules().keeps_guests_from_voting;
     is_invited && !may_vote && (is_of_candidates || message.term() > env.term)
 }

@@ -7,7 +7,6 @@ use crate::config::Mutation;
 use crate::context::Env;
 use crate::membership::autopilot::majority;
 use crate::membership::machines::{self, Machine};
-use crate::program::Level;
 use crate::wire::peer::{CopyCount, IncompleteText};
 use base::collections::map_of;
 use base::ids::{Kind, NodeId};
@@ -35,8 +34,6 @@ pub struct Safety {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Copies {
     NoBlocks,
-    /// The leader or this node runs an earlier program.
-    NotReported,
     Counting,
     Counted(CopyCount),
 }
@@ -76,10 +73,6 @@ pub enum Risk {
     OnlyCopies,
     #[error("The leader has not counted the copies of texts yet.")]
     CopiesUncounted,
-    #[error(
-        "The copies of texts are not counted: the leader and the server that answers must support level 5."
-    )]
-    CopiesNotReported,
     #[error("Parts of texts or results that still lack copies: {blocks}.")]
     CopiesMissing { blocks: u64 },
     #[error("Some parts of texts are only on members that are offline.")]
@@ -111,16 +104,14 @@ struct Need {
 
 impl Safety {
     pub(crate) fn of(env: &Env, incomplete: &[IncompleteText]) -> Safety {
-        let is_reported = is_reported(env);
         let copies = match &env.health.redundancy.copies {
             _ if !env.machine.has_blocks() => Copies::NoBlocks,
             _ if env.config.broken(Mutation::CopiesIgnored) => Copies::NoBlocks,
-            _ if !is_reported => Copies::NotReported,
             None => Copies::Counting,
             Some(count) => Copies::Counted(count.clone()),
         };
         let voters = [&env.membership.voters, &env.membership.outgoing, &env.settled.voters];
-        let voters = voters.into_iter().chain(is_reported.then_some(&env.health.redundancy.next_voters));
+        let voters = voters.into_iter().chain([&env.health.redundancy.next_voters]);
         // A member whose disk has stalled can neither confirm entries nor give out its copies.
         let online =
             env.peers.keys().copied().chain([env.me]).filter(|node| !env.health.stalled.contains(node));
@@ -134,11 +125,10 @@ impl Safety {
             awaits_recount: matches!(copies, Copies::Counted(_))
                 && env.membership.voters.iter().any(has_returned),
             has_leader: env.leader.is_some(),
-            is_current: env.membership.contains(env.me)
-                && (!is_reported || env.health.redundancy.joined.contains(&env.me)),
+            is_current: env.membership.contains(env.me) && env.health.redundancy.joined.contains(&env.me),
             online: map_of(online.map(|node| (node, env.machine_of(node)))),
             voters: voters.filter(|voters| !voters.is_empty()).cloned().collect(),
-            behind: if is_reported { env.health.redundancy.behind.clone() } else { BTreeSet::new() },
+            behind: env.health.redundancy.behind.clone(),
             copies,
             has_unavailable_texts: incomplete.iter().any(|text| text.missing > text.lost),
         }
@@ -185,7 +175,7 @@ impl Safety {
         let mut needs: Vec<Need> =
             self.voters.iter().map(|voters| need(voters, majority(voters.len()), false)).collect();
         match &self.copies {
-            Copies::NoBlocks | Copies::NotReported => {}
+            Copies::NoBlocks => {}
             Copies::Counting => needs.push(need(&BTreeSet::new(), 1, true)),
             // A count says nothing about later voters, so it is safe to use while the leader counts again.
             Copies::Counted(CopyCount { voters, thin, .. }) => {
@@ -241,7 +231,7 @@ impl Safety {
 
     fn is_counting(&self) -> bool {
         match &self.copies {
-            Copies::NoBlocks | Copies::NotReported => false,
+            Copies::NoBlocks => false,
             Copies::Counting => true,
             Copies::Counted(count) => self.voters.first() != Some(&count.voters),
         }
@@ -251,7 +241,6 @@ impl Safety {
     fn of_redundancy(&self) -> Option<Risk> {
         match self.blocks_lacking_copies() {
             _ if self.has_unavailable_texts => Some(Risk::TextsUnavailable),
-            _ if self.copies == Copies::NotReported => Some(Risk::CopiesNotReported),
             _ if self.is_counting() || self.awaits_recount => Some(Risk::CopiesUncounted),
             // Which learners a sole voter promotes depends on who catches up first, so one machine may yet get the majority.
             0 if matches!(&self.voters[..], [now, .., next] if now.len() == 1 && next.len() > 1) => {
@@ -277,12 +266,6 @@ impl Safety {
         };
         (lacks_copies || self.is_counting()).then_some(Joining::Copies)
     }
-}
-
-/// Whether the leader, if there is one, tells this node about logs and copies.
-fn is_reported(env: &Env) -> bool {
-    let speaks = |node| env.profile_of(node).is_none_or(|profile| profile.program.speaks(Level::REDUNDANCY));
-    env.leader == Some(env.me) || speaks(env.me) && env.leader.is_none_or(speaks)
 }
 
 fn of_relays(outage: Outage, relays: &[RelayFacts]) -> impl Iterator<Item = Risk> {

@@ -96,6 +96,7 @@ impl Node {
         if status.is_settled() {
             self.env.settled = status.membership.clone();
         }
+        let was_converted = self.env.machine.is_converted();
         if let Some(snapshot) = committed.install {
             self.install(&snapshot, ready)?;
         }
@@ -112,6 +113,9 @@ impl Node {
         }
         self.env.time_applied();
         self.proposals.applied(self.env.now, self.env.applied);
+        if !was_converted && self.env.machine.is_converted() {
+            self.proposals.converted(self.env.now);
+        }
         if !changes.is_empty() {
             self.data.applied(&mut self.env.context(ready), &changes);
             self.requests.applied(&mut self.env.context(ready), &changes);
@@ -125,9 +129,9 @@ impl Node {
         Ok(())
     }
 
-    /// Does nothing while another is in progress.
+    /// Does nothing while another is in progress, or before the conversion, since no old format is written.
     fn begin_snapshot(&mut self, ready: &mut Ready) {
-        if !self.env.machine.is_encoding() {
+        if !self.env.machine.is_encoding() && self.env.machine.is_converted() {
             self.snapshot_index = self.env.applied;
             self.requests.snapshot_begun();
             self.encode_slice(ready);
@@ -180,6 +184,9 @@ impl Node {
 
     fn install(&mut self, snapshot: &Snapshot, ready: &mut Ready) -> Result<(), ReplicaError> {
         let changes = apply::install(&mut self.env.machine, &self.env.profile.program, snapshot)?;
+        if self.env.config.broken(Mutation::ConvertsAlone) {
+            self.env.machine.convert_alone(self.env.me);
+        }
         self.env.applied = snapshot.meta.last.index;
         self.terms.installed(snapshot.meta.last);
         self.takeover.installed();

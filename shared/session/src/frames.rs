@@ -357,7 +357,7 @@ fn outdated(room: Level, program: &Program) -> String {
     let Program { from, to, .. } = program;
     if room > *to {
         format!(
-            "the room's cluster is at level {room}, this program speaks up to {to}: update it, or reload the page (see --level-max)"
+            "the room's cluster is at level {room}, this program speaks up to {to}: upgrade it, or reload the page"
         )
     } else {
         format!(

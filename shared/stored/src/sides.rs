@@ -5,8 +5,7 @@ use crate::{Catalogue, Selected, ServiceResult, request_error, result_of};
 use base::ids::{DocumentId, JobId};
 use base::limits;
 use node::api::{ErrorCode, RequestError};
-use node::program::Level;
-use node::state_machine::{Document, Job, JobKind, mode_at};
+use node::state_machine::{Document, Job, JobKind};
 use questions::Readings;
 use questions::row_groups::Item;
 use questions::selection::has_condition;
@@ -51,12 +50,6 @@ pub enum Counted {
     Rows(Box<Selected>),
 }
 
-/// The mode with its earlier rules, as long as the cluster counts with those. Searches then agree with word lists.
-pub fn mode_in_use(level: Level, wanted: Mode) -> Mode {
-    let counted = mode_at(level, wanted);
-    if counted.is_words() { counted } else { wanted }
-}
-
 /// Texts are counted as the job on the other side was, or else in `mode`.
 pub fn common_rules(sides: &[Side; 2], mode: Mode) -> ServiceResult<(Mode, JobKind)> {
     let mut rules = sides.iter().filter_map(|side| match &side.counted {
@@ -70,6 +63,12 @@ pub fn common_rules(sides: &[Side; 2], mode: Mode) -> ServiceResult<(Mode, JobKi
             false => format!("one count is in the mode {mode}, and the other in {other}"),
         };
         return Err(refusal(message, "count the texts of one of them again"));
+    }
+    if mode.has_legacy_rules() && sides.iter().any(|side| !matches!(side.counted, Counted::Job(_))) {
+        return Err(refusal(
+            "the word rules have changed since that count was made",
+            "count again, and compare the new count",
+        ));
     }
     Ok((mode, kind))
 }

@@ -69,12 +69,8 @@ fn part_before(mode: Mode, text: &[u8], hyphen: usize) -> Option<(usize, Vec<u8>
     let letter = last.chars().rev().find(|letter| !is_combining_mark(*letter));
     let is_part = is_word && letter.is_some_and(is_lowercase);
     let mut part = Some((hyphen - last.len(), only_word(mode, last)?)).filter(|_| is_part)?;
-    if mode.has_added_rules() {
-        // The segment may be only the end of a formula or compound.
-        for_each_token(mode, near.as_bytes(), |word, at| {
-            part = (hyphen - near.len() + at.start, word.to_vec())
-        });
-    }
+    // The segment may be only the end of a formula or compound.
+    for_each_token(mode, near.as_bytes(), |word, at| part = (hyphen - near.len() + at.start, word.to_vec()));
     Some(part)
 }
 
@@ -94,9 +90,7 @@ fn part_after(mode: Mode, text: &[u8], line: usize) -> Option<Vec<u8>> {
         first.get_or_insert(segment);
     });
     let (segment, mut token) = (only_word(mode, first?)?, None);
-    if mode.has_added_rules() {
-        for_each_token(mode, near.as_bytes(), |word, _| _ = token.get_or_insert_with(|| word.to_vec()));
-    }
+    for_each_token(mode, near.as_bytes(), |word, _| _ = token.get_or_insert_with(|| word.to_vec()));
     Some(token.unwrap_or(segment))
 }
 

@@ -140,7 +140,7 @@ impl Mode {
     /// Returns this mode as wordraft 0.2.0 (603609b) defines it, or `None` if that release lacks one of its options.
     ///
     /// The legacy rules of `words` keep outer underscores, take each superscript and subscript digit for a word, and ignore record
-    /// boundaries. They have the same name, and are used by stored counts and by clusters with members of that release.
+    /// boundaries. They have the same name, and remain only as the label of stored counts.
     pub fn legacy(self) -> Option<Mode> {
         match self.is_words() {
             true => WordOptions::from_bits(self.current().bits() | WordOptions::LEGACY.bits())
@@ -177,11 +177,16 @@ impl Mode {
 
     /// Whether phrases end at a [record boundary](base::RECORD_BOUNDARY). The other modes are fixed, and take it for a space.
     pub const fn has_records(self) -> bool {
-        self.has_added_rules()
+        self.is_words()
     }
 
-    pub(super) const fn has_added_rules(self) -> bool {
-        self.is_words() && self.bits() & WordOptions::LEGACY.bits() == 0
+    /// Whether it has the [legacy rules](Self::legacy). Stored counts may have them, but nothing can be counted by them.
+    pub const fn has_legacy_rules(self) -> bool {
+        self.bits() & WordOptions::LEGACY.bits() != 0
+    }
+
+    const fn has_added_rules(self) -> bool {
+        self.is_words() && !self.has_legacy_rules()
     }
 
     /// Whether only the scalar tokenizer can find its words. The SIMD engine lower-cases, and splits at hyphens.

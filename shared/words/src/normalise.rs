@@ -35,7 +35,7 @@ pub(super) fn for_each_normalised_at(
 ) {
     let mut word = |raw: &[u8], at| word(trimmed(mode, raw), at);
     // These are the lead bytes of all superscript and subscript digits.
-    let may_have_formula = mode.has_added_rules() && segment.bytes().any(|byte| matches!(byte, 0xc2 | 0xe2));
+    let may_have_formula = mode.is_words() && segment.bytes().any(|byte| matches!(byte, 0xc2 | 0xe2));
     let mut formulas = (may_have_formula && segment.contains(is_script_digit)).then(Formulas::default);
     for_each_part(segment, mode, scratch, |part, at| match &mut formulas {
         Some(formulas) => {
@@ -50,7 +50,7 @@ pub(super) fn for_each_normalised_at(
 #[inline(always)]
 pub(super) fn trimmed(mode: Mode, mut word: &[u8]) -> &[u8] {
     while let [b'_', rest @ ..] | [rest @ .., b'_'] = word
-        && mode.has_added_rules()
+        && mode.is_words()
     {
         word = rest;
     }

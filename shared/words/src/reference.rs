@@ -132,15 +132,10 @@ fn dehyphenate(mode: Mode, text: &[u8], counts: &mut BTreeMap<Vec<u8>, u64>) {
         let (true, Some(mut last), Some(mut first)) = (are_letters, seen(last), seen(first)) else {
             continue;
         };
-        let mut is_alone = before.len() == 1;
-        if mode.has_added_rules() {
-            let [near, next] = [near, next].map(Option::unwrap_or_default);
-            (last, first) = (
-                words(mode, near).pop().unwrap_or(last),
-                words(mode, next).into_iter().next().unwrap_or(first),
-            );
-            is_alone = compounds(mode, &String::from_utf8_lossy(near)).len() == 1;
-        }
+        let [near, next] = [near, next].map(Option::unwrap_or_default);
+        (last, first) =
+            (words(mode, near).pop().unwrap_or(last), words(mode, next).into_iter().next().unwrap_or(first));
+        let is_alone = compounds(mode, &String::from_utf8_lossy(near)).len() == 1;
         if !(was_taken && is_whole_line && is_alone) {
             pairs.push([last, first]);
             is_taken = true;
@@ -216,7 +211,7 @@ fn in_runs(mode: Mode, segments: Vec<&str>) -> Vec<String> {
     let mut runs: Vec<String> = Vec::new();
     for segment in segments {
         let may_be_formula = |parts: [&str; 2]| {
-            mode.has_added_rules()
+            mode.is_words()
                 && parts.iter().all(|part| part.contains(is_alphanumeric))
                 && parts.iter().any(|part| part.contains(is_script_digit))
         };

@@ -11,7 +11,6 @@ use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
-use node::program::Level;
 use node::state_machine::Retention;
 use questions::report::{counted, thousands};
 use rows::NewGroup;
@@ -84,9 +83,8 @@ impl Importer {
         // Only the leader answers this, so the node has caught up afterwards.
         self.node.send(Request::ListDocuments).await?;
 
-        let Reply::Cluster(view) = self.node.send(Request::Cluster).await? else { return Err(unexpected()) };
         let catalogue = Catalogue::read(&self.node, &self.cache).await?;
-        Ok(view.level >= Level::CATALOGUE && !has_single_rows(&catalogue, file, label))
+        Ok(!has_single_rows(&catalogue, file, label))
     }
 
     async fn begin(

@@ -8,13 +8,12 @@ use base::ids::{DocumentId, JobId};
 use bytes::Bytes;
 use gloo_timers::future::TimeoutFuture;
 use node::api::{ErrorCode, Reply, Request};
-use node::program::Level;
 use node::state_machine::{BlockRef, Job, JobKind, JobOptions, JobState};
 use questions::Budget;
 use questions::report::counted;
 use std::rc::Rc;
 use std::sync::Arc;
-use stored::sides::{TOP, is_count_of, mode_in_use};
+use stored::sides::{TOP, is_count_of};
 use stored::tables::ColumnCache;
 use stored::{
     Catalogue, CorpusError, Selected, ServiceResult, Source, StoredCorpus, StoredList, request_error,
@@ -31,7 +30,6 @@ pub struct Room {
     pub node: NodeLink,
     pub catalogue: Arc<Catalogue>,
     columns: Rc<ColumnCache>,
-    level: Level,
     has_leader: bool,
     /// The word list that was read last.
     table: Option<LoadedCount>,
@@ -53,7 +51,6 @@ impl Room {
             node,
             catalogue: Arc::default(),
             columns,
-            level: Level::FIRST,
             has_leader: false,
             table: None,
             own_count: None,
@@ -67,7 +64,6 @@ impl Room {
         let [Reply::Cluster(view), Reply::TextsVersion(version)] = &replies[..] else {
             return Err(unexpected());
         };
-        self.level = view.level;
         self.has_leader =
             view.leader.is_some() && view.trouble_code != Some(node::api::TroubleCode::NotConnected);
         // The members that have a table's columns may have returned.
@@ -89,10 +85,6 @@ impl Room {
     pub async fn jobs(&mut self) -> ServiceResult<Vec<Job>> {
         let Reply::Jobs(jobs) = self.node.ask(Request::ListJobs).await? else { return Err(unexpected()) };
         Ok(jobs)
-    }
-
-    pub fn mode_in_use(&self, wanted: Mode) -> Mode {
-        mode_in_use(self.level, wanted)
     }
 
     /// The warning that every answer needs, if any.

@@ -128,7 +128,7 @@ async fn ask(room: &mut Room, question: Registered, query: &str) -> Outcome {
     let Common { documents, mode, matches, .. } = &options.0;
     let which = documents.as_ref().map_or("", Selection::as_str);
     let jobs = room.jobs().await?;
-    let mut texts = room.catalogue.select(which, named(&jobs, which), room.mode_in_use(*mode), &|| Ok(()))?;
+    let mut texts = room.catalogue.select(which, named(&jobs, which), *mode, &|| Ok(()))?;
     let Presentation { labels, tables, .. } = parse(query)?;
     let fingerprint = if labels { Some(texts.label()) } else { None };
     if tables {
@@ -197,7 +197,7 @@ async fn compare(room: &mut Room, query: &str) -> Outcome {
     let jobs = room.jobs().await?;
     let b = if reference_list.is_some() { &a } else { &b };
     let both = sides(&room.catalogue, &jobs, &a, b, &|| Ok(()))?;
-    let rules = common_rules(&both, room.mode_in_use(ask.common.mode))?;
+    let rules = common_rules(&both, ask.common.mode)?;
     let mut warnings = stored::sides::warnings_of(&both);
     warnings.extend(room.warning());
     let [a, b] = both;

@@ -1,14 +1,10 @@
 //! Checks that versions and values correspond one to one. Every put writes a unique value, so a change that is applied
 //! twice shows as a value with two versions.
 
-use catalogue::reserved::ROUND_KEY_PREFIX;
 use node::state_machine::{KeyEvent, KeyHappened, State, Version};
 use std::collections::BTreeMap;
 
 use super::{KEYS, key};
-
-/// Below the catalogue's level, rounds of hand-ins are keys too. They take versions, but their values are not checked here.
-const ROUNDS: usize = KEYS;
 
 #[derive(Default)]
 pub struct VersionCheck {
@@ -89,11 +85,6 @@ impl VersionCheck {
             if event.version != expected {
                 return Err(format!("a watch told {} where {expected} comes next", event.version));
             }
-            if event.key.as_str().starts_with(ROUND_KEY_PREFIX) {
-                self.told(event.version, ROUNDS, None)?;
-                continue;
-            }
-
             let Some(key) = (0..KEYS).find(|number| key(*number) == event.key) else {
                 return Err(format!("a watch reported the unknown key {}", event.key));
             };
@@ -114,7 +105,7 @@ impl VersionCheck {
             return beyond.map(|(version, _)| Err(format!("version {version} was reported, but is missing")));
         }
         let mut expected: [Option<(Version, u64)>; KEYS] = [None; KEYS];
-        for (version, change) in self.changes.iter().filter(|(_, change)| change.key != ROUNDS) {
+        for (version, change) in &self.changes {
             expected[change.key] = change.value.map(|value| (*version, value));
         }
         Some((0..KEYS).try_for_each(|number| {

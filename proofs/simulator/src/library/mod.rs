@@ -14,7 +14,6 @@ use base::time::{Duration, Time};
 use folder::Folder;
 use model::{Model, Source};
 use node::api::{Reply, Request, RequestError};
-use node::program::Level;
 use node::state_machine::{Document, StateMachine};
 use node::{Input, RequestId};
 use simulation::checker::Violation;
@@ -73,13 +72,6 @@ struct Waiting {
     upload: Option<UploadId>,
 }
 
-/// A member that clients may ask.
-pub struct Member {
-    pub node: NodeId,
-    /// As far as it has applied the log.
-    pub level: Level,
-}
-
 pub struct Library {
     /// Separate, so that the rest of a run does not depend on it.
     rng: Rng,
@@ -118,7 +110,7 @@ impl Library {
     }
 
     /// Lets each idle client take its next step. Once the faults have ended, they only finish what they have begun.
-    pub fn act(&mut self, now: Time, members: &[Member], is_troubled: bool) -> Vec<Call> {
+    pub fn act(&mut self, now: Time, members: &[NodeId], is_troubled: bool) -> Vec<Call> {
         let mut calls = Vec::new();
         for at in 0..self.clients.len() {
             if members.is_empty() || self.clients[at].waiting.is_some() || now < self.clients[at].rests_until
@@ -129,14 +121,8 @@ impl Library {
                 self.clients[at].steps = self.plan(self.clients[at].role).into();
             }
 
-            let member = &members[self.rng.below(members.len() as u64) as usize];
-            if let Some(Step::Upload { version, .. }) = self.clients[at].steps.front()
-                && member.level < Level::CATALOGUE
-                && self.clients[at].role != Role::Project
-            {
-                self.model.may_be_divided(version.source);
-            }
-            calls.extend(self.ask(at, member.node, 0, None));
+            let member = members[self.rng.below(members.len() as u64) as usize];
+            calls.extend(self.ask(at, member, 0, None));
         }
         calls
     }

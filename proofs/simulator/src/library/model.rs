@@ -55,8 +55,6 @@ pub struct Known {
     is_marked: bool,
     /// Whether one of its versions certainly counts.
     is_present: bool,
-    /// Below the catalogue's level, a replacement has several steps, so two versions may count.
-    is_divided: bool,
     /// A restore has undone some of its history, so the room can only guess which file is which.
     is_uncertain: bool,
     /// Grows whenever the model demands less of it.
@@ -82,11 +80,6 @@ impl Model {
         let version = Version { source, number: self.known(source).written };
         self.versions.insert(version.block(), version);
         version
-    }
-
-    pub fn may_be_divided(&mut self, source: Source) {
-        self.known(source).is_divided = true;
-        self.known(source).revision += 1;
     }
 
     pub fn stored(&mut self, version: Version) {
@@ -145,8 +138,7 @@ impl Model {
             }
         }
 
-        for (source, now) in self.sources.iter().filter(|(_, known)| !known.is_divided && !known.is_uncertain)
-        {
+        for (source, now) in self.sources.iter().filter(|(_, known)| !known.is_uncertain) {
             let promised = promises.get(source).filter(|then| then.revision == now.revision);
             let latest = promised.and_then(|then| then.stored.last()).copied().unwrap_or(0);
             match counted.get(source).map_or(&[][..], Vec::as_slice) {

@@ -2,14 +2,13 @@
 
 use super::{Due, TROUBLE, World};
 use crate::keys::Turn;
-use crate::library;
 use crate::targeted_crash::RaftState;
 use crate::workload::Call;
 use base::ids::NodeId;
 use base::time::Duration;
 use node::Input;
-use node::program::{Level, Program};
-use node::wire::session::{Kind, Profile};
+use node::program::Level;
+use node::wire::session::Kind;
 use simulation::Scenario;
 use simulation::checker::Violation;
 use simulation::member::Member;
@@ -88,11 +87,7 @@ impl World {
         {
             return Ok(());
         }
-        let program = match self.troubled {
-            true => self.upgrades.next_program(member.profile.program.clone()),
-            false => Program::this(),
-        };
-        member.profile = Profile { program, level: Level::FIRST, ..member.profile.clone() };
+        member.profile.level = Level::FIRST;
         let event = if member.boot == 0 {
             format!("starts as {}", description(member))
         } else {
@@ -129,9 +124,7 @@ impl World {
         }
         let node = up[self.engine.rng.below(up.len() as u64) as usize];
         let call = if self.engine.rng.below(10) == 0 {
-            let process = self.engine.members.get(&node).and_then(|member| member.process.as_ref());
-            let level = process.map_or(Level::FIRST, |process| process.node.state().programs.level());
-            self.workload.delete(node, level, &mut self.engine.rng)
+            self.workload.delete(node, &mut self.engine.rng)
         } else {
             Some(self.workload.begin(node, &mut self.engine.rng))
         };
@@ -143,11 +136,7 @@ impl World {
 
     fn library_acts(&mut self) {
         self.engine.plan(self.engine.now + LIBRARY_INTERVAL, Due::Library);
-        let member = |node: NodeId| {
-            let level = self.engine.members[&node].process.as_ref()?.node.state().programs.level();
-            Some(library::Member { node, level })
-        };
-        let members: Vec<library::Member> = self.up().into_iter().filter_map(member).collect();
+        let members = self.up();
 
         let library = self.workload.library.iter_mut();
         let calls: Vec<Call> =
@@ -186,7 +175,6 @@ fn description(member: &Member) -> String {
         (!member.profile.durable).then(|| " without a disk".to_owned()),
         member.host.map(|relay| format!(" on the machine of relay {relay}")),
         member.is_guest().then(|| ", by invitation".to_owned()),
-        (member.profile.program != Program::this()).then(|| ", with an older program".to_owned()),
     ];
     std::iter::once(kind.to_owned()).chain(traits.into_iter().flatten()).collect()
 }

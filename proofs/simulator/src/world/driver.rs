@@ -143,7 +143,9 @@ impl World {
         let Some(member) = self.engine.members.get(&node) else { return Ok(()) };
         let Some(process) = &member.process else { return Ok(()) };
         self.memory.check(&seen.raft.membership)?;
-        if let Some(cluster) = member.disk.issued_cluster().filter(|_| !process.node.machine().is_unused()) {
+        if let Some(cluster) =
+            member.disk.issued_cluster().filter(|_| !process.node.machine().state().is_unused())
+        {
             if !self.relays.reserved.contains(&cluster) {
                 return Err(Violation::Unreserved { node });
             }

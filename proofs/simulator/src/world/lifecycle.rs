@@ -5,7 +5,6 @@ use crate::workload::Call;
 use base::ids::{Hash, NodeId};
 use base::time::Duration;
 use node::api::Request;
-use node::program::Program;
 use node::state_machine::JobState;
 use node::wire::session::{Eligibility, Kind, Profile};
 use node::{Input, RequestId, live_blocks};
@@ -24,17 +23,8 @@ impl World {
         let clock = self.clock_bounds.clock(&mut self.engine.rng);
         let name = self.transcript.next_name();
         let durable = eligibility == Eligibility::Never || self.memory.gives_disk(id, kind);
-        // A tab without storage always loads the current version from the relay.
-        let program = if durable { self.upgrades.first_program() } else { Program::this() };
-        let profile = Profile {
-            threads: 2,
-            domain,
-            durable,
-            program,
-            eligibility,
-            reserves: true,
-            ..Profile::new(name, kind)
-        };
+        let profile =
+            Profile { threads: 2, domain, durable, eligibility, reserves: true, ..Profile::new(name, kind) };
         self.meet(id, &profile);
         let disk = if durable { self.disks.disk_of(kind) } else { Disk::default() };
         self.engine.members.insert(id, Member::new(id, profile, clock, disk));

@@ -1,10 +1,9 @@
 //! The recovery phase: without faults, the cluster must converge and still have everything that it acknowledged.
 
 use super::{Due, World};
-use base::ids::{Hash, Kind, NodeId};
+use base::ids::{Hash, NodeId};
 use base::limits;
 use base::time::Duration;
-use node::program::{Level, Program};
 use node::state_machine::{BlockRef, StateMachine};
 use node::{BlockName, Input, live_blocks};
 use raft::Membership;
@@ -27,10 +26,8 @@ impl World {
         let nodes: Vec<NodeId> = self.engine.members.keys().copied().collect();
         for node in nodes {
             let boot = self.engine.boot_of(node);
-            let speaks_all = |member: &Member| member.profile.program == Program::this();
-            match self.engine.members.get(&node).map(|member| (member.is_up(), speaks_all(member))) {
-                Some((true, false)) => self.update(node),
-                Some((true, true)) => {
+            match self.engine.members.get(&node).map(Member::is_up) {
+                Some(true) => {
                     // A connection that ends at this very moment must be reported as lost before the next one begins.
                     if self.network.connection_of(node).is_none() {
                         self.engine.plan(self.engine.now, Due::Connect { node, boot });
@@ -80,16 +77,6 @@ impl World {
         self.transcript.line(self.engine.now, || format!("== {}", self.network));
     }
 
-    /// A lost voter with an old program holds the level back until a third member with a disk takes its place. If there is none,
-    /// this starts a server, as the manual tells operators to.
-    fn replace_lost_voter(&mut self, membership: &Membership) {
-        let may_vote =
-            self.engine.members.values().filter(|member| member.profile.durable && !member.is_guest());
-        if may_vote.count() < 3 && self.lost.is_some_and(|lost| membership.is_voter(lost)) {
-            self.newcomer(Kind::Server);
-        }
-    }
-
     /// The first unmet condition of recovery, if any.
     pub(super) fn what_is_missing(&mut self) -> Result<Option<String>, Violation> {
         if let Some(step) = self.operator.steps.front() {
@@ -111,21 +98,14 @@ impl World {
         if let Some((behind, _)) = seen.iter().find(|(_, node)| node.applied != top.applied) {
             return Ok(Some(format!("{behind} at the leader's index")));
         }
-        let behind = |member: &&Member| {
-            member
-                .process
-                .as_ref()
-                .is_some_and(|process| process.node.state().programs.level() < Level::NEWEST)
-        };
-        if let Some(behind) = self.engine.members.values().find(behind).map(|member| member.id) {
-            self.replace_lost_voter(&top.raft.membership);
-            return Ok(Some(format!("{behind} at the newest level")));
-        }
         let leader = *leader;
         let Some(process) = self.engine.members.get(&leader).and_then(|member| member.process.as_ref())
         else {
             return Ok(Some("a leader".to_owned()));
         };
+        if !process.node.machine().is_converted() {
+            return Ok(Some("the conversion".to_owned()));
+        }
         self.named = self.faulty.named(process.node.state())?;
         if let Some(missing) = self.workload.missing(process.node.machine())? {
             return Ok(Some(missing));

@@ -8,7 +8,6 @@ use base::ids::{NodeId, RoomName};
 use base::relay_list::Failure;
 use base::time::Duration;
 use broker::{Admitted, Stage};
-use node::program::Program;
 use node::wire::session::{Claim, Frame, Profile, Refusal, RelayFrame};
 use node::{Input, RelayNotice};
 use simulation::Scenario;
@@ -85,7 +84,6 @@ impl World {
         let failure = match refusal {
             None => Failure::Unreachable,
             Some(refusal) if refusal.is_temporary() => Failure::Temporary,
-            Some(Refusal::Level { .. }) => return self.update(node),
             Some(_) => Failure::Final,
         };
         let (boot, are_several) = (self.engine.boot_of(node), self.relays.are_several());
@@ -229,14 +227,5 @@ impl World {
     pub(super) fn is_kept(&self) -> bool {
         let is_kept = |owner: broker::Owner| owner.stage == Stage::Kept;
         self.relays.brokers().all(|broker| broker.owner_of(&RoomName::default()).is_some_and(is_kept))
-    }
-
-    /// Upgrades a member that was refused as too old.
-    pub(super) fn update(&mut self, node: NodeId) {
-        self.note(node, "upgrade", || "has an older program, and is upgraded".to_owned());
-        if let Some(member) = self.engine.members.get_mut(&node) {
-            member.profile.program = Program::this();
-        }
-        self.shut_down(node, Duration::from_millis(20));
     }
 }

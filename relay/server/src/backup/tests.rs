@@ -27,7 +27,7 @@ fn apply(machine: &mut StateMachine, command: Command) {
 
 /// Texts of one block each, numbered from 1.
 fn texts(all: &[&'static str]) -> (StateMachine, BTreeMap<Hash, Bytes>) {
-    let (mut machine, mut blocks) = (StateMachine::default(), BTreeMap::new());
+    let (mut machine, mut blocks) = (StateMachine::empty(), BTreeMap::new());
     for (number, text) in (1..).zip(all) {
         let hash = Hash::of(text.as_bytes());
         let of_it = vec![BlockRef { hash, bytes: text.len() as u32 }];

@@ -12,7 +12,6 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use base::ids::{Kind, NodeId, RelayId};
 use node::api::{ClusterView, MemberAnswer, MemberView};
-use node::program::Level;
 use node::safety::{Outage, RelayFacts};
 use relay::broker::RelayStatus;
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,10 +88,10 @@ fn of_kept_rooms(
 
 /// Members that seem to be connected, but have not answered: their machine may have lost its power a moment ago.
 fn silent<'a>(view: &'a ClusterView, answers: &'a [MemberAnswer]) -> impl Iterator<Item = NodeId> + 'a {
-    let was_asked =
-        |member: &&MemberView| member.program.as_ref().is_some_and(|it| it.speaks(Level::RETENTION));
-    let asked = view.members.iter().filter(was_asked).map(|member| member.node);
-    asked.filter(|node| answers.iter().all(|answer| answer.node != *node))
+    view.members
+        .iter()
+        .map(|member| member.node)
+        .filter(|node| answers.iter().all(|answer| answer.node != *node))
 }
 
 /// Groups servers and relays by their machines. One that does not say where it runs is a machine by itself.

@@ -112,7 +112,6 @@ impl Blocking {
     pub(crate) fn select(&self, which: &str, mode: Mode, may_read: bool) -> ServiceResult<Selected> {
         let job = self.wait(OptionFuture::from(which.trim().parse().ok().map(|id| self.node.job(id))))?;
         let catalogue = self.wait(self.node.catalogue_for(may_read))??;
-        let mode = self.wait(self.node.mode_in_use(mode))??;
         let selected =
             catalogue.select(which, job.and_then(|job| job.ok()).as_ref(), mode, &|| self.checkpoint())?;
         selected.check_tables().map(|()| selected)

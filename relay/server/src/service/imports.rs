@@ -9,7 +9,6 @@ use base::ids::DocumentId;
 use base::limits;
 use catalogue::{Fields, Origin};
 use local::NamePattern;
-use node::program::Level;
 use node::sources::TableNames;
 use node::state_machine::TextFields;
 use questions::fields::is_same_field;
@@ -73,11 +72,8 @@ impl NodeHandle {
         };
         let names = TableNames::new(&file.name, extraction.sheet.as_deref(), &column.name);
 
-        // A new cluster has reached its level once it has answered this.
         let catalogue = self.catalogue().await?;
-        if self.cluster().await?.level < Level::CATALOGUE
-            || has_single_rows(&catalogue, &file.name, names.first())
-        {
+        if has_single_rows(&catalogue, &file.name, names.first()) {
             return Ok(None);
         }
         Ok(Some(Groups(names)))

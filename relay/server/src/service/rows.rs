@@ -11,7 +11,6 @@ use api::OtherVersions;
 use base::ids::DocumentId;
 use catalogue::reserved::is_derived;
 use catalogue::{Answer, BATCH_MAX, Edit, Query, Reading, Rights};
-use node::program::Level;
 use node::sources::{IMPORTING, Import, REPLACED_BY, Sources, TABLE, TableNames, own_fields};
 use node::state_machine::{Document, FIELDS_MAX, Retention, TextFields, check_fields};
 use std::collections::{BTreeMap, BTreeSet};
@@ -109,11 +108,6 @@ impl NodeHandle {
         tables: &mut Option<Tables>,
     ) -> ServiceResult<()> {
         let Some(tables) = tables else { return Ok(()) };
-
-        // Earlier releases would show the table as one of the user's fields.
-        if self.cluster().await?.level < Level::LOCALITY {
-            tables.names = None;
-        }
         let Some(import) = tables.import() else { return Ok(()) };
         self.set_fields([(first, [(IMPORTING.to_owned(), import.to_string())].into())].into()).await
     }

@@ -9,9 +9,7 @@ use node::api::{ErrorCode, RequestError};
 use node::state_machine::{Document, Job, JobKind, JobOptions, JobState};
 use std::sync::Arc;
 use std::time::Duration;
-use stored::sides::{
-    Counted, Side, TOP, common_rules, is_count_of, mode_in_use, refusal, sides, warnings_of,
-};
+use stored::sides::{Counted, Side, TOP, common_rules, is_count_of, refusal, sides, warnings_of};
 use words::Mode;
 
 const DELETION_TIME: Duration = Duration::from_millis(250);
@@ -40,7 +38,6 @@ impl NodeHandle {
             ServiceResult::Ok((sides(&catalogue, &jobs, &a, &b, &|| cluster.checkpoint())?, jobs))
         };
         let (sides, mut jobs) = Blocking::run(self.clone(), Queue::Questions, select).await?;
-        let mode = self.mode_in_use(mode).await?;
         jobs.retain(|job| !self.damaged_results.contains(job.id));
 
         let warnings = warnings_of(&sides);
@@ -54,14 +51,10 @@ impl NodeHandle {
         if a.options.mode.former() != b.options.mode.former()
             && a.options.mode.current() == b.options.mode.current()
         {
-            let message = "only one count has the earlier word rules of protocol level 3";
+            let message = "the word rules have changed between the two counts";
             return Err(refusal(message, "count the texts of the older one again"));
         }
         Ok((Pair::Jobs([(name_a, a), (name_b, b)]), warnings))
-    }
-
-    pub(super) async fn mode_in_use(&self, wanted: Mode) -> ServiceResult<Mode> {
-        Ok(mode_in_use(self.cluster().await?.level, wanted))
     }
 
     /// The count of exactly these texts. If there is none, it is made now, provided that the client `may_count`.

@@ -19,7 +19,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 pub fn start_over(folder: &Path) -> bool {
     let Ok(idle) = IdleNode::open_member(folder) else { return false };
     let is_alone = idle.known.membership.all_voters() == BTreeSet::from([idle.node]);
-    let loses_nothing = idle.is_empty() || is_alone && idle.known.machine.is_unused();
+    let loses_nothing = idle.is_empty() || is_alone && idle.known.machine.state().is_unused();
     loses_nothing && idle.step_back().is_ok()
 }
 

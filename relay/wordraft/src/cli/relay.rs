@@ -225,11 +225,23 @@ pub struct NodeArguments {
     #[arg(long, value_name = "NAME", env = "WORDRAFT_MACHINE")]
     machine: Option<String>,
     /// Keep the cluster at this protocol level, so that you can return to an earlier version [default: the newest level]
-    #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u8).range(i64::from(Level::FIRST.get())..=i64::from(Level::NEWEST.get())))]
-    level_max: Option<u8>,
+    #[arg(long, value_name = "LEVEL", value_parser = level)]
+    level_max: Option<Level>,
     /// Wait this many times as long (1 to 10) before a silent member or relay counts as failed. For slow or busy machines
     #[arg(long, value_name = "FACTOR", env = "WORDRAFT_TIMEOUT_SCALE", default_value = "1", value_parser = timeout_scale)]
     timeout_scale: TimeoutScale,
+}
+
+fn level(number: &str) -> Result<Level, String> {
+    match number.parse().ok().and_then(Level::spoken) {
+        Some(level) if level >= Level::FLOOR => Ok(level),
+        Some(_) => Err(format!(
+            "a cluster needs at least level {}. Make a backup with the earlier program, stop all relays and servers, and start this \
+             program without --level-max. It converts the data, which cannot be undone",
+            Level::FLOOR
+        )),
+        None => Err(format!("the newest level is {}", Level::NEWEST)),
+    }
 }
 
 fn timeout_scale(factor: &str) -> Result<TimeoutScale, String> {
@@ -252,7 +264,7 @@ impl NodeArguments {
     pub fn config(&self, store_max: Option<u64>) -> NodeConfig {
         NodeConfig {
             store_bytes_max: store_max.unwrap_or(limits::UNBOUNDED),
-            level_max: self.level_max.and_then(Level::spoken).unwrap_or(Level::NEWEST),
+            level_max: self.level_max.unwrap_or(Level::NEWEST),
             ..NodeConfig::with_timeout_scale(self.timeout_scale)
         }
     }

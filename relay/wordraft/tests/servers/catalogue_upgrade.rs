@@ -25,7 +25,7 @@ async fn hand_in(relays: &[Http], pupil: &str, text: String) {
     .await;
 }
 
-/// `cargo xtask upgrade-test` sets `RELEASED`, the program that they start with. Otherwise they start with this one, at the level below.
+/// `cargo xtask upgrade-test` sets `RELEASED`, the program that they start with. Otherwise they start with this one.
 #[tokio::test]
 #[ignore = "slow: cargo xtask test rooms"]
 async fn three_relays_are_upgraded_during_imports_and_hand_ins() {
@@ -34,10 +34,9 @@ async fn three_relays_are_upgraded_during_imports_and_hand_ins() {
     let link = machine::link(&machines);
     for machine in &mut machines {
         machine.program = released.clone().unwrap_or_else(wordraft_binary);
-        machine.start(&["--join", &link, "--level-max", &Level::LOCALITY.get().to_string()]);
+        machine.start(&["--join", &link]);
     }
     machine::leader(&machines).await;
-    machines[0].cluster().see("the level below", |view| view["level"] == Level::LOCALITY.get()).await;
 
     let round = machines[0].room().post_json("rounds", &json!({"name": "Week 1"})).await.unwrap().ok().json();
     let token = round["token"].as_str().unwrap();

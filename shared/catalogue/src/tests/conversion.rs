@@ -1,5 +1,6 @@
 use super::*;
-use crate::reserved::{Conversion, FOLDER, REPLACED_BY, TABLE};
+use crate::migrate::Conversion;
+use crate::reserved::{FOLDER, REPLACED_BY, TABLE};
 
 /// Stores a text as release 0.4.0 did.
 fn store(room: &mut Room, name: &str, words: &str, pairs: &[(&str, &str)]) -> DocumentId {
@@ -58,7 +59,7 @@ fn a_large_room_is_converted_in_steps_and_its_rows_stay_as_they_are() {
 fn rounds_hand_ins_and_a_projects_files_are_recognised() {
     let mut room = Room::of_earlier_level();
     let round = Round { number: 3, key: None, name: r#"The "\" test"#.to_owned(), state: RoundState::Closed };
-    room.catalogue.convert_round(round.to_key().as_bytes());
+    room.catalogue.convert_round(br#"{"number":3,"name":"The \"\\\" test","state":"closed"}"#);
     room.member = (member(9), "Ada".to_owned());
     let essay = store(&mut room, "essay", "hers", &[("round", &round.name)]);
     room.member = (member(1), FOLDER.to_owned());

@@ -145,7 +145,7 @@ impl Room {
     }
 
     fn convert(&mut self) {
-        while self.catalogue.conversion() != reserved::Conversion::Complete {
+        while self.catalogue.conversion() != migrate::Conversion::Complete {
             self.catalogue.convert_more(&mut self.shelf);
         }
     }

@@ -27,6 +27,8 @@ pub enum Trouble {
     Installing { percent: u8 },
     /// This node lags behind the leader's commit index, by `behind` entries if known.
     CatchingUp { behind: Option<u64> },
+    /// The data of an earlier release is being converted. That waits for the connected servers that are `outdated`.
+    Converting { outdated: Vec<String> },
     /// Too few voters are connected.
     NoMajority(NoMajority),
     /// Enough voters are connected, but too few respond.
@@ -101,6 +103,7 @@ pub enum TroubleCode {
     TurnedAway,
     TextsLost,
     TextsUnavailable,
+    Converting,
 }
 
 impl TroubleCode {
@@ -133,6 +136,7 @@ impl Trouble {
             Trouble::NotLetIn { .. } => TroubleCode::NotLetIn,
             Trouble::Installing { .. } => TroubleCode::Installing,
             Trouble::CatchingUp { .. } => TroubleCode::CatchingUp,
+            Trouble::Converting { .. } => TroubleCode::Converting,
             Trouble::NoMajority(_) => TroubleCode::NoMajority,
             Trouble::Mute { .. } => TroubleCode::Mute,
             Trouble::NoTermLeft => TroubleCode::NoTermLeft,
@@ -176,6 +180,10 @@ impl Trouble {
             Trouble::Installing { .. } | Trouble::CatchingUp { .. } => {
                 "It continues as fast as its connection allows. Meanwhile, other members can answer.".to_owned()
             }
+            Trouble::Converting { outdated } if outdated.is_empty() => {
+                "It serves clients as soon as that is complete, usually within seconds.".to_owned()
+            }
+            Trouble::Converting { .. } => "Upgrade or stop those servers.".to_owned(),
             Trouble::NoMajority(lack) => lack.remedy(),
             Trouble::Mute { silent, .. } => format!(
                 "They may be tabs that the browser has stopped, or messages from or to them get lost. Bring those tabs to the front, or restart {}; nothing is lost meanwhile.",
@@ -243,6 +251,14 @@ impl fmt::Display for Trouble {
             Trouble::CatchingUp { behind: Some(behind) } => {
                 write!(f, "This node is catching up with the cluster: it is {behind} entries behind.")
             }
+            Trouble::Converting { outdated } if outdated.is_empty() => {
+                f.write_str("The cluster is converting the data of an earlier release.")
+            }
+            Trouble::Converting { outdated } => write!(
+                f,
+                "The data of an earlier release cannot be converted while {} an older program.",
+                list(outdated, "runs", "run")
+            ),
             Trouble::NoMajority(lack) => write!(f, "{lack}"),
             Trouble::Mute { silent, answering, voters, needed, lasting } => write!(
                 f,

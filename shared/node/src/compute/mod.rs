@@ -12,6 +12,7 @@ pub mod server;
 mod tests;
 
 use crate::block::{BlockError, BlockName, BlockRef};
+use crate::state_machine::migrate::COUNT_AGAIN;
 use crate::state_machine::{JobKind, JobOptions};
 use base::codec;
 use base::ids::Hash;
@@ -28,7 +29,7 @@ pub enum Function {
     /// Inputs: consecutive blocks of one document. Output: their partial, and a receipt under `BlockName::Receipt(key)`.
     Count { mode: Mode, key: Hash },
     /// Inputs: the partials of all tasks, document by document in text order; `documents[i]` says how many belong to
-    /// document `i`. Since level 6, blocks of an earlier result's table may follow, which count as one more document.
+    /// document `i`. Blocks of an earlier result's table may follow, which count as one more document.
     /// Output: the words of this range as a part of the table in blocks, and their summary.
     Reduce { options: JobOptions, documents: Vec<u32>, range: WordRange },
     /// `Count` for other job kinds, such as n-grams.
@@ -36,9 +37,9 @@ pub enum Function {
     /// `Reduce` for other job kinds.
     ReduceOf { kind: JobKind, options: JobOptions, documents: Vec<u32>, range: WordRange },
     /// Inputs: a *pack* of small documents, one block each. Output: one partial for all of them, which a reducer takes for a
-    /// single document, and a receipt. Since level 4.
+    /// single document, and a receipt.
     ///
-    /// Since level 7, the documents may be rows of a table. The first input, which is stored like a partial, then lists them, and the
+    /// The documents may be rows of a table. The first input, which is stored like a partial, then lists them, and the
     /// others are the blocks of their groups. If it lists all rows that count, the output is as for a part of one document.
     CountPack { kind: JobKind, mode: Mode, key: Hash },
 }
@@ -193,6 +194,11 @@ pub fn run(
     blocks: &mut dyn Blocks,
     clock: &dyn Fn() -> Time,
 ) -> Result<TaskOutput, ComputeError> {
+    // A leader of release 0.5.0 may still assign such a task.
+    if function.mode().has_legacy_rules() {
+        return Err(ComputeError::Impossible(COUNT_AGAIN.to_owned()));
+    }
+
     let mut count = |kind, mode, key| {
         let (subject, texts) = Subject::of(function, inputs);
         check_key(key, texts, |hashes| match subject {

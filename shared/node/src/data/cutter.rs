@@ -67,7 +67,7 @@ impl Cutter {
     pub fn restart(&mut self, context: &Context<'_>) {
         for job in context.state.jobs.values().filter(|job| job.state == JobState::Running) {
             self.add(job.id);
-            if context.is_leader() && Layout::is_needed(context.state, job) {
+            if context.is_leader() && !job.is_slow() {
                 self.due = context.now + TAKEOVER_DELAY;
             }
         }
@@ -111,7 +111,7 @@ impl Cutter {
             else {
                 continue;
             };
-            if Layout::is_needed(context.state, job) && self.layout_of(job).is_none() {
+            if !job.is_slow() && self.layout_of(job).is_none() {
                 // A job that began at a lower level keeps its tasks.
                 let Some(leading) = leading.filter(|leading| !leading.scheduler.has(job.id)) else {
                     continue;

@@ -7,7 +7,6 @@ use super::blocks::backlog::{Backlog, PAGE_INTERVAL};
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement;
 use crate::context::Context;
-use crate::program::Level;
 use crate::wire::peer::{BlockMessage, IncompleteText, Manifest, PeerMessage};
 use base::ids::{DocumentId, Kind, NodeId};
 use base::time::{Duration, Time};
@@ -147,7 +146,7 @@ impl LossDetector {
         let suspect = self.suspects.entry(id).or_insert(Suspect { answered: BTreeSet::new(), ask_at });
         let is_silent = |node: &&NodeId| **node != context.me && !suspect.answered.contains(node);
         if here.iter().any(|node| is_silent(&node)) {
-            if suspect.ask_at <= context.now && context.state.programs.level() >= Level::RETENTION {
+            if suspect.ask_at <= context.now {
                 here.iter()
                     .filter(is_silent)
                     .for_each(|node| self.questions.entry(*node).or_default().push(id));

@@ -21,7 +21,6 @@ use crate::compute::TaskOutput;
 use crate::compute::server::{IS_BUILT_IN, ServerTask};
 use crate::context::Context;
 use crate::contract::{BlockName, ComputeError, Deadline, DeadlineReason, RequestId, Ticket};
-use crate::program::Level;
 use crate::state_machine::{BlockRef, Change, JobState};
 use crate::wire::peer::{
     BlockMessage, BlockRefusal, CopyCount, IncompleteText, JobProgress, Manifest, NodeStatus, PeerMessage,
@@ -284,7 +283,7 @@ impl DataPlane {
             self.blocks.announcer.everything(context.now);
         }
         self.uploads.renew_claims(Some(peer));
-        self.peers_changed(context);
+        self.uploads.peers_changed();
         if let Some(leading) = &mut self.leading {
             leading.scheduler.wake();
             leading.repair.schedule_full_scan(context.now);
@@ -294,13 +293,8 @@ impl DataPlane {
         }
     }
 
-    fn peers_changed(&mut self, context: &Context<'_>) {
-        self.uploads.peers_changed();
-        self.bookmark.is_outdated |= self.blocks.gc.leftovers.peers_changed(context);
-    }
-
     pub fn peer_left(&mut self, context: &mut Context<'_>, peer: NodeId) {
-        self.peers_changed(context);
+        self.uploads.peers_changed();
         if let Some(leading) = &mut self.leading {
             leading.scheduler.peer_left(context, peer);
             leading.repair.schedule_full_scan(context.now);
@@ -624,7 +618,7 @@ impl DataPlane {
         let is_new = texts != self.incomplete;
         self.set_incomplete(texts);
         let Some(leading) = &mut self.leading else { return };
-        if context.state.programs.level() < Level::RETENTION || (leading.has_broadcast && !is_new) {
+        if leading.has_broadcast && !is_new {
             return;
         }
         leading.has_broadcast = true;

@@ -6,7 +6,6 @@
 use super::blocks::holdings::HolderMap;
 use super::blocks::placement::{self, Place};
 use crate::context::Context;
-use crate::program::Level;
 use crate::state_machine::{Command, JobResult, JobState};
 use crate::wire::peer::Manifest;
 use base::collections::map_of;
@@ -39,7 +38,7 @@ pub(super) fn can_make_way(context: &Context<'_>) -> bool {
         JobState::Deleted(result) => context.cluster_time().since(result.at) < DELETION_TIME * 3,
         _ => false,
     };
-    state.programs.level() >= Level::RETENTION && state.jobs.values().any(|job| frees_space(&job.state))
+    state.jobs.values().any(|job| frees_space(&job.state))
 }
 
 /// Sent by a member to its leader.
@@ -73,10 +72,7 @@ impl Reporter {
         let is_new = report != self.sent || (self.sent_to != Some(leader) && report != Report::default());
         let pause = if is_new { REPORT_INTERVAL } else { REPEAT_INTERVAL };
         let is_due = is_new || report != Report::default();
-        if !is_due
-            || context.now.since(self.sent_at) < pause
-            || context.state.programs.level() < Level::RETENTION
-        {
+        if !is_due || context.now.since(self.sent_at) < pause {
             return None;
         }
         (self.sent, self.sent_to, self.sent_at) = (report.clone(), Some(leader), context.now);
@@ -210,9 +206,7 @@ mod tests {
     impl Story {
         /// Three voters, on which every block has its copies.
         fn new() -> Story {
-            let mut desk = Desk::leader_of(2);
-            desk.apply(Command::RaiseLevel { level: Level::RETENTION });
-            Story { desk, holders: HolderMap::default(), retention: Retention::default() }
+            Story { desk: Desk::leader_of(2), holders: HolderMap::default(), retention: Retention::default() }
         }
 
         /// Finishes a job whose table has these one-megabyte blocks, held by these members.

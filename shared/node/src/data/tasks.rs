@@ -1,12 +1,11 @@
 //! Splits a job into tasks. Every member gets the same tasks from a [`Layout`], so cached partials remain usable under a new leader.
 //!
-//! Slow jobs, and all jobs below [`Level::LOCALITY`], have no layout. Their tasks depend only on the sizes of the texts.
+//! Slow jobs have no layout. Their tasks depend only on the sizes of the texts.
 
 mod rows;
 
 use crate::compute::{CountedRows, Function, Plan, RowList, pack_key, task_key};
 use crate::contract::BlockName;
-use crate::program::Level;
 use crate::state_machine::{BlockRef, Document, Job, JobResult, JobState, State, StateMachine};
 use crate::steps;
 use base::ids::{DocumentId, Hash, JobId, NodeId};
@@ -51,12 +50,6 @@ pub(crate) enum Shape {
     Runs(u32),
     /// Its only chunk is in the pack of this number.
     Pack(u32),
-}
-
-impl Layout {
-    pub fn is_needed(state: &State, job: &Job) -> bool {
-        state.programs.level() >= Level::LOCALITY && !job.is_slow()
-    }
 }
 
 /// The result that a job builds on.
@@ -132,7 +125,7 @@ impl Draft {
     ) -> Result<Option<Cut>, CutError> {
         let state = machine.state();
         let task_bytes_max = task_bytes_max.min(Plan(job.kind).task_bytes_max());
-        let packs = job.documents.len() > UNPACKED_MAX && state.programs.level() >= Level::RETENTION;
+        let packs = job.documents.len() > UNPACKED_MAX;
         let pack_bytes_max = task_bytes_max.min(PACK_BYTES_MAX);
 
         while let Some(id) = job.documents.get(self.next) {
@@ -327,8 +320,7 @@ impl Slice {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state_machine::{Command, JobKind, JobOptions, JobState, Stamped, StateMachine};
-    use base::ids::NodeId;
+    use crate::state_machine::{JobKind, JobOptions, JobState, StateMachine};
     use base::time::Time;
     use words::Mode;
 
@@ -353,10 +345,7 @@ mod tests {
 
     /// Also checks that a cut in pages is the same.
     fn cut_of(documents: Vec<Document>, task_bytes_max: u64) -> Cut {
-        let (mut machine, command) =
-            (StateMachine::default(), Command::RaiseLevel { level: Level::RETENTION });
-        machine.apply(Stamped { at: Time::ZERO, by: NodeId::from_bytes([1; 10]), command }, &mut Vec::new());
-        let mut state = machine.state().clone();
+        let mut state = StateMachine::empty().state().clone();
         let job = Job {
             id: JobId::from_bytes([1; 10]),
             documents: documents.iter().map(|document| document.id).collect(),

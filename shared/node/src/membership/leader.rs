@@ -4,17 +4,16 @@ use super::autopilot::{Candidate, Facts, Link, decide, second_voter};
 use super::leader_rank;
 use super::leaving::Leavers;
 use super::second_disk::SecondDisk;
+use super::upgrade::LevelUpgrade;
 use crate::compute::server::IS_BUILT_IN;
-use crate::config::Mutation;
 use crate::consensus::Consensus;
 use crate::context::{Acting, Env};
 use crate::contract::{Ready, RelayNotice};
-use crate::program::{Level, Program};
+use crate::program::Level;
 use crate::state_machine::{Command, MemberRecord};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Kind, NodeId};
 use base::time::{Duration, Time};
-use catalogue::reserved::Conversion;
 use raft::{Index, PeerState, PeerStatus, Status, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +26,7 @@ const UNWANTED_FOR: Duration = Duration::from_secs(5);
 /// The minimum interval between commands that expire keys and sessions.
 const KEY_EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Changes to the catalogue wait for its conversion, so that does not follow the autopilot's pace.
+/// Clients wait for the conversion, so that does not follow the autopilot's pace.
 const CONVERSION_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A voter is behind if it lacks an entry that was committed this long ago. A number of entries would depend on the load.
@@ -173,7 +172,7 @@ impl LeaderDuties {
     fn observe(&mut self, env: &Env, status: &Status) {
         let connected = env.peers.keys().copied().chain([env.me]);
         // A node that does not support the cluster's level could not read the log.
-        self.level = self.level.max(env.machine.state().programs.level());
+        self.level = self.level.max(env.machine.state().programs.level()).max(Level::FLOOR);
         let speaks =
             |node: &NodeId| env.profile_of(*node).is_some_and(|profile| profile.program.speaks(self.level));
         let connected = connected.filter(speaks);
@@ -257,16 +256,14 @@ impl LeaderDuties {
         let programs = known()
             .filter(|(node, profile)| state.programs.get(*node) != Some(&profile.program))
             .map(|(node, profile)| Command::SetProgram { node, program: profile.program.clone() });
-        let is_written =
-            state.programs.level() >= Level::PROGRAMS || env.config.broken(Mutation::AheadOfLevel);
-        let mut wanted: Vec<Command> = records.chain(programs.filter(|_| is_written)).collect();
+        let mut wanted: Vec<Command> = records.chain(programs).collect();
         wanted.extend(self.forgettable(env).into_iter().map(|node| Command::ForgetMember { node }));
         if let Some(level) = self.level_upgrade.update(env) {
             self.level = level;
             wanted.push(Command::RaiseLevel { level });
         }
-        if let Some(Conversion::After(after)) = env.machine.pending_conversion() {
-            wanted.push(Command::Convert { after });
+        if let Some(command @ Command::Convert { .. }) = env.machine.next_conversion() {
+            wanted.push(command);
             self.due = Some(env.now + CONVERSION_INTERVAL);
         }
         self.submitted
@@ -386,43 +383,6 @@ fn record_of(profile: &Profile) -> MemberRecord {
         kind: profile.kind,
         http: profile.http.clone(),
         domain: profile.domain,
-    }
-}
-
-#[derive(Debug, Default)]
-pub(crate) struct LevelUpgrade {
-    /// The versions that this leader has seen, including those of members now offline.
-    seen: BTreeMap<NodeId, Program>,
-    /// Since when all members have supported the next level.
-    since: Option<Time>,
-}
-
-impl LevelUpgrade {
-    /// Returns the next level once all members have supported it for a while. If nothing is stored yet, it returns the
-    /// highest level that they share, without delay.
-    pub fn update(&mut self, env: &Env) -> Option<Level> {
-        let state = env.machine.state();
-        let online = env.peers.iter().chain([(&env.me, &env.profile)]);
-        self.seen.extend(online.map(|(node, profile)| (*node, profile.program.clone())));
-        let mut members = env.membership.members();
-        members.extend(env.settled.members());
-        self.seen.retain(|node, _| members.contains(node));
-        let next = state.programs.level().next();
-        let all_speak = |level: Level| {
-            let program = |node: &NodeId| self.seen.get(node).or_else(|| state.programs.get(*node));
-            members.iter().all(|node| program(node).is_some_and(|program| program.speaks(level)))
-        };
-        if !all_speak(next) {
-            self.since = None;
-            return None;
-        }
-
-        if env.machine.is_unused() {
-            let levels = (next.get()..=Level::NEWEST.get()).filter_map(Level::spoken);
-            return levels.take_while(|level| all_speak(*level)).last();
-        }
-        let since = *self.since.get_or_insert(env.now);
-        (env.now.since(since) >= env.config.autopilot.raise_after).then_some(next)
     }
 }
 

@@ -9,6 +9,7 @@ pub(super) mod reservation;
 mod second_disk;
 pub(super) mod takeover;
 pub(super) mod transfer;
+pub(super) mod upgrade;
 
 use crate::context::Env;
 use base::ids::{Kind, NodeId};

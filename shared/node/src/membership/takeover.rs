@@ -11,6 +11,7 @@ use crate::contract::{PersistOp, Ready, RelayNotice};
 use crate::founding::founder;
 use crate::membership::autopilot::majority;
 use crate::state_machine::StateMachine;
+use crate::state_machine::migrate::EMPTY_SNAPSHOT;
 use base::ids::{ClusterId, NodeId};
 use base::time::{Duration, Time};
 use raft::{HardState, Index, Membership, Position, Raft, Snapshot, SnapshotMeta, StorageOp, Term};
@@ -173,12 +174,12 @@ fn join(
     let term = Term::new(1);
     let last = Position { term, index: Index::new(1) };
     let meta = SnapshotMeta { last, membership: Membership::of_voters([leader]) };
-    let nothing = Snapshot { meta, data: StateMachine::default().snapshot().into() };
+    let nothing = Snapshot { meta, data: EMPTY_SNAPSHOT.into() };
     // This node may have been in that cluster before, and must not vote twice in one term.
     let hard_state = HardState { term: term.max(consensus.raft.status().term), vote: Some(env.me) };
     let mut stored = raft::Stored::default();
     let writes = [StorageOp::HardState(hard_state), StorageOp::Snapshot(nothing)];
-    if env.machine.is_unused() {
+    if env.machine.state().is_unused() {
         // The cluster may be older than this node, and its leader may send the log from the first entry: the log on disk has to match.
         writes.iter().for_each(|write| stored.apply(write.clone()));
     }

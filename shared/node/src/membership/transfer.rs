@@ -8,7 +8,6 @@ use crate::consensus::Consensus;
 use crate::context::{Acting, Env};
 use crate::contract::{Ready, RequestId};
 use crate::errors;
-use crate::program::Level;
 use crate::state_machine::{Action, Author, Command};
 use crate::wire::peer::{PeerMessage, Proposal};
 use base::ids::NodeId;
@@ -84,8 +83,7 @@ impl MembershipRequests {
 
     /// Notifies the leader once: a closing tab cannot wait for an answer.
     pub fn announce_leaving(&self, env: &Env, ready: &mut Ready) {
-        let leader = env.leader.filter(|leader| knows_leavers(env, *leader));
-        if let Some(leader) = leader.filter(|_| env.leaving && env.membership.is_voter(env.me)) {
+        if let Some(leader) = env.leader.filter(|_| env.leaving && env.membership.is_voter(env.me)) {
             ready.control(leader, &PeerMessage::Proposal(Proposal::Leave));
         }
     }
@@ -144,7 +142,7 @@ impl MembershipRequests {
             let Some(proposal) = open.goal.as_proposal() else { continue };
             if leader == env.me {
                 carry_out(proposal, env.me, env, consensus, duties);
-            } else if proposal != Proposal::Leave || knows_leavers(env, leader) {
+            } else {
                 let message = PeerMessage::Proposal(proposal);
                 ready.control(leader, &message);
             }
@@ -160,12 +158,8 @@ impl MembershipRequests {
 
 /// Records in the log who asked for the new leader.
 fn report_transfer(env: &mut Acting<'_>, to: NodeId, client: Option<Author>) {
-    let (level, report) =
-        (env.machine.state().programs.level(), Command::Report { action: Action::TransferLeadership { to } });
-    if report.level() <= level {
-        let command = report.sent_by(client.as_ref(), level);
-        env.submit(command);
-    }
+    let report = Command::Report { action: Action::TransferLeadership { to } };
+    env.submit(report.sent_by(client.as_ref()));
 }
 
 /// Executes a request on the leader. Failures are ignored, because the requester retries.
@@ -204,7 +198,7 @@ fn is_free(
     let is_voter = env.membership.is_voter(env.me) || env.settled.is_voter(env.me);
     let Some(leader) = env.leader else { return false };
     if leader != env.me {
-        return returns || !is_voter || released_by == Some(leader) || !knows_leavers(env, leader);
+        return returns || !is_voter || released_by == Some(leader);
     }
     let voters = &env.settled.voters;
     let has_majority = voters.iter().filter(|voter| env.is_online(**voter)).count() >= majority(voters.len());
@@ -212,10 +206,6 @@ fn is_free(
     // Without a successor among the voters, it stays only to promote one, which takes a majority.
     let can_promote = has_majority && duties.leavers.has_remaining_candidate(env);
     !may_be_followed && (returns || !can_promote)
-}
-
-fn knows_leavers(env: &Env, leader: NodeId) -> bool {
-    env.peer_speaks(leader, Level::RETENTION)
 }
 
 impl Goal {

@@ -5,7 +5,6 @@
 
 use crate::context::Env;
 use crate::contract::Ready;
-use crate::program::Level;
 use crate::wire::peer::{Gossip, MachineView, NodeStatus, PeerMessage, Redundancy};
 use crate::wire::session::{Eligibility, Profile};
 use base::ids::{Kind, NodeId};
@@ -59,14 +58,12 @@ impl Publisher {
             if !statuses.is_empty() {
                 send(Gossip::Statuses(statuses.clone()));
             }
-            if (gets_all || bulletin.machines != self.sent.machines)
-                && env.peer_speaks(peer, Level::RETENTION)
-            {
+            if gets_all || bulletin.machines != self.sent.machines {
                 send(Gossip::Machines(bulletin.machines.clone()));
             }
             let needs_redundancy =
                 gets_all || answers_operators(profile) || bulletin.redundancy != self.sent.redundancy;
-            if needs_redundancy && env.peer_speaks(peer, Level::REDUNDANCY) {
+            if needs_redundancy {
                 send(Gossip::Redundancy(bulletin.redundancy.clone()));
             }
         }

@@ -6,6 +6,8 @@ use crate::api::ProblemCode;
 use crate::api::trouble::{Half, NOTHING_SURVIVES, NoMajority, ONE_SERVER_VOTES, Reason, Trouble};
 use crate::context::Env;
 use crate::membership::autopilot::majority;
+use crate::membership::upgrade::outdated_servers;
+use crate::program::Level;
 use crate::state_machine::Document;
 use crate::wire::peer::IncompleteText;
 use base::ids::{Kind, NodeId};
@@ -42,6 +44,7 @@ pub(crate) fn diagnose(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Troubl
         .or_else(|| no_majority(env, view_inputs))
         .or_else(|| leaderless(env, view_inputs))
         .or_else(|| no_progress(env, view_inputs))
+        .or_else(|| converting(env))
         .or_else(|| behind(env, view_inputs))
         .or_else(|| incomplete(env, view_inputs))
 }
@@ -231,6 +234,18 @@ fn lagging(env: &Env, raft: &Status) -> Vec<String> {
     let voters = env.membership.all_voters().into_iter();
     let late = voters.filter(|voter| raft.peers.get(voter).is_some_and(|peer| peer.matched <= raft.commit));
     names(env, late)
+}
+
+/// An empty state has nothing to convert: its node is new, or has yet to apply its log.
+fn converting(env: &Env) -> Option<Trouble> {
+    if env.machine.is_converted() {
+        return None;
+    }
+    let outdated = names(env, outdated_servers(env, Level::FLOOR));
+    if outdated.is_empty() && env.machine.state().is_unused() {
+        return Some(Trouble::CatchingUp { behind: None });
+    }
+    Some(Trouble::Converting { outdated })
 }
 
 fn behind(env: &Env, view_inputs: &ViewInputs<'_>) -> Option<Trouble> {

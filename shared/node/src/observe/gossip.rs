@@ -13,7 +13,6 @@ use crate::context::{Env, Observing};
 use crate::contract::Ready;
 use crate::data::DataPlane;
 use crate::membership::leader::LeaderDuties;
-use crate::program::Level;
 use crate::wire::peer::{
     Gossip as Message, JobProgress, LostEntries, MachineStatus, MachineView, NodeStatus, PeerMessage,
     Redundancy,
@@ -166,7 +165,7 @@ impl Gossip {
         if consensus.status().ready
             && let Some(votes) = self.votes.take_unsent(env)
         {
-            broadcast(env, Message::Votes(votes), Some(Level::RETENTION), ready);
+            broadcast(env, Message::Votes(votes), ready);
         }
 
         let has_sent = match env.leader {
@@ -196,10 +195,8 @@ impl Gossip {
         }
 
         ready.control(leader, &PeerMessage::Gossip(Message::Status(status)));
-        if env.peer_speaks(leader, Level::RETENTION) {
-            let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
-            ready.control(leader, &PeerMessage::Gossip(Message::Machine(own)));
-        }
+        let own = MachineStatus { time: env.now, disk_free: self.own_disk_free() };
+        ready.control(leader, &PeerMessage::Gossip(Message::Machine(own)));
         self.reported = Some(Reported { leader, status, at: env.now });
         true
     }
@@ -239,7 +236,7 @@ impl Gossip {
             return;
         }
         if env.leader == Some(env.me) {
-            broadcast(env, Message::Progress(progress.clone()), None, ready);
+            broadcast(env, Message::Progress(progress.clone()), ready);
             ready.events.push(Event::Progress(progress.clone()));
         }
         self.progress_sent = progress;
@@ -255,7 +252,7 @@ impl Gossip {
         let idle = env.config.gossip_idle_interval;
         let was_sent = |(sent, at): &(Vec<_>, Time)| *sent == lost && env.now.since(*at) < idle;
         if !lost.is_empty() && !self.lost_sent.as_ref().is_some_and(was_sent) {
-            broadcast(env, Message::LostEntries(lost.clone()), Some(Level::RETENTION), ready);
+            broadcast(env, Message::LostEntries(lost.clone()), ready);
             self.lost_sent = Some((lost, env.now));
         }
     }
@@ -288,10 +285,9 @@ pub(crate) fn note_full(env: &mut Observing<'_>, node: NodeId, status: &NodeStat
 }
 
 /// Sends a message to all peers, or to those that support the level that it `needs`.
-fn broadcast(env: &Env, message: Message, needs: Option<Level>, ready: &mut Ready) {
+fn broadcast(env: &Env, message: Message, ready: &mut Ready) {
     let message = PeerMessage::Gossip(message);
-    let knows = |peer: &NodeId| needs.is_none_or(|level| env.peer_speaks(*peer, level));
-    for peer in env.peers.keys().copied().filter(knows) {
+    for peer in env.peers.keys().copied() {
         ready.control(peer, &message);
     }
 }

@@ -3,7 +3,6 @@
 use crate::api::{MemberAnswer, Reply};
 use crate::context::{Acting, Env};
 use crate::contract::{Ready, RequestId, Ticket};
-use crate::program::Level;
 use crate::wire::peer::{Gossip, OwnView, PeerMessage};
 use base::ids::NodeId;
 use base::time::{Duration, Time};
@@ -31,11 +30,9 @@ impl Inquiries {
         self.open.len()
     }
 
-    /// Skips members whose version does not support the request.
     pub fn ask(&mut self, env: &mut Acting<'_>, request: RequestId, own: OwnView, ready: &mut Ready) {
         let ticket = env.ticket();
-        let members =
-            env.peers.iter().filter(|(_, seen)| !seen.observer && seen.program.speaks(Level::RETENTION));
+        let members = env.peers.iter().filter(|(_, seen)| !seen.observer);
         let awaited: BTreeSet<NodeId> = members.map(|(node, _)| *node).collect();
         for node in &awaited {
             ready.control(*node, &PeerMessage::Gossip(Gossip::Ask(ticket)));

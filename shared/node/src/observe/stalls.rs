@@ -6,7 +6,6 @@ use crate::config::Mutation;
 use crate::context::{Env, Observing};
 use crate::contract::Ready;
 use crate::membership::autopilot::majority;
-use crate::program::Level;
 use crate::wire::peer::{Gossip, PeerMessage};
 use base::ids::NodeId;
 use base::time::{Duration, Time};
@@ -53,7 +52,7 @@ impl Stalls {
         let is_due = self.reported_at.get(&env.me).is_none_or(|at| now.since(*at) >= REPEAT_INTERVAL);
         if self.own_since.is_some() && is_due && !env.config.broken(Mutation::StalledDisksAreUsed) {
             self.reported_at.insert(env.me, now);
-            for &peer in env.peers.keys().filter(|peer| env.peer_speaks(**peer, Level::CATALOGUE)) {
+            for &peer in env.peers.keys() {
                 ready.control(peer, &PeerMessage::Gossip(Gossip::DiskStalled));
             }
         }

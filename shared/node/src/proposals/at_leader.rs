@@ -50,6 +50,7 @@ impl LeaderRequests {
                     self.writes.insert(entry.index, (entry.term, requester));
                 }
             }
+            Ask::ReadIndex if !env.machine.is_converted() => return Err(ForwardError::Busy),
             Ask::ReadIndex => {
                 let token = ReadToken(env.ticket().0);
                 self.reads.insert(token, requester);

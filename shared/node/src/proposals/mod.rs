@@ -79,14 +79,6 @@ impl Proposals {
         self.open(env, OperationKind::Read { request, question });
     }
 
-    /// Starts a read that asks the leader only after a pause.
-    pub fn read_later(&mut self, env: &mut Acting<'_>, request: RequestId, question: Query) {
-        self.read(env, request, question);
-        if let Some(operation) = self.by_request.get(&request).and_then(|ticket| self.open.get_mut(ticket)) {
-            operation.back_off(env.now);
-        }
-    }
-
     /// Starts a change that a session deduplicates across retries.
     pub fn call(&mut self, env: &mut Acting<'_>, request: RequestId, change: Change) {
         let client = env.clients.get(&request).cloned();
@@ -178,6 +170,11 @@ impl Proposals {
     /// Resends what was sent without a connection, and so was lost.
     pub fn connected(&mut self, env: &Env) {
         self.ask_again_unless(env.now, |leader| leader == env.me);
+    }
+
+    /// Sends the operations that have waited for the conversion.
+    pub fn converted(&mut self, now: Time) {
+        self.ask_again_unless(now, |_| true);
     }
 
     fn ask_again_unless(&mut self, now: Time, still_good: impl Fn(NodeId) -> bool) {
@@ -301,17 +298,16 @@ impl Proposals {
         let now = env.now;
         // Never send an operation that has expired, for example during a suspension.
         let is_wanted = operation.is_due(now) && operation.expires_at > now;
-        let Some(leader) = env.leader.filter(|_| is_wanted) else { return };
+        let Some(leader) = operation.leader(env).filter(|_| is_wanted) else { return };
         let is_full = leader != env.me && self.forwarded >= limits::FORWARDED_BYTES_MAX;
         if is_full && operation.bytes() > 0 {
             self.held.insert(ticket);
             operation.stage = Stage::Waiting { retry_at: operation.expires_at };
             return;
         }
-        let level = env.machine.state().programs.level();
         let ask = match &mut operation.kind {
             OperationKind::Write { command, client, .. } => {
-                Ask::Apply(command.clone().sent_by(client.as_ref(), level))
+                Ask::Apply(command.clone().sent_by(client.as_ref()))
             }
             OperationKind::Read { .. } => Ask::ReadIndex,
             OperationKind::Open => Ask::Apply(Command::OpenSession),
@@ -330,7 +326,7 @@ impl Proposals {
                     operation.stage = Stage::Waiting { retry_at: operation.expires_at };
                     return;
                 };
-                Ask::Apply(change.clone().command(sequence).sent_by(client.as_ref(), level))
+                Ask::Apply(change.clone().command(sequence).sent_by(client.as_ref()))
             }
         };
         operation.attempts += 1;

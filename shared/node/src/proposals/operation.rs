@@ -165,11 +165,17 @@ impl Operation {
         }
     }
 
+    /// The leader to send it to. Until this node's state is converted, only the conversion itself is sent.
+    pub fn leader(&self, env: &Env) -> Option<NodeId> {
+        let converts = matches!(&self.kind, OperationKind::Write { command, .. } if command.converts());
+        env.leader.filter(|_| converts || env.machine.is_converted())
+    }
+
     pub fn next_due(&self, env: &Env) -> Time {
         let next = match self.stage {
-            Stage::Waiting { retry_at } if env.leader.is_some() => retry_at,
+            Stage::Waiting { retry_at } if self.leader(env).is_some() => retry_at,
             Stage::Asked { again_at: Some(again_at), .. } => again_at,
-            // Woken by a new leader, an opened session or an applied entry.
+            // Woken by a new leader, the end of the conversion, an opened session or an applied entry.
             _ => self.expires_at,
         };
         next.min(self.expires_at)

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::contract::RequestId;
 use crate::errors;
 use crate::state_machine::{
-    Change, Entry, Key, KeyChange, KeyEvent, KeyHappened, Outcome, Rejection, State, Version,
+    Change, Entry, Key, KeyChange, KeyEvent, KeyHappened, Outcome, Rejection, Version,
 };
 use base::limits;
 use base::time::Time;
@@ -47,13 +47,10 @@ fn view(context: &Context<'_>, key: &Key, entry: &Entry, with_value: bool) -> Ke
     }
 }
 
-/// Rejects an oversized or unsupported change before it is proposed.
-pub(crate) fn check(state: &State, change: &KeyChange) -> Result<(), RequestError> {
+/// Rejects an oversized change before it is proposed.
+pub(crate) fn check(change: &KeyChange) -> Result<(), RequestError> {
     if change.operation.value().is_some_and(|value| value.len() > limits::VALUE_BYTES_MAX) {
         return Err(errors::rejected(Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 }));
-    }
-    if change.level() > state.programs.level() {
-        return Err(errors::not_known_to_all());
     }
     Ok(())
 }
@@ -69,12 +66,15 @@ pub(crate) fn changed(outcome: Outcome) -> Result<Reply, RequestError> {
     }
 }
 
-/// Fails until this node has joined, since its empty state would be misleading.
+/// Fails until this node has joined, since its empty state would be misleading, and until that state is converted.
 pub(crate) fn is_known_here(context: &Context<'_>) -> Result<(), RequestError> {
-    if context.membership.contains(context.me) {
-        return Ok(());
+    if !context.membership.contains(context.me) {
+        return Err(errors::not_a_member());
     }
-    Err(errors::not_a_member())
+    if !context.machine.is_converted() {
+        return Err(errors::not_converted());
+    }
+    Ok(())
 }
 
 /// Recent changes and pending watches.

@@ -3,16 +3,15 @@
 pub(super) mod keys;
 mod listings;
 
-use super::api::{Consistency, ErrorCode, Reply, RequestError};
+use super::api::{Consistency, Reply, RequestError};
 use super::config::Mutation;
 use super::context::{Acting, Context, Env, Submission};
 use super::contract::{Ready, RequestId};
 use super::errors;
 use super::proposals::{self, Finished, Proposals, Query, is_too_large};
-use crate::program::Level;
 use crate::state_machine::{
     Call, Change, Command, JobKind, JobOptions, JobState, KeyChange, MemberPolicy, Rejection, State,
-    TextFields, Version, mode_at,
+    TextFields, Version,
 };
 use crate::wire::session::Eligibility;
 use base::collections::map_of;
@@ -184,11 +183,8 @@ fn reading_time(context: &Context<'_>) -> Time {
     if context.config.broken(Mutation::OwnClockExpiresKeys) { context.now } else { context.state.now }
 }
 
-/// Checks that all members support the command and that it fits in a log entry.
-fn can_be_submitted(env: &Env, command: &Command) -> Result<(), RequestError> {
-    if command.level() > env.machine.state().programs.level() {
-        return Err(errors::unsupported_level(env, command.level()));
-    }
+/// Checks that the command fits in a log entry.
+fn check_size(command: &Command) -> Result<(), RequestError> {
     if is_too_large(command) { Err(errors::command_too_large()) } else { Ok(()) }
 }
 
@@ -200,7 +196,7 @@ pub(super) fn submit(
     id: RequestId,
     command: Command,
 ) -> Begun {
-    can_be_submitted(env, &command)?;
+    check_size(&command)?;
     proposals.write(env, Submission { command, request: Some(id) });
     Ok(())
 }
@@ -214,7 +210,7 @@ pub(super) fn change_key(
     if proposals.is_full() {
         return Err(errors::too_much_waiting());
     }
-    keys::check(env.machine.state(), &change)?;
+    keys::check(&change)?;
     proposals.call(env, id, proposals::Change::Key(change));
     Ok(())
 }
@@ -225,7 +221,7 @@ pub(super) fn change_texts(
     id: RequestId,
     change: proposals::Change,
 ) -> Begun {
-    can_be_submitted(env, &change.clone().command(Call::default()))?;
+    check_size(&change.clone().command(Call::default()))?;
     proposals.call(env, id, change);
     Ok(())
 }
@@ -241,17 +237,6 @@ pub(super) fn spelt(
         }
     }
     texts
-}
-
-pub(super) fn delete_only_command(env: &Env, document: DocumentId) -> Command {
-    // At the earlier levels, no deletion affects results. Only an earlier program keeps the cluster at one of them until the command
-    // is applied.
-    let is_held_back = env.machine.state().programs.level() < Level::RETENTION
-        && errors::unsupported_level(env, Level::RETENTION).code == ErrorCode::Conflict;
-    match is_held_back {
-        true => Command::DeleteDocument { id: document },
-        false => Command::DeleteDocumentOnly { id: document },
-    }
 }
 
 pub(super) fn check_policy(env: &Env, node: NodeId, policy: Option<MemberPolicy>) -> Begun {
@@ -271,8 +256,7 @@ pub(super) fn job_command(
 ) -> Result<Command, RequestError> {
     can_be_verified(env, job, options)?;
     let job = job.unwrap_or_else(|| JobId::random(env.rng()));
-    let mode = mode_at(env.machine.state().programs.level(), options.mode);
-    Ok(kind.submit(job, documents, JobOptions { mode, ..options }))
+    Ok(kind.submit(job, documents, options))
 }
 
 /// Rejects a job that needs more members than are online, as it might wait forever. Once accepted, it does wait.

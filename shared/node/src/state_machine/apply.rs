@@ -10,22 +10,17 @@ use super::sessions::Call;
 use super::snapshot::{Encoder, Slot};
 use super::state::{Author, Deletion, Document, Job, JobState, MemberRecord, Origin, State};
 use super::sums::{Fingerprint, Sums};
-use super::texts::Trashed;
 use crate::naming::{distinct, friendly_name};
 use crate::program::Level;
-use crate::steps::Map;
 use base::codec::DecodeError;
 use base::ids::{DocumentId, JobId, NodeId};
 use base::limits;
 use base::time::Time;
-use catalogue::Catalogue;
 
 /// The replicated state, with its running digest and size.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StateMachine {
     pub(super) state: State,
-    pub(super) trash: Map<DocumentId, Trashed>,
-    pub(super) catalogue: Catalogue,
     pub(super) sums: Sums,
     pub(super) indexes: Indexes,
     pub(super) encoder: Slot<Encoder>,
@@ -83,8 +78,8 @@ impl StateMachine {
     pub fn digest(&self) -> u64 {
         let counters = (self.state.keys.version(), self.state.sessions.opened());
         let digest = self.sums.digest ^ Fingerprint::of("counters", &(), &counters).hash;
-        if self.has_catalogue() {
-            digest ^ Fingerprint::of("catalogue", &(), self.catalogue.settings()).hash
+        if self.rules().has_catalogue {
+            digest ^ Fingerprint::of("catalogue", &(), self.state.catalogue.settings()).hash
         } else {
             digest
         }
@@ -95,12 +90,13 @@ impl StateMachine {
         self.sums.bytes
     }
 
+    /// Encodes the state, which must [be converted](StateMachine::is_converted).
     pub fn snapshot(&self) -> Vec<u8> {
-        self.state.encode_with(&self.trash, &self.catalogue)
+        self.state.encode()
     }
 
     pub fn restore(snapshot: &[u8]) -> Result<StateMachine, DecodeError> {
-        let (mut state, (trash, mut catalogue)) = State::decode(snapshot)?;
+        let mut state = State::decode(snapshot)?;
         let mut sums = Sums::default();
         let documents = state.documents.values().map(Document::fingerprint);
         let removed = state.removed.iter().map(|(id, at)| Fingerprint::of("removed", id, at));
@@ -113,10 +109,10 @@ impl StateMachine {
         state.programs.restore(&mut sums);
         state.fields.restore(&mut sums);
         state.policies.restore(&mut sums);
-        catalogue.rebuild_indexes();
+        state.catalogue.rebuild_indexes();
 
         let indexes = Indexes::of(&state);
-        let mut machine = StateMachine { state, trash, catalogue, sums, indexes, ..StateMachine::default() };
+        let mut machine = StateMachine { state, sums, indexes, ..StateMachine::default() };
         machine.sum_catalogue();
         Ok(machine)
     }
@@ -165,8 +161,7 @@ impl StateMachine {
         if client.as_ref().is_some_and(|client| client.name.len() > limits::MEMBER_NAME_BYTES_MAX) {
             return Err(Rejection::Invalid("the client's name is too long: shorten it".to_owned()));
         }
-        let is_known = self.state.programs.level() >= Level::RETENTION;
-        let author = is_known.then(|| client.unwrap_or_else(|| self.author(by)));
+        let author = self.rules().records_authors.then(|| client.unwrap_or_else(|| self.author(by)));
         let done = match command {
             // No leader proposes these below their level, because older snapshot formats cannot store their effects.
             command @ (Command::SubmitJobOf { .. }
@@ -330,7 +325,7 @@ impl StateMachine {
             return if self.repeats(&document) { Ok(()) } else { Err(Rejection::OtherRequest) };
         }
         // A delayed duplicate must not restore a deleted document.
-        if self.state.removed.contains_key(&id) || self.trash.contains_key(&id) {
+        if self.state.removed.contains_key(&id) || self.state.trash.contains_key(&id) {
             return Err(Rejection::NoDocument(id));
         }
         self.check_document_limit()?;
@@ -351,7 +346,7 @@ impl StateMachine {
         }
         self.sums.check_room()?;
 
-        if self.state.programs.level() >= Level::CATALOGUE {
+        if self.rules().aligns_expiry {
             document.expires_at = document.expires_at.map(next_common_expiry);
         }
         self.insert_document(document);
@@ -410,7 +405,7 @@ impl StateMachine {
         for id in self.indexes.old_tombstones(at).collect::<Vec<_>>() {
             self.remove_tombstone(id);
         }
-        self.evict(at, self.catalogue.expired(at), changes);
+        self.evict(at, self.state.catalogue.expired(at), changes);
     }
 
     fn set_policy(

@@ -13,7 +13,6 @@ use base::ids::{DocumentId, JobId, NodeId};
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use words::Mode;
 
 /// A command with the time and sender that the leader stamped on it. These timestamps are the state's only clock, and a
 /// member cannot forge the sender.
@@ -82,7 +81,7 @@ pub enum Command {
     },
     /// Deletes expired sessions, and up to [`base::limits::EXPIRED_KEYS_MAX`] expired keys.
     ExpireKeys,
-    /// Every member now supports this level.
+    /// Enough members support this level.
     RaiseLevel {
         level: Level,
     },
@@ -171,41 +170,9 @@ pub enum Action {
 }
 
 impl Command {
-    /// Returns the level needed to decode the command.
-    pub fn level(&self) -> Level {
-        match self {
-            Command::RaiseLevel { level } => *level,
-            Command::AddText { origin: Origin { characters: Some(_), .. }, .. } => Level::RETENTION,
-            Command::SetProgram { .. } | Command::AddText { .. } => Level::PROGRAMS,
-            Command::SubmitJob { options, .. } => level_of(options.mode),
-            Command::SubmitJobOf { kind, options, .. } => kind.level().max(level_of(options.mode)),
-            Command::SetFields { .. } => Level::SEQUENCES,
-            Command::DeleteResults { .. }
-            | Command::ForgetJob { .. }
-            | Command::SetPolicy { .. }
-            | Command::Report { .. } => Level::RETENTION,
-            Command::DeleteDocumentOnly { .. } | Command::RenameDocument { .. } => Level::KEPT_RESULTS,
-            Command::Commit { .. } | Command::Convert { .. } | Command::Evict { .. } => Level::CATALOGUE,
-            Command::ChangeKey { change, .. } => change.level(),
-            Command::For { command, .. } => command.level().max(Level::RETENTION),
-            Command::AddDocument { .. }
-            | Command::DeleteDocument { .. }
-            | Command::CancelJob { .. }
-            | Command::FinishJob { .. }
-            | Command::FailJob { .. }
-            | Command::SetMember { .. }
-            | Command::ForgetMember { .. }
-            | Command::Quarantine { .. }
-            | Command::Pardon { .. }
-            | Command::Expire
-            | Command::OpenSession
-            | Command::ExpireKeys => Level::FIRST,
-        }
-    }
-
-    /// Attributes the command to an HTTP client, if there is one and the level supports authors.
-    pub fn sent_by(self, client: Option<&Author>, level: Level) -> Command {
-        match client.filter(|_| level >= Level::RETENTION) {
+    /// Attributes the command to an HTTP client, if there is one.
+    pub fn sent_by(self, client: Option<&Author>) -> Command {
+        match client {
             Some(client) => Command::For { client: client.clone(), command: Box::new(self) },
             None => self,
         }
@@ -323,32 +290,6 @@ impl Command {
             | Command::RaiseLevel { .. }
             | Command::SetProgram { .. } => false,
         }
-    }
-}
-
-/// Returns the level needed to count in this mode.
-fn level_of(mode: Mode) -> Level {
-    match mode.current() {
-        Mode::Unicode | Mode::Whitespace | Mode::Ascii => Level::FIRST,
-        _ if mode != mode.former() => Level::LOCALITY,
-        current if current.has(words::WordOptions::SOCIAL) => Level::KEPT_RESULTS,
-        current if current.former() == mode => Level::RETENTION,
-        Mode::Words => Level::PROGRAMS,
-        Mode::WordsWith(_) => Level::SEQUENCES,
-    }
-}
-
-/// Returns the mode in which a cluster at this level counts: the wanted one, its [former](Mode::former) or [legacy](Mode::legacy) rules, or `unicode` instead of the
-/// default. If none of them is possible, the job is refused for its level.
-pub fn mode_at(level: Level, wanted: Mode) -> Mode {
-    if level_of(wanted) <= level {
-        return wanted;
-    }
-
-    let former = wanted.former();
-    match wanted.legacy().filter(|_| level_of(former) > level) {
-        Some(legacy) if former == Mode::default().former() && level_of(legacy) > level => Mode::Unicode,
-        legacy => legacy.unwrap_or(former),
     }
 }
 

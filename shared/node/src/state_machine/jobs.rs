@@ -3,7 +3,6 @@
 use super::apply::{Change, StateMachine};
 use super::command::{Command, Rejection};
 use super::state::{Author, DeletedResult, Deletion, Job, JobOptions, JobState};
-use crate::program::Level;
 use base::collections::set_of;
 use base::ids::{DocumentId, Hash, JobId};
 use base::limits;
@@ -25,7 +24,7 @@ const EXPENDABLE_BYTES_MAX: u64 = 16 << 20;
 /// This many of the latest finished jobs are never forgotten for their size, because their results may still be in use.
 const RECENT_JOBS: usize = 4;
 
-/// What a job counts. Add new kinds at the end, and give them a [level](JobKind::level).
+/// What a job counts. Add new kinds at the end, and give their commands a [level](Command::level).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobKind {
     #[default]
@@ -40,13 +39,6 @@ impl JobKind {
         if words == 1 { Some(JobKind::Words) } else { NgramLength::new(words).map(JobKind::Sequences) }
     }
 
-    /// Returns the level needed to decode the kind.
-    pub fn level(self) -> Level {
-        match self {
-            JobKind::Words | JobKind::Sequences(_) => Level::SEQUENCES,
-        }
-    }
-
     /// Returns the n-gram length, or `None` for single words.
     pub fn sequence(self) -> Option<u8> {
         match self {
@@ -55,7 +47,7 @@ impl JobKind {
         }
     }
 
-    /// Builds the command that submits the job, in a form that older programs can decode if possible.
+    /// Builds the command that submits the job.
     pub fn submit(self, id: JobId, documents: Vec<DocumentId>, options: JobOptions) -> Command {
         match self {
             JobKind::Words => Command::SubmitJob { id, documents, options },
@@ -94,7 +86,7 @@ impl Job {
         self.id == Job::common_id(&documents, self.options.mode, self.kind)
     }
 
-    /// Makes the id of a job that the leader slows down, so that people can watch it. Earlier programs run it at full speed.
+    /// Makes the id of a job that the leader slows down, so that people can watch it.
     pub fn slow_id(random: [u8; 4]) -> JobId {
         let bytes = [SLOW_PREFIX.as_slice(), &random].concat();
         JobId::from_bytes(std::array::from_fn(|at| bytes[at]))
@@ -174,7 +166,7 @@ impl StateMachine {
                 limits::VERIFY_MAX
             )));
         }
-        let documents_max = self.state.programs.level().job_documents_max();
+        let documents_max = self.rules().job_documents_max;
         if documents.is_empty() || documents.len() > documents_max {
             return Err(Rejection::Invalid(format!("a job counts 1 to {documents_max} documents")));
         }
@@ -268,7 +260,7 @@ impl StateMachine {
     }
 
     fn limits_old_counts(&self) -> bool {
-        self.state.programs.level() >= Level::CATALOGUE && !self.keeps_old_counts
+        self.rules().limits_finished_jobs && !self.keeps_old_counts
     }
 
     /// The finished jobs but the latest. Expendable ones come first, and within either kind those of many texts.
@@ -306,7 +298,7 @@ impl StateMachine {
 
     /// Evicts finished jobs until a new one fits.
     fn forget_oldest_jobs(&mut self, changes: &mut Vec<Change>) -> Result<(), Rejection> {
-        let bytes_max = self.state.programs.level().state_bytes_max();
+        let bytes_max = self.rules().state_bytes_max;
         let is_full = |jobs, bytes| jobs >= limits::JOBS_MAX || bytes > bytes_max;
         let (mut jobs, mut bytes) = (self.state.jobs.len(), self.sums.bytes);
         if !is_full(jobs, bytes) {
@@ -320,8 +312,7 @@ impl StateMachine {
             (jobs, bytes) = (jobs - 1, bytes - job.fingerprint().bytes);
             oldest.push(job.id);
         }
-        // At lower levels, members evict the jobs and then reject the new one anyway.
-        if bytes > bytes_max && self.state.programs.level() >= Level::SEQUENCES {
+        if bytes > bytes_max && self.rules().evicts_only_if_job_fits {
             return Err(Rejection::StateFull { bytes_max });
         }
         oldest.into_iter().for_each(|id| self.remove_job(id, changes));
@@ -364,7 +355,7 @@ impl StateMachine {
         ids: RangeInclusive<DocumentId>,
         changes: &mut Vec<Change>,
     ) {
-        if self.state.programs.level() < Level::RETENTION {
+        if !self.rules().deletes_results {
             return;
         }
         for id in self.indexes.jobs_of(ids.clone()).collect::<Vec<_>>() {

@@ -1,7 +1,6 @@
 //! The types of the key-value store: entries, operations and events.
 
 use super::state::Author;
-use crate::program::Level;
 pub use base::key::{Key, KeyError, Version};
 use base::time::{Duration, Time};
 use bytes::Bytes;
@@ -17,7 +16,7 @@ pub struct Entry {
     pub expires_at: Option<Time>,
     /// Opaque memcached flags; 0 for other clients.
     pub flags: u32,
-    /// Who wrote the value. `None` before [`Level::RETENTION`].
+    /// Who wrote the value. `None` if release 0.2.0 (603609b) or an earlier one stored it.
     pub by: Option<Arc<Author>>,
 }
 
@@ -98,16 +97,6 @@ pub enum KeyHappened {
 /// Whether the page keeps something of a user under this key, such as a saved answer.
 pub(crate) fn is_reserved(key: &Key) -> bool {
     key.as_str().starts_with("wordraft/")
-}
-
-impl KeyChange {
-    /// Returns the level needed to decode the change.
-    pub fn level(&self) -> Level {
-        match self.operation {
-            KeyOperation::Put { .. } | KeyOperation::Delete => Level::FIRST,
-            KeyOperation::Cache(_) => Level::PROGRAMS,
-        }
-    }
 }
 
 impl KeyOperation {

@@ -8,7 +8,7 @@ use super::command::{Outcome, Rejection};
 use super::key::{Condition, Entry, Key, KeyChange, KeyEvent, KeyHappened, KeyOperation, Version};
 use super::snapshot::{MapEncoder, Slot};
 use super::state::Author;
-use super::sums::{Fingerprint, Sums};
+use super::sums::Sums;
 use crate::steps::Map;
 use base::limits;
 use base::time::Time;
@@ -125,9 +125,9 @@ impl Keys {
     pub(super) fn end_at(&mut self, key: &Key, expires_at: Option<Time>, sums: &mut Sums) {
         self.before_change(key);
         let Some(entry) = self.entries.get_mut(key) else { return };
-        sums.remove(fingerprint(key, entry));
+        sums.remove(entry.fingerprint(key));
         let before = std::mem::replace(&mut entry.expires_at, expires_at);
-        sums.add(fingerprint(key, entry));
+        sums.add(entry.fingerprint(key));
         self.ends.extend(expires_at.map(|at| (at, key.clone())));
         if let Some(before) = before.filter(|before| Some(*before) != expires_at) {
             self.ends.remove(&(before, key.clone()));
@@ -146,7 +146,7 @@ impl Keys {
             return Err(Rejection::ValueTooLarge { bytes_max: limits::VALUE_BYTES_MAX as u32 });
         }
         let current = self.entries.get(&key);
-        let before = current.map(|entry| fingerprint(&key, entry));
+        let before = current.map(|entry| entry.fingerprint(&key));
         if before.is_none() && self.entries.len() >= limits::KEYS_MAX {
             return Err(Rejection::TooManyKeys { keys_max: limits::KEYS_MAX as u32 });
         }
@@ -154,7 +154,7 @@ impl Keys {
         // The expiry of the old value is a separate change, with the earlier version.
         let version = if is_over { self.version.next().next() } else { self.version.next() };
         let entry = Entry { value: value.clone(), version, expires_at, flags, by: by.clone() };
-        let after = fingerprint(&key, &entry);
+        let after = entry.fingerprint(&key);
         // A full state still accepts changes that do not grow it.
         let grows = current.is_none_or(|entry| value.len() > entry.value.len());
         if grows {
@@ -190,7 +190,7 @@ impl Keys {
     ) {
         self.before_change(&key);
         let Some(removed) = self.entries.remove(&key) else { return };
-        sums.remove(fingerprint(&key, &removed));
+        sums.remove(removed.fingerprint(&key));
         self.forget_end(&key, &removed);
         self.version = self.version.next();
         changes.push(Change::Key(KeyEvent { key, version: self.version, happened, by }));
@@ -221,7 +221,7 @@ impl Keys {
     pub(super) fn restore(&mut self, sums: &mut Sums) {
         for (key, entry) in self.entries.iter_mut() {
             entry.by = entry.by.take().map(|by| self.authors.share(Arc::unwrap_or_clone(by)));
-            sums.add(fingerprint(key, entry));
+            sums.add(entry.fingerprint(key));
             self.ends.extend(entry.expires_at.map(|at| (at, key.clone())));
         }
     }
@@ -262,29 +262,6 @@ impl Authors {
 impl PartialEq for Authors {
     fn eq(&self, _: &Authors) -> bool {
         true
-    }
-}
-
-/// Omits unset flags and authors, so that older programs compute the same digest.
-fn fingerprint(key: &Key, entry: &Entry) -> Fingerprint {
-    match (entry.flags, &entry.by) {
-        (0, None) => Fingerprint::of("key", key, &entry.without_flags()),
-        (_, None) => Fingerprint::of("key", key, &entry.without_author()),
-        (_, Some(_)) => Fingerprint::of("key", key, entry),
-    }
-}
-
-impl Entry {
-    /// The encoding at [`Level::FIRST`](crate::program::Level::FIRST).
-    pub(super) fn without_flags(&self) -> impl Serialize {
-        let Entry { value, version, expires_at, flags: _, by: _ } = self;
-        (value, version, expires_at)
-    }
-
-    /// The encoding before [`Level::RETENTION`](crate::program::Level::RETENTION).
-    pub(super) fn without_author(&self) -> impl Serialize {
-        let Entry { value, version, expires_at, flags, by: _ } = self;
-        (value, version, expires_at, flags)
     }
 }
 

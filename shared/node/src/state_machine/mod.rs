@@ -10,6 +10,7 @@ mod fields;
 mod jobs;
 mod key;
 mod keys;
+pub mod migrate;
 mod policies;
 mod programs;
 mod quarantine;
@@ -27,7 +28,7 @@ mod versions;
 
 pub use crate::block::BlockRef;
 pub use apply::{Change, StateMachine};
-pub use command::{Action, Command, Outcome, Rejection, Stamped, mode_at};
+pub use command::{Action, Command, Outcome, Rejection, Stamped};
 pub(crate) use fields::check_name;
 pub use fields::{FIELD_NAME_BYTES_MAX, FIELD_VALUE_BYTES_MAX, FIELDS_MAX, Fields, TextFields, check_fields};
 pub use jobs::JobKind;
@@ -45,6 +46,6 @@ pub use state::{
     Author, DeletedResult, Deletion, Document, Job, JobOptions, JobResult, JobState, MemberRecord, Origin,
     Retention, State, TablePart, TableRange, WorkerShare,
 };
-pub(crate) use texts::{Lent, content_of};
+pub(crate) use texts::Lent;
 pub use uploaded::{NewText, Uploaded};
 pub use versions::STATE_VERSION;

@@ -1,6 +1,7 @@
 //! The cluster's protocol level, and the program that each member runs.
 
 use super::apply::Change;
+use super::migrate::Rules;
 use super::sums::{Fingerprint, Sums};
 use crate::program::{Level, Program};
 use base::ids::NodeId;
@@ -12,7 +13,7 @@ const TABLE: &str = "program";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Programs {
     level: Level,
-    /// Includes offline members. Empty before [`Level::PROGRAMS`].
+    /// Includes offline members.
     of: BTreeMap<NodeId, Program>,
 }
 
@@ -27,8 +28,8 @@ impl Programs {
     }
 
     pub(super) fn restore(&self, sums: &mut Sums) {
-        sums.level = self.level;
-        if self.level > Level::FIRST {
+        sums.rules = Rules::at(self.level);
+        if sums.rules.records_programs {
             sums.add(level_fingerprint(self.level));
         }
         self.of.iter().for_each(|(node, program)| sums.add(Fingerprint::of(TABLE, node, program)));
@@ -39,17 +40,17 @@ impl Programs {
         if level <= self.level {
             return;
         }
-        if self.level > Level::FIRST {
+        if sums.rules.records_programs {
             sums.remove(level_fingerprint(self.level));
         }
         sums.add(level_fingerprint(level));
-        (self.level, sums.level) = (level, level);
+        self.level = level;
+        sums.rules = Rules::at(level);
         changes.push(Change::LevelRaised(level));
     }
 
-    /// Does nothing at the first level, whose snapshots cannot store programs.
     pub(super) fn set(&mut self, node: NodeId, program: Option<Program>, sums: &mut Sums) {
-        if self.level >= Level::PROGRAMS {
+        if sums.rules.records_programs {
             sums.set(TABLE, &mut self.of, node, program);
         }
     }

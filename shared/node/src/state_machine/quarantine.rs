@@ -3,14 +3,13 @@
 use super::apply::Change;
 use super::command::Rejection;
 use super::sums::{Fingerprint, Sums};
-use crate::program::Level;
 use base::ids::{JobId, NodeId};
 use base::limits;
 use base::time::Time;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Since level 6, the entry for this id repeats the latest quarantine, and outlasts it. No key has this hash.
+/// The entry for this id repeats the latest quarantine, and outlasts it. No key has this hash.
 const LATEST: NodeId = NodeId::from_bytes(*b"the latest");
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -70,7 +69,7 @@ impl Quarantined {
         self.0.insert(node, quarantine);
         changes.push(Change::Quarantined(node));
 
-        if sums.level >= Level::LOCALITY {
+        if sums.rules.records_latest_quarantine {
             self.release(LATEST, sums, &mut Vec::new());
             sums.add(fingerprint(LATEST, &quarantine));
             self.0.insert(LATEST, quarantine);

@@ -191,22 +191,22 @@ impl StateMachine {
     /// Returns what the trash had under this id.
     pub(super) fn set_trashed(&mut self, id: DocumentId, text: Option<Trashed>) -> Option<Trashed> {
         if let Some(encoder) = &mut self.encoder.0 {
-            encoder.trash.preserve(&id, &self.trash);
+            encoder.trash.preserve(&id, &self.state.trash);
         }
-        let former = self.trash.remove(&id);
+        let former = self.state.trash.remove(&id);
         if let Some(former) = &former {
             self.sums.remove(Fingerprint::of(TRASH, &id, former));
         }
         if let Some(text) = text {
             self.sums.add(Fingerprint::of(TRASH, &id, &text));
-            self.trash.insert(id, text);
+            self.state.trash.insert(id, text);
         }
         former
     }
 
     /// Accounts for what the catalogue has written to its tables.
     pub(super) fn record_catalogue_changes(&mut self) {
-        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &mut self.catalogue;
+        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &mut self.state.catalogue;
         let mut encoder = self.encoder.0.as_deref_mut();
         record(ENTRIES, entries, encoder.as_mut().map(|it| &mut it.entries), &mut self.sums);
         record(SOURCES, sources, encoder.as_mut().map(|it| &mut it.sources), &mut self.sums);
@@ -217,8 +217,8 @@ impl StateMachine {
 
     /// Adds the trash and the catalogue to the sums, after a snapshot was loaded.
     pub(super) fn sum_catalogue(&mut self) {
-        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &self.catalogue;
-        sum(TRASH, &self.trash, &mut self.sums);
+        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &self.state.catalogue;
+        sum(TRASH, &self.state.trash, &mut self.sums);
         sum(ENTRIES, entries, &mut self.sums);
         sum(SOURCES, sources, &mut self.sums);
         sum(FILES, files, &mut self.sums);

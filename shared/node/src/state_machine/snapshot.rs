@@ -5,7 +5,6 @@ use super::fields::TextFields;
 use super::state::{Document, Job, State};
 use super::texts::Trashed;
 use super::versions::version;
-use crate::program::Level;
 use crate::steps;
 use base::codec;
 use base::ids::{DocumentId, Hash, JobId};
@@ -31,14 +30,11 @@ pub(super) struct Encoder {
     pub files: MapEncoder<String, File>,
     pub rounds: MapEncoder<u32, Round>,
     pub row_edits: MapEncoder<DocumentId, RowEdit>,
-    /// Whether the snapshot's level has the trash and the catalogue.
-    has_catalogue: bool,
 }
 
 impl Encoder {
     fn new(machine: &mut StateMachine) -> Encoder {
-        let has_catalogue = machine.has_catalogue();
-        let StateMachine { state, trash, catalogue, sums, .. } = machine;
+        let StateMachine { state, sums, .. } = machine;
         let State {
             documents,
             removed,
@@ -51,6 +47,8 @@ impl Encoder {
             programs,
             fields,
             policies,
+            trash,
+            catalogue,
         } = state;
         // Postcard writes a struct as its fields, and a map as its length and its pairs.
         let mut bytes = Vec::with_capacity(sums.bytes as usize);
@@ -63,24 +61,20 @@ impl Encoder {
             documents: MapEncoder::followed_by(&removed.len()),
             removed: MapEncoder::followed_by(&jobs.len()),
             jobs: MapEncoder::followed_by(&(members, quarantined, keys.len())),
-            fields: match has_catalogue {
-                true => MapEncoder::followed_by(&(policies, trash.len())),
-                false => MapEncoder::followed_by(policies),
-            },
+            fields: MapEncoder::followed_by(&(policies, trash.len())),
             trash: MapEncoder::followed_by(&catalogue.entries.len()),
             entries: MapEncoder::followed_by(&catalogue.sources.len()),
             sources: MapEncoder::followed_by(&catalogue.files.len()),
             files: MapEncoder::followed_by(&catalogue.rounds.len()),
             rounds: MapEncoder::followed_by(&catalogue.row_edits.len()),
             row_edits: MapEncoder::followed_by(catalogue.settings()),
-            has_catalogue,
         }
     }
 
     /// Encodes about `slice_bytes` more. Returns whether the snapshot is complete.
     fn advance(&mut self, machine: &mut StateMachine, slice_bytes: usize) -> bool {
-        let StateMachine { state, trash, catalogue, .. } = machine;
-        let Catalogue { entries, sources, files, rounds, row_edits, .. } = catalogue;
+        let state = &mut machine.state;
+        let Catalogue { entries, sources, files, rounds, row_edits, .. } = &state.catalogue;
         let (until, bytes) = (self.bytes.len() + slice_bytes, &mut self.bytes);
         let mut keys = state.keys.encoder.0.take().expect("it was set with this encoder");
         let is_complete = self.documents.advance(&state.documents, bytes, until)
@@ -88,13 +82,12 @@ impl Encoder {
             && self.jobs.advance(&state.jobs, bytes, until)
             && keys.advance(state.keys.entries(), bytes, until)
             && self.fields.advance(state.fields.all(), bytes, until)
-            && (!self.has_catalogue
-                || self.trash.advance(trash, bytes, until)
-                    && self.entries.advance(entries, bytes, until)
-                    && self.sources.advance(sources, bytes, until)
-                    && self.files.advance(files, bytes, until)
-                    && self.rounds.advance(rounds, bytes, until)
-                    && self.row_edits.advance(row_edits, bytes, until));
+            && self.trash.advance(&state.trash, bytes, until)
+            && self.entries.advance(entries, bytes, until)
+            && self.sources.advance(sources, bytes, until)
+            && self.files.advance(files, bytes, until)
+            && self.rounds.advance(rounds, bytes, until)
+            && self.row_edits.advance(row_edits, bytes, until);
         state.keys.encoder.0 = (!is_complete).then_some(keys);
         self.hasher.update(&self.bytes[self.hasher.count() as usize..]);
         is_complete
@@ -160,16 +153,7 @@ impl StateMachine {
     /// Encodes the next slice of a snapshot, and returns the snapshot and its hash after the last slice. The snapshot is of the
     /// state at the first call.
     pub(crate) fn encode_slice(&mut self, slice_bytes: usize) -> Option<(Vec<u8>, Hash)> {
-        let mut encoder = match self.encoder.0.take() {
-            Some(encoder) => encoder,
-            // The earlier formats are frozen.
-            None if self.state.programs.level() < Level::RETENTION => {
-                let snapshot = self.snapshot();
-                let hash = Hash::of(&snapshot);
-                return Some((snapshot, hash));
-            }
-            None => Box::new(Encoder::new(self)),
-        };
+        let mut encoder = self.encoder.0.take().unwrap_or_else(|| Box::new(Encoder::new(self)));
         if encoder.advance(self, slice_bytes) {
             return Some((encoder.bytes, Hash::from_bytes(*encoder.hasher.finalize().as_bytes())));
         }

@@ -8,21 +8,22 @@ use super::policies::Policies;
 use super::programs::Programs;
 use super::quarantine::Quarantined;
 use super::sessions::Sessions;
-use super::sums::Fingerprint;
+use super::texts::Trashed;
 use super::versions::StoredOrigin;
 use crate::block::BlockRef;
-use crate::program::Level;
 use crate::steps::Map;
 use base::ids::{DocumentId, JobId, Kind, NodeId};
 use base::limits;
 use base::time::Time;
+use catalogue::Catalogue;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use words::{CharacterCounts, Mode, Summary, TableReader, Totals};
 
-/// Everything a snapshot holds, apart from the trash and the catalogue of sources. A text in the trash looks deleted here.
+/// Everything that a snapshot holds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct State {
+    /// The texts outside the trash.
     pub documents: Map<DocumentId, Document>,
     /// Tombstones, kept for [`base::limits::REMOVED_DOCUMENT_AGE_MAX`], so that a delayed duplicate command cannot restore a
     /// document whose blocks are deleted.
@@ -38,13 +39,19 @@ pub struct State {
     pub programs: Programs,
     pub fields: Fields,
     pub policies: Policies,
+    pub(crate) trash: Map<DocumentId, Trashed>,
+    pub catalogue: Catalogue,
 }
 
 impl State {
-    /// Whether no text, job or key has been stored.
+    /// Whether no text, job, key or round has been stored.
     pub fn is_unused(&self) -> bool {
-        let State { documents, removed, jobs, keys, .. } = self;
-        documents.is_empty() && removed.is_empty() && jobs.is_empty() && keys.version() == Version::default()
+        let State { documents, removed, jobs, keys, catalogue, .. } = self;
+        documents.is_empty()
+            && removed.is_empty()
+            && jobs.is_empty()
+            && keys.version() == Version::default()
+            && catalogue.is_unused()
     }
 }
 
@@ -57,9 +64,9 @@ pub struct Document {
     pub blocks: Vec<BlockRef>,
     pub added_at: Time,
     pub expires_at: Option<Time>,
-    /// `None` if it was stored as raw bytes, or before [`Level::PROGRAMS`].
+    /// `None` if it was stored as raw bytes, or by release 0.1.0.
     pub origin: Option<Origin>,
-    /// Who added it. `None`: before [`Level::RETENTION`].
+    /// Who added it. Releases up to 0.2.0 (603609b) did not record that.
     pub by: Option<Author>,
 }
 
@@ -71,7 +78,7 @@ impl Document {
 
     /// The name of the list, if this is a list of lemmas or frequencies. Questions do not take such a list for one of the texts.
     ///
-    /// Released clients mark a list by its name alone, so that remains its stored form.
+    /// Clients mark a list by its name alone, and it is stored that way.
     pub fn word_list(&self) -> Option<&str> {
         self.name.strip_prefix(base::WORD_LIST_PREFIX)
     }
@@ -91,27 +98,6 @@ impl Document {
         };
         let bytes = blocks.iter().map(|block| u64::from(block.bytes)).sum();
         Document { id, name, bytes, blocks, added_at: at, expires_at, origin, by }
-    }
-
-    /// The encoding at [`Level::FIRST`].
-    pub(super) fn without_origin(&self) -> impl Serialize {
-        let Document { id, name, bytes, blocks, added_at, expires_at, origin: _, by: _ } = self;
-        (id, name, bytes, blocks, added_at, expires_at)
-    }
-
-    /// The encoding before [`Level::RETENTION`].
-    pub(super) fn without_author(&self) -> impl Serialize {
-        let Document { id, name, bytes, blocks, added_at, expires_at, origin, by: _ } = self;
-        (id, name, bytes, blocks, added_at, expires_at, origin)
-    }
-
-    /// Omits an unset origin and author, so that older programs compute the same digest.
-    pub(super) fn fingerprint(&self) -> Fingerprint {
-        match (&self.origin, &self.by) {
-            (None, None) => Fingerprint::of("document", &self.id, &self.without_origin()),
-            (Some(_), None) => Fingerprint::of("document", &self.id, &self.without_author()),
-            (_, Some(_)) => Fingerprint::of("document", &self.id, self),
-        }
     }
 }
 
@@ -138,7 +124,7 @@ pub struct Origin {
     pub reader: u16,
     /// Whitespace-separated words, as word processors count them. `None` until the upload is complete.
     pub words_by_space: Option<u64>,
-    /// `None` until the upload is complete, and before [`Level::RETENTION`].
+    /// `None` until the upload is complete. Releases up to 0.2.0 (603609b) did not count them.
     pub characters: Option<CharacterCounts>,
 }
 
@@ -152,12 +138,6 @@ impl Origin {
         }
     }
 
-    /// Returns the part that a cluster at this level can store.
-    pub(crate) fn at_level(self, level: Level) -> Option<Origin> {
-        let characters = self.characters.filter(|_| level >= Level::RETENTION);
-        (level >= Level::PROGRAMS).then_some(Origin { characters, ..self })
-    }
-
     pub(super) fn is_too_long(&self) -> bool {
         self.kind.len() + self.encoding.as_ref().map_or(0, String::len) > limits::ORIGIN_BYTES_MAX
     }
@@ -167,7 +147,7 @@ impl Origin {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Retention {
     Keep,
-    /// Until [`base::limits::TRANSIENT_DOCUMENT_AGE_MAX`] after it was added, and since level 7 until the next full ten minutes.
+    /// Until [`base::limits::TRANSIENT_DOCUMENT_AGE_MAX`] after it was added, and then until the next full ten minutes.
     Transient,
 }
 
@@ -179,7 +159,7 @@ pub struct Job {
     pub submitted_at: Time,
     pub state: JobState,
     pub kind: JobKind,
-    /// Who asked for it. `None`: before [`Level::RETENTION`].
+    /// Who asked for it. Releases up to 0.2.0 (603609b) did not record that.
     pub by: Option<Author>,
 }
 
@@ -220,27 +200,6 @@ impl Job {
         };
         self.documents.iter().copied().zip(totals)
     }
-
-    /// The encoding before [`Level::SEQUENCES`].
-    pub(super) fn without_kind(&self) -> impl Serialize {
-        let Job { id, documents, options, submitted_at, state, kind: _, by: _ } = self;
-        (id, documents, options, submitted_at, state)
-    }
-
-    /// The encoding before [`Level::RETENTION`].
-    pub(super) fn without_author(&self) -> impl Serialize {
-        let Job { id, documents, options, submitted_at, state, kind, by: _ } = self;
-        (id, documents, options, submitted_at, state, kind)
-    }
-
-    /// Omits the default kind and an unset author, so that older programs compute the same digest.
-    pub(super) fn fingerprint(&self) -> Fingerprint {
-        match (self.kind, &self.by) {
-            (JobKind::Words, None) => Fingerprint::of("job", &self.id, &self.without_kind()),
-            (_, None) => Fingerprint::of("job", &self.id, &self.without_author()),
-            (_, Some(_)) => Fingerprint::of("job", &self.id, self),
-        }
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -270,7 +229,7 @@ pub enum JobState {
         at: Time,
         reason: String,
     },
-    /// It was done, and its result is deleted. Since [`Level::RETENTION`].
+    /// It was done, and its result is deleted.
     Deleted(DeletedResult),
 }
 

@@ -1,7 +1,7 @@
 //! The digest and size of the state. Both are updated incrementally, so a change hashes only the affected entry.
 
 use super::command::Rejection;
-use crate::program::Level;
+use super::migrate::Rules;
 use base::codec;
 use base::ids::NodeId;
 use serde::Serialize;
@@ -15,8 +15,8 @@ pub(super) struct Sums {
     pub digest: u64,
     /// The encoded size of all entries.
     pub bytes: u64,
-    /// The cluster's level, which decides the limit on `bytes`.
-    pub level: Level,
+    /// The rules of the cluster's level, which include the limit on `bytes`.
+    pub rules: Rules,
 }
 
 /// What one entry of the state adds to the sums.
@@ -38,7 +38,7 @@ impl Fingerprint {
 
 impl Sums {
     pub fn check_room(&self) -> Result<(), Rejection> {
-        let bytes_max = self.level.state_bytes_max();
+        let bytes_max = self.rules.state_bytes_max;
         if self.bytes > bytes_max { Err(Rejection::StateFull { bytes_max }) } else { Ok(()) }
     }
 

@@ -39,22 +39,22 @@ impl StateMachine {
 
     /// A table with its manifest.
     pub(crate) fn table(&self, id: DocumentId) -> Option<(&StoredTable, &Document)> {
-        let table = self.catalogue.table(id)?;
+        let table = self.state.catalogue.table(id)?;
         Some((table, self.stored_text(table.manifest)?))
     }
 
     /// The text with this id, or the table that has this row.
     pub(crate) fn text_or_table(&self, id: DocumentId) -> Option<&Document> {
         let texts = &self.state.documents;
-        texts.get(&id).or_else(|| texts.get(&self.catalogue.table_of_row(id)?))
+        texts.get(&id).or_else(|| texts.get(&self.state.catalogue.table_of_row(id)?))
     }
 
     /// The text whose blocks these are: itself, or the table of which it is the manifest.
     pub(crate) fn owner_of(&self, manifest: DocumentId) -> Option<&Document> {
         let is_owner =
-            |id: &DocumentId| self.catalogue.table(*id).is_some_and(|table| table.manifest == manifest);
+            |id: &DocumentId| self.state.catalogue.table(*id).is_some_and(|table| table.manifest == manifest);
         let texts = &self.state.documents;
-        texts.get(&manifest).or_else(|| texts.get(&self.catalogue.tables().find(is_owner)?))
+        texts.get(&manifest).or_else(|| texts.get(&self.state.catalogue.tables().find(is_owner)?))
     }
 
     /// The ids by which a job can read some of a text.
@@ -74,10 +74,10 @@ impl StateMachine {
         let blocks = manifest.blocks.len();
         // A new table must not take over the row ids of another one.
         let is_free =
-            || !self.is_taken(id) && !self.catalogue.tables().any(|other| rows::is_in_table(other, id));
+            || !self.is_taken(id) && !self.state.catalogue.tables().any(|other| rows::is_in_table(other, id));
         let is_valid = blocks <= limits::DOCUMENT_CHUNKS_MAX
             && record.block_starts().last() == Some(&(blocks as u32))
-            && self.catalogue.table(id).map(|table| table.manifest) == earlier
+            && self.state.catalogue.table(id).map(|table| table.manifest) == earlier
             && !self.is_taken(manifest.id)
             && (earlier.is_some() || manifest.id != id && blocks > 0 && is_free());
         if !is_valid {
@@ -145,8 +145,8 @@ impl StateMachine {
         change: &dyn Fn(&mut RowEdit),
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        let table = self.catalogue.table_of_row(row).ok_or(Rejection::NoDocument(row))?;
-        self.catalogue.edit_row(row, change);
+        let table = self.state.catalogue.table_of_row(row).ok_or(Rejection::NoDocument(row))?;
+        self.state.catalogue.edit_row(row, change);
         self.record_catalogue_changes();
         if changes.last() != Some(&Change::DocumentRenamed(table)) {
             changes.push(Change::DocumentRenamed(table));
@@ -161,7 +161,7 @@ impl StateMachine {
         results: Results,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        let table = self.catalogue.table_of_row(row).ok_or(Rejection::NoDocument(row))?;
+        let table = self.state.catalogue.table_of_row(row).ok_or(Rejection::NoDocument(row))?;
         if let Some(job) = self.running_job_in(table..=table) {
             return Err(Rejection::DocumentInUse { document: row, job });
         }
@@ -177,7 +177,7 @@ impl StateMachine {
 
     /// Whether blocks still have rows or values that were deleted. Writing them again is up to the node's host.
     pub(crate) fn has_untidy_table(&self) -> bool {
-        let mut tables = self.catalogue.tables().filter(|id| self.state.documents.contains_key(id));
-        tables.any(|id| self.catalogue.edits_of(id).next().is_some())
+        let mut tables = self.state.catalogue.tables().filter(|id| self.state.documents.contains_key(id));
+        tables.any(|id| self.state.catalogue.edits_of(id).next().is_some())
     }
 }

@@ -5,29 +5,27 @@ use super::command::{Outcome, Rejection};
 use super::fields::{TextFields, check_fields, check_name, merge_fields};
 use super::state::{Author, Document};
 use crate::block::BlockRef;
-use crate::program::Level;
 use crate::state_machine::{NewText, Uploaded};
 use base::ids::{DocumentId, Hash};
 use base::time::Time;
-use catalogue::reserved::{Conversion, ROUND_KEY_PREFIX};
 use catalogue::{Catalogue, Commit, IndexKey, Person, Step, Text, Texts, TextsMut};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-/// The state has changed since the commit was planned. [`Rejection`] cannot gain variants, and this one has the nearest meaning.
+/// The state has changed since the commit was planned. Snapshots hold outcomes, so a variant of its own needs a new level.
 const STALE_PLAN: Rejection = Rejection::KeyConflict { current: None };
 
 static NO_FIELDS: TextFields = TextFields::new();
 
-/// A text in the trash, or the manifest of a table. It is not in the [`State`](super::State), to whose readers it looks deleted.
+/// A text in the trash, or the manifest of a table. To the readers of the documents it looks deleted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Trashed {
+pub(crate) struct Trashed {
     pub document: Document,
     pub fields: TextFields,
 }
 
-pub(crate) fn content_of(blocks: &[BlockRef]) -> Hash {
+pub(super) fn content_of(blocks: &[BlockRef]) -> Hash {
     Hash::of(&blocks.iter().flat_map(|block| *block.hash.as_bytes()).collect::<Vec<u8>>())
 }
 
@@ -57,10 +55,10 @@ pub(crate) struct Lent<'a>(pub &'a StateMachine);
 
 impl<'a> Lent<'a> {
     fn find(&self, id: DocumentId) -> Option<Text<'a>> {
-        let StateMachine { state, trash, .. } = self.0;
+        let state = &self.0.state;
         match state.documents.get(&id) {
             Some(document) => Some(document.as_text(state.fields.all().get(&id))),
-            None => trash.get(&id).map(|trashed| trashed.document.as_text(Some(&trashed.fields))),
+            None => state.trash.get(&id).map(|trashed| trashed.document.as_text(Some(&trashed.fields))),
         }
     }
 }
@@ -159,19 +157,19 @@ impl TextsMut for LentMut<'_> {
 
 impl StateMachine {
     pub fn catalogue(&self) -> &Catalogue {
-        &self.catalogue
+        &self.state.catalogue
     }
 
     /// A text that is in the trash or outside it.
     pub(crate) fn stored_text(&self, id: DocumentId) -> Option<&Document> {
-        self.state.documents.get(&id).or_else(|| self.trash.get(&id).map(|trashed| &trashed.document))
+        self.state.documents.get(&id).or_else(|| self.state.trash.get(&id).map(|trashed| &trashed.document))
     }
 
     /// The ids of all those texts, in order.
     pub(crate) fn stored_texts(&self, after: Option<DocumentId>) -> impl Iterator<Item = DocumentId> {
         let range = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
         let mut shown = self.state.documents.range(range).map(|(id, _)| *id).peekable();
-        let mut trashed = self.trash.range(range).map(|(id, _)| *id).peekable();
+        let mut trashed = self.state.trash.range(range).map(|(id, _)| *id).peekable();
         std::iter::from_fn(move || match (shown.peek(), trashed.peek()) {
             (Some(one), Some(other)) if other < one => trashed.next(),
             _ => shown.next().or_else(|| trashed.next()),
@@ -179,27 +177,7 @@ impl StateMachine {
     }
 
     pub(crate) fn has_blocks(&self) -> bool {
-        !(self.state.documents.is_empty() && self.trash.is_empty() && self.state.jobs.is_empty())
-    }
-
-    pub fn is_unused(&self) -> bool {
-        self.state.is_unused() && self.catalogue.is_unused()
-    }
-
-    pub(crate) fn has_catalogue(&self) -> bool {
-        self.state.programs.level() >= Level::CATALOGUE
-    }
-
-    /// Where the conversion continues, while one is under way.
-    pub(crate) fn pending_conversion(&self) -> Option<Conversion> {
-        Some(self.catalogue.conversion())
-            .filter(|progress| self.has_catalogue() && *progress != Conversion::Complete)
-    }
-
-    /// The values of the keys in which the levels below the catalogue keep rounds.
-    pub(crate) fn round_keys(&self) -> Vec<bytes::Bytes> {
-        let keys = self.state.keys.with_prefix(ROUND_KEY_PREFIX, None, self.state.now);
-        keys.map(|(_, entry)| entry.value.clone()).take(catalogue::ROUNDS_MAX as usize).collect()
+        !(self.state.documents.is_empty() && self.state.trash.is_empty() && self.state.jobs.is_empty())
     }
 
     pub(super) fn change_catalogue(
@@ -208,7 +186,7 @@ impl StateMachine {
         changes: &mut Vec<Change>,
         change: impl FnOnce(&mut Catalogue, &mut LentMut<'_>),
     ) {
-        let mut catalogue = std::mem::take(&mut self.catalogue);
+        let mut catalogue = std::mem::take(&mut self.state.catalogue);
         let mut texts = LentMut { machine: self, at, changes, described: Vec::new() };
         change(&mut catalogue, &mut texts);
 
@@ -217,20 +195,8 @@ impl StateMachine {
         if !described.is_empty() {
             changes.push(Change::DocumentsDescribed(described));
         }
-        self.catalogue = catalogue;
+        self.state.catalogue = catalogue;
         self.record_catalogue_changes();
-    }
-
-    /// Takes the next step of the conversion. The first comes with the level, and suffices for most rooms.
-    pub(super) fn convert(&mut self, at: Time, changes: &mut Vec<Change>) {
-        let Some(progress) = self.pending_conversion() else { return };
-        let rounds = if progress == Conversion::After(None) { self.round_keys() } else { Vec::new() };
-        self.change_catalogue(at, changes, |catalogue, texts| {
-            for value in &rounds {
-                catalogue.convert_round(value);
-            }
-            catalogue.convert_more(texts);
-        });
     }
 
     pub(super) fn commit(
@@ -243,10 +209,7 @@ impl StateMachine {
         let new = uploaded.as_ref().and_then(Uploaded::new_text);
         // A client that has repeated its upload gets the first one's text.
         let is_repeated = new.is_some_and(|id| self.state.documents.contains_key(&id));
-        if is_repeated
-            || self.pending_conversion().is_some()
-            || !self.catalogue.admits(&commit, new, &Lent(self))
-        {
+        if is_repeated || !self.is_converted() || !self.state.catalogue.admits(&commit, new, &Lent(self)) {
             return Err(STALE_PLAN);
         }
         commit.steps.iter().try_for_each(|step| self.check_step(step))?;
@@ -283,7 +246,7 @@ impl StateMachine {
         }
     }
 
-    /// Sets fields as the released command does. From the catalogue's level on, they count as typed.
+    /// Sets the given fields, which count as typed, and keeps all others.
     pub(super) fn set_fields(
         &mut self,
         at: Time,
@@ -298,7 +261,7 @@ impl StateMachine {
         let mut rows = Vec::new();
         for (id, set) in texts.iter().filter(|(id, _)| !self.state.documents.contains_key(id)) {
             let mut typed =
-                self.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
+                self.state.catalogue.row_edits.get(id).map(|edit| edit.fields.clone()).unwrap_or_default();
             merge_fields(&mut typed, set);
             typed.retain(|name, _| catalogue::reserved::is_own_field(name));
             check_fields(&typed).map_err(Rejection::Invalid)?;
@@ -307,8 +270,8 @@ impl StateMachine {
         texts.retain(|id, _| self.state.documents.contains_key(id));
 
         let is_recorded = |machine: &StateMachine, id: DocumentId, set: &TextFields| {
-            machine.has_catalogue()
-                && Lent(machine).find(id).is_some_and(|text| machine.catalogue.records(&text, set))
+            machine.rules().has_catalogue
+                && Lent(machine).find(id).is_some_and(|text| machine.state.catalogue.records(&text, set))
         };
         let mut changed = Vec::new();
         for (id, set) in &texts {
@@ -341,9 +304,9 @@ impl StateMachine {
     /// Erases those of these texts that are still expendable.
     pub(super) fn evict(&mut self, at: Time, texts: Vec<DocumentId>, changes: &mut Vec<Change>) {
         for id in texts {
-            if self.catalogue.why_trashed(id).is_some() {
+            if self.state.catalogue.why_trashed(id).is_some() {
                 self.change_catalogue(at, changes, |catalogue, texts| catalogue.erase(id, texts));
-            } else if self.catalogue.is_expendable(id) {
+            } else if self.state.catalogue.is_expendable(id) {
                 let _is_in_use = self.delete_document(at, id, Results::Deleted, changes);
             }
         }

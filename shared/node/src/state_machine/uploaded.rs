@@ -1,6 +1,6 @@
 //! The upload that a commit turns into a stored text or table.
 
-use super::{BlockRef, Origin, Retention};
+use super::{BlockRef, Command, Origin, Retention};
 use base::ids::DocumentId;
 use catalogue::TableVersion;
 use serde::{Deserialize, Serialize};
@@ -38,4 +38,15 @@ pub struct NewText {
     pub blocks: Vec<BlockRef>,
     pub retention: Retention,
     pub origin: Option<Origin>,
+}
+
+impl NewText {
+    /// The command that adds the text without an entry in the catalogue.
+    pub(crate) fn into_command(self) -> Command {
+        let NewText { id, name, blocks, retention, origin } = self;
+        match origin {
+            Some(origin) => Command::AddText { id, name, blocks, retention, origin },
+            None => Command::AddDocument { id, name, blocks, retention },
+        }
+    }
 }

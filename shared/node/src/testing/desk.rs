@@ -41,6 +41,7 @@ impl Desk {
             peers: (1..=others).map(|n| (node(n), profile(n))).collect(),
             leader: Some(node(0)),
             term: Term::new(1),
+            machine: StateMachine::empty(),
             ..Env::new(
                 node(0),
                 profile(0),

@@ -1,12 +1,14 @@
 //! Commits of the catalogue, its trash, and its level.
 
-use super::levels::cluster_up_to;
+use super::levels::{old_cluster, old_text};
 use super::stories::{text_of_words, with_servers};
 use super::texts::holders;
 use crate::RequestId;
 use crate::api::{ErrorCode, Reply, Request, RequestError};
-use crate::program::{Level, Program};
-use crate::state_machine::{Condition, Document, KeyChange, KeyOperation, Retention};
+use crate::state_machine::migrate::levels::LOCALITY;
+use crate::state_machine::{
+    Call, Command, Condition, Document, KeyChange, KeyOperation, Retention, Sequence, SessionId, TextFields,
+};
 use crate::testing::Cluster;
 use crate::wire::invitation::Permission;
 use base::ids::{DocumentId, Hash, NodeId, UploadId};
@@ -286,72 +288,40 @@ fn a_contributor_replaces_only_their_own_texts_and_cannot_reach_the_trash() {
 }
 
 #[test]
-fn versions_and_hand_ins_of_the_level_below_are_continued_after_the_upgrade() {
-    let (mut cluster, nodes) = cluster_up_to(Level::LOCALITY, 907);
+fn versions_and_hand_ins_of_release_0_4_are_continued_after_the_conversion() {
+    let [draft, second, essay] = [1, 2, 3].map(|number| DocumentId::from_bytes([number; 10]));
+    let call = |number| Call {
+        session: SessionId::FIRST,
+        sequence: Sequence::new(number),
+        lowest_open: Sequence::new(0),
+    };
+    let field = |name: &str, value: &str| TextFields::from([(name.to_owned(), value.to_owned())]);
+    let texts = [
+        (draft, field(REPLACED_BY, &second.to_string())),
+        (second, field("year", "1850")),
+        (essay, field("round", "Monday")),
+    ];
+    let round = r#"{"number":1,"name":"Monday","state":"open"}"#;
+    let commands = vec![
+        Command::RaiseLevel { level: LOCALITY },
+        old_text(draft, "letter"),
+        old_text(second, "letter"),
+        old_text(essay, "essay"),
+        Command::OpenSession,
+        Command::SetFields { call: call(1), texts: texts.into() },
+        Command::ChangeKey {
+            call: call(2),
+            change: KeyChange::put("wordraft/rounds/1".parse().unwrap(), round.into()),
+        },
+    ];
+    let (mut cluster, nodes) = old_cluster(907, commands);
+    nodes.iter().for_each(|node| cluster.restart(*node));
     let at = nodes[0];
-    let hand_in =
-        || Upload::new(Placement::HandIn { round: 1, pupil: Pupil::new(at, "") }, Default::default());
-    let draft = store(&mut cluster, at, "letter", b"one", by_name(&[("year", "1850")])).unwrap();
-    let second = store(&mut cluster, at, "letter", b"two", by_name(&[])).unwrap();
-    assert_eq!(cluster.node(at).state().fields.of(draft.id)[REPLACED_BY], second.id.to_string());
-    edit(&mut cluster, at, Edit::OpenRound { name: "Monday".into(), key: RoundKey(1) }).unwrap();
-    let essay = store(&mut cluster, at, "essay", b"hers", hand_in()).unwrap();
-    assert_eq!(edit(&mut cluster, at, Edit::MissFiles(Vec::new())).unwrap_err().code, ErrorCode::Conflict);
-
-    for node in &nodes {
-        cluster.install(*node, Program::this());
-    }
-    cluster.wait("the level", |cluster| cluster.node(at).state().programs.level() == Level::CATALOGUE);
+    cluster.wait("a leader", |cluster| cluster.is_settled(3, 3));
     let third = store(&mut cluster, at, "letter", b"three", by_name(&[])).unwrap();
 
     let catalogue = cluster.node(at).env.machine.catalogue();
-    assert_eq!(catalogue.versions_of(draft.id), [draft.id, second.id, third.id]);
-    assert!(matches!(catalogue.place_of(essay.id), catalogue::Place::HandIn { round: 1, .. }));
+    assert_eq!(catalogue.versions_of(draft), [draft, second, third.id]);
+    assert!(matches!(catalogue.place_of(essay), catalogue::Place::HandIn { round: 1, .. }));
     assert!(counted(&cluster, at).contains(&"letter year=1850".to_owned()));
-}
-
-#[test]
-fn an_edit_that_waits_for_the_level_pauses_between_its_reads() {
-    let (mut cluster, nodes) = cluster_up_to(Level::LOCALITY, 910);
-    let leader = cluster.leader().unwrap();
-    for node in &nodes {
-        cluster.hang_disk(*node);
-    }
-    for node in &nodes {
-        cluster.show(*node, |profile| profile.program = Program::this());
-    }
-    cluster.poke(leader, |node| node.env.profile.program = Program::this());
-
-    let next_ticket = |cluster: &mut Cluster| {
-        let mut ticket = 0;
-        cluster.poke(leader, |node| ticket = node.env.acting().ticket().0);
-        ticket
-    };
-    let first = next_ticket(&mut cluster);
-    let request = Request::Edit { edit: Box::new(Edit::KeepTrashFor { days: 1 }), rights: Rights::All };
-    let request = cluster.request(leader, request);
-    cluster.run_for(Duration::from_secs(1));
-
-    let reads = next_ticket(&mut cluster) - first;
-    assert!(!cluster.is_answered(request) && (2..100).contains(&reads), "{reads} reads");
-}
-
-#[test]
-fn an_upload_that_was_interrupted_below_the_level_is_completed_by_its_retry() {
-    let (mut cluster, nodes) = with_servers(908, 1);
-    let at = nodes[0];
-    store(&mut cluster, at, "essay", b"draft", by_name(&[])).unwrap();
-
-    // Without its details, the text is added by the released command, as the first of several.
-    let document = Some(DocumentId::from_bytes([8; 10]));
-    for details in [None, Some(by_name(&[("class", "7b")]))] {
-        let open = Request::OpenUpload { name: "essay".into(), retention: Retention::Keep, document };
-        let Ok(Reply::UploadOpened { upload }) = cluster.ask(at, open) else { panic!("no upload") };
-        if let Some(details) = details.map(Box::new) {
-            cluster.ask(at, Request::DescribeUpload { upload, details, rights: Rights::All }).unwrap();
-        }
-        super::texts::stored(&mut cluster, at, upload, 0, b"final");
-        cluster.ask(at, Request::FinishUpload { upload, origin: None }).unwrap();
-    }
-    assert_eq!(counted(&cluster, at), ["essay class=7b"]);
 }

@@ -1,80 +1,188 @@
-//! Mixed-version clusters and protocol upgrades.
+//! The conversion of a cluster that an earlier release has stored.
 
 use super::requests::add_document;
-use super::stories::{job, result, submit, upload};
-use crate::api::{ErrorCode, Event, Reply, Request, What};
+use super::stories::{job, result, submit};
+use crate::api::{Consistency, ErrorCode, Event, Request, Trouble, What};
+use crate::compute::{self, Function};
+use crate::founding::{RecoveredState, founder};
 use crate::program::{Level, Program};
-use crate::state_machine::{JobKind, JobOptions, JobState};
+use crate::state_machine::migrate::EMPTY_SNAPSHOT;
+use crate::state_machine::migrate::levels::{LOCALITY, SEQUENCES};
+use crate::state_machine::{BlockRef, Command, JobOptions, JobState, Retention, Stamped, StateMachine};
 use crate::testing::Cluster;
-use base::ids::{Kind, NodeId};
-use base::time::Duration;
-use words::{Mode, WordOptions};
+use crate::{ComputeError, PersistOp};
+use base::ids::{ClusterId, DocumentId, Hash, JobId, Kind, NodeId};
+use base::time::{Duration, Time};
+use bytes::Bytes;
+use raft::{Entry, Payload, Position, Snapshot, SnapshotMeta, StorageOp};
+use words::Mode;
 
-/// Longer than the cluster waits once all speak the next level.
-const LONG: Duration = Duration::from_secs(15);
+const TEXT: &str = "_Salt_ H₂O\n";
+const TEXT_ID: DocumentId = DocumentId::from_bytes([1; 10]);
 
-/// Three servers that run the first release.
-fn old_cluster(seed: u64) -> (Cluster, Vec<NodeId>) {
-    cluster_up_to(Level::FIRST, seed)
+pub(super) fn old_text(id: DocumentId, name: &str) -> Command {
+    let blocks = vec![BlockRef { hash: Hash::of(TEXT.as_bytes()), bytes: TEXT.len() as u32 }];
+    Command::AddDocument { id, name: name.to_owned(), blocks, retention: Retention::Keep }
 }
 
-pub(super) fn cluster_up_to(level: Level, seed: u64) -> (Cluster, Vec<NodeId>) {
-    let mut cluster = Cluster::new(seed);
-    cluster.program = Program::up_to(level);
-    let nodes: Vec<NodeId> = (0..3).map(|_| cluster.start(Kind::Server)).collect();
-    cluster.wait("three voters", |cluster| cluster.is_settled(3, 3));
-    cluster.program = Program::this();
+/// Three stopped voters, whose logs begin at the first level and have these commands.
+pub(super) fn old_cluster(seed: u64, commands: Vec<Command>) -> (Cluster, Vec<NodeId>) {
+    let (mut cluster, nodes) = Cluster::of_servers(seed, 3);
+    cluster.run_for(Duration::from_secs(1));
+    let status = cluster.status(nodes[0]).clone();
+
+    // The old log follows the present one, since each index has one state.
+    let last = Position { index: status.last.index.next(), ..status.last };
+    let meta = SnapshotMeta { last, membership: (*status.membership).clone() };
+    let snapshot = Snapshot { meta, data: EMPTY_SNAPSHOT.into() };
+    let mut index = last.index;
+    let mut entries = Vec::new();
+    for command in commands {
+        index = index.next();
+        let bytes = Stamped { at: cluster.now, by: nodes[0], command }.encode();
+        entries.push(Entry { index, term: last.term, payload: Payload::Command(bytes.into()) });
+    }
+
+    for node in &nodes {
+        cluster.crash(*node);
+        cluster.add_blocks(*node, [Bytes::from(TEXT)].into_iter());
+        cluster.edit_disk(*node, |disk| {
+            disk.snapshot = Some(snapshot.clone());
+            disk.entries = entries.clone();
+        });
+    }
+    cluster.events.clear();
     (cluster, nodes)
 }
 
-fn level_of(cluster: &Cluster, node: NodeId) -> Level {
-    cluster.node(node).state().programs.level()
+fn one_text_at(level: Level) -> Vec<Command> {
+    vec![Command::RaiseLevel { level }, old_text(TEXT_ID, "salt")]
 }
 
-#[track_caller]
-fn check_all_at(cluster: &mut Cluster, level: Level) {
-    cluster.run_for(LONG);
-    for node in cluster.running().collect::<Vec<_>>() {
-        assert_eq!(level_of(cluster, node), level, "{node:?}");
-    }
+fn is_converted(cluster: &Cluster, node: NodeId) -> bool {
+    cluster.node(node).machine().is_converted()
 }
 
 #[test]
-fn the_level_rises_when_the_last_member_supports_it() {
-    let (mut cluster, nodes) = old_cluster(400);
-    for node in nodes.iter().copied() {
-        check_all_at(&mut cluster, Level::FIRST);
-        cluster.install(node, Program::this());
-    }
-    check_all_at(&mut cluster, Level::NEWEST);
-    for node in &nodes {
-        assert_eq!(cluster.node(nodes[0]).state().programs.get(*node), Some(&Program::this()));
-    }
-    let told = cluster.told_by(nodes[0]);
-    assert!(told.contains(&&What::LevelRaised { level: Level::NEWEST }), "{told:?}");
-    assert!(!told.contains(&&What::LevelRaised { level: Level::PROGRAMS }), "it has stored nothing yet");
-}
+fn a_majority_converts_in_one_step_and_an_absent_voter_follows() {
+    let (mut cluster, nodes) = old_cluster(400, one_text_at(SEQUENCES));
+    cluster.restart(nodes[0]);
+    cluster.restart(nodes[1]);
+    cluster.ask(nodes[1], Request::GetDocument { document: TEXT_ID }).expect("it waits for the conversion");
+    let raised = cluster.told_by(nodes[1]).into_iter().filter_map(|what| match what {
+        What::LevelRaised { level } => Some(*level),
+        _ => None,
+    });
+    assert_eq!(raised.filter(|level| *level > SEQUENCES).collect::<Vec<_>>(), [Level::FLOOR]);
 
-#[test]
-fn a_member_that_is_away_is_waited_for() {
-    let (mut cluster, nodes) = old_cluster(401);
-    cluster.crash(nodes[2]);
-    cluster.install(nodes[0], Program::this());
-    cluster.install(nodes[1], Program::this());
-    check_all_at(&mut cluster, Level::FIRST);
     cluster.restart(nodes[2]);
-    check_all_at(&mut cluster, Level::FIRST);
-    cluster.install(nodes[2], Program::this());
-    check_all_at(&mut cluster, Level::NEWEST);
+    cluster.wait("the absent voter", |cluster| is_converted(cluster, nodes[2]));
+    assert!(cluster.node(nodes[2]).state().documents.contains_key(&TEXT_ID));
+}
+
+#[test]
+fn nobody_is_served_while_a_connected_server_is_too_old_and_the_status_names_it() {
+    let (mut cluster, nodes) = old_cluster(401, one_text_at(LOCALITY));
+    cluster.config.raft.compact_after_entries = 1;
+    nodes.iter().for_each(|node| cluster.restart(*node));
+    let snapshots = [0, 1].map(|at| cluster.status(nodes[at]).snapshot);
+    // Only a relay of an earlier release admits such a server, so its peers are told of it directly.
+    cluster.hang_disk(nodes[0]);
+    cluster.hang_disk(nodes[1]);
+    cluster.freeze(nodes[2]);
+    cluster
+        .wait("the peers", |cluster| [0, 1].iter().all(|at| cluster.node(nodes[*at]).env.peers.len() == 2));
+    for node in &nodes[..2] {
+        cluster.poke(*node, |node| {
+            node.env.peers.get_mut(&nodes[2]).unwrap().program = Program::up_to(LOCALITY)
+        });
+        cluster.heal_disk(*node);
+    }
+
+    cluster.run_for(Duration::from_secs(2));
+    let key = || "key".parse().unwrap();
+    for node in &nodes[..2] {
+        for request in [
+            Request::ListDocuments,
+            Request::TakeState,
+            Request::DeleteDocument { document: TEXT_ID },
+            Request::GetKey { key: key(), consistency: Consistency::Stale },
+        ] {
+            assert_eq!(cluster.ask(*node, request).unwrap_err().code, ErrorCode::NotReady);
+        }
+        let trouble = cluster.node(*node).diagnosis();
+        assert!(
+            matches!(&trouble, Some(Trouble::Converting { outdated }) if outdated.len() == 1),
+            "{trouble:?}"
+        );
+    }
+    assert_eq!([0, 1].map(|at| cluster.status(nodes[at]).snapshot), snapshots);
+
+    cluster.crash(nodes[2]);
+    cluster.ask(nodes[0], Request::GetDocument { document: TEXT_ID }).expect("nothing was deleted");
+    cluster.wait("a snapshot", |cluster| cluster.status(nodes[0]).snapshot > snapshots[0]);
+}
+
+#[test]
+fn an_unfinished_count_with_the_legacy_rules_fails_and_frees_its_text() {
+    let options = JobOptions { mode: Mode::Words.legacy().unwrap(), top: 9, verify: 1 };
+    let id = JobId::from_bytes([1; 10]);
+    let mut commands = one_text_at(SEQUENCES);
+    commands.push(Command::SubmitJob { id, documents: vec![TEXT_ID], options });
+    let (mut cluster, nodes) = old_cluster(402, commands);
+    nodes.iter().for_each(|node| cluster.restart(*node));
+
+    cluster.ask(nodes[0], Request::AwaitJob { job: id }).unwrap();
+    let state = job(&cluster, nodes[0], id).unwrap().state;
+    assert!(
+        matches!(&state, JobState::Failed { reason, .. } if reason.ends_with("count again")),
+        "{state:?}"
+    );
+    let again = submit(&mut cluster, nodes[0], &[TEXT_ID], Mode::Words);
+    let top = result(&mut cluster, nodes[0], again).summary.top;
+    assert_eq!(top.iter().map(|word| &word.prefix[..]).collect::<Vec<_>>(), ["h₂o".as_bytes(), b"salt"]);
+    cluster.ask(nodes[0], Request::DeleteDocument { document: TEXT_ID }).unwrap();
+}
+
+#[test]
+fn a_worker_refuses_a_task_with_the_legacy_rules() {
+    struct NoBlocks;
+    impl compute::Blocks for NoBlocks {
+        fn read(&mut self, name: crate::BlockName) -> Result<Bytes, ComputeError> {
+            Err(ComputeError::InputMissing(name))
+        }
+        fn read_part(&mut self, name: crate::BlockName, _: u64, _: usize) -> Result<Bytes, ComputeError> {
+            self.read(name)
+        }
+        fn write(&mut self, _: crate::BlockName, _: Bytes) -> Result<(), ComputeError> {
+            panic!("nothing may be stored under the old recipe")
+        }
+    }
+
+    let mode = Mode::Words.legacy().unwrap();
+    let function = Function::Count { mode, key: compute::task_key(Default::default(), mode, []) };
+    let output = compute::run(&function, &[], &mut NoBlocks, &|| Time::ZERO);
+    assert!(matches!(output, Err(ComputeError::Impossible(reason)) if reason.ends_with("count again")));
+}
+
+#[test]
+fn a_founder_converts_an_old_state_by_itself() {
+    let (mut cluster, nodes) = old_cluster(403, one_text_at(SEQUENCES));
+    let mut recovered = RecoveredState::default();
+    cluster.edit_disk(nodes[0], |disk| recovered = RecoveredState::read(disk).unwrap());
+
+    let writes = founder(nodes[0], ClusterId::from_bytes([1; 10]), recovered.machine, recovered.last);
+    let [.., PersistOp::Raft(StorageOp::Snapshot(snapshot))] = writes else { panic!("{writes:?}") };
+    let machine = StateMachine::restore(&snapshot.data).unwrap();
+    assert!(machine.is_converted() && machine.state().documents.contains_key(&TEXT_ID));
 }
 
 #[test]
 fn a_node_with_an_outdated_program_is_not_added() {
-    let (mut cluster, nodes) = Cluster::of_servers(402, 3);
-    check_all_at(&mut cluster, Level::NEWEST);
-    cluster.program = Program::up_to(Level::FIRST);
+    let (mut cluster, nodes) = Cluster::of_servers(404, 3);
+    cluster.program = Program::up_to(LOCALITY);
     let old = cluster.start(Kind::Server);
-    cluster.run_for(LONG);
+    cluster.run_for(Duration::from_secs(15));
     assert!(!cluster.status(nodes[0]).membership.contains(old));
     cluster.install(old, Program::this());
     cluster.wait("a member", |cluster| cluster.status(nodes[0]).membership.contains(old));
@@ -82,10 +190,9 @@ fn a_node_with_an_outdated_program_is_not_added() {
 
 #[test]
 fn a_node_that_cannot_read_an_entry_stops_and_the_others_continue() {
-    let (mut cluster, nodes) = Cluster::of_servers(403, 3);
-    check_all_at(&mut cluster, Level::NEWEST);
-    cluster.install_unnoticed(nodes[0], Program::up_to(Level::FIRST));
-    cluster.run_for(LONG);
+    let (mut cluster, nodes) = Cluster::of_servers(405, 3);
+    cluster.install_unnoticed(nodes[0], Program::up_to(LOCALITY));
+    cluster.run_for(Duration::from_secs(15));
     let fatal = cluster.events.iter().find_map(|(node, event)| match event {
         Event::Fatal(reason) if *node == nodes[0] => Some(reason.as_str()),
         _ => None,
@@ -94,97 +201,4 @@ fn a_node_that_cannot_read_an_entry_stops_and_the_others_continue() {
     let write = add_document(&mut cluster, nodes[1], "after");
     cluster.wait("an answer", |cluster| cluster.is_answered(write));
     cluster.reply(write).expect("answered").expect("stored");
-}
-
-#[test]
-fn a_job_of_a_later_level_waits_until_all_can_do_it_and_says_for_whom() {
-    let (mut cluster, nodes) = cluster_up_to(Level::PROGRAMS, 404);
-    check_all_at(&mut cluster, Level::PROGRAMS);
-    let document = upload(&mut cluster, nodes[0], b"the sea, the sea, the d\xc3\xa9ep sea 1815\n").id;
-    let pairs = JobKind::of_sequence(2).expect("a pair");
-    let request = |mode, kind| {
-        let options = JobOptions { mode, top: 3, verify: 1 };
-        Request::SubmitJob { job: None, documents: vec![document], options, kind }
-    };
-    let requests = || [(Mode::Words, pairs), (Mode::WordsWith(WordOptions::ALL), JobKind::Words)];
-    cluster.install(nodes[0], Program::this());
-    cluster.install(nodes[1], Program::this());
-    cluster.run_for(LONG);
-    let name = cluster.node(nodes[0]).state().members[&nodes[2]].name.clone();
-    for (mode, kind) in requests() {
-        let error = cluster.ask(nodes[0], request(mode, kind)).expect_err("one member cannot do it");
-        assert_eq!(error.code, ErrorCode::Conflict);
-        assert!(error.message.ends_with(&format!("support this: {name}")), "{error:?}");
-    }
-
-    cluster.install(nodes[2], Program::this());
-    check_all_at(&mut cluster, Level::NEWEST);
-    let tops = requests().map(|(mode, kind)| {
-        let Ok(Reply::Job(job)) = cluster.ask(nodes[0], request(mode, kind)) else { panic!("all can do it") };
-        let top = result(&mut cluster, nodes[1], job.id).summary.top;
-        top.into_iter().map(|word| (String::from_utf8(word.prefix).unwrap(), word.count)).collect::<Vec<_>>()
-    });
-    let expected = [[("sea the", 2), ("the sea", 2), ("déep sea", 1)], [("sea", 3), ("the", 3), ("deep", 1)]];
-    assert_eq!(tops, expected.map(|top| top.map(|(word, count)| (word.to_owned(), count)).to_vec()));
-}
-
-#[test]
-fn a_deletion_that_is_to_keep_results_keeps_them_or_is_refused() {
-    for level in [Level::SEQUENCES, Level::RETENTION, Level::KEPT_RESULTS] {
-        let (mut cluster, nodes) = cluster_up_to(level, 406);
-        cluster.install(nodes[0], Program::this());
-        cluster.run_for(LONG);
-        check_all_at(&mut cluster, level);
-        let document = upload(&mut cluster, nodes[0], b"the sea, the sea\n").id;
-        let counted = submit(&mut cluster, nodes[0], &[document], Mode::Unicode);
-        result(&mut cluster, nodes[0], counted);
-
-        let answer = cluster.ask(nodes[0], Request::DeleteDocumentOnly { document });
-        let is_refused = level == Level::RETENTION;
-        assert_eq!(
-            answer.err().map(|error| error.code),
-            is_refused.then_some(ErrorCode::Conflict),
-            "{level}"
-        );
-        assert_eq!(cluster.node(nodes[0]).state().documents.contains_key(&document), is_refused, "{level}");
-        let state = job(&cluster, nodes[0], counted).expect("a job").state;
-        assert!(matches!(state, JobState::Done(_)), "level {level}: {state:?}");
-    }
-}
-
-#[test]
-fn emoji_are_counted_only_if_all_members_can() {
-    for level in [Level::SEQUENCES, Level::RETENTION, Level::KEPT_RESULTS] {
-        let (mut cluster, nodes) = cluster_up_to(level, 407);
-        check_all_at(&mut cluster, level);
-        let documents = vec![upload(&mut cluster, nodes[0], "🙂\n".as_bytes()).id];
-        let options = JobOptions { mode: Mode::WordsWith(WordOptions::SOCIAL), top: 9, verify: 1 };
-        let answer =
-            cluster.ask(nodes[0], Request::SubmitJob { job: None, documents, options, kind: JobKind::Words });
-        assert_eq!(answer.is_ok(), level == Level::KEPT_RESULTS, "level {level}: {answer:?}");
-    }
-}
-
-#[test]
-fn the_legacy_word_rules_apply_until_all_members_have_the_current_ones() {
-    let (mut cluster, nodes) = cluster_up_to(Level::SEQUENCES, 405);
-    cluster.install(nodes[0], Program::this());
-    cluster.run_for(LONG);
-    check_all_at(&mut cluster, Level::SEQUENCES);
-    let document = upload(&mut cluster, nodes[0], "_Salt_ H₂O\n".as_bytes()).id;
-    let count = |cluster: &mut Cluster, mode| {
-        let (options, kind) = (JobOptions { mode, top: 9, verify: 1 }, JobKind::Words);
-        let request = Request::SubmitJob { job: None, documents: vec![document], options, kind };
-        let Reply::Job(job) = cluster.ask(nodes[0], request).ok()? else { panic!("it is a job") };
-        let top = result(cluster, nodes[0], job.id).summary.top;
-        String::from_utf8(top.into_iter().map(|word| word.prefix).collect::<Vec<_>>().join(&b' ')).ok()
-    };
-    let with_case = Mode::WordsWith(WordOptions::CASE);
-    assert_eq!(count(&mut cluster, Mode::Words).unwrap(), "_salt_ h o ₂");
-    assert_eq!(count(&mut cluster, with_case), None);
-
-    nodes[1..].iter().for_each(|node| cluster.install(*node, Program::this()));
-    check_all_at(&mut cluster, Level::NEWEST);
-    assert_eq!(count(&mut cluster, Mode::Words).unwrap(), "h₂o salt", "cached partials must not be reused");
-    assert_eq!(count(&mut cluster, with_case).unwrap(), "H₂O Salt");
 }

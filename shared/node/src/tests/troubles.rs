@@ -4,8 +4,7 @@ use super::requests::add_document;
 use crate::Input;
 use crate::api::{ErrorCode, Event, Request, Trouble, TroubleCode};
 use crate::observe::names::name_of;
-use crate::program::{Level, Program};
-use crate::state_machine::{Command, MemberRecord};
+use crate::state_machine::{Command, KeyChange, MemberRecord};
 use crate::testing::Cluster;
 use crate::wire::session::Welcome;
 use base::ids::{ClusterId, Kind, NodeId};
@@ -136,14 +135,12 @@ fn members_without_a_term_to_elect_a_leader_in_say_so() {
 
 #[test]
 fn a_snapshot_transfer_is_reported_in_percent() {
-    // The texts have no blocks, which later levels would report.
     let mut cluster = Cluster::new(205);
-    cluster.program = Program::up_to(Level::FIRST);
     let leader = cluster.start(Kind::Server);
     cluster.wait("a leader", |cluster| cluster.is_settled(1, 1));
     for number in 0..80 {
-        let request = add_document(&mut cluster, leader, &format!("{number}").repeat(100));
-        cluster.wait("a document", |cluster| cluster.is_answered(request));
+        let change = KeyChange::put(format!("{number}").parse().unwrap(), vec![0; 200].into());
+        cluster.ask(leader, Request::ChangeKey { change }).unwrap();
     }
     cluster.crash(leader);
     cluster.config.raft.compact_after_entries = 10;

@@ -43,8 +43,7 @@ pub enum Proposal {
     RemoveMember {
         node: NodeId,
     },
-    /// The sender is about to stop, and does so when it hears [`Proposal::MayLeave`]. Both only for members that speak
-    /// [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// The sender is about to stop, and does so when it hears [`Proposal::MayLeave`].
     Leave,
     /// From the leader: the cluster works without this member's vote.
     MayLeave,
@@ -131,7 +130,6 @@ pub enum BlockMessage {
         ticket: Ticket,
     },
     /// To the leader: how much disk space the sender needs freed by deleting results, and which results its clients read.
-    /// Since [`Level::RETENTION`](crate::program::Level::RETENTION).
     Results {
         lacking_bytes: u64,
         reading: Vec<JobId>,
@@ -144,7 +142,7 @@ pub enum BlockMessage {
     Confirm {
         texts: Vec<DocumentId>,
     },
-    /// Like `Copy`, for a working copy, which the member may decline as `Full`. Since [`Level::LOCALITY`].
+    /// Like `Copy`, for a working copy, which the member may decline as `Full`.
     Offer {
         ticket: Ticket,
         hash: Hash,
@@ -224,7 +222,7 @@ pub enum TaskMessage {
         attempt: Attempt,
         failure: TaskFailure,
     },
-    /// Like `Assign`, but a server may use word tables and excerpts. This and all below since [`Level::LOCALITY`].
+    /// Like `Assign`, but a server may use word tables and excerpts.
     AssignWithShortcuts {
         attempt: Attempt,
         function: Function,
@@ -250,7 +248,7 @@ pub enum TaskMessage {
         ticket: Ticket,
         result: Result<Bytes, TaskFailure>,
     },
-    /// Like `Assign`, for rows of a table. The worker stores their `list`, and puts it before the `inputs`. Since [`Level::CATALOGUE`].
+    /// Like `Assign`, for rows of a table. The worker stores their `list`, and puts it before the `inputs`.
     AssignRows {
         attempt: Attempt,
         function: Function,
@@ -289,8 +287,7 @@ pub enum Gossip {
     Statuses(Vec<(NodeId, NodeStatus)>),
     /// From the leader to all members while jobs run.
     Progress(Vec<JobProgress>),
-    /// To the leader, with each `Status`. This and all below only for members that speak
-    /// [`Level::RETENTION`](crate::program::Level::RETENTION).
+    /// To the leader, with each `Status`.
     Machine(MachineStatus),
     /// From the leader to all members.
     Machines(Vec<(NodeId, MachineView)>),
@@ -301,9 +298,9 @@ pub enum Gossip {
     LostEntries(Vec<(NodeId, LostEntries)>),
     /// From a new leader to all members, and again when more votes arrive.
     Votes(Votes),
-    /// From the leader to the members that speak [`Level::REDUNDANCY`](crate::program::Level::REDUNDANCY).
+    /// From the leader to all members.
     Redundancy(Redundancy),
-    /// The sender's disk does not answer. Every second, to the members that speak [`Level::CATALOGUE`].
+    /// The sender's disk does not answer. Every second, to all members.
     DiskStalled,
 }
 

@@ -75,9 +75,8 @@ fn capitals_are_kept_on_request() {
 }
 
 #[test]
-fn the_legacy_rules_keep_their_words_name_and_encoding() {
+fn the_legacy_rules_keep_their_name_and_encoding() {
     let legacy = Mode::Words.legacy().unwrap();
-    check(legacy, "_very_ H₂O claim¹", "_very_ h ₂ o claim ¹");
     assert_eq!((legacy.as_str(), legacy.to_byte(), legacy.current()), ("words", 3, Mode::Words));
     assert_eq!(mode("words,no-numbers").legacy().map(Mode::to_byte), Some(0x18));
     assert_eq!([mode("words,case").legacy(), mode("words,social").legacy()], [None; 2]);

@@ -215,8 +215,6 @@ impl Controller {
                     controller.ask(Request::ListFields { document: None }),
                 )
                 .await;
-                // The lists are linearizable reads, so the node has caught up by now.
-                let cluster = controller.ask(Request::Cluster).await;
                 if controller.0.loading.get() != this {
                     return;
                 }
@@ -225,9 +223,8 @@ impl Controller {
                     Some(Ok(Reply::Jobs(jobs))),
                     Some(Ok(Reply::Fields(fields))),
                 ) = lists
-                    && let Some(Ok(Reply::Cluster(view))) = cluster
                 {
-                    controller.dispatch(Action::Loaded { documents, jobs, fields, level: view.level });
+                    controller.dispatch(Action::Loaded { documents, jobs, fields });
                     controller.0.loading.take();
                 } else {
                     TimeoutFuture::new(LOADING_PAUSE_MS).await;

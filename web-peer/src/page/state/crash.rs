@@ -173,7 +173,7 @@ impl Runner {
 
     async fn undisturbed_count(&self, text: DocumentId) -> Result<JobId, String> {
         // With the id of a question's count, it does not take the place of the user's own in the view of texts.
-        let mode = self.model.borrow().mode_in_use(Mode::default());
+        let mode = Mode::default();
         let mut id = Job::common_id(&[text].into(), mode, JobKind::Words);
         let earlier = self.model.borrow().jobs.get(&id).cloned();
         match earlier.as_ref().map(|job| &job.state) {

@@ -50,7 +50,6 @@ mod tests {
     use crate::client::Notice;
     use crate::page::state::model::{Action, Model};
     use base::time::Time;
-    use node::program::Level;
     use node::state_machine::Document;
     use std::rc::Rc;
     use wasm_bindgen_test::wasm_bindgen_test;
@@ -79,12 +78,7 @@ mod tests {
     }
 
     fn loaded(documents: Vec<Document>) -> Action {
-        Action::Loaded { documents, jobs: Vec::new(), fields: BTreeMap::new(), level: Level::NEWEST }
-    }
-
-    #[wasm_bindgen_test]
-    fn word_rules_are_current_once_the_lists_are_loaded() {
-        assert_eq!(after([Action::Loading, loaded(Vec::new())]).mode_in_use(Mode::Words), Mode::Words);
+        Action::Loaded { documents, jobs: Vec::new(), fields: BTreeMap::new() }
     }
 
     #[wasm_bindgen_test]

@@ -34,10 +34,6 @@ pub struct Options {
 #[derive(Clone, PartialEq)]
 pub struct HasTables(pub bool);
 
-/// Whether the relays know the option `matches`, which those of version 0.3.0 refuse.
-#[derive(Clone, PartialEq)]
-pub struct HasMatches(pub bool);
-
 /// The user's settings, for these texts as wholes.
 #[hook]
 pub fn use_options(texts: &str) -> Options {
@@ -50,9 +46,7 @@ pub fn use_options_by_part(texts: &str, is_divided: bool) -> Options {
     let mut common = use_hidden().options();
     common.mode = *use_mode();
     // A view asks several questions about one search, and one of them is enough to list its matches.
-    if use_context::<HasMatches>().is_some_and(|it| it.0) {
-        common.matches = Listed::Never;
-    }
+    common.matches = Listed::Never;
 
     let mut analysis = (*use_analysis()).clone();
     for setting in [&mut analysis.forms, &mut analysis.lemmas, &mut analysis.parts, &mut analysis.headings] {

@@ -1,4 +1,4 @@
-//! Stores the rows of tables as texts: [in groups](super::group_import), or else one by one, as before protocol level 7. Such an import is
+//! Stores the rows of tables as texts: [in groups](super::group_import), or one by one if the table has been stored that way. Such an import is
 //! marked until it is complete, and can continue where it was interrupted.
 
 use super::controller::Controller;

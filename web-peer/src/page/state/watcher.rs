@@ -100,12 +100,7 @@ async fn follow(
                 (_, event) => {
                     // The cluster view ends the snapshot.
                     if let Some((documents, jobs)) = first.take() {
-                        dispatch(Action::Loaded {
-                            documents,
-                            jobs,
-                            fields: BTreeMap::new(),
-                            level: Default::default(),
-                        });
+                        dispatch(Action::Loaded { documents, jobs, fields: BTreeMap::new() });
                     }
                     dispatch(Notice::Event(event).into());
                 }

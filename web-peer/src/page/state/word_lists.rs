@@ -7,7 +7,6 @@ use api::WORD_LIST_PREFIX;
 use bridge::UploadOptions;
 use bridge::files::Choice;
 use node::api::{Reply, Request};
-use node::program::Level;
 use node::state_machine::Retention;
 
 /// The id and name of each list, without those that a command has sent for one question.
@@ -21,11 +20,6 @@ pub fn name_of(model: &Model, id: &str) -> Option<String> {
 }
 
 pub async fn store(controller: &Controller, mut file: InputFile) -> Result<String, String> {
-    // An earlier relay would count the list as one of the texts.
-    if matches!(controller.ask(Request::Cluster).await, Some(Ok(Reply::Cluster(view))) if view.level <= Level::RETENTION)
-    {
-        return Err("lists need wordraft 0.3 on every member of this room".to_owned());
-    }
     let sheet = questions::sheet_of_list(&file.name).map(str::to_owned);
     file.choice = serde_json::to_string(&Choice { sheet, ..Choice::default() }).ok();
     let mut reading = Reading::default();

@@ -216,7 +216,7 @@ impl FakeCluster {
             trouble_code: (!self.healthy).then_some(TroubleCode::NoMajority),
             warning: None,
             problems: Vec::new(),
-            level: Level::FIRST,
+            level: Level::NEWEST,
             incomplete: Vec::new(),
             blocked: Vec::new(),
             votes: None,

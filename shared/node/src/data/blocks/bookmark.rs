@@ -26,7 +26,8 @@ struct Content {
     scrub: Position,
     /// No partial is from a text that was deleted up to this entry.
     cache_clean_to: Index,
-    renewed_since: Option<Time>,
+    /// Stored bookmarks end with this field, which nothing reads.
+    unused: Option<Time>,
 }
 
 #[derive(Debug, Default)]
@@ -99,8 +100,7 @@ impl Bookmark {
         // With a new log, the node may be joining another cluster.
         let has_log = !context.membership.voters.is_empty();
         blocks.gc.cache_clean_to = if has_log { content.cache_clean_to } else { Index::ZERO };
-        blocks.gc.leftovers.renewed_since = content.renewed_since;
-        self.is_outdated = blocks.gc.leftovers.peers_changed(context) || !has_log;
+        self.is_outdated = !has_log;
     }
 
     fn save_if_due(&mut self, context: &mut Context<'_>, blocks: &mut Blocks) {
@@ -120,11 +120,8 @@ impl Bookmark {
             return;
         }
 
-        let content = Content {
-            scrub,
-            cache_clean_to: blocks.gc.cache_clean_to(context.applied),
-            renewed_since: blocks.gc.leftovers.renewed_since,
-        };
+        let content =
+            Content { scrub, cache_clean_to: blocks.gc.cache_clean_to(context.applied), unused: None };
         let ticket = context.tickets.next();
         context.block(BlockOp::Put { ticket, name: NAME, bytes: codec::encode(VERSION, &content).into() });
         self.is_stored = true;

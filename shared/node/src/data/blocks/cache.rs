@@ -5,7 +5,6 @@ use super::{Blocks, gc};
 use crate::compute::server::word_tables::{TableUse, shelf_number};
 use crate::context::Context;
 use crate::contract::BlockName;
-use crate::program::Level;
 use crate::state_machine::BlockRef;
 use crate::wire::peer::Manifest;
 use base::ids::{Hash, NodeId};
@@ -33,10 +32,7 @@ impl Blocks {
         manifest: Manifest,
     ) {
         let name = BlockName::of_ref(&block);
-        if context.state.programs.level() >= Level::LOCALITY
-            && !self.inventory.contains(name)
-            && self.has_space_for_working_copies(context)
-        {
+        if !self.inventory.contains(name) && self.has_space_for_working_copies(context) {
             let purpose = Purpose::Take { from: context.me, ticket: context.tickets.next(), manifest };
             self.put(context, name, bytes, purpose);
         }

@@ -6,7 +6,6 @@ use super::holdings::{self, HolderMap};
 use super::placement;
 use crate::context::Context;
 use crate::contract::BlockName;
-use crate::program::Level;
 use crate::wire::peer::{BlockMessage, PeerMessage};
 use base::ids::NodeId;
 use base::limits;
@@ -23,7 +22,7 @@ pub(crate) struct Eviction {
 impl Eviction {
     /// Returns whether the member may have working copies, which are then looked for.
     pub fn begin(&mut self, context: &Context<'_>, node: NodeId, bytes: u64) -> bool {
-        if bytes == 0 || !may_evict(context, node) || context.state.programs.level() < Level::LOCALITY {
+        if bytes == 0 || !may_evict(context, node) {
             return false;
         }
         if self.lacking.iter().all(|(other, _)| *other != node) {

@@ -5,22 +5,19 @@
 
 use crate::config::Mutation;
 use crate::context::Context;
-use crate::program::Program;
 use crate::state_machine::{JobState, State};
-use base::ids::{JobId, NodeId};
+use base::ids::JobId;
 use base::limits;
-use base::time::{Duration, Time};
+use base::time::Duration;
 
 #[derive(Debug, Default)]
 pub(crate) struct Leftovers {
     stage: Stage,
-    /// Since when every connected member renews its claims. `None` while one does not.
-    pub renewed_since: Option<Time>,
 }
 
 #[derive(Debug, Default, PartialEq)]
 enum Stage {
-    /// No sweep has found any, or an earlier program may need them.
+    /// No sweep has found any.
     #[default]
     Kept,
     AwaitingUploads,
@@ -41,7 +38,7 @@ impl Leftovers {
 
     /// A sweep has had to keep some.
     pub(super) fn found(&mut self, context: &Context<'_>) {
-        if self.stage == Stage::Kept && !self.may_miss_a_claim(context) {
+        if self.stage == Stage::Kept && !context.config.broken(Mutation::LeftoversStay) {
             self.stage = Stage::AwaitingUploads;
         }
     }
@@ -58,8 +55,8 @@ impl Leftovers {
                 false
             }
             Stage::AwaitingJobs(jobs) if !jobs.iter().any(|job| is_running(context.state, *job)) => {
-                self.stage = if self.may_miss_a_claim(context) { Stage::Kept } else { Stage::Released };
-                self.are_released()
+                self.stage = Stage::Released;
+                true
             }
             Stage::Kept | Stage::AwaitingBarrier | Stage::AwaitingJobs(_) | Stage::Released => false,
         }
@@ -77,28 +74,6 @@ impl Leftovers {
             ),
             None => Stage::AwaitingUploads,
         };
-    }
-
-    /// Returns whether `renewed_since` has changed.
-    pub fn peers_changed(&mut self, context: &Context<'_>) -> bool {
-        let all_renew = context.peers.values().all(|profile| profile.program.renews_claims());
-        let has_changed = all_renew != self.renewed_since.is_some();
-        if has_changed {
-            self.renewed_since = all_renew.then_some(context.now);
-        }
-        has_changed
-    }
-
-    /// Whether a member with an earlier program may have an unfinished upload.
-    fn may_miss_a_claim(&self, context: &Context<'_>) -> bool {
-        let Some(since) = self.renewed_since else { return true };
-        let may_return = |node: &NodeId| {
-            !context.is_online(*node)
-                && !context.state.programs.get(*node).is_some_and(Program::renews_claims)
-        };
-        let mut members = context.state.members.keys().chain(&context.membership.learners);
-        let is_recent = context.now.since(since) < context.config.orphan_age;
-        is_recent && members.any(may_return) || context.config.broken(Mutation::LeftoversStay)
     }
 }
 

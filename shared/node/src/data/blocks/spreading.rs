@@ -7,7 +7,6 @@ use super::holdings::HolderMap;
 use super::placement::{self, Place, Rank};
 use crate::context::Context;
 use crate::contract::Ticket;
-use crate::program::Level;
 use crate::state_machine::{BlockRef, Document, JobState};
 use crate::steps;
 use crate::wire::peer::{BlockMessage, BlockRefusal, Manifest, PeerMessage};
@@ -92,7 +91,7 @@ impl Spreading {
     }
 
     pub fn tick(&mut self, context: &mut Context<'_>, map: &HolderMap, is_repairing: bool) {
-        if self.check_at <= context.now && context.state.programs.level() >= Level::LOCALITY {
+        if self.check_at <= context.now {
             self.check_at = context.now + CHECK_INTERVAL / 2;
             self.notice_members(context);
         }

@@ -31,6 +31,7 @@ use crate::config::Mutation;
 use crate::context::Context;
 use crate::contract::BlockName;
 use crate::data::incomplete::LossDetector;
+use crate::state_machine::migrate::COUNT_AGAIN;
 use crate::state_machine::{Command, JobKind, WorkerShare};
 use crate::wire::peer::{Attempt, JobProgress, Manifest, TaskFailure, TaskMessage};
 use crate::wire::session::Eligibility;
@@ -104,6 +105,9 @@ impl Scheduler {
     pub fn add(&mut self, context: &mut Context<'_>, id: JobId, cut: Result<Cut, CutError>) {
         let Some(job) = context.state.jobs.get(&id).filter(|_| !self.runs.contains_key(&id)) else { return };
         match cut {
+            _ if job.options.mode.has_legacy_rules() => {
+                context.submit(Command::FailJob { id, reason: COUNT_AGAIN.to_owned() }, None)
+            }
             Ok(cut) => {
                 let mut run = Run::new(job.clone(), cut, self.retired_attempts);
                 if job.is_slow() {

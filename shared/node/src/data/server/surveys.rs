@@ -6,7 +6,6 @@ use crate::api::Reply;
 use crate::compute::server::{Survey, TextRun, decode};
 use crate::context::Context;
 use crate::contract::{RequestId, Ticket};
-use crate::program::Level;
 use crate::wire::peer::TaskFailure;
 use base::ids::NodeId;
 use bytes::Bytes;
@@ -28,9 +27,7 @@ struct Open {
 
 impl Surveys {
     pub fn begin(&mut self, context: &mut Context<'_>, calls: &mut Calls, request: RequestId, order: &Bytes) {
-        if context.state.programs.level() >= Level::LOCALITY
-            && let Some((survey, runs)) = decode(order)
-        {
+        if let Some((survey, runs)) = decode(order) {
             let mut open = Open {
                 survey,
                 calls: BTreeMap::new(),

@@ -21,7 +21,7 @@ pub(super) struct Finishing {
     pub waiting: Vec<RequestId>,
 }
 
-/// A request to finish an upload while writes are held, or a new cluster is reaching its level. The voters often change meanwhile, so its copies are checked afterwards.
+/// A request to finish an upload while writes are held, or before the state is converted. The voters often change meanwhile, so its copies are checked afterwards.
 #[derive(Debug)]
 pub(super) struct Held {
     pub request: RequestId,
@@ -71,15 +71,13 @@ impl Uploads {
     /// The gossip's timer is enough for the timeouts.
     pub(super) fn release_held(&mut self, context: &mut Context<'_>) {
         for held in std::mem::take(&mut self.held) {
-            let is_over = held.until <= context.now;
-            if is_over && let Some(upload) = self.uploads.get_mut(&held.upload) {
-                upload.has_awaited_level = true;
-            }
-
-            if is_over && context.holds_writes {
-                context.reply(held.request, Err(errors::writes_held("")));
-            } else if !is_over && (context.holds_writes || context.awaits_level) {
+            let is_held = context.holds_writes || !context.machine.is_converted();
+            if is_held && context.now < held.until {
                 self.held.push(held);
+            } else if context.holds_writes {
+                context.reply(held.request, Err(errors::writes_held("")));
+            } else if is_held {
+                context.reply(held.request, Err(errors::not_converted()));
             } else if let Some(reply) =
                 self.finish(context, held.request, held.upload, held.origin).transpose()
             {

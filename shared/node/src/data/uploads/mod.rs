@@ -127,7 +127,6 @@ impl Uploads {
             is_finished: false,
             was_deleted: context.state.removed.contains_key(&document),
             details: None,
-            has_awaited_level: false,
             finishing: None,
             renewal: Renewal::default(),
         };
@@ -223,7 +222,7 @@ impl Uploads {
         if upload.was_deleted {
             return Err(errors::rejected(Rejection::NoDocument(upload.document)));
         }
-        if context.holds_writes || context.awaits_level && !upload.has_awaited_level {
+        if context.holds_writes || !context.machine.is_converted() {
             let until = context.now + context.config.request_timeout;
             self.held.push(Held { request: id, upload: upload_id, origin, until });
             return Ok(None);
@@ -261,11 +260,11 @@ impl Uploads {
             name: upload.name.clone(),
             blocks: upload.stored.values().map(|stored| stored.block).collect(),
             retention: upload.retention,
-            origin: origin.and_then(|origin| origin.at_level(context.state.programs.level())),
+            origin,
         };
         match upload.details.clone() {
             Some(details) => context.arrivals.push(Arrival { request, text, details }),
-            None => context.submit(text.released_command(), Some(request)),
+            None => context.submit(text.into_command(), Some(request)),
         }
     }
 
@@ -547,8 +546,6 @@ struct Upload {
     /// A text with its id has been deleted, so members do not keep its chunks.
     was_deleted: bool,
     details: Option<Details>,
-    /// It has waited in vain for a new cluster's level.
-    has_awaited_level: bool,
     finishing: Option<Finishing>,
     renewal: Renewal,
 }

@@ -1,6 +1,5 @@
 use super::*;
 use crate::api::ErrorCode;
-use crate::program::{Level, Program};
 use crate::testing::desk::{Desk, node};
 use crate::wire::peer::PeerMessage;
 use bytes::Bytes;
@@ -21,10 +20,7 @@ impl Story {
     }
 
     fn of(document: Option<DocumentId>) -> Story {
-        // Otherwise an upload would wait for the new cluster's level.
-        let mut desk = Desk::leader_of(2);
-        desk.env.profile.program = Program::up_to(Level::FIRST);
-
+        let desk = Desk::leader_of(2);
         let blocks = Blocks::new(BTreeMap::new(), limits::UNBOUNDED, desk.env.now);
         let upload = UploadId::from_bytes([0; 10]);
         let mut story = Story { desk, uploads: Uploads::default(), blocks, upload };

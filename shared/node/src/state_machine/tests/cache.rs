@@ -1,7 +1,6 @@
 //! What clients of memcached do.
 
 use super::keys::{Store, key};
-use crate::program::Level;
 use crate::state_machine::*;
 use CacheOperation::{Append, Clear, Decrease, Increase, Prepend, Set, Touch};
 use base::time::{Duration, Time};
@@ -61,12 +60,9 @@ fn clearing_takes_keys_with_the_same_beginning_and_no_others() {
 }
 
 #[test]
-fn flags_are_kept_in_snapshots_and_cost_earlier_members_nothing() {
+fn flags_are_kept_in_snapshots() {
     let mut store = Store::new();
     store.put("plain", "x");
-    let first = StateMachine::restore(&store.machine.snapshot()).unwrap();
-    assert_eq!((store.machine.snapshot()[0], &first), (5, &store.machine));
-    store.apply(Command::RaiseLevel { level: Level::PROGRAMS });
     cache(&mut store, "flagged", set("x", 9, Until::Deleted));
     let restored = StateMachine::restore(&store.machine.snapshot()).unwrap();
     assert_eq!((&restored, restored.digest()), (&store.machine, store.machine.digest()));

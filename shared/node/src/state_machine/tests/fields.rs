@@ -1,5 +1,4 @@
 use super::*;
-use crate::program::Level;
 use std::collections::BTreeMap;
 
 /// `sequence`: each change has its own place in the session.
@@ -16,10 +15,8 @@ fn call(sequence: u64) -> Call {
 }
 
 fn store() -> StateMachine {
-    let mut machine = StateMachine::default();
-    let raised = [Level::PROGRAMS, Level::SEQUENCES].map(|level| RaiseLevel { level });
-    let texts = vec![add(1, Retention::Keep), add(2, Retention::Keep), OpenSession];
-    run(&mut machine, [raised.to_vec(), texts].concat());
+    let mut machine = StateMachine::empty();
+    run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Keep), OpenSession]);
     machine
 }
 
@@ -83,7 +80,7 @@ fn a_renamed_text_keeps_its_fields_and_ignores_late_duplicates() {
         name: name.to_owned(),
     };
     let first = rename(2, 1, "Draft");
-    assert_eq!(first.level(), Level::KEPT_RESULTS);
+    assert_eq!(first.level(), migrate::levels::KEPT_RESULTS);
     run(&mut machine, vec![set(1, &[(1, "author", "Ada")]), first.clone(), rename(3, 1, "Essay"), first]);
     for (sequence, name) in (4..).zip(["", " ", "two\nlines", &"x".repeat(1025)]) {
         let outcome = run(&mut machine, vec![rename(sequence, 1, name)]);

@@ -1,6 +1,5 @@
 //! Keys: what each change does, and that any run of changes comes to what a simple model comes to.
 
-use crate::program::Level;
 use crate::state_machine::*;
 use base::ids::NodeId;
 use base::limits;
@@ -23,7 +22,10 @@ pub(super) struct Store {
 
 impl Store {
     pub fn new() -> Store {
-        let mut machine = StateMachine::default();
+        Store::of(StateMachine::empty())
+    }
+
+    pub fn of(mut machine: StateMachine) -> Store {
         let now = Time::from_millis(1_000);
         let opened =
             machine.apply(Stamped { at: now, by: ME, command: Command::OpenSession }, &mut Vec::new());
@@ -266,16 +268,16 @@ fn keys_and_values_are_bounded() {
 
 #[test]
 fn a_full_state_accepts_changes_that_shrink_it() {
-    let mut store = Store::new();
+    let mut store = Store::of(StateMachine::default());
     let value = Bytes::from(vec![7; limits::VALUE_BYTES_MAX]);
     let large = || KeyOperation::Put { value: value.clone(), ttl: None };
-    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: limits::EARLY_STATE_BYTES_MAX });
+    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: super::early_bytes_max() });
     let fits =
         (0..200).take_while(|n| store.change(&key(&format!("{n}")), Condition::Any, large()) != full).count();
     assert!((128..140).contains(&fits), "{fits}");
     assert_eq!(store.put("new", "v"), full);
     let mut raised = Store { machine: store.machine.clone(), changes: Vec::new(), ..store };
-    raised.apply(Command::RaiseLevel { level: Level::RETENTION });
+    raised.machine.convert_alone(ME);
     assert!(matches!(raised.put("new", "v"), Outcome::Put { .. }), "this level has a higher limit");
     assert!(matches!(store.put("1", "small"), Outcome::Put { created: false, .. }));
     assert_eq!(store.change(&key("0"), Condition::Any, KeyOperation::Delete), Outcome::Done);
@@ -428,15 +430,13 @@ proptest! {
 }
 
 #[test]
-fn each_key_names_its_author_also_after_a_restart_and_only_where_all_members_know_authors() {
-    let mut store = Store::new();
+fn each_key_names_its_author_also_after_a_restart_unless_an_early_level_stored_it() {
+    let mut store = Store::of(StateMachine::default());
     store.put("early", "1");
     let digest = store.machine.digest();
     assert_eq!(store.entry("early").unwrap().by, None);
-    store.apply(Command::RaiseLevel { level: Level::SEQUENCES });
-    assert_eq!(StateMachine::restore(&store.machine.snapshot()).unwrap(), store.machine);
+    store.machine.convert_alone(ME);
     assert_ne!(store.machine.digest(), digest, "the level is a part of the state");
-    store.apply(Command::RaiseLevel { level: Level::RETENTION });
     store.put("late", "2");
     store.put("later", "3");
     let restored = StateMachine::restore(&store.machine.snapshot()).unwrap();

@@ -1,6 +1,7 @@
 mod cache;
 mod fields;
 mod keys;
+mod old_levels;
 mod policies;
 mod programs;
 mod quarantine;
@@ -46,9 +47,14 @@ fn run(machine: &mut StateMachine, commands: Vec<Command>) -> Outcome {
     last
 }
 
+/// A state at the first level is full sooner, which keeps the tests of a full state quick.
+fn early_bytes_max() -> u64 {
+    StateMachine::default().rules().state_bytes_max
+}
+
 #[test]
 fn a_second_copy_of_a_command_changes_nothing() {
-    let mut once = StateMachine::default();
+    let mut once = StateMachine::empty();
     run(&mut once, vec![add(1, Retention::Keep), submit(1, &[1]), CancelJob { id: job(1) }]);
     let mut twice = once.clone();
     for command in [add(1, Retention::Keep), submit(1, &[1]), FailJob { id: job(1), reason: "late".into() }] {
@@ -62,7 +68,7 @@ fn a_second_copy_of_a_command_changes_nothing() {
 
 #[test]
 fn an_id_that_another_request_has_used_is_refused() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Keep), submit(1, &[1])]);
     let AddDocument { name, blocks, .. } = add(1, Retention::Keep) else { unreachable!() };
     let SubmitJob { documents, options, .. } = submit(1, &[1]) else { unreachable!() };
@@ -81,7 +87,7 @@ fn an_id_that_another_request_has_used_is_refused() {
 
 #[test]
 fn a_document_that_a_job_counts_stays_until_the_job_ends() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let refused = run(
         &mut machine,
         vec![add(1, Retention::Transient), submit(1, &[1]), DeleteDocument { id: document(1) }],
@@ -98,7 +104,7 @@ fn a_document_that_a_job_counts_stays_until_the_job_ends() {
 
 #[test]
 fn only_temporary_texts_expire() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep), add(2, Retention::Transient), Expire]);
     assert_eq!(machine.state().documents.len(), 2);
     let at = machine.state().now + limits::TRANSIENT_DOCUMENT_AGE_MAX;
@@ -109,7 +115,7 @@ fn only_temporary_texts_expire() {
 
 #[test]
 fn a_job_needs_documents_that_exist() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     assert_eq!(
         run(&mut machine, vec![submit(1, &[9])]),
         Outcome::Rejected(Rejection::NoDocument(document(9)))
@@ -123,7 +129,7 @@ fn a_job_needs_documents_that_exist() {
 
 #[test]
 fn the_oldest_finished_job_gives_way_at_the_limit() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep), submit(0, &[1])]);
     for n in 0..limits::JOBS_MAX as u16 + 5 {
         let mut id = [1; 10];
@@ -138,7 +144,7 @@ fn the_oldest_finished_job_gives_way_at_the_limit() {
 
 #[test]
 fn a_late_duplicate_does_not_restore_a_deleted_document() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep), DeleteDocument { id: document(1) }]);
     let mut machine = StateMachine::restore(&machine.snapshot()).unwrap();
     let gone = Outcome::Rejected(Rejection::NoDocument(document(1)));
@@ -151,7 +157,7 @@ fn a_late_duplicate_does_not_restore_a_deleted_document() {
 
 #[test]
 fn a_job_beyond_those_that_may_run_is_refused() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep)]);
     let numbered = |n: usize| JobId::from_bytes([&n.to_be_bytes()[..], &[0; 2]].concat().try_into().unwrap());
     for n in 0..=limits::JOBS_RUNNING_MAX {
@@ -172,18 +178,18 @@ fn a_full_state_takes_no_document_and_forgets_old_jobs_first() {
         let (id, name) = (document(n), "large".to_owned());
         AddDocument { id, name, blocks: vec![block; limits::DOCUMENT_CHUNKS_MAX], retention: Retention::Keep }
     };
-    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: limits::EARLY_STATE_BYTES_MAX });
+    let full = Outcome::Rejected(Rejection::StateFull { bytes_max: early_bytes_max() });
     let added = (2..=u8::MAX).take_while(|n| run(&mut machine, vec![large(*n)]) == Outcome::Done).count();
     assert!((100..250).contains(&added), "{added} of half a megabyte");
     assert_eq!(run(&mut machine, vec![submit(2, &[1])]), full);
     assert!(machine.state().jobs.is_empty(), "the ended job made room, though not enough");
-    assert!((machine.snapshot().len() as u64) < limits::EARLY_STATE_BYTES_MAX + (2 << 20));
+    assert!(machine.bytes() < early_bytes_max() + (2 << 20));
     assert_eq!(run(&mut machine, vec![DeleteDocument { id: document(2) }, large(u8::MAX)]), Outcome::Done);
 }
 
 #[test]
 fn a_restored_snapshot_is_the_same_state_with_the_same_digest() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let record = MemberRecord { name: "Amber Otter".into(), kind: Kind::Tab, http: None, domain: 7 };
     let node = NodeId::from_bytes([3; 10]);
     run(
@@ -225,20 +231,20 @@ fn member_records_are_bounded() {
         domain: 7,
     };
     let (name, http) = (limits::MEMBER_NAME_BYTES_MAX, limits::ADDRESS_BYTES_MAX);
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let node = NodeId::from_bytes([3; 10]);
     for record in [record(name + 1, http), record(name, http + 1)] {
         let stamped = Stamped { at: Time::ZERO, by: ME, command: SetMember { node, record } };
         let outcome = machine.apply(stamped, &mut Vec::new());
         assert!(matches!(outcome, Outcome::Rejected(Rejection::Invalid(_))), "{outcome:?}");
     }
-    assert_eq!(machine, StateMachine::default());
+    assert_eq!(machine, StateMachine::empty());
     run(&mut machine, vec![SetMember { node, record: record(name, http) }]);
 }
 
 #[test]
 fn a_successor_cluster_keeps_everything_but_members_and_versions() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let record = MemberRecord { name: "Ada".to_owned(), kind: Kind::Server, http: None, domain: 1 };
     run(
         &mut machine,

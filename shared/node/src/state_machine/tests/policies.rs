@@ -1,5 +1,4 @@
 use super::*;
-use crate::program::Level;
 use MemberPolicy::{Blocked, NonVoter, Voter};
 
 const OTHER: NodeId = NodeId::from_bytes([2; 10]);
@@ -8,15 +7,9 @@ fn set(node: NodeId, policy: Option<MemberPolicy>) -> Command {
     SetPolicy { node, policy }
 }
 
-fn newest() -> StateMachine {
-    let mut machine = StateMachine::default();
-    run(&mut machine, vec![RaiseLevel { level: Level::NEWEST }]);
-    machine
-}
-
 #[test]
 fn a_policy_stays_until_it_is_reset() {
-    let mut machine = newest();
+    let mut machine = StateMachine::empty();
     let before = machine.digest();
     for policy in [Voter, NonVoter, Blocked] {
         assert_eq!(run(&mut machine, vec![set(OTHER, Some(policy))]), Outcome::Done);
@@ -37,16 +30,17 @@ fn a_policy_stays_until_it_is_reset() {
 }
 
 #[test]
-fn no_member_blocks_itself_and_earlier_members_know_no_policies() {
-    assert_eq!(run(&mut newest(), vec![set(ME, Some(Blocked))]), Outcome::Rejected(Rejection::OwnBlock));
-    assert_eq!(run(&mut newest(), vec![set(ME, Some(NonVoter))]), Outcome::Done);
-    let early = run(&mut StateMachine::default(), vec![set(OTHER, Some(Voter))]);
-    assert!(matches!(early, Outcome::Rejected(Rejection::Invalid(_))), "{early:?}");
+fn no_member_blocks_itself() {
+    assert_eq!(
+        run(&mut StateMachine::empty(), vec![set(ME, Some(Blocked))]),
+        Outcome::Rejected(Rejection::OwnBlock)
+    );
+    assert_eq!(run(&mut StateMachine::empty(), vec![set(ME, Some(NonVoter))]), Outcome::Done);
 }
 
 #[test]
 fn policies_are_bounded() {
-    let mut machine = newest();
+    let mut machine = StateMachine::empty();
     let node = |number: usize| {
         let mut bytes = [3; 10];
         bytes[..8].copy_from_slice(&number.to_be_bytes());

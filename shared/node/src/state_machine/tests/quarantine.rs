@@ -15,7 +15,7 @@ fn names(machine: &StateMachine) -> Vec<NodeId> {
 
 #[test]
 fn quarantine_keeps_its_first_reason_until_a_pardon() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let clean = machine.digest();
     run(&mut machine, vec![Quarantine { node: LIAR, job: job(1) }, Quarantine { node: LIAR, job: job(2) }]);
     assert_eq!(machine.state().quarantined.get(LIAR).map(|quarantine| quarantine.job), Some(job(1)));
@@ -32,7 +32,7 @@ fn quarantine_keeps_its_first_reason_until_a_pardon() {
 
 #[test]
 fn a_quarantined_member_cannot_pardon() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     for node in [LIAR, OTHER_LIAR] {
         run(&mut machine, vec![Quarantine { node, job: job(1) }]);
     }
@@ -46,7 +46,7 @@ fn a_quarantined_member_cannot_pardon() {
 
 #[test]
 fn a_member_that_is_removed_leaves_no_quarantine_behind() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let clean = machine.digest();
     run(&mut machine, vec![Quarantine { node: LIAR, job: job(1) }, ForgetMember { node: LIAR }]);
     assert_eq!((names(&machine), machine.digest()), (vec![], clean));
@@ -54,7 +54,7 @@ fn a_member_that_is_removed_leaves_no_quarantine_behind() {
 
 #[test]
 fn at_the_limit_the_one_that_has_been_in_quarantine_for_longest_gets_out() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let numbered =
         |n: usize| NodeId::from_bytes([&n.to_be_bytes()[..], &[0; 2]].concat().try_into().unwrap());
     for n in 0..=limits::QUARANTINED_MAX {
@@ -67,7 +67,7 @@ fn at_the_limit_the_one_that_has_been_in_quarantine_for_longest_gets_out() {
 
 #[test]
 fn a_job_is_verified_by_as_many_as_the_limit_allows_and_by_one_at_least() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     run(&mut machine, vec![add(1, Retention::Keep)]);
     for (n, verify) in [(1, 0), (2, 1), (3, limits::VERIFY_MAX), (4, limits::VERIFY_MAX + 1)] {
         let SubmitJob { documents, options, .. } = submit(n, &[1]) else { unreachable!() };

@@ -1,7 +1,6 @@
 //! How long results stay, and what is left of them.
 
 use super::*;
-use crate::program::Level;
 use words::{Summary, Totals};
 
 const TOTALS: Totals = Totals { total: 7, unique: 3, bytes: 40, lines: 2 };
@@ -16,12 +15,10 @@ fn finish(n: u8) -> Command {
 }
 
 /// Text 1 is counted by itself and with text 2, and text 2 by itself.
-fn counted(level: Level) -> StateMachine {
-    let mut machine = StateMachine::default();
+pub(super) fn counted(mut machine: StateMachine) -> StateMachine {
     run(
         &mut machine,
         vec![
-            RaiseLevel { level },
             add(1, Retention::Transient),
             add(2, Retention::Keep),
             submit(1, &[1]),
@@ -35,7 +32,7 @@ fn counted(level: Level) -> StateMachine {
     machine
 }
 
-fn why(machine: &StateMachine, n: u8) -> Option<Deletion> {
+pub(super) fn why(machine: &StateMachine, n: u8) -> Option<Deletion> {
     match &machine.state().jobs[&job(n)].state {
         JobState::Deleted(DeletedResult { why, totals, micros: 5, .. }) if *totals == TOTALS => Some(*why),
         JobState::Done(_) => None,
@@ -52,7 +49,7 @@ fn apply(machine: &mut StateMachine, command: Command) -> Vec<Change> {
 
 #[test]
 fn results_go_with_any_of_their_texts_and_leave_their_sums() {
-    let mut machine = counted(Level::RETENTION);
+    let mut machine = counted(StateMachine::empty());
     let changes = apply(&mut machine, DeleteDocument { id: document(1) });
     let deleted = |n| Change::ResultDeleted(job(n));
     assert_eq!(changes, [Change::DocumentRemoved(document(1)), deleted(1), deleted(3)]);
@@ -64,9 +61,9 @@ fn results_go_with_any_of_their_texts_and_leave_their_sums() {
 
 #[test]
 fn a_text_can_be_deleted_without_its_results() {
-    let mut machine = counted(Level::KEPT_RESULTS);
+    let mut machine = counted(StateMachine::empty());
     let delete = || DeleteDocumentOnly { id: document(1) };
-    assert_eq!(delete().level(), Level::KEPT_RESULTS);
+    assert_eq!(delete().level(), migrate::levels::KEPT_RESULTS);
     assert_eq!(apply(&mut machine, delete()), [Change::DocumentRemoved(document(1))]);
     assert_eq!([1, 2, 3].map(|n| why(&machine, n)), [None; 3]);
     assert_eq!(run(&mut machine, vec![delete()]), Outcome::Rejected(Rejection::NoDocument(document(1))));
@@ -75,24 +72,9 @@ fn a_text_can_be_deleted_without_its_results() {
 }
 
 #[test]
-fn members_of_earlier_levels_keep_results_without_their_texts() {
-    let mut machine = counted(Level::SEQUENCES);
-    assert_eq!(
-        apply(&mut machine, DeleteDocument { id: document(1) }),
-        [Change::DocumentRemoved(document(1))]
-    );
-    assert_eq!([1, 2, 3].map(|n| why(&machine, n)), [None; 3]);
-    for command in [DeleteResults { jobs: vec![job(1)] }, ForgetJob { id: job(1) }] {
-        let before = machine.state().jobs.clone();
-        assert!(matches!(run(&mut machine, vec![command]), Outcome::Rejected(Rejection::Invalid(_))));
-        assert_eq!(machine.state().jobs, before);
-    }
-}
-
-#[test]
 fn a_text_whose_time_is_over_leaves_its_results() {
-    let mut machine = counted(Level::RETENTION);
-    let at = machine.state().now + limits::TRANSIENT_DOCUMENT_AGE_MAX;
+    let mut machine = counted(StateMachine::empty());
+    let at = machine.state().documents[&document(1)].expires_at.unwrap();
     let mut changes = Vec::new();
     machine.apply(Stamped { at, by: ME, command: Expire }, &mut changes);
     assert_eq!(changes, [Change::DocumentRemoved(document(1))]);
@@ -101,7 +83,7 @@ fn a_text_whose_time_is_over_leaves_its_results() {
 
 #[test]
 fn an_evicted_result_is_counted_again_on_request() {
-    let mut machine = counted(Level::RETENTION);
+    let mut machine = counted(StateMachine::empty());
     let jobs = vec![job(1), job(9), job(3)];
     let changes = apply(&mut machine, DeleteResults { jobs: jobs.clone() });
     assert_eq!(changes, [Change::ResultDeleted(job(1)), Change::ResultDeleted(job(3))]);
@@ -117,7 +99,7 @@ fn an_evicted_result_is_counted_again_on_request() {
 
 #[test]
 fn a_job_that_has_ended_can_be_forgotten() {
-    let mut machine = counted(Level::RETENTION);
+    let mut machine = counted(StateMachine::empty());
     run(&mut machine, vec![submit(4, &[1])]);
     let forget = |n| ForgetJob { id: job(n) };
     assert_eq!(run(&mut machine, vec![forget(4)]), Outcome::Rejected(Rejection::JobRunning(job(4))));
@@ -130,8 +112,7 @@ fn a_job_that_has_ended_can_be_forgotten() {
 
 /// A room of 120 texts, and the command by which a question counts some of them.
 fn large_room() -> (StateMachine, impl Fn(std::ops::Range<u8>) -> (JobId, Command)) {
-    let mut machine = StateMachine::default();
-    run(&mut machine, vec![RaiseLevel { level: Level::NEWEST }]);
+    let mut machine = StateMachine::empty();
     run(&mut machine, (0..120).map(|n| add(n, Retention::Keep)).collect());
     let question = |texts: std::ops::Range<u8>| {
         let options = JobOptions { mode: Mode::Unicode, top: 10, verify: 1 };
@@ -239,8 +220,7 @@ fn finished_jobs_make_room_only_in_a_full_state_and_requested_results_go_last() 
 
 #[test]
 fn temporary_texts_expire_together_at_a_full_ten_minutes() {
-    let mut machine = StateMachine::default();
-    run(&mut machine, vec![RaiseLevel { level: Level::NEWEST }]);
+    let mut machine = StateMachine::empty();
     for n in 0..240 {
         let at = Time::from_millis(5_000 * (u64::from(n) + 1));
         machine.apply(Stamped { at, by: ME, command: add(n, Retention::Transient) }, &mut Vec::new());

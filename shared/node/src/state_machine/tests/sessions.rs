@@ -41,7 +41,7 @@ const OUT_OF_SEQUENCE: Outcome = Outcome::Rejected(Rejection::OutOfSequence);
 
 #[test]
 fn bug_23_a_retry_is_applied_once_and_gets_the_same_answer() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let session = open(&mut machine, START);
     let if_absent =
         KeyChange { condition: Condition::Absent, ..KeyChange::put("k".parse().unwrap(), "v".into()) };
@@ -63,7 +63,7 @@ fn bug_23_a_retry_is_applied_once_and_gets_the_same_answer() {
 
 #[test]
 fn an_answer_is_kept_until_its_client_has_it() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let session = open(&mut machine, START);
     let first = apply(&mut machine, START, put(call(session, 0, 0)));
     apply(&mut machine, START, put(call(session, 2, 0)));
@@ -76,7 +76,7 @@ fn an_answer_is_kept_until_its_client_has_it() {
 
 #[test]
 fn a_session_is_not_further_ahead_than_it_may_be() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let session = open(&mut machine, START);
     let max = limits::SESSION_ANSWERS_MAX as u64;
     assert_eq!(apply(&mut machine, START, put(call(session, max, 0))), OUT_OF_SEQUENCE);
@@ -89,7 +89,7 @@ fn a_session_is_not_further_ahead_than_it_may_be() {
 
 #[test]
 fn an_idle_session_expires_and_its_late_commands_change_nothing() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let (idle, used) = (open(&mut machine, START), open(&mut machine, START));
     apply(&mut machine, START, put(call(idle, 0, 0)));
     let almost = START + (limits::SESSION_IDLE_MAX - Duration::from_secs(1));
@@ -107,7 +107,7 @@ fn an_idle_session_expires_and_its_late_commands_change_nothing() {
 
 #[test]
 fn the_least_used_session_is_evicted_at_the_limit() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let first = open(&mut machine, START);
     let later = START + Duration::from_secs(5);
     let second = open(&mut machine, later);
@@ -127,7 +127,7 @@ fn the_least_used_session_is_evicted_at_the_limit() {
 
 #[test]
 fn another_members_session_is_rejected() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let session = open(&mut machine, START);
     let first = apply(&mut machine, START, put(call(session, 0, 0)));
     let before = machine.clone();
@@ -140,7 +140,7 @@ fn another_members_session_is_rejected() {
 
 #[test]
 fn a_member_over_its_session_limit_evicts_its_own() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let others = open_of(OTHER, &mut machine, START);
     let own: Vec<SessionId> = (0..=limits::SESSIONS_OF_A_MEMBER_MAX as u64)
         .map(|n| open(&mut machine, START + Duration::from_secs(n)))
@@ -154,7 +154,7 @@ fn a_member_over_its_session_limit_evicts_its_own() {
 
 #[test]
 fn kept_answers_are_bounded_over_all_sessions() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let each = limits::SESSION_ANSWERS_MAX as u64;
     let sessions: Vec<(NodeId, SessionId)> = (0..=limits::ANSWERS_MAX.div_ceil(limits::SESSION_ANSWERS_MAX))
         .map(|n| {
@@ -182,7 +182,7 @@ fn kept_answers_are_bounded_over_all_sessions() {
 
 #[test]
 fn a_member_with_too_many_answers_makes_room_among_its_own() {
-    let mut machine = StateMachine::default();
+    let mut machine = StateMachine::empty();
     let others = open_of(OTHER, &mut machine, START);
     let first = apply_of(OTHER, &mut machine, START, put(call(others, 0, 0)));
     let later = START + Duration::from_secs(5);

@@ -1,7 +1,6 @@
 //! Snapshots that are encoded in slices.
 
 use super::keys::{Store, key};
-use crate::program::Level;
 use crate::state_machine::*;
 use base::ids::Hash;
 use base::rng::Rng;
@@ -61,7 +60,6 @@ fn changes_between_the_slices_do_not_reach_the_snapshot() {
     let mut slices = 0;
     for seed in 0..200 {
         let (mut rng, mut store) = (Rng::from_u64(seed), Store::new());
-        store.apply(Command::RaiseLevel { level: Level::NEWEST });
         store.apply(super::add(1, Retention::Keep));
         for _ in 0..3 {
             (0..rng.below(150)).for_each(|_| change_at_random(&mut store, &mut rng));

@@ -10,7 +10,6 @@ use crate::page::state::question::Question;
 use api::{OtherVersions, TableSummary};
 use base::ids::{DocumentId, JobId};
 use bridge::UploadProgress;
-use node::program::Level;
 use node::state_machine::{Document, Job};
 use std::rc::Rc;
 use yew::Reducible;
@@ -29,7 +28,6 @@ pub enum Action {
         documents: Vec<Document>,
         jobs: Vec<Job>,
         fields: AllFields,
-        level: Level,
     },
     UploadStarted(Upload),
     /// With the upload's key.
@@ -74,7 +72,7 @@ impl Reducible for Model {
             Action::Batch(actions) => return actions.into_iter().fold(Rc::new(model), Model::reduce),
             Action::Erased => model = Model { end: Some(End::Erased), ..Model::default() },
             Action::Loading => model.changed = Some(Changed::default()),
-            Action::Loaded { documents, jobs, fields, level } => model.load(documents, jobs, fields, level),
+            Action::Loaded { documents, jobs, fields } => model.load(documents, jobs, fields),
             Action::UploadStarted(upload) => model.uploads.push(upload),
             Action::UploadProgress(key, progress) => {
                 if let Some(upload) = model.uploads.iter_mut().find(|upload| upload.key == key) {

@@ -87,7 +87,7 @@ impl Model {
     /// A link that cannot count again keeps the counts from before an upgrade.
     pub fn has_rules(&self, job: &Job, (mode, kind): (Mode, JobKind)) -> bool {
         let is_former = job.options.mode == mode.former() && address::only_watches();
-        job.kind == kind && (job.options.mode == self.mode_in_use(mode) || is_former)
+        job.kind == kind && (job.options.mode == mode || is_former)
     }
 
     /// Returns the newest count of exactly these texts with these rules, preferring a finished one.

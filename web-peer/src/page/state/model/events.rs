@@ -8,7 +8,6 @@ use api::TableSummary;
 use base::collections::{map_of, set_of};
 use base::ids::DocumentId;
 use node::api::{ClusterView, Event, Happening, MemberView, RoleView, What};
-use node::program::Level;
 use node::state_machine::{Document, Job, JobState};
 use rows::is_in_table;
 use std::rc::Rc;
@@ -35,13 +34,7 @@ impl Model {
         }
     }
 
-    pub(super) fn load(
-        &mut self,
-        documents: Vec<Document>,
-        mut jobs: Vec<Job>,
-        fields: AllFields,
-        level: Level,
-    ) {
+    pub(super) fn load(&mut self, documents: Vec<Document>, mut jobs: Vec<Job>, fields: AllFields) {
         jobs.iter_mut().for_each(|job| self.unnamed.rename_workers(job));
         let changed = self.changed.take().unwrap_or_default();
         let documents = documents.into_iter().map(|document| (document.id, Rc::new(document)));
@@ -53,7 +46,6 @@ impl Model {
 
         self.common = set_of(self.jobs.values().filter(|job| job.is_common()).map(|job| job.id));
         self.is_loaded = true;
-        self.loaded_level = level;
         self.note_change();
     }
 

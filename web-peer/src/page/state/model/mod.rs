@@ -20,8 +20,7 @@ use base::ids::{DocumentId, JobId, NodeId};
 use bridge::{Connection, Relays, SelfView, StorageView, UploadProgress};
 use node::api::{ClusterView, Happening, MemberView, RoleView};
 use node::authorship::FOLDER;
-use node::program::Level;
-use node::state_machine::{Document, Job, mode_at};
+use node::state_machine::{Document, Job};
 use node::wire::invitation::Permission;
 use node::wire::peer::JobProgress;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -59,8 +58,6 @@ pub struct Model {
     pub changed: Option<Changed>,
     /// Whether the full lists of texts and jobs have been loaded.
     pub is_loaded: bool,
-    /// The protocol level at that time. The cluster view is rate-limited, so it may still show a joining node's level.
-    pub loaded_level: Level,
     /// The names of deleted texts that this tab had added.
     pub own_deleted: BTreeMap<DocumentId, String>,
     pub fields: Rc<AllFields>,
@@ -249,15 +246,6 @@ impl Model {
     /// Whether answers follow the texts as they change.
     pub fn follows_texts(&self) -> bool {
         self.is_project() || self.is_class()
-    }
-
-    /// Returns the mode in which the cluster counts when asked for this one.
-    pub fn mode_in_use(&self, wanted: Mode) -> Mode {
-        mode_at(self.level(), wanted)
-    }
-
-    pub fn level(&self) -> Level {
-        self.cluster.as_ref().map_or(Level::FIRST, |view| view.level).max(self.loaded_level)
     }
 }
 

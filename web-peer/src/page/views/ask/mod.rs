@@ -42,7 +42,6 @@ use crate::page::state::fields::{Field, Value, written};
 use crate::page::state::hidden_words::{Hidden, use_hidden};
 use crate::page::state::model::{Model, ModelProps};
 use crate::page::state::question::{Question, filter_in_address, filter_of_address, mode_of_address};
-use crate::page::state::request::HasMatches;
 use crate::page::state::selection::Chosen;
 use crate::page::state::sentences;
 use crate::page::state::warnings::{Reporter, Warnings};
@@ -56,7 +55,6 @@ use crate::page::widgets::rules_form::Rules;
 use about::{Described, use_about, use_selection};
 use base::ids::{DocumentId, JobId};
 use filter_bar::{CurrentFilter, use_filter};
-use node::program::Level;
 use node::state_machine::Job;
 use questions::Analysis;
 use saved::{SaveForm, SavedAnswers, use_saved_answers};
@@ -202,14 +200,12 @@ pub fn Ask(props: &ModelProps) -> Html {
                 <div class="answers">
                     { above }
                     <ContextProvider<Reporter> context={warnings.dispatcher()}>
-                        <ContextProvider<HasMatches> context={HasMatches(model.level() >= Level::LOCALITY)}>
-                            if let Some(question) = model.shown_question() {
-                                <Answers key={model.repeats.to_string()} model={model.clone()} {question} {remarks} {on_ask} />
-                            } else {
-                                <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
-                                    on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
-                            }
-                        </ContextProvider<HasMatches>>
+                        if let Some(question) = model.shown_question() {
+                            <Answers key={model.repeats.to_string()} model={model.clone()} {question} {remarks} {on_ask} />
+                        } else {
+                            <Jobs model={model.clone()} on_word={on_ask.reform(move |word: String| in_context(&word, &counted))}
+                                on_all={on_ask.reform(|_| Question::WordList { texts: String::new() })} />
+                        }
                     </ContextProvider<Reporter>>
                 </div>
                 <details id="method">

@@ -70,7 +70,7 @@ pub fn Phrases(props: &Props) -> Html {
     let state = job.as_ref().map(|job| &job.state);
     let is_wanted = !matches!(state, Some(JobState::Running | JobState::Done(_))) && !address::only_watches();
     let to_count = documents.clone().filter(|_| model.is_loaded);
-    use_effect_with((to_count, model.mode_in_use(*mode), kind, *attempts), {
+    use_effect_with((to_count, *mode, kind, *attempts), {
         // A failed or cancelled job keeps its id.
         let trouble = trouble.clone();
         // So does the count of a table's earlier rows.

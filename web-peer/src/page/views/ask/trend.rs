@@ -24,7 +24,6 @@ use crate::page::widgets::markup::{menu, quoting};
 use crate::page::widgets::settings::settings;
 use base::limits;
 use measures::per_million;
-use node::program::Level;
 use questions::Analysis;
 use questions::changes::Changes;
 use questions::fields::{number_of, positions};
@@ -121,8 +120,7 @@ pub fn shows_share(model: &Model, by: &str, chosen: Option<bool>) -> bool {
         let texts = model.texts();
         trend::are_short(model.number_of_texts(), texts.iter().map(|text| text.bytes / WORD_BYTES).sum())
     };
-    let has_route = model.level() >= Level::LOCALITY;
-    ![BY_PART, BY_TEXT].contains(&by) && chosen.unwrap_or_else(|| has_route && are_short())
+    ![BY_PART, BY_TEXT].contains(&by) && chosen.unwrap_or_else(are_short)
 }
 
 #[component]

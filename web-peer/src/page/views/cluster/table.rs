@@ -32,7 +32,7 @@ pub fn Members(props: &ModelProps) -> Html {
             if let Some(storage) = &model.storage {
                 <p class="quiet" id="storage">{ sentences::storage(storage) }</p>
             }
-            <p class="quiet" id="level">{ format!("All members support protocol level {}.", view.level) }</p>
+            <p class="quiet" id="level">{ format!("The cluster uses protocol level {}.", view.level) }</p>
             <Recording />
         </>
     }

@@ -236,9 +236,9 @@ mod tests {
         let events = [
             (9, What::QuorumLost),
             (9, What::QuorumRestored),
-            (1, What::LevelRaised { level: Level::PROGRAMS }),
+            (1, What::LevelRaised { level: Level::FLOOR }),
             (2, What::KeysChanged { put: 1, deleted: 0, by: None }),
-            (3, What::LevelRaised { level: Level::SEQUENCES }),
+            (3, What::LevelRaised { level: Level::FLOOR.next() }),
         ];
         let actions = events.clone().map(|(at, what)| {
             Notice::Event(Event::Happened(Happening { at: Time::from_millis(at), what })).into()

@@ -15,7 +15,6 @@ use api::{JoinCode, NewRound, ROUND_FIELD, RoundChange, RoundList, RoundState, R
 use catalogue::reserved::round_of;
 use gloo_timers::callback::Timeout;
 use node::authorship::author_in;
-use node::program::Level;
 use node::wire::session::Kind;
 use web_sys::{Element, HtmlDialogElement};
 use yew::prelude::*;
@@ -33,13 +32,7 @@ pub struct Props {
 fn handed_in(model: &Model, round: &RoundView) -> Vec<String> {
     let texts = model.texts();
     let with_fields = texts.iter().filter_map(|text| model.fields.get(&text.id));
-    let has_catalogue = model.level() >= Level::CATALOGUE;
-    let own = with_fields.filter(|fields| {
-        if has_catalogue {
-            return round_of(fields) == Some(round.round);
-        }
-        fields.iter().any(|(name, value)| name.eq_ignore_ascii_case(ROUND_FIELD) && *value == round.name)
-    });
+    let own = with_fields.filter(|fields| round_of(fields) == Some(round.round));
     let mut names: Vec<&str> = own.map(|fields| author_in(fields).unwrap_or("No name")).collect();
     sort_by_name(&mut names, |name| name);
 

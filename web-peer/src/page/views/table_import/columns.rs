@@ -10,7 +10,6 @@ use crate::page::state::rereading::reading_as;
 use crate::page::widgets::markup::value_of;
 use base::limits;
 use bridge::files::Choice;
-use node::program::Level;
 use node::state_machine::{FIELD_VALUE_BYTES_MAX, FIELDS_MAX};
 use std::collections::BTreeSet;
 use texts::{Column, Genre, PreviewedText, Table};
@@ -87,16 +86,6 @@ fn is_play(table: &Table) -> bool {
         && (is_written_out || ["speech", "stage", "who"].iter().all(has))
 }
 
-/// The most rows that can become texts.
-fn rows_max(model: &Model) -> usize {
-    // A tab that has not joined yet knows no level.
-    if model.is_loaded && model.level() < Level::CATALOGUE {
-        limits::TABLE_TEXTS_MAX
-    } else {
-        group_import::rows_max()
-    }
-}
-
 /// A field needs a header, and short values.
 fn is_field(table: &Table, at: usize) -> bool {
     let column = &table.columns[at];
@@ -157,7 +146,7 @@ pub fn Columns(Props { model, table: pending, text, on_close }: &Props) -> Html 
     });
     let Some(wanted) = &*state else { return Html::default() };
     let table = &text.tables[wanted.table];
-    let rows_max = rows_max(model);
+    let rows_max = group_import::rows_max();
     let chosen = &Chosen { by_row: wanted.by_row && table.records <= rows_max, ..wanted.clone() };
     let sheets = chosen.filled_by_sheet(text);
 

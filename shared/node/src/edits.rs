@@ -1,7 +1,5 @@
 //! Carries out requests that concern the catalogue: reads the current state, plans one commit, and plans again after a conflict.
 
-mod earlier;
-
 use crate::api::{Reply, RequestError};
 use crate::config::Mutation;
 use crate::context::{Acting, Env};
@@ -12,10 +10,9 @@ use crate::{errors, permissions, requests};
 use base::ids::DocumentId;
 use base::time::Time;
 use catalogue::{
-    Catalogue, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, TableVersion, Upload,
+    Commit, Edit, Fate, Placement, Plan, Planner, Query, Refusal, Report, Rights, Step, TableVersion, Upload,
 };
-use earlier::Released;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(crate) struct Edits {
@@ -43,10 +40,8 @@ enum Stage {
     /// It waits until this node has applied every acknowledged change.
     Reading,
     Committing(Report),
-    /// Below the catalogue's level, it takes several commands, of which these are still to be sent.
-    Sending(Report, VecDeque<Released>),
-    /// It finds out whether the level has risen while they were sent.
-    Confirming(Report),
+    /// Only with [`Mutation::CommitsInTwoSteps`]: these steps follow in a commit of their own.
+    Halfway(Report, Vec<Step>),
 }
 
 /// `None` while the request is under way.
@@ -77,7 +72,7 @@ impl Edits {
         let is_independent =
             matches!(&pending.wish, Wish::Upload(_, Upload { placement: Placement::New { .. }, .. }));
         let mut work = Work { env, proposals, request, pending: &mut pending };
-        let progress = if is_independent { work.plan() } else { work.read(Stage::Reading) };
+        let progress = if is_independent { work.plan() } else { work.read() };
         self.settle(proposals, request, pending, progress)
     }
 
@@ -145,38 +140,29 @@ impl Work<'_, '_> {
     fn advance(&mut self, outcome: Outcome) -> Progress {
         match (std::mem::replace(&mut self.pending.stage, Stage::Reading), outcome) {
             // The state has changed since the plan was made.
-            (_, Outcome::Rejected(Rejection::KeyConflict { .. })) => self.read(Stage::Reading),
+            (_, Outcome::Rejected(Rejection::KeyConflict { .. })) => self.read(),
             (_, Outcome::Rejected(rejection)) => Err(errors::rejected(rejection)),
             (Stage::Reading, _) => self.plan(),
             (Stage::Committing(report), _) => self.reply(report),
-            (Stage::Sending(report, rest), _) => self.send(report, rest),
-            (Stage::Confirming(report), _) => self.confirm(report),
+            (Stage::Halfway(report, steps), _) => {
+                let mut commit = Commit::default();
+                commit.steps = steps;
+                self.propose(None, commit, Stage::Committing(report))
+            }
         }
     }
 
-    fn read(&mut self, stage: Stage) -> Progress {
-        self.pending.stage = stage;
+    fn read(&mut self) -> Progress {
+        self.pending.stage = Stage::Reading;
         self.proposals.read(self.env, self.request, proposals::Query::Catalogue);
-        Ok(None)
-    }
-
-    /// Waits for a level or a conversion. A lone voter answers reads at once, so without a pause it would do nothing else.
-    fn read_later(&mut self, stage: Stage) -> Progress {
-        self.pending.stage = stage;
-        self.proposals.read_later(self.env, self.request, proposals::Query::Catalogue);
         Ok(None)
     }
 
     fn plan(&mut self) -> Progress {
         let machine = &self.env.machine;
-        let is_query = matches!(self.pending.wish, Wish::Query(_));
-        if machine.pending_conversion().is_some()
-            || self.env.awaits_level() && (!is_query || self.needs_catalogue())
-        {
-            return self.read_later(Stage::Reading);
-        }
-        if !machine.has_catalogue() || self.is_committed_in_steps() {
-            return self.plan_released();
+        // The read waits for the conversion.
+        if !machine.is_converted() {
+            return self.read();
         }
 
         match &self.pending.wish {
@@ -187,36 +173,21 @@ impl Work<'_, '_> {
                 if !machine.repeats(&text.clone().into_document(Time::ZERO, None)) {
                     return Err(errors::rejected(Rejection::OtherRequest));
                 }
-                // Below the catalogue's level, the first attempt may have ended after its first command.
-                if !machine.catalogue().entries.contains_key(&text.id)
-                    && let Ok(plan) = self.plan_with(machine.catalogue())
-                    && !plan.commit.steps.is_empty()
-                {
-                    return self.commit(plan);
-                }
                 self.reply(Report { upload: Some((text.id, Fate::Added)), ..Report::default() })
             }
             Wish::Upload(text, _) if machine.stored_text(text.id).is_some() => {
                 Err(errors::rejected(Rejection::NoDocument(text.id)))
             }
             Wish::Upload(..) | Wish::Edit(_) => {
-                let plan = self.plan_with(machine.catalogue()).map_err(errors::refused)?;
+                let plan = self.make_plan().map_err(errors::refused)?;
                 self.commit(plan)
             }
         }
     }
 
-    fn is_committed_in_steps(&self) -> bool {
-        let is_replacement = matches!(
-            &self.pending.wish,
-            Wish::Upload(_, Upload { placement: Placement::Namesake { .. }, .. })
-        );
-        is_replacement && self.env.config.broken(Mutation::CommitsInTwoSteps)
-    }
-
-    fn plan_with(&self, catalogue: &Catalogue) -> Result<Plan, Refusal> {
+    fn make_plan(&self) -> Result<Plan, Refusal> {
         let texts = Lent(&self.env.machine);
-        let planner = Planner::new(catalogue, &texts, self.pending.rights);
+        let planner = Planner::new(self.env.machine.catalogue(), &texts, self.pending.rights);
         match &self.pending.wish {
             Wish::Upload(text, upload) => {
                 let machine = &self.env.machine;
@@ -243,7 +214,6 @@ impl Work<'_, '_> {
 
         let (text, fate) = report.upload.unwrap_or((new.id, Fate::Unchanged));
         match fate {
-            Fate::Added if self.env.machine.stored_text(new.id).is_some() => None,
             Fate::Added => Some(Uploaded::New(NewText::clone(new))),
             Fate::Unchanged => Some(Uploaded::Repeated { upload: new.id, text }),
         }
@@ -263,9 +233,18 @@ impl Work<'_, '_> {
 
     fn commit(&mut self, Plan { mut commit, report }: Plan) -> Progress {
         sabotage(self.env, &mut commit.steps);
-        let change = proposals::Change::Commit(self.uploaded(&report).map(Box::new), Box::new(commit));
+        let uploaded = self.uploaded(&report);
+        if self.env.config.broken(Mutation::CommitsInTwoSteps) && matches!(uploaded, Some(Uploaded::New(_))) {
+            let steps = std::mem::take(&mut commit.steps);
+            return self.propose(uploaded, commit, Stage::Halfway(report, steps));
+        }
+        self.propose(uploaded, commit, Stage::Committing(report))
+    }
+
+    fn propose(&mut self, uploaded: Option<Uploaded>, commit: Commit, stage: Stage) -> Progress {
+        let change = proposals::Change::Commit(uploaded.map(Box::new), Box::new(commit));
         requests::change_texts(self.env, self.proposals, self.request, change)?;
-        self.pending.stage = Stage::Committing(report);
+        self.pending.stage = stage;
         Ok(None)
     }
 
@@ -282,9 +261,7 @@ impl Work<'_, '_> {
 }
 
 /// Deliberate bugs of the planner, which the simulator must find.
-fn sabotage(env: &Env, steps: &mut Vec<catalogue::Step>) {
-    use catalogue::Step;
-
+fn sabotage(env: &Env, steps: &mut Vec<Step>) {
     if env.config.broken(Mutation::ProjectErases) {
         let trashed = steps
             .iter()

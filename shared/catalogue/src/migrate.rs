@@ -1,0 +1,98 @@
+//! Builds the catalogue of a room from what release 0.4.0 has stored: versions in reserved fields, and rounds in keys.
+
+use crate::fields::{is_same_name, named};
+use crate::records::{File, Place, Pupil, Round, RoundState};
+use crate::reserved::{REPLACED_BY, ROUND, has_table, is_from_folder};
+use crate::{BATCH_MAX, Catalogue, Texts, TextsMut};
+use base::ids::DocumentId;
+use serde::{Deserialize, Serialize};
+
+/// The key of a round is this, followed by the round's number.
+pub const ROUND_KEY_PREFIX: &str = "wordraft/rounds/";
+
+/// How far the texts of an earlier level have been converted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Conversion {
+    After(Option<DocumentId>),
+    Complete,
+}
+
+impl Catalogue {
+    pub fn conversion(&self) -> Conversion {
+        self.settings.conversion
+    }
+
+    /// Takes over a round from the value of its key. Must come before the texts.
+    pub fn convert_round(&mut self, value: &[u8]) {
+        if let Some(round) = std::str::from_utf8(value).ok().and_then(Round::from_key) {
+            self.rounds.insert(round.number, round);
+        }
+    }
+
+    /// Converts the next texts. It deletes nothing, and changes no field of a user.
+    pub fn convert_more(&mut self, texts: &mut dyn TextsMut) {
+        let Conversion::After(after) = self.settings.conversion else { return };
+        let batch = texts.ids_after(after, CONVERTED_AT_ONCE);
+        for id in &batch {
+            self.convert_text(*id, texts);
+            if let Some(entry) = self.entries.get(id) {
+                self.derive_fields(entry.source, texts);
+            }
+        }
+
+        let is_complete = batch.len() < CONVERTED_AT_ONCE;
+        self.settings.conversion =
+            if is_complete { Conversion::Complete } else { Conversion::After(batch.last().copied()) };
+    }
+
+    /// Gives a text the entry that its fields and its author imply, if they imply any.
+    pub(crate) fn convert_text(&mut self, id: DocumentId, texts: &dyn Texts) {
+        let Some(text) = texts.text(id).filter(|text| !has_table(text.values)) else { return };
+        if let Some(successor) = text.values.get(REPLACED_BY).and_then(|id| self.live_text(id, texts)) {
+            self.join(id, successor, texts);
+        }
+
+        let Some(by) = text.by.filter(|_| self.is_current(id) && *self.place_of(id) == Place::Loose) else {
+            return;
+        };
+        let label = named(text.values, ROUND);
+        let round =
+            self.rounds.values().find(|round| label.is_some_and(|label| is_same_name(label, &round.name)));
+        let place = match round {
+            Some(round) => Place::HandIn { round: round.number, pupil: Pupil::new(by.id, by.name) },
+            None if is_from_folder(&text) => {
+                Place::Project { path: text.name.to_owned(), part: String::new() }
+            }
+            None => return,
+        };
+
+        if let Some(path) = place.path() {
+            self.files.insert(path.to_owned(), File::default());
+        }
+        let source = self.enter(id);
+        self.set_place(source, place);
+    }
+}
+
+/// Most texts need no entry, so a step can be larger than an edit.
+const CONVERTED_AT_ONCE: usize = 4 * BATCH_MAX;
+
+const STATES: [(RoundState, &str); 3] =
+    [(RoundState::Open, "open"), (RoundState::Closed, "closed"), (RoundState::Revealed, "revealed")];
+
+/// The JSON of a round's key always has one form, so a tab's node needs no parser for it.
+impl Round {
+    fn from_key(json: &str) -> Option<Round> {
+        let (number, rest) = json.strip_prefix(r#"{"number":"#)?.split_once(r#","name":""#)?;
+        let (escaped, state) = rest.strip_suffix(r#""}"#)?.rsplit_once(r#"","state":""#)?;
+        let (state, _) = STATES.into_iter().find(|(_, word)| *word == state)?;
+
+        // A name has no control characters, so only quotes and backslashes are escaped.
+        let mut name = String::new();
+        let mut letters = escaped.chars();
+        while let Some(letter) = letters.next() {
+            name.push(if letter == '\\' { letters.next()? } else { letter });
+        }
+        Some(Round { number: number.parse().ok()?, key: None, name, state })
+    }
+}
